@@ -1,4 +1,6 @@
-/** Where a branch is: the states of a resource manager in Gray and Lamport's specification of transaction commit. */
+import type { Verdict } from "../src/core/coordinator.ts";
+
+/** The states of a resource manager in Gray and Lamport's specification of transaction commit. */
 type State = "working" | "prepared" | "committed" | "aborted";
 
 /** An action of their specification of two-phase commit, and the branch that takes it. */
@@ -11,67 +13,70 @@ interface Transaction {
 }
 
 /**
- * Transaction commit (Gray and Lamport, "Consensus on transaction commit", 2006, section 2): each change of a branch
- * must be a step that the specification allows.
+ * Checks that each state change of a branch is a step of transaction commit (Gray and Lamport,
+ * "Consensus on transaction commit", 2006, section 2).
  */
 export class CommitSpec {
-  /** The first step that it does not allow. */
-  violation: Error | undefined;
+  /** Reports a violation. */
+  readonly fail: (reason: string) => void;
   readonly #transactions = new Map<string, Transaction>();
 
-  /** What happened, transaction by transaction, in terms of two-phase commit (section 3). */
+  constructor(fail: (reason: string) => void) {
+    this.fail = fail;
+  }
+
+  /** The steps of each transaction, as actions of two-phase commit (section 3). */
   get traces(): readonly (readonly CommitStep[])[] {
     return [...this.#transactions.values()].map(({ steps }) => steps);
   }
 
-  working(transaction: string, branch: string): void {
-    const known = this.#transactions.get(transaction);
-    const { branches } = known ?? this.#begin(transaction);
-    branches.set(branch, "working");
+  working(branch: string): void {
+    const name = transactionOf(branch);
+    const transaction = this.#transactions.get(name) ?? {
+      branches: new Map<string, State>(),
+      steps: [],
+      isDecided: false,
+    };
+    this.#transactions.set(name, transaction);
+    if (transaction.branches.has(branch)) this.fail(`the branch name ${branch} was used twice`);
+    transaction.branches.set(branch, "working");
   }
 
-  prepared(transaction: string, branch: string): void {
-    this.#step(transaction, branch, "prepared", (from) => from === "working");
+  prepared(branch: string): void {
+    this.#step(branch, "prepared", (from) => from === "working");
   }
 
-  /** Of a branch that was not prepared, two steps in one: nobody can see it in between. */
-  committed(transaction: string, branch: string): void {
-    this.#step(transaction, branch, "committed", (from, others) => {
-      return (
-        from !== "aborted" && others.every((each) => each === "prepared" || each === "committed")
-      );
-    });
+  /** A branch that commits with the decision takes two steps atomically: prepare and commit. */
+  committed(branch: string): void {
+    const canCommit = (state: State): boolean => state === "prepared" || state === "committed";
+    this.#step(
+      branch,
+      "committed",
+      (from, others) => from !== "aborted" && others.every(canCommit),
+    );
   }
 
-  aborted(transaction: string, branch: string): void {
-    this.#step(transaction, branch, "aborted", (from, others) => {
-      return from !== "committed" && others.every((each) => each !== "committed");
-    });
+  aborted(branch: string): void {
+    this.#step(branch, "aborted", (from, others) => ![from, ...others].includes("committed"));
   }
 
-  /** A decision was written. Where none is seen, the first branch that ends by it tells. */
-  decided(transaction: string, as: "commit" | "abort"): void {
-    const found = this.#transactions.get(transaction);
-    if (!found || found.isDecided) return;
-    found.isDecided = true;
-    if (as === "abort") return void found.steps.push(["TMAbort"]);
-    for (const branch of found.branches.keys()) found.steps.push(["TMRcvPrepared", branch]);
-    found.steps.push(["TMCommit"]);
-  }
-
-  #begin(transaction: string): Transaction {
-    const begun = { branches: new Map<string, State>(), steps: [], isDecided: false };
-    this.#transactions.set(transaction, begun);
-    return begun;
+  /** Records a decision. If none is observed, the first branch that finishes implies it. */
+  decided(name: string, verdict: Verdict): void {
+    const transaction = this.#transactions.get(name);
+    if (!transaction || transaction.isDecided) return;
+    transaction.isDecided = true;
+    const { branches, steps } = transaction;
+    if (verdict === "abort") return void steps.push(["TMAbort"]);
+    for (const branch of branches.keys()) steps.push(["TMRcvPrepared", branch]);
+    steps.push(["TMCommit"]);
   }
 
   #step(
-    transaction: string,
     branch: string,
     to: State,
     isAllowed: (from: State, others: readonly State[]) => boolean,
   ): void {
-    const { branches, steps } = this.#transactions.get(transaction)!;
+    const { branches, steps } = this.#transactions.get(transactionOf(branch))!;
     const from = branches.get(branch)!;
     if (from === to) return;
     const others = [...branches].filter(([name]) => name !== branch).map(([, state]) => state);
@@ -79,11 +84,15 @@ export class CommitSpec {
     if (to !== "aborted" && from === "working") steps.push(["RMPrepare", branch]);
     if (to === "aborted" && from === "working") steps.push(["RMChooseToAbort", branch]);
     else if (to !== "prepared") {
-      this.decided(transaction, to === "committed" ? "commit" : "abort");
+      this.decided(transactionOf(branch), to === "committed" ? "commit" : "abort");
       steps.push([to === "committed" ? "RMRcvCommitMsg" : "RMRcvAbortMsg", branch]);
     }
     if (isAllowed(from, others)) return;
-    const message = `${branch} was ${from} and is ${to}, while others are ${others.join(" and ")}`;
-    this.violation ??= new Error(message);
+    this.fail(`${branch} went from ${from} to ${to} while the others were ${others.join(" and ")}`);
   }
+}
+
+/** Removes the participant's name from the end of a branch's name. */
+function transactionOf(branch: string): string {
+  return branch.slice(0, branch.lastIndexOf("/"));
 }

@@ -3,15 +3,15 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { TransactionsRun } from "../sim/transactions.sim.ts";
+import { TransactionsRun } from "../sim/transactions-run.ts";
 import { specification } from "./peers/peers.ts";
 
 const BRANCHES = ["a", "b", "c"];
 const SEEDS = 20;
 
-/** What TLC says of traces: whether the specification allows all of them, and else the steps of one up to there. */
+/** Runs TLC. Returns `allowed`, or the steps of a trace up to the first that is not allowed. */
 async function check(traces) {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-tlc-"));
+  const directory = await mkdtemp(join(tmpdir(), "quorate-tlc-"));
   const text = (value) =>
     typeof value === "string" ? JSON.stringify(value) : `<<${value.map(text).join(", ")}>>`;
   const module = [
@@ -21,26 +21,31 @@ async function check(traces) {
     "====",
   ];
   try {
-    await writeFile(join(folder, "Traces.tla"), module.join("\n"));
+    await writeFile(join(directory, "Traces.tla"), module.join("\n"));
     const args = [
-      ...["-XX:+UseSerialGC", `-DTLA-Library=${folder}:${specification.folder}`],
-      ...["-cp", join(specification.folder, "tla2tools.jar"), "tlc2.TLC", "-metadir", folder],
+      "-XX:+UseSerialGC",
+      `-DTLA-Library=${directory}:${specification.folder}`,
+      "-cp",
+      join(specification.folder, "tla2tools.jar"),
+      "tlc2.TLC",
+      "-metadir",
+      directory,
       join(import.meta.dirname, "specification/CommitTraces"),
     ];
     const output = await new Promise((done) => {
-      execFile("java", args, { cwd: folder, maxBuffer: 2 ** 28 }, (_, stdout) => done(stdout));
+      execFile("java", args, { cwd: directory, maxBuffer: 2 ** 28 }, (_, stdout) => done(stdout));
     });
     if (output.includes("No error has been found")) return "allowed";
     const last = (name) => Number([...output.matchAll(`/\\\\ ${name} = (\\d+)`)].at(-1)?.[1]);
     const stuck = traces[last("run") - 1]?.slice(0, last("at"));
     return stuck && output.includes("Deadlock") ? stuck.join(" ") : output;
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
-/** A branch that a transaction does not have is one that always agrees. */
-function whole(steps) {
+/** Adds the participants that the transaction did not use, as branches that always prepare. */
+function withAllBranches(steps) {
   const others = BRANCHES.filter((name) => !steps.some(([, branch]) => branch === name));
   return [
     ...others.map((name) => ["RMPrepare", name]),
@@ -50,27 +55,32 @@ function whole(steps) {
   ].map(([action, branch = ""]) => [action, branch]);
 }
 
+/** The name of an action's branch ends in a dot and a number. */
+const participantOf = (branch) => branch?.split("/").at(-1).split(".")[0];
+
 describe.skipIf(specification.missing !== "")(
   `the published specification of two-phase commit${specification.missing}`,
   { tags: "long" },
   () => {
-    it(`allows all that branches do when processes die and calls are lost (${SEEDS} seeds)`, async () => {
+    it(`allows every step that branches take under crashes and lost calls (${SEEDS} seeds)`, async () => {
       const traces = new Map();
       for (let seed = 1; seed <= SEEDS; seed++) {
         const run = new TransactionsRun(seed);
-        await run.run();
+        expect((await run.run()).failure).toBeUndefined();
         for (const steps of run.spec.traces) {
-          const short = steps.map(([action, branch]) => [action, branch?.split("/").at(-1)]);
-          traces.set(short.join(" "), whole(short));
+          const short = steps.map(([action, branch]) => [action, participantOf(branch)]);
+          traces.set(short.join(" "), withAllBranches(short));
         }
       }
       expect(traces.size).toBeGreaterThan(100);
       expect(await check([...traces.values()])).toBe("allowed");
     });
 
-    it("refuses a commit that was decided before all have promised", async () => {
+    it("rejects a commit that was decided before all branches were prepared", async () => {
       const early = [["RMPrepare", "a"], ["TMRcvPrepared", "a"], ["TMCommit"], ["RMPrepare", "b"]];
-      expect(await check([whole([["RMPrepare", "a"]]), whole(early)])).toMatch(/TMCommit,$/);
+      expect(await check([withAllBranches([["RMPrepare", "a"]]), withAllBranches(early)])).toMatch(
+        /TMCommit,$/,
+      );
     });
   },
 );

@@ -1,8 +1,8 @@
 ---------------------------- MODULE CommitTraces ----------------------------
-\* Whether two-phase commit, as published, can do what branches did: `Traces` has their steps.
+\* Checks that the published specification of two-phase commit allows every step in `Traces`.
 EXTENDS TwoPhase, Naturals, Sequences, Traces
 
-VARIABLES run, at  \* The trace that is followed, and which of its steps is next.
+VARIABLES run, at  \* The index of the current trace, and of its next step.
 
 all == <<rmState, tmState, tmPrepared, msgs, run, at>>
 

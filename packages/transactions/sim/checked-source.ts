@@ -1,0 +1,88 @@
+import { ConnectionSource, type Lease, type Purpose } from "../src/sql/connection-source.ts";
+import type { Link, SimulatedConnection } from "./simulated-connection.ts";
+import type { SimulatedPool } from "./simulated-pool.ts";
+
+/** The documented limits on connections outside a pool. */
+const MAX_EXTRAS = { control: 2, completion: 2, work: 100 };
+/** A silent server must not accumulate connection attempts. */
+const MAX_OPENING = 10;
+/** A request that the pool has rejected must fail or be repeated within this time. */
+const RETRY_WITHIN_MS = 250;
+/** The number of connections that each transaction has been granted, over all pools. */
+const granted = new WeakMap<AbortSignal, number>();
+
+/** The real connection source, with checks on the connections that it grants. */
+export class CheckedSource extends ConnectionSource<SimulatedConnection> {
+  readonly pool: SimulatedPool;
+  readonly #link: Link;
+  readonly #cover: (name: `extra connection for ${Purpose}`) => void;
+  readonly #extras = { control: 0, completion: 0, work: 0 };
+  readonly #pooled = { control: 0, completion: 0, work: 0 };
+  #waiting = 0;
+
+  constructor(
+    pool: SimulatedPool,
+    link: Link,
+    cover: (name: `extra connection for ${Purpose}`) => void,
+  ) {
+    super(pool, link.clock);
+    this.pool = pool;
+    this.#link = link;
+    this.#cover = cover;
+  }
+
+  override async acquire(
+    purpose: Purpose,
+    signal?: AbortSignal,
+  ): Promise<Lease<SimulatedConnection>> {
+    this.#waiting++;
+    const lease = await super.acquire(purpose, signal).finally(() => this.#waiting--);
+    const { connection } = lease;
+    if (purpose === "work" && signal) {
+      granted.set(signal, (granted.get(signal) ?? 0) + 1);
+      // Two grants of one instant can arrive in either order.
+      if (connection.isExtra) await Promise.resolve();
+      if (connection.isExtra && granted.get(signal) === 1) {
+        this.#fail("a transaction's first connection bypassed the pool");
+      }
+    }
+    const inUse = connection.isExtra ? this.#extras : this.#pooled;
+    inUse[purpose]++;
+    if (connection.isExtra) this.#cover(`extra connection for ${purpose}`);
+    if (this.#extras[purpose] > MAX_EXTRAS[purpose]) {
+      this.#fail(`${this.#extras[purpose]} extra connections are in use for ${purpose}`);
+    }
+    let isReleased = false;
+    const release = (isBroken: boolean): void => {
+      if (!isReleased) inUse[purpose]--;
+      isReleased = true;
+      lease.release(isBroken);
+    };
+    return { connection, release };
+  }
+
+  /** Whether a confirm or a cancel holds a connection. */
+  get isCompleting(): boolean {
+    return this.#pooled.completion + this.#extras.completion > 0;
+  }
+
+  /** Every waiting request must be backed by a request to the pool or to the server. */
+  checkRequests(): void {
+    const { pendingRequests, openingExtras, lastRejectionMs } = this.pool;
+    if (openingExtras > MAX_OPENING) this.#fail(`${openingExtras} extra connections are opening`);
+    const mayRetry = this.#link.clock.now() - lastRejectionMs <= RETRY_WITHIN_MS;
+    if (this.#waiting <= pendingRequests || mayRetry) return;
+    this.#fail(
+      `${this.#waiting} requests wait, but only ${pendingRequests} connections are coming`,
+    );
+  }
+
+  checkNoLeaks(): void {
+    const { inUse, extras } = this.pool;
+    if (inUse + extras > 0) this.#fail(`${inUse} pooled and ${extras} extra connections leaked`);
+  }
+
+  #fail(reason: string): void {
+    this.#link.world.fail(new Error(`pool of ${this.pool.database.name}: ${reason}`));
+  }
+}
