@@ -62,7 +62,39 @@ describe("a connection source", () => {
     await borrow();
     state.failsWhenFull = true;
     expect((await clock.until(source.acquire("control"))).connection).toBe("extra");
-    await expect(source.acquire("work", transaction())).rejects.toThrow("queue limit");
+    const work = clock.until(source.acquire("work", transaction()));
+    await expect(work).rejects.toThrow("queue limit");
+  });
+
+  test("serves more concurrent commits than extra connections when the pool rejects them", async () => {
+    const { clock, state, source, borrow } = setUp(1);
+    await borrow();
+    state.failsWhenFull = true;
+    const commits = Array.from({ length: 20 }, () =>
+      source.use("control", async () => state.extras),
+    );
+    expect(Math.max(...(await clock.until(Promise.all(commits))))).toBeLessThanOrEqual(2);
+  });
+
+  test("fails all concurrent requests with the pool's error when the server is down", async () => {
+    const { clock, state, source } = setUp(0);
+    state.failsWhenFull = true;
+    state.isServerFull = true;
+    const requests = Promise.allSettled([source.acquire("control"), source.acquire("control")]);
+    const failure = { reason: new Error("queue limit reached") };
+    expect(await clock.until(requests)).toMatchObject([failure, failure]);
+  });
+
+  test("limits the abandoned requests in the queue of a stalled pool", async () => {
+    let borrows = 0;
+    const borrow = () => new Promise<never>(() => borrows++);
+    const source = new ConnectionSource({ borrow }, new VirtualClock());
+    for (let count = 0; count < 1_100; count++) {
+      const controller = new AbortController();
+      source.acquire("work", controller.signal).catch(() => {});
+      controller.abort("timed out");
+    }
+    expect(borrows).toBeLessThanOrEqual(1_001);
   });
 
   test("does not deadlock two transactions that each hold the other's pool", async () => {
