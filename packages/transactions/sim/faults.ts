@@ -6,7 +6,7 @@ import type { PoolSettings } from "./simulated-pool.ts";
 import { SimulatedProcess } from "./simulated-process.ts";
 import type { Workload } from "./workload.ts";
 
-/** Runs the application's processes, and injects faults into them and the databases until `heal`. */
+/** Runs the application's processes, and injects faults until `heal` is called. */
 export class Faults {
   readonly #environment: Environment;
   readonly #workload: Workload;

@@ -7,7 +7,7 @@ import { Faults } from "./faults.ts";
 import { Workload } from "./workload.ts";
 
 const FAULTY_MS = 90_000;
-/** Covers the longest fault in progress, `overdueMs`, and the deadlines of calls that it affects. */
+/** Covers the longest fault in progress, `overdueMs`, and the deadlines of affected calls. */
 const RECOVERY_MS = 100_000;
 /** Longer than the connection source's longest deadline. */
 const DRAIN_MS = 700_000;

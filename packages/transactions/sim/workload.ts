@@ -33,7 +33,7 @@ interface Report {
 /** IDs are reused only within this period, so that their decisions have not been pruned. */
 const ID_PERIOD_MS = 8_000;
 const HOT_ROWS = ["x", "y"];
-/** Deadlines that one attempt can reach in sequence: find, prepare, decide, settle twice, finish. */
+/** Consecutive deadlines of one attempt: find, prepare, decide, settle twice, finish. */
 const CALLS_PER_ATTEMPT = 6;
 /** Covers the backoff after a conflict. */
 const MAX_BACKOFF_MS = 2_000;

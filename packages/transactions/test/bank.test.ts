@@ -30,7 +30,7 @@ const TELLER = join(import.meta.dirname, "bank-teller.ts");
 const FROM_SOURCE = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
 const CREATE_TABLES = [
   "create table accounts (id int primary key, cents bigint, held bigint)",
-  "create table entries (id serial primary key, transfer varchar(40), account int, cents int)",
+  "create table postings (id serial primary key, transfer varchar(40), account int, cents int)",
 ];
 
 interface Database {
@@ -47,7 +47,7 @@ async function startPostgresDatabase(accounts: number): Promise<Database> {
   await pool.query(
     `insert into accounts select n, ${OPENING_CENTS}, 0 from generate_series(0, ${accounts - 1}) n`,
   );
-  for (const table of ["accounts", "entries"]) await postgresUndo(pool).guard(table);
+  for (const table of ["accounts", "postings"]) await postgresUndo(pool).guard(table);
   return { server, query: async (sql) => (await pool.query(sql)).rows, close: () => pool.end() };
 }
 
@@ -61,7 +61,7 @@ async function startMariadbDatabase(accounts: number): Promise<Database> {
   for (const statement of CREATE_TABLES) await pool.query(statement);
   const rows = Array.from({ length: accounts }, (_, id) => [id, OPENING_CENTS, 0]);
   await pool.query("insert into accounts values ?", [rows]);
-  for (const table of ["accounts", "entries"]) await mysqlUndo(pool).guard(table);
+  for (const table of ["accounts", "postings"]) await mysqlUndo(pool).guard(table);
   const query = async (sql: string) => (await pool.query<RowDataPacket[]>(sql))[0];
   return { server, query, close: () => pool.end() };
 }
@@ -159,7 +159,7 @@ describe.skipIf(noPostgres ?? noMariadb)("a bank on three servers", { timeout: 3
   /** Returns the sorted amounts that each transfer has posted. */
   async function amountsByTransfer(): Promise<Map<string, number[]>> {
     const amounts = new Map<string, number[]>();
-    for (const { transfer, cents } of await queryAll("select transfer, cents from entries")) {
+    for (const { transfer, cents } of await queryAll("select transfer, cents from postings")) {
       const all = [...(amounts.get(String(transfer)) ?? []), Number(cents)];
       amounts.set(
         String(transfer),
@@ -176,7 +176,7 @@ describe.skipIf(noPostgres ?? noMariadb)("a bank on three servers", { timeout: 3
 
     const wrongAccounts = await queryAll(
       `select id from accounts
-       left join (select account, sum(cents) as posted from entries group by account) totals
+       left join (select account, sum(cents) as posted from postings group by account) totals
          on account = id
        where held <> 0 or cents <> ${OPENING_CENTS} + coalesce(posted, 0)`,
     );

@@ -24,7 +24,7 @@ const METHODS = ["prepared", "action", "undo"] as const;
 export const ROUTES = PLACES.flatMap((place) => METHODS.map((method) => `${place} ${method}`));
 const POOL_SIZE = 10;
 
-/** One side of a transfer. It changes an account and adds a row to the table `entries`. */
+/** One side of a transfer. It changes an account and adds a row to the table `postings`. */
 interface Entry {
   readonly transfer: string;
   readonly account: number;
@@ -51,7 +51,7 @@ interface Queryable {
 /** @param dialect Converts the placeholders of a statement. */
 function bookkeeping(dialect: (sql: string) => string) {
   const update = dialect("update accounts set cents = cents + ?, held = held + ? where id = ?");
-  const insert = dialect("insert into entries (transfer, account, cents) values (?, ?, ?)");
+  const insert = dialect("insert into postings (transfer, account, cents) values (?, ?, ?)");
   const record = (db: Queryable, { transfer, account, cents }: Entry) =>
     db.query(insert, [transfer, account, cents]);
   const withdrawal = ({ cents }: Entry) => Math.max(-cents, 0);
