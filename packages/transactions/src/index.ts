@@ -29,6 +29,7 @@ export type { MysqlHandle, MysqlPool } from "./mysql/mysql-client.ts";
 export { MYSQL_DECISIONS_TABLE, mysqlDecisions } from "./mysql/mysql-decisions.ts";
 export { type MysqlUndo, mysqlUndo } from "./mysql/mysql-undo.ts";
 export { mysql, type MysqlWork } from "./mysql/mysql.ts";
+export { MYSQL_UNDO_SCHEMA } from "./mysql/undo-schema.ts";
 export { type BindableKnex, bindKnex } from "./orm/bind-knex.ts";
 export { type BindableDataSource, bindTypeorm } from "./orm/bind-typeorm.ts";
 export { type BindablePrismaClient, prismaClients } from "./orm/prisma-clients.ts";

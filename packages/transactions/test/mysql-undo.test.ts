@@ -1,336 +1,617 @@
 /** @module-tag long */
-import { noMariadb, type StartedServer, startMariadb } from "@quorate/servers";
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
-import mysql2 from "mysql2/promise";
-import type { Pool, ResultSetHeader, RowDataPacket } from "mysql2/promise";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { createTransactions, mysqlDecisions, mysqlUndo } from "../src/index.ts";
-import { noMysql, startMysql } from "./peers/peers.ts";
+import type { StartedServer } from "@quorate/servers";
+import type { PoolOptions, ResultSetHeader, RowDataPacket } from "mysql2/promise";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import {
+  createTransactions,
+  MYSQL_ACTIONS_TABLE,
+  MYSQL_UNDO_SCHEMA,
+  mysqlDecisions,
+} from "../src/index.ts";
+import { Database, SERVERS } from "./mysql-undo-database.ts";
+import {
+  DUMPED,
+  MIGRATIONS,
+  randomWrite,
+  ROWS,
+  SCHEMA,
+  SESSIONS,
+  TABLES,
+  ZONE,
+} from "./mysql-undo-workload.ts";
 
-/** One column of most kinds that a copy could spoil. */
-const SCHEMA = [
-  `create table people (
-    id int primary key, mail varchar(50) character set utf8mb4 collate utf8mb4_general_ci unique,
-    name text not null default ('nobody'), boss int, foreign key (boss) references people (id))`,
-  `create table things (
-    id bigint auto_increment primary key, owner int, price decimal(30, 10) not null default 1.5,
-    weight float, size double, changed timestamp(6) not null default now(6) on update now(6),
-    at datetime(6), day date, span time(6), born year, bytes blob, raw binary(4), flags bit(9),
-    feels enum('good', 'bad'), tags set('a', 'b', 'c'), data json, latin varchar(20) character set latin1,
-    twice decimal(31, 10) generated always as (price * 2) stored, half double generated always as (size / 2) virtual,
-    unique (owner, born), foreign key (owner) references people (id))`,
-  `create table codes (kind varchar(9), code char(3), note text, primary key (kind, code))`,
+const ITEMS = [
+  "create table items (id int primary key, n int, note varchar(20))",
+  "insert into items values (1, 10, 'one'), (2, 20, 'two')",
 ];
-const TABLES = ["people", "things", "codes"];
-
-/** With a binary log, MariaDB can promise nothing by XA. */
-const LOG = { "log-bin": "log", "sync-binlog": 1, "server-id": 1 };
-const SERVERS = [
-  {
-    name: "MariaDB",
-    missing: noMariadb,
-    start: () => startMariadb({ "plugin-load-add": "metadata_lock_info", ...LOG }),
-  },
-  { name: "MySQL", missing: noMysql, start: () => startMysql(LOG) },
+const FOLDERS = [
+  "create table folders (id int primary key, code int unique)",
+  "insert into folders values (1, 1)",
 ];
+const LOCKED = { code: "ER_LOCK_WAIT_TIMEOUT" };
 
-describe.each(SERVERS)("on $name", ({ missing, start }) => {
-  describe.skipIf(missing)("work that commits at once and is undone", () => {
+const unsuitable = (text: string | RegExp) => ({
+  code: "unsuitable",
+  message: typeof text === "string" ? expect.stringContaining(text) : expect.stringMatching(text),
+});
+
+describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start }) => {
+  describe.skipIf(missing)(missing ?? "", { timeout: 120_000 }, () => {
     let server: StartedServer;
-    let pool: Pool;
-    let other: Pool;
+    let admin: Database;
+    /** A new, empty database for each test. */
+    let db: Database;
+    let count = 0;
+    const opened: Database[] = [];
+
+    function connect(name: string, options?: PoolOptions): Database {
+      const database = new Database(server, name, options);
+      opened.push(database);
+      return database;
+    }
+
+    async function createDatabase(): Promise<Database> {
+      await admin.run(`create database undo${++count}`);
+      return connect(`undo${count}`);
+    }
+
+    /** Connects to `db` as a new user with only these privileges. */
+    async function connectWith(privileges: string): Promise<Database> {
+      const user = `user${++count}`;
+      const account = `${user}@'127.0.0.1'`;
+      await admin.run(
+        `create user ${account}`,
+        `grant ${privileges} on ${db.name}.* to ${account}`,
+      );
+      if (serverName === "MySQL") {
+        await admin.run(
+          `grant select on performance_schema.* to ${account}`,
+          `grant XA_RECOVER_ADMIN on *.* to ${account}`,
+        );
+      }
+      return connect(db.name, { user });
+    }
 
     beforeAll(async () => {
       server = await start();
-      const own = { host: "127.0.0.1", port: server.port, user: "root" };
-      pool = mysql2.createPool({ ...own, database: "test" });
-      await pool.query("create database decisions");
-      other = mysql2.createPool({ ...own, database: "decisions" });
-      for (const table of SCHEMA) await pool.query(table);
-      for (const table of [...TABLES, "people"]) await mysqlUndo(pool).guard(table);
+      admin = new Database(server, "test");
+      await admin.run(...ZONE);
     });
 
     afterAll(async () => {
-      await Promise.all([pool.end(), other.end()]);
-      await server.stop();
+      await admin?.pool.end();
+      await server?.stop();
     });
 
     beforeEach(async () => {
-      const connection = await pool.getConnection();
-      // Zeros in dates and numbers, and an hour that many clocks have twice.
-      await connection.query("set sql_mode = 'NO_AUTO_VALUE_ON_ZERO', time_zone = '+00:00'");
-      await connection.query("delete from quorate_actions");
-      for (const table of ["things", "codes"]) await connection.query(`delete from ${table}`);
-      await connection.query("update people set boss = null");
-      await connection.query("delete from people");
-      for (let id = 0; id < 8; id++) {
-        const boss = id > 1 ? Math.floor(id / 2) : null;
-        await connection.query("insert into people values (?, ?, ?, ?)", [
-          ...[id, `P${id}`, `name ${id} 😀`, boss],
-        ]);
-        await connection.query(
-          `insert into things (id, owner, price, weight, size, changed, at, day, span, born, bytes, raw, flags, feels, tags, data, latin)
-         values (?, ?, 12345678901234567890.0123456789, 1 / 3, 1 / 3e0, '2026-10-25 01:30:00', '2026-03-29 02:30:00.123456', '0000-00-00',
-           '-100:00:00.000001', 1999, x'00ff27', x'01', b'101010101', 'bad', 'a,c', '{"n": 1.10}', 'é')`,
-          [id, id],
-        );
-        await connection.query("insert into codes values ('k', ?, null)", [`c${id}`]);
-      }
-      connection.destroy();
+      db = await createDatabase();
     });
 
-    /** As the server writes it, to the last digit. */
-    async function dump(): Promise<readonly string[]> {
-      const typeCast = (field: { buffer(): Buffer | null }) => field.buffer()?.toString("hex");
-      const texts = TABLES.map(async (table) => {
-        const more = table === "things" ? ", weight + 0e0, unix_timestamp(changed)" : "";
-        const sql = `select t.*${more} from ${table} t order by 1, 2`;
-        const [rows] = await pool.query<RowDataPacket[]>({ sql, typeCast, rowsAsArray: true });
-        return rows.map((row) => `${table} ${(row as unknown as string[]).join(" ")}`);
+    afterEach(async () => {
+      await Promise.all(opened.splice(0).map(({ pool }) => pool.end()));
+    });
+
+    describe("random statements", () => {
+      beforeEach(async () => {
+        await db.run(...SCHEMA, "start transaction", ...ROWS, "commit");
+        await db.guard(...TABLES);
       });
-      return (await Promise.all(texts)).flat();
-    }
 
-    const left = async () => {
-      const tables = ["actions", "undo", "locks", ...TABLES.map((table) => `undo_${table}`)];
-      const counts = tables.map(async (table) => {
-        const sql = `select count(*) as count from quorate_${table}`;
-        return (await pool.query<RowDataPacket[]>(sql))[0][0]!["count"] as number;
-      });
-      return Promise.all(counts);
-    };
-
-    /** Any change, as people write them. */
-    function change(random: Random): string {
-      const id = integerBetween(random, 0, 9);
-      return pick(random, [
-        `insert into people values (${100 + id}, 'new ${id}', 'x', ${id % 8})`,
-        `insert into people values (${id}, 'p${id}', 'x', null) on duplicate key update name = 'upserted'`,
-        `insert ignore into people values (${id}, 'other', 'ignored', null)`,
-        `update people set name = concat(name, '!') where id <= ${id}`,
-        `update people set mail = lower(mail)`,
-        `update people set mail = null where id = ${id}`,
-        `update people set id = id + 1000, mail = 'moved' where id = ${id}`,
-        `delete from people where id = ${id}`,
-        `delete from people where id >= ${id} order by id desc`,
-        `replace into things (id, owner, born) values (${id}, ${id}, 1999)`,
-        `insert into things (owner, price) select id, 9.990 from people limit 2`,
-        `update things set price = price * 1.0, weight = weight / 7, at = at + interval 1 microsecond where id >= ${id}`,
-        `update things set id = -id where id = ${id}`,
-        `update things set bytes = concat(bytes, x'00'), flags = ~flags, raw = null where id = ${id}`,
-        `update things join people on owner = people.id set feels = 'good', name = 'both', latin = 'ü' where things.id > ${id}`,
-        `delete from things where id <= ${id}`,
-        `update things set span = -span, tags = 'b', data = json_set(data, '$.x', 1e300), born = born + 1`,
-        `update codes set code = upper(code) where code > 'c${id}'`,
-        `replace into codes values ('K', 'C${id}', 'replaced')`,
-        `update codes set kind = concat(kind, '${id}'), note = 'moved' order by code desc limit 3`,
-      ]);
-    }
-
-    /** Does all this in a branch that has promised, and so has committed. */
-    async function promised(name: string, changes: readonly string[]): Promise<void> {
-      const participant = mysqlUndo(pool);
-      const branch = await participant.begin(name);
-      const shop = participant.handle((work) => work(branch));
-      try {
-        for (const each of changes) await shop.query(each);
-        await branch.prepare();
-      } finally {
-        await branch.rollback(); // of one that has not promised
-      }
-    }
-
-    it("leaves each table as the database's own rollback does, to the last digit, whatever was done to it", async () => {
-      const random = seededRandom("undo");
-      const before = await dump();
-      for (let round = 0; round < 80; round++) {
-        const changes: string[] = [];
-        const connection = await pool.getConnection();
+      /** Returns statements that succeed in sequence, after trying and rolling them back. */
+      async function validWrites(random: Random, session: string): Promise<readonly string[]> {
+        const connection = await db.pool.getConnection();
+        const writes: string[] = [];
+        await connection.query(session);
         await connection.query("start transaction");
-        for (let count = integerBetween(random, 1, 6); count > 0; count--) {
-          const next = change(random);
-          const isDone = await connection.query(next).then(
-            () => true,
-            () => false,
-          );
-          if (isDone) changes.push(next);
+        for (let left = integerBetween(random, 1, 8); left > 0; left--) {
+          const sql = randomWrite(random);
+          if (await connection.query(sql).catch(() => undefined)) writes.push(sql);
         }
         await connection.query("rollback");
-        connection.release();
-        expect(await dump()).toEqual(before);
-
-        await promised(`round-${round}`, changes);
-        await mysqlUndo(pool).finish(`round-${round}`, "abort");
-        expect(await dump(), changes.join("\n")).toEqual(before);
+        connection.destroy();
+        return writes;
       }
-      expect(await left()).toEqual([0, 0, 0, 0, 0, 0]);
+
+      /** Connects with a session setting on every connection. */
+      function connectIn(session: string): Database {
+        const database = connect(db.name);
+        database.pool.pool.on("connection", (connection) => connection.query(session));
+        return database;
+      }
+
+      it("restores every byte, in any time zone and SQL mode of the writer and the undo", async () => {
+        const random = seededRandom("undo");
+        const sessions = SESSIONS.map((sql) => ({ sql, database: connectIn(sql) }));
+        const before = await db.dump(...DUMPED);
+        for (let round = 0; round < 60; round++) {
+          const writer = pick(random, sessions);
+          const undoer = pick(random, sessions);
+          const writes = await validWrites(random, writer.sql);
+          const story = [writer.sql, ...writes, undoer.sql].join("\n");
+          await writer.database.prepare(`round-${round}`, ...writes);
+          await expect(undoer.database.abort(`round-${round}`), story).resolves.toBeUndefined();
+          expect(await db.dump(...DUMPED), story).toEqual(before);
+        }
+        expect(await db.leftovers()).toEqual([]);
+      });
+
+      it("restores every byte after a migration, whether or not guard is called again", async () => {
+        const random = seededRandom("migrations");
+        const lenient = "set sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'";
+        for (const [round, [change, reversal]] of MIGRATIONS.entries()) {
+          const table = change.split(" ")[2]!;
+          await db.run(lenient, change);
+          const expected = await db.dump(...DUMPED);
+          await db.run(lenient, reversal);
+          const writes: string[] = [];
+          while (
+            writes.length < 6 ||
+            !writes.some((sql) => sql.includes(table) || table === "pets")
+          ) {
+            writes.splice(0, Infinity, ...(await validWrites(random, "do 0")));
+          }
+          await db.prepare(`round-${round}`, ...writes);
+          await db.run(lenient, change);
+          const isGuardedAgain = round % 2 === 0;
+          if (isGuardedAgain) await db.guard(table);
+          const story = [...writes, change].join("\n");
+          await expect(db.abort(`round-${round}`), story).resolves.toBeUndefined();
+          expect(await db.dump(...DUMPED), story).toEqual(expected);
+          await db.run(lenient, reversal);
+          if (isGuardedAgain) await db.guard(table);
+        }
+        expect(await db.leftovers()).toEqual([]);
+        expect((await db.ownTables()).filter((name) => name.includes("_old_"))).toEqual([]);
+      });
     });
 
-    const LOCKED = { code: "ER_LOCK_WAIT_TIMEOUT", message: /locked by the transaction first/ };
-
-    it("refuses others the rows, the keys and the unique values that it has written, until it is decided", async () => {
-      await promised("first", [
-        "update people set name = 'taken' where id = 5",
-        "delete from things where id = 6",
-        "delete from codes where code = 'c2'",
-        "update people set mail = 'free' where id = 7",
-        "insert into people values (50, 'new', 'new', null)",
-      ]);
-      // As each process may do when it starts: there is nothing to change.
-      for (const table of TABLES) await mysqlUndo(pool).guard(table);
-      const refused = [
-        "update people set name = 'mine' where id = 5",
-        "insert into things (id) values (6)",
-        "insert into things (owner, born) values (6, 1999)",
-        "insert into codes values ('K ', 'C2', 'the same for its collation')",
-        "insert into people values (60, 'p7', 'the same for its collation', null)",
-        "delete from people where id = 50",
-      ];
-      for (const each of refused) {
-        await expect(pool.query(each), each).rejects.toMatchObject({ code: LOCKED.code });
-        await expect(promised("second", [each]), each).rejects.toThrow(LOCKED.message);
-      }
-      const reader = await pool.getConnection();
-      await reader.query("start transaction with consistent snapshot");
-      await reader.query("select * from people");
-      await promised("third", ["update people set name = 'taken' where id = 4"]);
-      // It does not see yet that there is a lock.
-      await expect(reader.query("update people set name = 'mine' where id = 4")).rejects.toThrow(
-        "locked by the transaction third",
+    it("retains exactly the committed writes of concurrent branches and outside writers", async () => {
+      await db.run(
+        "create table counters (id int primary key, n int)",
+        "insert into counters values (0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (5, 0)",
       );
-      await reader.query("rollback");
-      reader.release();
-      await pool.query("update people set name = 'mine' where id = 3");
-      await mysqlUndo(pool).finish("first", "commit");
-      await mysqlUndo(pool).finish("third", "abort");
-      for (const each of refused) await pool.query(each);
-      expect(await left()).toEqual([0, 0, 0, 0, 0, 0]);
+      await db.guard("counters");
+      const expected = new Map([0, 1, 2, 3, 4, 5].map((id) => [id, 0]));
+      const work = async (worker: number): Promise<void> => {
+        const random = seededRandom(`worker ${worker}`);
+        for (let round = 0; round < 20; round++) {
+          const name = `${worker}-${round}`;
+          const id = integerBetween(random, 0, 9);
+          const add = `insert into counters values (${id}, 1) on duplicate key update n = n + 1`;
+          const way = pick(random, ["outside", "commit", "abort"] as const);
+          try {
+            await (way === "outside" ? db.pool.query(add) : db.prepare(name, add, add));
+          } catch (error) {
+            expect(db.undo.isConflict?.(error), String(error)).toBe(true);
+            continue;
+          }
+          if (way !== "abort")
+            expected.set(id, (expected.get(id) ?? 0) + (way === "commit" ? 2 : 1));
+          // As recovery does, retry a call that was chosen as the victim of a deadlock.
+          for (let isFinished = way === "outside"; !isFinished;) {
+            isFinished = await db.undo.finish(name, way === "commit" ? way : "abort").then(
+              () => true,
+              (error: unknown) => (db.undo.isConflict?.(error) ? false : Promise.reject(error)),
+            );
+          }
+        }
+      };
+      await Promise.all([0, 1, 2, 3, 4].map(work));
+      const rows = await db.rows("select id, n from counters order by id");
+      expect(rows).toEqual([...expected].toSorted(([one], [other]) => one - other));
+      expect(await db.leftovers()).toEqual([]);
     });
 
-    it("tells the work what it would be told without triggers", async () => {
-      await using tx = createTransactions({
-        ...{
-          name: "told",
-          decisions: mysqlDecisions(other),
-          participants: { shop: mysqlUndo(pool) },
+    describe("locks", () => {
+      it("rejects other writes to its rows, keys and unique values until the decision", async () => {
+        await db.run(
+          `create table users (id int primary key, n int,
+             mail varchar(9) character set utf8mb4 collate utf8mb4_general_ci unique)`,
+          "insert into users values (1, 0, 'a'), (2, 0, 'b'), (3, 0, 'c'), (4, 0, 'd')",
+        );
+        await db.guard("users");
+        const reader = await db.pool.getConnection();
+        await reader.query("start transaction with consistent snapshot");
+        await db.prepare(
+          "first",
+          "update users set n = 1 where id = 1",
+          "delete from users where id = 2",
+          "update users set mail = 'free' where id = 3",
+          "insert into users values (5, 0, 'e')",
+        );
+        await db.guard("users");
+        const rejected = [
+          "update users set n = 2 where id = 1",
+          "update ignore users set n = 3 where id = 1",
+          "insert into users values (2, 0, null)",
+          "insert into users values (6, 0, 'C ')",
+          "delete from users where id = 5",
+        ];
+        for (const sql of rejected) {
+          await expect(db.pool.query(sql), sql).rejects.toMatchObject(LOCKED);
+          const error = await db.prepare("second", sql).catch((thrown: unknown) => thrown);
+          expect(String(error), sql).toContain("locked by the transaction first");
+          expect(db.undo.isConflict?.(error)).toBe(true);
+        }
+        // The reader's snapshot is older than the lock.
+        await expect(reader.query(rejected[0]!)).rejects.toMatchObject(LOCKED);
+        reader.destroy();
+        await db.run("update users set n = 2 where id = 4");
+        await db.undo.finish("first", "commit");
+        await db.run(...rejected);
+        expect(await db.leftovers()).toEqual([]);
+      });
+
+      it("releases its locks in a session without foreign key checks", async () => {
+        await db.run(...ITEMS);
+        await db.guard("items");
+        const single = connect(db.name, { connectionLimit: 1 });
+        await single.pool.query("set foreign_key_checks = 0, sql_select_limit = 1");
+        for (const verdict of ["commit", "abort"] as const) {
+          await single.prepare(verdict, "update items set n = n + 1");
+          await single.undo.finish(verdict, verdict);
+          expect(await db.leftovers()).toEqual([]);
+        }
+        expect(await db.rows("select n from items")).toEqual([[11], [21]]);
+        expect(await single.rows("select @@foreign_key_checks + 0, @quorate_branch")).toEqual([
+          [0, null],
+        ]);
+      });
+
+      it("undoes a branch once, and cannot begin one that was already aborted", async () => {
+        const values = Array.from({ length: 1_001 }, (_, at) => `(${at + 3}, 0, '')`);
+        await db.run(...ITEMS);
+        await db.guard("items");
+        const before = await db.dump("items");
+        await db.prepare(
+          "early",
+          "update items set n = 0",
+          `insert into items values ${values.join()}`,
+        );
+        await Promise.all([db.abort("early"), db.abort("early")]);
+        expect(await db.dump("items")).toEqual(before);
+        await db.abort("late");
+        await expect(db.undo.begin("late")).rejects.toThrow("Duplicate entry");
+      });
+    });
+
+    describe("foreign keys", () => {
+      it.each(["restrict", "cascade", "set null"])(
+        "never changes another writer's row under a new parent: on delete %s",
+        async (rule) => {
+          const other = await createDatabase();
+          await db.run(...FOLDERS);
+          await db.guard("folders");
+          await db.prepare("new", "insert into folders values (2, 2)");
+          for (const place of [db, other]) {
+            await place.run(
+              `create table files (id int primary key, folder int,
+                 constraint filed foreign key (folder) references ${db.name}.folders (id)
+                 on delete ${rule})`,
+              "insert into files values (1, 2)",
+            );
+          }
+          for (const place of [db, other]) {
+            await expect(db.abort("new")).rejects.toMatchObject(
+              unsuitable(/insert of the row "id=2" in "folders": rows of ".*files" refer to it/),
+            );
+            expect(await place.rows("select * from files")).toEqual([[1, 2]]);
+            await place.run("update files set folder = 1");
+          }
+          await db.abort("new");
+          expect(await db.rows("select id from folders")).toEqual([[1]]);
         },
-      });
-      await tx.start();
-      const outcome = await tx.run(async ({ shop }) => {
-        const [added] = await shop.query<ResultSetHeader>(
-          "insert into things (id, size) values (900, 1)",
-        );
-        const [next] = await shop.query<ResultSetHeader>(
-          "insert into things (size) values (1), (2)",
-        );
-        const [last] = await shop.query<RowDataPacket[]>("select last_insert_id() as id");
-        return [added.affectedRows, next.affectedRows, next.insertId, last[0]!["id"]];
-      });
-      expect(outcome).toMatchObject({ kind: "committed", value: [1, 2, 901, 901] });
-    });
-
-    it("is no longer begun once it was undone, and is undone once", async () => {
-      const shop = mysqlUndo(pool);
-      const before = await dump();
-      await promised("early", ["update people set name = concat(name, '!')"]);
-      await Promise.all([shop.finish("early", "abort"), shop.finish("early", "abort")]);
-      expect(await dump()).toEqual(before);
-      await shop.finish("late", "abort");
-      await expect(shop.begin("late")).rejects.toThrow("Duplicate entry");
-    });
-
-    it("promises nothing for a table without triggers, or with other columns than they know", async () => {
-      await pool.query(
-        "create table notes (id int primary key, p int, foreign key (p) references people (id))",
       );
-      await promised("parent", [
-        "update people set name = 'p'",
-        "delete from things where owner = 7",
-        "delete from people where id = 7",
-      ]);
-      await mysqlUndo(pool).finish("parent", "abort");
-      const undone = () => promised("unguarded", ["insert into notes (id) values (1)"]);
-      await expect(undone()).rejects.toThrow("notes: not under triggers");
-      await mysqlUndo(pool).guard("notes");
-      await undone();
-      await mysqlUndo(pool).finish("unguarded", "abort");
-      await pool.query("alter table notes add price decimal(9, 2)");
-      await expect(undone()).rejects.toThrow("notes: not under triggers, or not as it is now");
-      await mysqlUndo(pool).guard("notes");
-      await undone();
-      await pool.query("alter table notes modify price decimal(9, 4)");
-      await expect(mysqlUndo(pool).guard("notes")).rejects.toThrow("is not decided yet");
-      await mysqlUndo(pool).finish("unguarded", "commit");
-      await mysqlUndo(pool).guard("notes");
-      await promised("reading", ["select * from codes", "update notes set price = 1.2345"]);
-      await mysqlUndo(pool).finish("reading", "abort");
-      expect((await pool.query("select * from notes"))[0]).toEqual([
-        { id: 1, p: null, price: null },
-      ]);
+
+      it("never cascades a restored key to another writer's row", async () => {
+        await db.run(...FOLDERS);
+        await db.guard("folders");
+        await db.prepare("recoded", "update folders set code = 9");
+        await db.run(
+          `create table files (id int primary key, code int,
+             foreign key (code) references folders (code) on update cascade)`,
+          "insert into files values (1, 9)",
+        );
+        await expect(db.abort("recoded")).rejects.toMatchObject(unsuitable("refer to it"));
+        expect(await db.rows("select * from files")).toEqual([[1, 9]]);
+      });
+
+      it("rejects a write that reaches a cascade added after guard", async () => {
+        const other = await createDatabase();
+        const cascade = `add constraint filed foreign key (folder)
+          references ${db.name}.folders (id) on delete cascade`;
+        await db.run(...FOLDERS);
+        for (const place of [db, other]) {
+          await place.run(
+            "create table files (id int primary key, folder int)",
+            "insert into files values (1, 1)",
+          );
+        }
+        await db.guard("folders", "files");
+        await db.prepare("before", "delete from files", "delete from folders");
+        await db.abort("before");
+        for (const place of [db, other]) {
+          await place.run(`alter table files ${cascade}`);
+          await expect(db.prepare("after", "delete from folders")).rejects.toMatchObject(
+            unsuitable(place === db ? "change them to RESTRICT" : "outside the pool's database"),
+          );
+          expect(await place.rows("select * from files")).toEqual([[1, 1]]);
+          await place.run("alter table files drop foreign key filed");
+        }
+      });
+
+      it("undoes rows that refer to themselves, and writes without foreign key checks", async () => {
+        await db.run(
+          `create table nodes (id int primary key, up int not null,
+             foreign key (up) references nodes (id))`,
+          "insert into nodes values (1, 1), (2, 1)",
+        );
+        await db.guard("nodes");
+        await db.prepare(
+          "loops",
+          "insert into nodes values (3, 3)",
+          "set foreign_key_checks = 0",
+          "insert into nodes values (4, 5), (5, 4)",
+          "delete from nodes where id <= 2",
+          "set foreign_key_checks = 1",
+        );
+        await db.run("insert into nodes values (9, 3)");
+        await expect(db.abort("loops")).rejects.toMatchObject(unsuitable('"id=3"'));
+        await db.run("delete from nodes where id = 9");
+        await db.abort("loops");
+        expect(await db.rows("select * from nodes order by id")).toEqual([
+          [1, 1],
+          [2, 1],
+        ]);
+      });
+
+      it("does not restore a row whose parent another writer has deleted", async () => {
+        await db.run(
+          ...FOLDERS,
+          `create table files (id int primary key, folder int,
+             foreign key (folder) references folders (id))`,
+          "insert into files values (7, 1)",
+        );
+        await db.guard("files");
+        await db.prepare("gone", "delete from files");
+        await db.run("delete from folders");
+        await expect(db.abort("gone")).rejects.toMatchObject(
+          unsuitable(/"id=7" in "files": the row of "folders" .* insert that row/),
+        );
+        await db.run(FOLDERS[1]!);
+        await db.abort("gone");
+        expect(await db.rows("select * from files")).toEqual([[7, 1]]);
+      });
     });
 
-    it.each([
-      ["parents (id int primary key)", "it is no table", "gone"],
-      ["keyless (id int)", "no primary key"],
-      ["other_engine (id int primary key) engine = MyISAM", "its engine is MyISAM"],
-      [
-        "children (id int primary key, foreign key (id) references people (id) on delete cascade)",
-        "let them restrict",
-      ],
-      [
-        "clearing (id int primary key, p int, foreign key (p) references people (id) on update set null)",
-        "let them restrict",
-        "people",
-      ],
-      [`long_${"g".repeat(40)} (id int primary key)`, "its name must match"],
-    ])(
-      "refuses a table whose writes it could not undo: %s",
-      async (definition, reason, guarded) => {
-        const [name] = definition.split(" ") as [string];
-        await pool.query(`create table ${definition}`);
-        await expect(mysqlUndo(pool).guard(guarded ?? name)).rejects.toMatchObject({
-          ...{ code: "unsuitable", message: expect.stringContaining(reason) },
-        });
-        await pool.query(`drop table ${name}`);
-      },
-    );
+    describe("changes between a write and its undo", () => {
+      beforeEach(async () => {
+        await db.run(...ITEMS);
+        await db.guard("items");
+        await db.prepare(
+          "open",
+          "update items set n = 11 where id = 1",
+          "delete from items where id = 2",
+          "insert into items values (3, 30, 'three')",
+        );
+      });
 
-    it("refuses a table with triggers of its own, which would act again when it is undone", async () => {
-      await pool.query("create table acting (id int primary key)");
-      await pool.query(
-        "create trigger act before insert on acting for each row set new.id = new.id + 1",
+      it("restores the remaining columns after one was dropped", async () => {
+        await db.run("alter table items drop note");
+        await db.abort("open");
+        expect(await db.rows("select * from items")).toEqual([
+          [1, 10],
+          [2, 20],
+        ]);
+      });
+
+      it("retains locks and images while the table is guarded again, twice", async () => {
+        await db.run("alter table items add a int first");
+        await db.guard("items");
+        await db.prepare("second", "insert into items values (4, 4, 4, 'four')");
+        await db.run("alter table items drop note", ...(await db.undo.guardSql("items")));
+        await db.guard("items");
+        await expect(db.run("delete from items where id = 1")).rejects.toMatchObject(LOCKED);
+        await db.abort("open");
+        await db.abort("second");
+        expect(await db.rows("select * from items")).toEqual([
+          [null, 1, 10],
+          [null, 2, 20],
+        ]);
+      });
+
+      it.each([
+        {
+          change: "alter table items rename column note to text",
+          report: /"id=2" in "items": .* lost the columns "note" and gained "text"/,
+          repair: "alter table quorate_undo_items rename column note to text",
+        },
+        {
+          change: "alter table items rename column id to item",
+          report: /"id=3" in "items": .* rename or drop the same columns in "quorate_undo_items"/,
+          repair: "alter table quorate_undo_items rename column id to item",
+        },
+        {
+          change: "alter table items drop primary key",
+          report: /primary key was dropped/,
+          repair: "alter table items add primary key (id)",
+        },
+        {
+          change: "alter table items modify note enum('one', 'three')",
+          report: /"id=2" in "items": the table can no longer store/,
+          repair: "alter table items modify note text",
+        },
+        {
+          change: "alter table items add constraint large check (n > 10)",
+          report: /"id=1" in "items": the server rejected it with .*large/,
+          repair: "alter table items drop constraint large",
+        },
+        {
+          change: "rename table items to wares",
+          report: /"items": the table was dropped or renamed/,
+          repair: "rename table wares to items",
+        },
+        {
+          change: "create trigger bump before insert on items for each row set @n = new.n",
+          report: /"id=2" in "items": the undo would fire other triggers; drop "bump"/,
+          repair: "drop trigger bump",
+        },
+      ])("stops and reports until it is repaired: $change", async ({ change, report, repair }) => {
+        await db.run(change);
+        await expect(db.abort("open")).rejects.toMatchObject(unsuitable(report));
+        await db.run(repair);
+        await db.abort("open");
+        expect(await db.rows("select * from items")).toEqual([
+          [1, 10, "one"],
+          [2, 20, "two"],
+        ]);
+      });
+
+      it("changes nothing if a row was written without the triggers", async () => {
+        await db.run("set @quorate_branch = 'undo'", "update items set note = 'ONE' where id = 1");
+        const before = await db.dump("items");
+        await expect(db.abort("open")).rejects.toMatchObject(
+          unsuitable(/update of the row "id=1" in "items": the row was changed .* force/),
+        );
+        expect(await db.dump("items")).toEqual(before);
+        await db.undo.finish("open", "commit");
+        expect(await db.leftovers()).toEqual([]);
+      });
+    });
+
+    describe("writes that could not be undone", () => {
+      it.each([
+        ["alter table items add extra int", "has changed since"],
+        ["alter table items modify n bigint", "has changed since"],
+        ["alter table items modify code int null", "has changed since"],
+        ["alter table items add unique (n)", "has changed since"],
+        ["drop trigger quorate_items_delete", "is not guarded"],
+        ["create trigger own after delete on items for each row set @n = 1", "other triggers"],
+        ["alter table items engine = MyISAM", "its engine is MyISAM"],
+      ])("rejects a branch after: %s", async (change, reason) => {
+        const write = "update items set n = n + id";
+        await db.run(...ITEMS, "alter table items add code int not null default 0");
+        await db.guard("items");
+        await db.prepare("before", write);
+        await db.abort("before");
+        await db.run(change);
+        await expect(db.prepare("after", write)).rejects.toMatchObject(unsuitable(reason));
+        expect(await db.leftovers()).toEqual([]);
+      });
+
+      it("rejects a branch that writes an unguarded table or disables the triggers", async () => {
+        await db.run(...ITEMS, ...FOLDERS);
+        await db.guard("items");
+        const before = await db.dump("items", "folders");
+        await expect(db.prepare("a", "update low_priority folders set code = 2")).rejects.toThrow(
+          'call guard("folders")',
+        );
+        await expect(
+          db.prepare("b", "set @quorate_branch = null", "delete from items"),
+        ).rejects.toThrow("has changed @quorate_branch");
+        expect(await db.dump("items", "folders")).toEqual(before);
+        await db.prepare("reader", "select * from folders");
+      });
+
+      it.each([
+        ["table other (id int primary key)", "no such table"],
+        ["view subject as select 1 as id", "its type is VIEW"],
+        ["table subject (id int)", "no primary key"],
+        ["table subject (id int primary key) engine = MyISAM", "its engine is MyISAM"],
+        ["table subject (id int primary key, quorate_side int)", "are reserved"],
+        [
+          `table subject (id int primary key, up int,
+             foreign key (up) references subject (id) on delete set null)`,
+          "change them to RESTRICT",
+        ],
+      ])("guard rejects: create %s", async (definition, reason) => {
+        await db.run(`create ${definition}`);
+        await expect(db.undo.guard("subject")).rejects.toMatchObject(unsuitable(reason));
+        await expect(db.undo.guardSql("subject")).rejects.toMatchObject(unsuitable(reason));
+      });
+    });
+
+    it("guards tables whose names are long or differ only in case", async () => {
+      const names = ["a".repeat(63) + "1", "a".repeat(63) + "2", "Twin", "twin"];
+      await db.run(...names.map((name, at) => `create table ${name} (id${at} int primary key)`));
+      await db.guard(...names);
+      await db.prepare("all", ...names.map((name) => `insert into ${name} values (1)`));
+      await db.abort("all");
+      expect(await db.dump(...names)).toEqual([]);
+      await expect(db.undo.guard(7 as never)).rejects.toMatchObject({ code: "invalid-option" });
+    });
+
+    describe("without DDL privileges", () => {
+      const DML = "select, insert, update, delete";
+
+      it("runs on the schema and the guard SQL of a migration", async () => {
+        await db.run(...ITEMS, ...FOLDERS);
+        const app = await connectWith(`${DML}, execute`);
+        await expect(app.undo.check()).rejects.toMatchObject(
+          unsuitable("quorate-transactions schema"),
+        );
+        const statements = await app.undo.guardSql("items");
+        expect(await db.ownTables()).toEqual([]);
+        await db.run(MYSQL_ACTIONS_TABLE, ...MYSQL_UNDO_SCHEMA, ...statements, ...statements);
+        expect(await db.ownTables()).toHaveLength(4);
+
+        await app.undo.check();
+        await app.guard("items");
+        await expect(app.guard("folders")).rejects.toMatchObject(unsuitable('guardSql("folders")'));
+        const before = await db.dump("items");
+        await app.prepare("app", "update items set n = 0");
+        await app.abort("app");
+        expect(await db.dump("items")).toEqual(before);
+      });
+
+      it.each([`${DML}, execute`, `${DML}, trigger`])(
+        "never cascades into a database that the user cannot see: %s",
+        async (privileges) => {
+          const hidden = await createDatabase();
+          await db.run(...FOLDERS);
+          await db.guard("folders");
+          const app = await connectWith(privileges);
+          await app.undo.check();
+          await app.prepare("new", "insert into folders values (2, 2)");
+          await hidden.run(
+            `create table files (id int primary key, folder int,
+               foreign key (folder) references ${db.name}.folders (id) on delete cascade)`,
+            "insert into files values (1, 2)",
+          );
+          await expect(app.abort("new")).rejects.toMatchObject(unsuitable("files"));
+          expect(await hidden.rows("select * from files")).toEqual([[1, 2]]);
+          await hidden.run("drop table files");
+          await app.abort("new");
+        },
       );
-      await expect(mysqlUndo(pool).guard("acting")).rejects.toThrow("other triggers");
     });
 
-    it("waits for a person when somebody has passed by its triggers", async () => {
-      await promised("bypassed", ["update people set name = 'ours' where id = 1"]);
-      const connection = await pool.getConnection();
-      await connection.query("set @quorate_branch = 'undo'");
-      await connection.query("update people set name = 'OURS' where id = 1");
-      connection.destroy();
-      const undoing = mysqlUndo(pool).finish("bypassed", "abort");
-      await expect(undoing).rejects.toThrow("has changed past its triggers");
-      await mysqlUndo(pool).finish("bypassed", "commit");
-    });
-
-    it("as part of a transaction it leaves nothing behind, with its decision beside it or elsewhere", async () => {
-      for (const place of [pool, other]) {
+    it("returns the same results as without triggers, and leaves nothing behind", async () => {
+      await db.run("create table notes (id int auto_increment primary key, n int)");
+      await db.guard("notes");
+      for (const [at, { pool }] of [db, await createDatabase()].entries()) {
         await using tx = createTransactions({
-          ...{ name: "undo", decisions: mysqlDecisions(place) },
-          participants: { shop: mysqlUndo(pool) },
+          name: "shop",
+          decisions: mysqlDecisions(pool),
+          participants: { shop: db.undo },
         });
         await tx.start();
-        const write = (text: string) =>
-          tx.run(async ({ shop }) => {
-            await shop.query("update people set name = ? where id = 1", [text]);
-            if (text === "no") throw new Error("no");
-          });
-        expect((await write("done")).kind).toBe("committed");
-        expect((await write("no")).kind).toBe("rejected");
-        const [rows] = await pool.query("select name from people where id = 1");
-        expect(rows).toEqual([{ name: "done" }]);
-        expect(await left()).toEqual([0, 0, 0, 0, 0, 0]);
+        const outcome = await tx.run(async ({ shop }) => {
+          const [added] = await shop.query<ResultSetHeader>(
+            "insert into notes (n) values (1), (2)",
+          );
+          const [last] = await shop.query<RowDataPacket[]>("select last_insert_id() as id");
+          return [added.affectedRows, added.insertId, last[0]?.["id"]];
+        });
+        expect(outcome).toMatchObject({ kind: "committed", value: [2, 2 * at + 1, 2 * at + 1] });
+        const rejected = await tx.run(async ({ shop }) => {
+          await shop.query("delete from notes");
+          throw new Error("declined");
+        });
+        expect(rejected.kind).toBe("rejected");
+        expect(await db.rows("select id from notes")).toHaveLength(2 * at + 2);
+        expect(await db.leftovers()).toEqual([]);
       }
     });
   });

@@ -1,22 +1,14 @@
-import type { Verdict } from "../core/coordinator.ts";
-import type { Branch, Participant } from "../participant.ts";
-import { TransactionsError } from "../transactions-error.ts";
+import { is } from "@quorate/runtime/options";
+import type { Participant } from "../participant.ts";
+import { TransactionsError, validate } from "../transactions-error.ts";
+import { Catalog, type Db, printed, quoted, writtenTables } from "./catalog.ts";
 import { check } from "./check.ts";
+import { isOwnName } from "./guard-sql.ts";
+import { guardSql, guardTable, requireGuarded } from "./guard.ts";
+import { actionsInDoubt } from "./mysql-actions.ts";
+import { handleIn, LOCAL, MysqlBranch } from "./mysql-branch.ts";
 import {
-  columnsOf,
-  type Db,
-  EXACT_MODE,
-  guardTable,
-  imagesOf,
-  isGuarded,
-  keyOf,
-  OWN_MODE,
-  quoted,
-  startUndo,
-} from "./guard.ts";
-import { actionsInDoubt, startActions, triedIn } from "./mysql-actions.ts";
-import { handleIn, inTransaction, LOCAL, MysqlBranch } from "./mysql-branch.ts";
-import {
+  isConflict,
   type MysqlConnection,
   type MysqlHandle,
   type MysqlPool,
@@ -24,210 +16,145 @@ import {
   requirePool,
   rowsOf,
 } from "./mysql-client.ts";
-import { withConnection } from "./mysql-connections.ts";
+import { connectionsOf, withConnection } from "./mysql-connections.ts";
+import { commitBranch, undoBranch } from "./undo-finish.ts";
+import { hiddenLocks, startUndo } from "./undo-schema.ts";
 
-/** A database whose tables are under triggers. */
+/** A MySQL or MariaDB participant that rolls back from an undo log. */
 export interface MysqlUndo<Query, Execute> extends Participant<MysqlHandle<Query, Execute>> {
   /**
-   * Puts a table under them, and again when its columns have changed. It needs a primary key.
+   * Installs the triggers that lock and record a table's written rows. Call it for each table that
+   * transactions write, and again after the table's columns or unique keys have changed. If the
+   * triggers are current, it changes nothing and needs no DDL privilege.
    *
-   * @param table by its name, in the database of the pool
-   * @throws {TransactionsError} `unsuitable`.
+   * @param table The unquoted name of an InnoDB table with a primary key, in the pool's database.
+   * @throws {TransactionsError} `unsuitable` if writes to the table could not be undone.
    */
   guard(table: string): Promise<void>;
+  /**
+   * Returns statements with the effect of `guard`, for a migration. Reads the table's current
+   * definition and changes nothing. Run the statements one at a time on one connection, after
+   * `MYSQL_UNDO_SCHEMA`.
+   *
+   * @throws {TransactionsError} `unsuitable` if writes to the table could not be undone.
+   */
+  guardSql(table: string): Promise<readonly string[]>;
 }
 
 /**
- * A MySQL or MariaDB database whose transactions commit at once, and are undone by what triggers have kept, if the whole
- * is rolled back. No connection waits for the others, and no XA is needed. Others read what is not decided yet; what
- * they write to the same rows is refused.
+ * Creates a MySQL or MariaDB participant that needs no XA. Preparing a branch commits it, with an
+ * undo log that restores its rows if the transaction aborts. Until the decision, other sessions can
+ * read those rows, and their writes to them fail with `ER_LOCK_WAIT_TIMEOUT`.
+ *
+ * @param pool A pool of `mysql2/promise`.
  */
 export function mysqlUndo<Query, Execute>(
   pool: MysqlPool<Query, Execute>,
 ): MysqlUndo<Query, Execute> {
   requirePool(pool, "mysqlUndo()");
-  const guarded: Definitions = new Map();
+  const catalog = new Catalog();
+  const verifier = new WriteVerifier(catalog);
+  const start = async (connection: MysqlConnection): Promise<void> => {
+    await check(connection);
+    await startUndo(connection, catalog);
+  };
   return {
     check: () => withConnection(pool, "control", start),
-    guard: (table) =>
-      withConnection(pool, "completion", async (connection) => {
+    guard: async (table) => {
+      validate.argument("table", table, is.nonEmptyString);
+      await withConnection(pool, "completion", async (connection) => {
         await start(connection);
-        await guardTable(connection, table);
-      }),
-    begin: (name, isLast) => UndoBranch.of(pool, name, guarded, isLast),
+        await guardTable(connection, catalog, table);
+      });
+    },
+    guardSql: async (table) => {
+      validate.argument("table", table, is.nonEmptyString);
+      return withConnection(pool, "control", (connection) => guardSql(connection, catalog, table));
+    },
+    begin: async (name, isLast, signal) => {
+      const statements = { ...LOCAL, end: "set @quorate_branch = null" };
+      const branch = await UndoBranch.begin(pool, async () => statements, signal);
+      // A branch that commits together with the decision is never undone.
+      if (!isLast?.(branch)) await branch.record(name, verifier);
+      return branch;
+    },
     handle: handleIn<Query, Execute>,
-    finish: (name, as) => finish(pool, name, as),
+    finish: (name, as) =>
+      as === "commit" ? commitBranch(pool, name) : undoBranch(pool, catalog, name),
     inDoubt: (prefix) => actionsInDoubt(pool, prefix),
+    isConflict,
   };
 }
 
-/** With all that hangs on it. */
-const FORGET = "delete from quorate_actions where branch = ?";
-
-/**
- * The tables that this session may have written, by the locks that it has, and whether triggers have kept something.
- * Each kind of server runs its own part of this.
- */
-const WRITTEN = `select distinct l.name, l.db = database() as is_here, exists (
-    select 1 from quorate_undo where branch = @quorate_branch and relation = l.name and l.db = database()
-  ) as is_kept
-  from (select
-    /*M! table_schema as db, table_name as name from information_schema.metadata_lock_info
-         where thread_id = connection_id() and lock_mode = 'MDL_SHARED_WRITE' */
-    /*!80016 object_schema as db, object_name as name from performance_schema.metadata_locks
-         where owner_thread_id = ps_current_thread_id() and lock_type = 'SHARED_WRITE' */
-  ) l where left(l.name, 8) <> 'quorate_'`;
-
-/** How tables were defined when they were found to be under triggers, by their names: to ask that again takes long. */
-type Definitions = Map<string, string>;
-
-/** Its promise is a commit, with what it takes to undo that. */
+/** A local transaction that is prepared by committing it together with its undo log. */
 class UndoBranch extends MysqlBranch {
-  #guarded: Definitions = new Map();
+  #verify: (() => Promise<void>) | undefined;
 
-  static async of(
-    pool: MysqlPool,
-    name: string,
-    guarded: Definitions,
-    isLast?: (branch: Branch) => boolean,
-  ): Promise<UndoBranch> {
-    const branch = await UndoBranch.begin(pool, async () => {
-      return { ...LOCAL, end: "set @quorate_branch = null" };
+  /** Makes the triggers record this branch's writes. */
+  async record(name: string, verifier: WriteVerifier): Promise<void> {
+    const db: MysqlConnection = handleIn((work) => work(this));
+    const actions = connectionsOf(this.pool).table("quorate_actions");
+    this.#verify = () => verifier.verify(db, name);
+    await this.#rollbackOnError(async () => {
+      await db.query("set @quorate_branch = ?", [name]);
+      // Fails with a duplicate key if recovery has already aborted this branch.
+      await db.query(
+        `insert into ${actions} (branch, action, tried_ms) values (?, 'undo', ${NOW_MS})`,
+        [name],
+      );
     });
-    // What commits with the decision is never undone: the triggers have nothing to keep.
-    if (isLast?.(branch)) return branch;
-    branch.#guarded = guarded;
-    try {
-      await branch.run("query", ["set @quorate_branch = ?", [name]]);
-      // Refuses to go on when somebody has undone this branch before it was there.
-      const insert = `insert into quorate_actions (branch, action, tried_ms) values (?, 'undo', ${NOW_MS})`;
-      await branch.run("query", [insert, [name]]);
-    } catch (error) {
-      await branch.rollback();
-      throw error;
-    }
-    return branch;
   }
 
   override async prepare(): Promise<void> {
+    if (this.#verify) await this.#rollbackOnError(this.#verify);
+    await super.prepare();
+  }
+
+  async #rollbackOnError(work: () => Promise<void>): Promise<void> {
     try {
-      await this.#requireTriggers();
+      await work();
     } catch (error) {
       await this.rollback();
       throw error;
     }
-    await super.prepare();
+  }
+}
+
+/** Rejects a branch whose undo log may be incomplete. */
+class WriteVerifier {
+  readonly #catalog: Catalog;
+  /** Each table's definition when it last passed `requireGuarded`, which is slow. */
+  readonly #verified = new Map<string, string>();
+
+  constructor(catalog: Catalog) {
+    this.#catalog = catalog;
   }
 
-  async #requireTriggers(): Promise<void> {
-    const db = handleIn((work) => work(this)) as unknown as Db;
-    for (const { name, is_here: isHere, is_kept: isKept } of await rowsOf(db, WRITTEN)) {
-      const table = String(name);
-      const definition = Number(isKept) === 1 ? await definitionOf(db, table) : undefined;
-      if (definition !== undefined && this.#guarded.get(table) === definition) continue;
-      if (Number(isHere) !== 1 || !(await isGuarded(db, table))) {
-        const message = `${table}: not under triggers, or not as it is now, and so cannot be undone`;
+  /** @throws {TransactionsError} `unsuitable`. */
+  async verify(db: Db, name: string): Promise<void> {
+    const { tables, branch } = await writtenTables(db);
+    // The branch has written at least `quorate_actions`.
+    if (tables.length === 0) throw hiddenLocks("the server reports no metadata locks");
+    if (branch !== name) {
+      const message = "the transaction has changed @quorate_branch, so its writes cannot be undone";
+      throw new TransactionsError("unsuitable", message);
+    }
+    for (const written of tables) {
+      if (!written.isLocal) {
+        const reason = "it is outside the pool's database; give that database its own participant";
+        const message = `cannot undo writes to ${printed(written)}: ${reason}`;
         throw new TransactionsError("unsuitable", message);
       }
-      if (definition !== undefined) this.#guarded.set(table, definition);
+      if (!isOwnName(written.table)) await this.#verifyTable(db, written.table);
     }
   }
-}
 
-/** Of a table, and of that where its rows are kept. */
-async function definitionOf(db: Db, table: string): Promise<string> {
-  const [own] = await rowsOf(db, `show create table ${quoted(table)}`);
-  const [kept] = await rowsOf(db, `show create table ${imagesOf(table)}`);
-  return JSON.stringify([own, kept]).replaceAll(/ AUTO_INCREMENT=\d+/g, "");
-}
-
-async function start(connection: MysqlConnection): Promise<void> {
-  await check(connection);
-  await startActions(connection);
-  await startUndo(connection);
-  await rowsOf(connection, WRITTEN).catch((error: Error) => {
-    const message = `it cannot be seen which tables a transaction writes (${error.message})`;
-    const todo =
-      "in MariaDB, install soname 'metadata_lock_info'; in MySQL, grant select on performance_schema.*";
-    throw new TransactionsError("unsuitable", `${message}: ${todo}`);
-  });
-}
-
-/** In one transaction: so once, however often it is called. */
-async function finish(pool: MysqlPool, name: string, as: Verdict): Promise<void> {
-  if (as === "commit") {
-    await withConnection(pool, "control", (connection) => connection.query(FORGET, [name]));
-    return;
+  async #verifyTable(db: Db, table: string): Promise<void> {
+    const created = JSON.stringify(await rowsOf(db, `show create table ${quoted(table)}`));
+    const triggers = JSON.stringify(await this.#catalog.triggers(db, table));
+    const definition = created.replace(/ AUTO_INCREMENT=\d+/, "") + triggers;
+    if (this.#verified.get(table) === definition) return;
+    await requireGuarded(db, this.#catalog, table);
+    this.#verified.set(table, definition);
   }
-  await inTransaction(
-    pool,
-    async (db) => {
-      if (!(await triedIn(pool).lock(db, name, as))) return;
-      const tables = new Map<string, Written>();
-      const steps = "select * from quorate_undo where branch = ? order by number desc";
-      for (const { number, relation, kind } of await rowsOf(db, steps, [name])) {
-        const table = String(relation);
-        const written = tables.get(table) ?? (await writtenTable(db, table));
-        tables.set(table, written);
-        await undo(db, written, Number(number), String(kind));
-      }
-      await db.query(FORGET, [name]);
-    },
-    "completion",
-    undefined,
-    async (connection) => {
-      await connection.query(EXACT_MODE);
-      await connection.query("set @quorate_branch = 'undo'"); // the triggers keep nothing of this
-      return { ...LOCAL, end: OWN_MODE };
-    },
-  );
-}
-
-/** A table, with the names of its columns as SQL has them. */
-interface Written {
-  readonly table: string;
-  readonly columns: readonly string[];
-  readonly key: readonly string[];
-}
-
-async function writtenTable(db: Db, table: string): Promise<Written> {
-  const columns = (await columnsOf(db, table)).map(({ name }) => quoted(name));
-  return { table, columns, key: (await keyOf(db, table)).map(quoted) };
-}
-
-/** One write of a row. They are undone from the last to the first, so each finds what it has left. */
-async function undo(db: Db, written: Written, number: number, kind: string): Promise<void> {
-  const { table, columns, key } = written;
-  const row = `${quoted(table)} t`;
-  const image = (side: string) =>
-    `${imagesOf(table)} ${side} on ${side}.quorate_number = ${number} and ${side}.quorate_side = '${side}'`;
-  const withKeyOf = (side: string) =>
-    `${image(side)} and ${key.map((name) => `t.${name} = ${side}.${name}`).join(" and ")}`;
-  // Texts that a collation takes for the same may differ.
-  const isAs = (side: string, name: string) =>
-    `t.${name} <=> ${side}.${name} and hex(t.${name}) <=> hex(${side}.${name})`;
-  const require = async (images: string, same: (name: string) => string): Promise<void> => {
-    const conditions = columns.map((name) => `(${same(name)})`).join(" and ");
-    const look = `select 1 from ${row} join ${images} where ${conditions} for update`;
-    if ((await rowsOf(db, look)).length === 1) return;
-    throw new Error(`a row of ${table} has changed past its triggers since it was written`);
-  };
-
-  if (kind === "insert") {
-    await require(withKeyOf("new"), (name) => isAs("new", name));
-    await db.query(`delete t from ${row} join ${withKeyOf("new")}`);
-    return;
-  }
-  if (kind === "update") {
-    const both = `${withKeyOf("new")} join ${image("old")}`;
-    // MariaDB tells triggers of a new `on update current_timestamp`, also when it has left the row as it was.
-    await require(both, (name) => `${isAs("new", name)} or ${isAs("old", name)}`);
-    const set = columns.map((name) => `t.${name} = old.${name}`).join(", ");
-    await db.query(`update ${row} join ${both} set ${set}`);
-  } else {
-    const all = columns.join(", ");
-    await db.query(`insert into ${quoted(table)} (${all})
-      select ${all} from ${imagesOf(table)} where quorate_number = ${number}`);
-  }
-  await require(withKeyOf("old"), (name) => isAs("old", name));
 }

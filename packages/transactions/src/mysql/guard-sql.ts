@@ -1,0 +1,178 @@
+/**
+ * Builds the triggers and the image table of a guarded table.
+ *
+ * An image is a row before (`old`) or after (`new`) a write. Images are stored in columns of the
+ * original types, because JSON would not restore `bit` and `float` values exactly.
+ *
+ * The triggers' text is a stored format: a table whose triggers differ from it in more than
+ * whitespace and case counts as not guarded.
+ */
+import { createHash } from "node:crypto";
+import {
+  type Column,
+  type KeyPart,
+  literal,
+  quoted,
+  type Table,
+  type Trigger,
+  writableColumns,
+} from "./catalog.ts";
+
+export type WriteKind = "insert" | "update" | "delete";
+export type Side = "old" | "new";
+
+/** The columns that precede the row's own in an image table. */
+export const IMAGE_KEY: readonly string[] = ["quorate_number", "quorate_side"];
+
+const SIDES = { insert: ["new"], update: ["old", "new"], delete: ["old"] } as const;
+/** A longer table name is shortened in derived names, which may have 64 characters. */
+const MAX_STEM_LENGTH = 40;
+
+/** Returns the name of the image table to which the triggers write. */
+export function imageTableOf(table: string): string {
+  return `quorate_undo_${stemOf(table)}`;
+}
+
+/** Returns how the names of replaced image tables start. They may still hold undecided writes. */
+export function archivePrefixOf(table: string): string {
+  return `quorate_old_${digestOf(table)}_`;
+}
+
+/** Returns whether a name is reserved for this package. */
+export function isOwnName(name: string): boolean {
+  return name.toLowerCase().startsWith("quorate_");
+}
+
+/** Returns the columns of an image table that hold the row. */
+export function imageColumnsOf(images: Table): readonly Column[] {
+  return images.columns.slice(IMAGE_KEY.length);
+}
+
+/** Returns whether `images` can hold any row of `table` unchanged. */
+export function fitsRows(images: Table | undefined, table: Table): boolean {
+  const stored = images ? imageColumnsOf(images) : [];
+  const columns = writableColumns(table);
+  const fits = (column: Column, image: Column | undefined): boolean =>
+    image?.name === column.name &&
+    hasSameType(image, column) &&
+    (image.isNullable || !column.isNullable);
+  return stored.length === columns.length && columns.every((each, at) => fits(each, stored[at]));
+}
+
+export function hasSameType(one: Column, other: Column): boolean {
+  return one.type === other.type && one.collation === other.collation;
+}
+
+/** Returns whether `found` contains the triggers that the table's columns and keys require. */
+export function hasCurrentTriggers(table: Table, found: readonly Trigger[]): boolean {
+  return triggersFor(table).every(({ name, body }) => {
+    const trigger = found.find((each) => each.name.toLowerCase() === name.toLowerCase());
+    return trigger && normalized(trigger.body ?? body) === normalized(body);
+  });
+}
+
+/**
+ * Returns the statements that create the image table. It is built under another name, so that an
+ * interrupted attempt leaves nothing half done.
+ *
+ * @param archive The new name for the existing image table, if there is one.
+ */
+export function imageTableSql(table: Table, archive: string | undefined): readonly string[] {
+  const images = quoted(imageTableOf(table.name));
+  const draft = `quorate_new_${digestOf(table.name)}`;
+  const columns = writableColumns(table).map(({ name }) => quoted(name));
+  return [
+    `drop table if exists ${draft}`,
+    `create table ${draft} (
+  quorate_number bigint, quorate_side enum('old', 'new'), primary key (quorate_number, quorate_side)
+) engine = InnoDB as select 0 as quorate_number, 'old' as quorate_side, ${columns.join(", ")}
+  from ${quoted(table.name)} where false`,
+    `alter table ${draft}
+  add foreign key (quorate_number) references quorate_undo (number) on delete cascade`,
+    `rename table ${archive ? `${images} to ${archive}, ` : ""}${draft} to ${images}`,
+  ];
+}
+
+/** Returns the statements that replace this package's triggers among `found`. */
+export function triggerSql(table: Table, found: readonly Trigger[]): readonly string[] {
+  const wanted = triggersFor(table);
+  const names = new Set([...found, ...wanted].map(({ name }) => name).filter(isOwnName));
+  return [
+    ...[...names].map((name) => `drop trigger if exists ${quoted(name)}`),
+    ...wanted.map(
+      ({ name, event, body }) =>
+        `create trigger ${quoted(name)} after ${event} on ${quoted(table.name)} for each row ${body}`,
+    ),
+  ];
+}
+
+function triggersFor(table: Table): readonly Record<"name" | "event" | "body", string>[] {
+  const columns = writableColumns(table).map(({ name }) => quoted(name));
+  const images = quoted(imageTableOf(table.name));
+  return (["insert", "update", "delete"] as const).map((event) => {
+    const saves = SIDES[event].map((side) => {
+      const values = columns.map((column) => `${side}.${column}`).join(", ");
+      return `insert into ${images} values (last_insert_id(), '${side}', ${values});`;
+    });
+    const body = `begin
+      if not (@quorate_branch <=> 'undo') then
+        ${locksFor(table, event).join("\n")}
+        if @quorate_branch is not null then
+          insert into quorate_undo (branch, relation, kind)
+            values (@quorate_branch, ${literal(table.name)}, '${event}');
+          ${saves.join("\n")}
+        end if;
+      end if;
+    end`;
+    return { name: `quorate_${stemOf(table.name)}_${event}`, event, body };
+  });
+}
+
+/** Returns the calls that lock a row's primary key, and the unique values it takes or frees. */
+function locksFor(table: Table, event: WriteKind): readonly string[] {
+  return [...table.uniqueKeys].flatMap(([index, parts]) => {
+    const lock = (side: Side): string => lockCall(table.name, index, parts, side);
+    if (event === "insert") return [lock("new")];
+    if (event === "delete") return [lock("old")];
+    const same = parts.map(({ column }) => {
+      return `old.${quoted(column.name)} <=> new.${quoted(column.name)}`;
+    });
+    const ifChanged = `if not (${same.join(" and ")}) then`;
+    return index === "PRIMARY"
+      ? [lock("old"), `${ifChanged} ${lock("new")} end if;`]
+      : [`${ifChanged} ${lock("old")} ${lock("new")} end if;`];
+  });
+}
+
+function lockCall(table: string, index: string, parts: readonly KeyPart[], side: Side): string {
+  const values = parts.map(({ column, length }) => {
+    const value = `${side}.${quoted(column.name)}`;
+    return `hex(${canonical(column.dataType, length ? `left(${value}, ${length})` : value)})`;
+  });
+  // A unique key that contains a null conflicts with no other row.
+  const hasNoNull = parts.map(({ column }) => `${side}.${quoted(column.name)} is not null`);
+  const name = literal(table);
+  const key = `hex(${name}), '${Buffer.from(index).toString("hex")}', ${values.join(", ")}`;
+  const id = `unhex(sha2(concat_ws(' ', ${key}), 256))`;
+  return `if ${hasNoNull.join(" and ")} then call quorate_lock(${name}, ${id}); end if;`;
+}
+
+/** Maps all values that a unique key treats as equal to the same string, in any session. */
+function canonical(dataType: string, value: string): string {
+  if (/char|text/.test(dataType)) return `weight_string(rtrim(${value}))`;
+  if (/binary|blob/.test(dataType)) return value;
+  return dataType === "timestamp" ? `unix_timestamp(${value})` : `cast(${value} as char)`;
+}
+
+/** Dumps and migration tools change whitespace, and the catalog drops doubled backticks. */
+function normalized(body: string): string {
+  return body.replaceAll(/[\s`]/g, "").toLowerCase();
+}
+
+function stemOf(table: string): string {
+  return table.length <= MAX_STEM_LENGTH ? table : `${table.slice(0, 20)}_${digestOf(table)}`;
+}
+
+function digestOf(table: string): string {
+  return createHash("sha256").update(table).digest("hex").slice(0, 16);
+}
