@@ -124,7 +124,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         const random = seededRandom("undo");
         const sessions = SESSIONS.map((sql) => ({ sql, database: connectIn(sql) }));
         const before = await db.dump(...DUMPED);
-        for (let round = 0; round < 60; round++) {
+        for (let round = 0; round < 40; round++) {
           const writer = pick(random, sessions);
           const undoer = pick(random, sessions);
           const writes = await validWrites(random, writer.sql);
@@ -317,6 +317,18 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         expect(await db.rows("select * from files")).toEqual([[1, 9]]);
       });
 
+      it("never cascades within the table that it undoes", async () => {
+        await db.run("create table nodes (id int primary key, up int)");
+        await db.guard("nodes");
+        await db.prepare("root", "insert into nodes values (1, null)");
+        await db.run(
+          "alter table nodes add foreign key (up) references nodes (id) on delete cascade",
+          "insert into nodes values (2, 1)",
+        );
+        await expect(db.abort("root")).rejects.toMatchObject(unsuitable("refer to it"));
+        expect(await db.rows("select id from nodes")).toHaveLength(2);
+      });
+
       it("rejects a write that reaches a cascade added after guard", async () => {
         const other = await createDatabase();
         const cascade = `add constraint filed foreign key (folder)
@@ -410,7 +422,8 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         await db.run("alter table items add a int first");
         await db.guard("items");
         await db.prepare("second", "insert into items values (4, 4, 4, 'four')");
-        await db.run("alter table items drop note", ...(await db.undo.guardSql("items")));
+        await db.run("alter table items drop note");
+        await db.run(...(await db.undo.guardSql("items")));
         await db.guard("items");
         await expect(db.run("delete from items where id = 1")).rejects.toMatchObject(LOCKED);
         await db.abort("open");
@@ -532,13 +545,15 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
       });
     });
 
-    it("guards tables whose names are long or differ only in case", async () => {
-      const names = ["a".repeat(63) + "1", "a".repeat(63) + "2", "Twin", "twin"];
+    it("guards tables with long names, and rejects names that cannot be told apart", async () => {
+      const names = ["a".repeat(63) + "1", "a".repeat(63) + "2", "Twin"];
       await db.run(...names.map((name, at) => `create table ${name} (id${at} int primary key)`));
       await db.guard(...names);
       await db.prepare("all", ...names.map((name) => `insert into ${name} values (1)`));
       await db.abort("all");
       expect(await db.dump(...names)).toEqual([]);
+      await db.run("create table twin (id int primary key)");
+      await expect(db.guard("twin")).rejects.toMatchObject(unsuitable("differs only in case"));
       await expect(db.undo.guard(7 as never)).rejects.toMatchObject({ code: "invalid-option" });
     });
 

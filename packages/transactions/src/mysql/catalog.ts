@@ -1,5 +1,5 @@
 /** Reads table definitions and metadata locks from the server, for `mysqlUndo`. */
-import { type MysqlConnection, type Row, rowsOf } from "./mysql-client.ts";
+import { type MysqlConnection, NO_LIMIT, type Row, rowsOf } from "./mysql-client.ts";
 
 export type Db = Pick<MysqlConnection, "query">;
 
@@ -56,6 +56,8 @@ export interface ForeignKey {
   readonly cascades: boolean;
 }
 
+const SYSTEM_DATABASES = "('information_schema', 'mysql', 'performance_schema', 'sys')";
+
 /**
  * The server shows triggers only to users who may create them, and foreign keys only to users of
  * the child table. These queries therefore run in procedures with their definer's privileges.
@@ -74,8 +76,9 @@ const PRIVILEGED_QUERIES = {
     from information_schema.referential_constraints r join information_schema.key_column_usage k
       on k.table_schema = r.constraint_schema and k.table_name = r.table_name
         and k.constraint_name = r.constraint_name and k.referenced_table_name is not null
-    where r.constraint_schema = database() and r.table_name = ${table}
-      or r.unique_constraint_schema = database() and r.referenced_table_name = ${table}
+    where r.constraint_schema not in ${SYSTEM_DATABASES} and k.table_schema not in ${SYSTEM_DATABASES}
+      and (r.constraint_schema = database() and r.table_name = ${table}
+        or r.unique_constraint_schema = database() and r.referenced_table_name = ${table})
     order by k.ordinal_position`,
 };
 
@@ -97,9 +100,6 @@ const WRITE_LOCKS = `select distinct db, name, db = database() as is_local, @quo
     /*!80016 object_schema as db, object_name as name from performance_schema.metadata_locks
          where owner_thread_id = ps_current_thread_id() and left(lock_type, 12) = 'SHARED_WRITE' */
   ) locks`;
-
-/** Overrides the session's `sql_select_limit`. */
-const ALL_ROWS = "limit 1000000";
 
 /** Reads the triggers and foreign keys of one database, with the most privileges available. */
 export class Catalog {
@@ -163,7 +163,7 @@ export class Catalog {
     table: string,
   ): Promise<readonly Row[]> {
     if (!(await this.hasProcedures(db))) {
-      return rowsOf(db, `${PRIVILEGED_QUERIES[procedure](lookupName(table))} ${ALL_ROWS}`);
+      return rowsOf(db, `${PRIVILEGED_QUERIES[procedure](lookupName(table))} ${NO_LIMIT}`);
     }
     const [rows] = await rowsOf(db, `call ${procedure}(${lookupName(table)})`);
     return rows as unknown as readonly Row[];
@@ -183,7 +183,7 @@ export async function describeTable(db: Db, name: string): Promise<Table | undef
     db,
     `select column_name as name, data_type as data_type, column_type as type,
        collation_name as collation, is_nullable as nullable, generation_expression as expression
-     from information_schema.columns ${where} order by ordinal_position ${ALL_ROWS}`,
+     from information_schema.columns ${where} order by ordinal_position ${NO_LIMIT}`,
   );
   const columns = columnRows.map((row) => ({
     name: String(row["name"]),
@@ -197,7 +197,7 @@ export async function describeTable(db: Db, name: string): Promise<Table | undef
     db,
     `select index_name as key_name, column_name as name, sub_part as length
      from information_schema.statistics ${where} and non_unique = 0
-     order by index_name, seq_in_index ${ALL_ROWS}`,
+     order by index_name, seq_in_index ${NO_LIMIT}`,
   );
   const uniqueKeys = new Map<string, KeyPart[]>();
   const onExpressions: string[] = [];
@@ -218,12 +218,20 @@ export async function describeTable(db: Db, name: string): Promise<Table | undef
   };
 }
 
+/** Returns the table's CREATE TABLE statement without its auto-increment counter. This is fast. */
+export async function definitionOf(db: Db, table: string): Promise<string> {
+  const rows = await rowsOf(db, `show create table ${quoted(table)}`);
+  return Object.values(rows[0] ?? {})
+    .join(" ")
+    .replace(/ AUTO_INCREMENT=\d+/, "");
+}
+
 /** Lists the tables in the connection's database whose names start with `prefix`. */
 export async function tablesStartingWith(db: Db, prefix: string): Promise<readonly string[]> {
   const rows = await rowsOf(
     db,
     `select table_name as name from information_schema.tables
-     where table_schema = database() and left(table_name, ?) = ? ${ALL_ROWS}`,
+     where table_schema = database() and left(table_name, ?) = ? ${NO_LIMIT}`,
     [prefix.length, prefix],
   );
   return rows.map(({ name }) => String(name));
@@ -237,7 +245,7 @@ export async function tablesStartingWith(db: Db, prefix: string): Promise<readon
 export async function writtenTables(
   db: Db,
 ): Promise<{ readonly tables: readonly TableName[]; readonly branch: string | undefined }> {
-  const rows = await rowsOf(db, `${WRITE_LOCKS} ${ALL_ROWS}`);
+  const rows = await rowsOf(db, `${WRITE_LOCKS} ${NO_LIMIT}`);
   const tables = rows.map((row) => ({
     database: String(row["db"]),
     table: String(row["name"]),

@@ -126,8 +126,17 @@ async function inspect(
   const problems = problemsOf(table, triggers, foreignKeys);
   if (problems.length > 0) throw unsuitable(problems.join("; "));
   const images = await describeTable(db, imageTableOf(table.name));
+  if (!images && (await hasCaseTwin(db, imageTableOf(table.name)))) {
+    throw unsuitable("its name differs only in case from that of a guarded table; rename it");
+  }
   const isGuarded = fitsRows(images, table) && hasCurrentTriggers(table, triggers);
   return { table, images, triggers, isGuarded };
+}
+
+/** The names of constraints and triggers are case-insensitive, so they would collide. */
+async function hasCaseTwin(db: Db, images: string): Promise<boolean> {
+  const existing = await tablesStartingWith(db, imageTableOf(""));
+  return existing.some((name) => name.toLowerCase() === images.toLowerCase());
 }
 
 function problemsOf(

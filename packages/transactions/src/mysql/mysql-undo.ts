@@ -1,7 +1,7 @@
 import { is } from "@quorate/runtime/options";
 import type { Participant } from "../participant.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";
-import { Catalog, type Db, printed, quoted, writtenTables } from "./catalog.ts";
+import { Catalog, type Db, definitionOf, printed, writtenTables } from "./catalog.ts";
 import { check } from "./check.ts";
 import { isOwnName } from "./guard-sql.ts";
 import { guardSql, guardTable, requireGuarded } from "./guard.ts";
@@ -14,14 +14,15 @@ import {
   type MysqlPool,
   NOW_MS,
   requirePool,
-  rowsOf,
 } from "./mysql-client.ts";
 import { connectionsOf, withConnection } from "./mysql-connections.ts";
 import { commitBranch, undoBranch } from "./undo-finish.ts";
 import { hiddenLocks, startUndo } from "./undo-schema.ts";
 
 /** A MySQL or MariaDB participant that rolls back from an undo log. */
-export interface MysqlUndo<Query, Execute> extends Participant<MysqlHandle<Query, Execute>> {
+export interface MysqlUndo<Query, Execute, Pool = unknown> extends Participant<
+  MysqlHandle<Query, Execute> & Pool
+> {
   /**
    * Installs the triggers that lock and record a table's written rows. Call it for each table that
    * transactions write, and again after the table's columns or unique keys have changed. If the
@@ -46,11 +47,11 @@ export interface MysqlUndo<Query, Execute> extends Participant<MysqlHandle<Query
  * undo log that restores its rows if the transaction aborts. Until the decision, other sessions can
  * read those rows, and their writes to them fail with `ER_LOCK_WAIT_TIMEOUT`.
  *
- * @param pool A pool of `mysql2/promise`.
+ * @param pool A pool of `mysql2/promise`. The handle has the pool's type, so that ORMs accept it.
  */
-export function mysqlUndo<Query, Execute>(
-  pool: MysqlPool<Query, Execute>,
-): MysqlUndo<Query, Execute> {
+export function mysqlUndo<Query, Execute, Pool = unknown>(
+  pool: MysqlPool<Query, Execute> & Pool,
+): MysqlUndo<Query, Execute, Pool> {
   requirePool(pool, "mysqlUndo()");
   const catalog = new Catalog();
   const verifier = new WriteVerifier(catalog);
@@ -78,7 +79,7 @@ export function mysqlUndo<Query, Execute>(
       if (!isLast?.(branch)) await branch.record(name, verifier);
       return branch;
     },
-    handle: handleIn<Query, Execute>,
+    handle: (use) => handleIn(use) as MysqlHandle<Query, Execute> & Pool,
     finish: (name, as) =>
       as === "commit" ? commitBranch(pool, name) : undoBranch(pool, catalog, name),
     inDoubt: (prefix) => actionsInDoubt(pool, prefix),
@@ -150,9 +151,8 @@ class WriteVerifier {
   }
 
   async #verifyTable(db: Db, table: string): Promise<void> {
-    const created = JSON.stringify(await rowsOf(db, `show create table ${quoted(table)}`));
     const triggers = JSON.stringify(await this.#catalog.triggers(db, table));
-    const definition = created.replace(/ AUTO_INCREMENT=\d+/, "") + triggers;
+    const definition = (await definitionOf(db, table)) + triggers;
     if (this.#verified.get(table) === definition) return;
     await requireGuarded(db, this.#catalog, table);
     this.#verified.set(table, definition);

@@ -1,5 +1,14 @@
 /** Finishes a prepared branch of `mysqlUndo`: discards its undo log, or applies it. */
-import { type Catalog, type Db, isTable, printed, quoted, writtenTables } from "./catalog.ts";
+import { TransactionsError } from "../transactions-error.ts";
+import {
+  type Catalog,
+  type Db,
+  definitionOf,
+  isTable,
+  printed,
+  quoted,
+  writtenTables,
+} from "./catalog.ts";
 import { isOwnName, type WriteKind } from "./guard-sql.ts";
 import { triedIn } from "./mysql-actions.ts";
 import { type MysqlPool, rowsOf } from "./mysql-client.ts";
@@ -29,9 +38,9 @@ export async function undoBranch(pool: MysqlPool, catalog: Catalog, name: string
     if (await triedIn(pool).lock(connection, name, "abort")) {
       // The application may have left the connection in another database.
       await rowsOf(connection, `use ${quoted(connectionsOf(pool).database)}`);
-      const tables = await undoWrites(connection, catalog, name);
-      for (const table of tables) await table.verifyForeignKeys();
-      await requireNoSideEffects(connection, tables);
+      if (!(await tryWithoutForeignKeys(connection, catalog, name))) {
+        await undoWrites(connection, catalog, name);
+      }
       await deleteBranch(pool, connection, name);
     }
     await connection.query("commit");
@@ -51,8 +60,33 @@ async function deleteBranch(pool: MysqlPool, db: Db, name: string): Promise<void
   );
 }
 
+/**
+ * Looking up foreign keys is slow in MariaDB, and most undos do not need them. So the first attempt
+ * leaves them to the server, and is rolled back if it fails or may have triggered a cascade.
+ */
+async function tryWithoutForeignKeys(db: Db, catalog: Catalog, branch: string): Promise<boolean> {
+  const partial = { triggers: catalog.triggers.bind(catalog), foreignKeys: async () => [] };
+  await db.query("savepoint quorate_attempt");
+  try {
+    // Metadata locks do not reveal a cascade into a table that the undo has written anyway.
+    let definitions = "";
+    for (const { name } of await undoWrites(db, partial, branch)) {
+      definitions += await definitionOf(db, name);
+    }
+    if (!/ ON (DELETE|UPDATE) (CASCADE|SET)/.test(definitions)) return true;
+  } catch (error) {
+    if (!(error instanceof TransactionsError)) throw error;
+  }
+  await db.query("rollback to savepoint quorate_attempt");
+  return false;
+}
+
 /** Goes from the last write to the first, so each step finds the row as its write left it. */
-async function undoWrites(db: Db, catalog: Catalog, branch: string): Promise<readonly TableUndo[]> {
+async function undoWrites(
+  db: Db,
+  catalog: Pick<Catalog, "triggers" | "foreignKeys">,
+  branch: string,
+): Promise<readonly TableUndo[]> {
   const tables = new Map<string, TableUndo>();
   let before = Number.MAX_SAFE_INTEGER;
   for (;;) {
@@ -70,8 +104,12 @@ async function undoWrites(db: Db, catalog: Catalog, branch: string): Promise<rea
       await table.undo(write);
       before = write.number;
     }
-    if (records.length < BATCH_WRITES) return [...tables.values()];
+    if (records.length < BATCH_WRITES) break;
   }
+  const undone = [...tables.values()];
+  for (const table of undone) await table.verifyForeignKeys();
+  await requireNoSideEffects(db, undone);
+  return undone;
 }
 
 /** Detects a cascade or a trigger that the catalog hides from this user, by its metadata lock. */

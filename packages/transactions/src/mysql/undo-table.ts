@@ -101,7 +101,12 @@ export class TableUndo {
   }
 
   /** Reads the table's definition, and locks it against changes until the transaction ends. */
-  static async open(db: Db, catalog: Catalog, name: string, write: Write): Promise<TableUndo> {
+  static async open(
+    db: Db,
+    catalog: Pick<Catalog, "triggers" | "foreignKeys">,
+    name: string,
+    write: Write,
+  ): Promise<TableUndo> {
     const subject = `the writes to ${printed(name)}`;
     await selectIfExists(db, `select 1 from ${quoted(name)} where false for update`);
     const table = await describeTable(db, name);
