@@ -422,15 +422,15 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         await db.run("alter table items add a int first");
         await db.guard("items");
         await db.prepare("second", "insert into items values (4, 4, 4, 'four')");
-        await db.run("alter table items drop note");
+        await db.run("alter table items modify n bigint");
         await db.run(...(await db.undo.guardSql("items")));
         await db.guard("items");
         await expect(db.run("delete from items where id = 1")).rejects.toMatchObject(LOCKED);
         await db.abort("open");
         await db.abort("second");
         expect(await db.rows("select * from items")).toEqual([
-          [null, 1, 10],
-          [null, 2, 20],
+          [null, 1, 10, "one"],
+          [null, 2, 20, "two"],
         ]);
       });
 
@@ -543,6 +543,21 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         await expect(db.undo.guard("subject")).rejects.toMatchObject(unsuitable(reason));
         await expect(db.undo.guardSql("subject")).rejects.toMatchObject(unsuitable(reason));
       });
+    });
+
+    it("computes a generated column in the pool's time zone", async () => {
+      const local = connect(db.name);
+      local.pool.pool.on("connection", (each) => each.query("set time_zone = '+09:00'"));
+      await local.run(
+        `create table visits (id int primary key, at timestamp null,
+           day date generated always as (date(at)) stored)`,
+        "insert into visits (id, at) values (1, '2026-05-02 01:00:00')",
+      );
+      await local.guard("visits");
+      const before = await db.dump("visits");
+      await local.prepare("visit", "delete from visits");
+      await local.abort("visit");
+      expect(await db.dump("visits")).toEqual(before);
     });
 
     it("guards tables with long names, and rejects names that cannot be told apart", async () => {

@@ -11,7 +11,8 @@ export interface Column {
   readonly type: string;
   readonly collation: string | undefined;
   readonly isNullable: boolean;
-  readonly isGenerated: boolean;
+  /** The expression of a generated column, and otherwise empty. */
+  readonly expression: string;
 }
 
 export interface KeyPart {
@@ -191,7 +192,7 @@ export async function describeTable(db: Db, name: string): Promise<Table | undef
     type: String(row["type"]),
     collation: optionalText(row["collation"]),
     isNullable: String(row["nullable"]) === "YES",
-    isGenerated: Boolean(optionalText(row["expression"])),
+    expression: optionalText(row["expression"]) ?? "",
   }));
   const keyRows = await rowsOf(
     db,
@@ -265,7 +266,7 @@ export function columnNamed(columns: readonly Column[], name: string): Column | 
 
 /** Returns the columns that are not generated. */
 export function writableColumns(table: Table): readonly Column[] {
-  return table.columns.filter(({ isGenerated }) => !isGenerated);
+  return table.columns.filter(({ expression }) => expression === "");
 }
 
 export function primaryKeyOf(table: Table): readonly Column[] {

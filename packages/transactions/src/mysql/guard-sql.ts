@@ -65,9 +65,11 @@ export function hasSameType(one: Column, other: Column): boolean {
 
 /** Returns whether `found` contains the triggers that the table's columns and keys require. */
 export function hasCurrentTriggers(table: Table, found: readonly Trigger[]): boolean {
+  // The catalog garbles a name that contains a backtick.
+  const isGarbled = table.columns.some(({ name }) => name.includes("`"));
   return triggersFor(table).every(({ name, body }) => {
     const trigger = found.find((each) => each.name.toLowerCase() === name.toLowerCase());
-    return trigger && normalized(trigger.body ?? body) === normalized(body);
+    return trigger && (isGarbled || normalized(trigger.body ?? body) === normalized(body));
   });
 }
 
@@ -164,13 +166,15 @@ function canonical(dataType: string, value: string): string {
   return dataType === "timestamp" ? `unix_timestamp(${value})` : `cast(${value} as char)`;
 }
 
-/** Dumps and migration tools change whitespace, and the catalog drops doubled backticks. */
+/** Dumps and migration tools change whitespace. */
 function normalized(body: string): string {
-  return body.replaceAll(/[\s`]/g, "").toLowerCase();
+  return body.replaceAll(/\s/g, "").toLowerCase();
 }
 
+/** MySQL may fail to store a trigger whose text has a backtick within a name. */
 function stemOf(table: string): string {
-  return table.length <= MAX_STEM_LENGTH ? table : `${table.slice(0, 20)}_${digestOf(table)}`;
+  if (table.length <= MAX_STEM_LENGTH && !table.includes("`")) return table;
+  return `${table.slice(0, 20).replaceAll("`", "_")}_${digestOf(table)}`;
 }
 
 function digestOf(table: string): string {

@@ -155,7 +155,7 @@ function problemsOf(
       `the column names ${IMAGE_KEY.join(" and ")} are reserved`,
     table.engine !== "InnoDB" &&
       `its engine is ${table.engine}, which keeps writes after a rollback; convert it to InnoDB`,
-    (key.length === 0 || key.some(({ isGenerated }) => isGenerated)) &&
+    (key.length === 0 || key.some(({ expression }) => expression !== "")) &&
       "it has no primary key without generated columns; add one",
     cascades.length > 0 &&
       `foreign keys that cascade or set null (${list(cascades)}) write rows without firing ` +

@@ -57,14 +57,15 @@ const ACCESS_DENIED: readonly unknown[] = [1044, 1142, 1227, 1370];
 /**
  * Sets an SQL mode that stores any existing value unchanged, including invalid dates and a zero in
  * an auto-increment column. Triggers and procedures retain the mode in which they were created.
+ * Also selects UTC, because MySQL copies timestamps through local time, which repeats an hour.
  */
 export const ENTER_SESSION: string = `set @quorate_mode = @@sql_mode,
   @quorate_wait = @@lock_wait_timeout, @quorate_checks = @@foreign_key_checks,
-  sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES',
-  lock_wait_timeout = ${LOCK_WAIT_SECONDS}, foreign_key_checks = 1`;
+  @quorate_zone = @@time_zone, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES',
+  lock_wait_timeout = ${LOCK_WAIT_SECONDS}, foreign_key_checks = 1, time_zone = '+00:00'`;
 /** Reverts `ENTER_SESSION`. */
 export const LEAVE_SESSION = `set sql_mode = @quorate_mode, lock_wait_timeout = @quorate_wait,
-  foreign_key_checks = @quorate_checks`;
+  foreign_key_checks = @quorate_checks, time_zone = @quorate_zone`;
 
 /**
  * Creates what is missing. The caller must close the connection after an error.

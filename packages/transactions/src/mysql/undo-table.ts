@@ -142,7 +142,11 @@ export class TableUndo {
           `schema change; restore the values that ${this.#imageName(number, "new")} holds`,
       );
     }
+    // A generated column must get the value that the pool's sessions would compute.
+    const needsLocalTime = dependsOnTimeZone(this.#definition.table);
+    if (needsLocalTime) await this.#db.query("set time_zone = @quorate_zone");
     await this.#revert(write);
+    if (needsLocalTime) await this.#db.query("set time_zone = '+00:00'");
     if (kind !== "insert" && !(await this.#rowMatches(number, ["old"]))) {
       throw await this.#blocked(
         write,
@@ -395,6 +399,11 @@ function printable({ name, dataType }: Column): string {
   return /binary|blob|bit/.test(dataType)
     ? `concat('0x', left(hex(${value}), ${2 * MAX_PRINTED_LENGTH}))`
     : `left(convert(${value} using utf8mb4), ${MAX_PRINTED_LENGTH})`;
+}
+
+function dependsOnTimeZone({ columns }: Table): boolean {
+  const instants = columns.filter(isInstant).map(({ name }) => quoted(name));
+  return columns.some(({ expression }) => instants.some((name) => expression.includes(name)));
 }
 
 function isInstant({ dataType }: Column): boolean {
