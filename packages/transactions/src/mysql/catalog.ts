@@ -48,6 +48,12 @@ export interface TableName {
   readonly isLocal: boolean;
 }
 
+export interface Written {
+  readonly tables: readonly TableName[];
+  /** The session's `@quorate_branch`. */
+  readonly branch: string | undefined;
+}
+
 export interface ForeignKey {
   readonly name: string;
   readonly child: TableName;
@@ -240,12 +246,9 @@ export async function tablesStartingWith(db: Db, prefix: string): Promise<readon
 
 /**
  * Returns the tables that the current transaction may have written, including through cascades and
- * triggers, and the session's `@quorate_branch`. The transaction's metadata locks reveal them, and
- * also prevent changes to their definitions.
+ * triggers. Its metadata locks reveal them, and also prevent changes to their definitions.
  */
-export async function writtenTables(
-  db: Db,
-): Promise<{ readonly tables: readonly TableName[]; readonly branch: string | undefined }> {
+export async function writtenTables(db: Db): Promise<Written> {
   const rows = await rowsOf(db, `${WRITE_LOCKS} ${NO_LIMIT}`);
   const tables = rows.map((row) => ({
     database: String(row["db"]),

@@ -5,7 +5,7 @@
  * original types, because JSON would not restore `bit` and `float` values exactly.
  *
  * The triggers' text is a stored format: a table whose triggers differ from it in more than
- * whitespace and case counts as not guarded.
+ * whitespace, case and hints counts as not guarded.
  */
 import { createHash } from "node:crypto";
 import {
@@ -25,6 +25,11 @@ export type Side = "old" | "new";
 export const IMAGE_KEY: readonly string[] = ["quorate_number", "quorate_side"];
 
 const SIDES = { insert: ["new"], update: ["old", "new"], delete: ["old"] } as const;
+/**
+ * MySQL copies a timestamp through the session's local time, which shifts it in a repeated hour.
+ * MariaDB does not, and ignores this hint.
+ */
+const IN_UTC = "/*+ set_var(time_zone = '+00:00') */";
 /** A longer table name is shortened in derived names, which may have 64 characters. */
 const MAX_STEM_LENGTH = 40;
 
@@ -73,6 +78,11 @@ export function hasCurrentTriggers(table: Table, found: readonly Trigger[]): boo
   });
 }
 
+/** Returns whether the triggers are those of an earlier version, which had no `IN_UTC`. */
+export function copiesInLocalTime(table: Table, found: readonly Trigger[]): boolean {
+  return hasTimestamp(table) && found.some(({ body }) => body?.includes("set_var") === false);
+}
+
 /**
  * Returns the statements that create the image table. It is built under another name, so that an
  * interrupted attempt leaves nothing half done.
@@ -111,10 +121,11 @@ export function triggerSql(table: Table, found: readonly Trigger[]): readonly st
 function triggersFor(table: Table): readonly Record<"name" | "event" | "body", string>[] {
   const columns = writableColumns(table).map(({ name }) => quoted(name));
   const images = quoted(imageTableOf(table.name));
+  const hint = hasTimestamp(table) ? `${IN_UTC} ` : "";
   return (["insert", "update", "delete"] as const).map((event) => {
     const saves = SIDES[event].map((side) => {
       const values = columns.map((column) => `${side}.${column}`).join(", ");
-      return `insert into ${images} values (last_insert_id(), '${side}', ${values});`;
+      return `insert ${hint}into ${images} values (last_insert_id(), '${side}', ${values});`;
     });
     const body = `begin
       if not (@quorate_branch <=> 'undo') then
@@ -166,9 +177,13 @@ function canonical(dataType: string, value: string): string {
   return dataType === "timestamp" ? `unix_timestamp(${value})` : `cast(${value} as char)`;
 }
 
-/** Dumps and migration tools change whitespace. */
+function hasTimestamp(table: Table): boolean {
+  return writableColumns(table).some(({ dataType }) => dataType === "timestamp");
+}
+
+/** Dumps and migration tools change whitespace and may drop comments. */
 function normalized(body: string): string {
-  return body.replaceAll(/\s/g, "").toLowerCase();
+  return body.replaceAll(IN_UTC, "").replaceAll(/\s/g, "").toLowerCase();
 }
 
 /** MySQL may fail to store a trigger whose text has a backtick within a name. */

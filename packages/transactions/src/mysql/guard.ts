@@ -18,6 +18,7 @@ import {
 } from "./catalog.ts";
 import {
   archivePrefixOf,
+  copiesInLocalTime,
   fitsRows,
   hasCurrentTriggers,
   IMAGE_KEY,
@@ -55,7 +56,9 @@ export async function guardTable(db: Db, catalog: Catalog, name: string): Promis
   }
   const found = await inspect(db, catalog, name, "guard");
   await db.query(ENTER_SESSION);
-  if (!found.isGuarded && !(await ifAllowed(install(db, found)))) {
+  if (found.isGuarded) {
+    if (await needsUpgrade(db, found)) await ifAllowed(install(db, found));
+  } else if (!(await ifAllowed(install(db, found)))) {
     throw new TransactionsError(
       "unsuitable",
       `cannot guard ${printed(name)}: this user may not create its triggers and image table; run ` +
@@ -166,8 +169,14 @@ function problemsOf(
   ].filter((problem) => problem !== false);
 }
 
+async function needsUpgrade(db: Db, { table, triggers }: Inspection): Promise<boolean> {
+  if (!copiesInLocalTime(table, triggers)) return false;
+  const [server] = await rowsOf(db, "select version() as version");
+  return !String(server?.["version"]).includes("MariaDB");
+}
+
 /** Always replaces the triggers, because other processes notice a change by their creation time. */
-async function install(db: Db, { table, images, triggers }: Inspection): Promise<void> {
+async function install(db: Db, { table, images, triggers, isGuarded }: Inspection): Promise<void> {
   const run = async (statements: readonly string[]): Promise<void> => {
     for (const sql of statements) await rowsOf(db, sql);
   };
@@ -175,6 +184,8 @@ async function install(db: Db, { table, images, triggers }: Inspection): Promise
   // While a trigger is missing, a writer could change a row that a branch has locked.
   const isLocked = await ifAllowed(rowsOf(db, `lock tables ${quoted(table.name)} write`));
   if (!isLocked && (await hasUndecidedWrites(db, table.name))) {
+    // An upgrade can wait for the next call.
+    if (isGuarded) return;
     throw new TransactionsError(
       "unsuitable",
       `cannot guard ${printed(table.name)} while transactions that wrote it are undecided: grant ` +

@@ -260,6 +260,11 @@ export class MysqlBranch implements Branch {
     return result;
   }
 
+  /** Sends the library's own query unchecked. No other query may be in flight. */
+  protected sendOwn(args: readonly unknown[]): Promise<readonly [unknown, unknown]> {
+    return this.#call((connection) => connection.query(...args));
+  }
+
   #send(sql: string): Promise<readonly [unknown, unknown]> {
     return this.#call((connection) => connection.query(sql));
   }

@@ -1,7 +1,7 @@
 import { is } from "@quorate/runtime/options";
 import type { Participant } from "../participant.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";
-import { Catalog, type Db, definitionOf, printed, writtenTables } from "./catalog.ts";
+import { Catalog, type Db, definitionOf, printed, type Written, writtenTables } from "./catalog.ts";
 import { check } from "./check.ts";
 import { isOwnName } from "./guard-sql.ts";
 import { guardSql, guardTable, requireGuarded } from "./guard.ts";
@@ -95,7 +95,9 @@ class UndoBranch extends MysqlBranch {
   async record(name: string, verifier: WriteVerifier): Promise<void> {
     const db: MysqlConnection = handleIn((work) => work(this));
     const actions = connectionsOf(this.pool).table("quorate_actions");
-    this.#verify = () => verifier.verify(db, name);
+    const own: Db = { query: (...args) => this.sendOwn(args) };
+    // The first query goes through the handle, which waits for the application's queries.
+    this.#verify = async () => verifier.verify(own, name, await writtenTables(db));
     await this.#rollbackOnError(async () => {
       await db.query("set @quorate_branch = ?", [name]);
       // Fails with a duplicate key if recovery has already aborted this branch.
@@ -132,8 +134,7 @@ class WriteVerifier {
   }
 
   /** @throws {TransactionsError} `unsuitable`. */
-  async verify(db: Db, name: string): Promise<void> {
-    const { tables, branch } = await writtenTables(db);
+  async verify(db: Db, name: string, { tables, branch }: Written): Promise<void> {
     // The branch has written at least `quorate_actions`.
     if (tables.length === 0) throw hiddenLocks("the server reports no metadata locks");
     if (branch !== name) {
