@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// The package by its own name: the sources when Node is told to prefer them, else what was built.
+// Imported by name, so that the export condition @quorate/source can select the sources.
 import { runCommandLine } from "@quorate/transactions/cli";
 
 await runCommandLine(process.argv);

@@ -1,83 +1,182 @@
 /**
- * The command `quorate-transactions`: for whoever looks after transactions that wait.
+ * The command `quorate-transactions`, which prints the schema, and inspects and resolves
+ * transactions and sagas.
  *
  * @packageDocumentation
  */
-import { Argument, Command } from "commander";
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
+import { describeValue, messageOf } from "@quorate/runtime/options";
+import { Argument, Command, CommanderError } from "commander";
+import { print, printJson, writeLines } from "./command-line/output.ts";
+import {
+  type Database,
+  type SchemaFlags,
+  schemaScript,
+  schemaStatements,
+} from "./command-line/schema-sql.ts";
+import { loadExport } from "./command-line/user-module.ts";
 import type { Verdict } from "./core/coordinator.ts";
-import type { InDoubt } from "./recovery.ts";
-import { Transactions } from "./transactions.ts";
+import type { SagaResolution } from "./saga/sagas.ts";
+import { TransactionsError } from "./transactions-error.ts";
+import type { Transactions } from "./transactions.ts";
 
-/** Of a wrong command line, or what cannot be done. */
-const EXIT_FAILED = 2;
+interface JsonFlag {
+  readonly json?: true;
+}
 
-/** Runs the command that `argv` (as of `process.argv`) asks for, and ends the process: a pool may keep it alive. */
+/** A database or service failed. */
+const EXIT_FAILED = 1;
+/** The arguments or the module are wrong. */
+const EXIT_USAGE = 2;
+
+const HELP = `
+<module> is a JavaScript or TypeScript file that exports the result of createTransactions.
+
+Examples:
+  quorate-transactions list ./transactions.js
+  quorate-transactions schema postgres --parts decisions,outbox --grant app
+
+Exit codes: 0 success, 1 the operation failed, 2 invalid arguments or module.`;
+
+/**
+ * Runs the command, and then exits the process, because the module's pools may keep it alive.
+ *
+ * @param argv In the form of `process.argv`.
+ */
 export async function runCommandLine(argv: readonly string[]): Promise<void> {
+  // A reader such as `head` may close the pipe early.
+  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    if (error.code !== "EPIPE") throw error;
+  });
   const program = new Command("quorate-transactions")
-    .description("Show and end transactions that wait.")
-    .exitOverride((end) => process.exit(end.exitCode === 0 ? 0 : EXIT_FAILED))
-    .addHelpText(
-      "after",
-      `
-MODULE is a file of yours that exports what createTransactions has made:
-  quorate-transactions list ./transactions.js`,
-    );
-  const command = (name: string, description: string): Command =>
-    program
-      .command(name)
-      .copyInheritedSettings(program)
-      .description(description)
-      .argument("<module>", "exports what createTransactions has made");
+    .description("Inspect and resolve transactions and sagas, and print their SQL schema.")
+    .exitOverride()
+    .configureOutput({
+      outputError: (text) => void writeLines(process.stderr, text.trimEnd().split("\n")),
+    })
+    .showHelpAfterError("(add --help for usage)")
+    .addHelpText("after", HELP);
+  addTransactionCommands(program);
+  addSagaCommands(program);
+  addSchemaCommand(program);
+  process.exit(await program.parseAsync(argv).then(() => 0, reportFailure));
+}
 
-  command("list", "Show which promises wait for a decision or a participant, and why.")
-    .option("--json", "as one JSON array")
-    .action(async (module: string, { json }: { readonly json?: true }) => {
-      const found = await (await load(module)).inDoubt();
-      await print(json ? JSON.stringify(found, undefined, 2) : inWords(found));
+/** Returns the exit code. */
+async function reportFailure(error: unknown): Promise<number> {
+  // Commander has already printed its help or its error.
+  if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
+  // A failed connection to a host with several addresses has no message of its own.
+  const reason: unknown = error instanceof AggregateError ? (error.errors[0] ?? error) : error;
+  await writeLines(process.stderr, [`quorate-transactions: ${messageOf(reason)}`]);
+  const isUsage = error instanceof TransactionsError && error.code === "invalid-option";
+  return isUsage ? EXIT_USAGE : EXIT_FAILED;
+}
+
+function addTransactionCommands(program: Command): void {
+  moduleCommand(program, "list", "List the branches in doubt, oldest first.")
+    .option("--json", "print a JSON array")
+    .action(async (module: string, { json }: JsonFlag) => {
+      const branches = await (await load(module)).inDoubt();
+      if (json) return printJson(branches);
+      if (branches.length === 0) return print("no branches are in doubt");
+      const lines = branches.flatMap((each) => [
+        each.explain(),
+        `  ${each.participant} ${each.branch}`,
+      ]);
+      return writeLines(process.stdout, lines);
     });
-  command("outcome", "Show how a transaction ended; one that has not ended is aborted for good.")
-    .argument("<id>")
+  moduleCommand(program, "outcome", "Print a transaction's outcome. Aborts it if it is undecided.")
+    .argument("<id>", "the transaction's ID")
     .action(async (module: string, id: string) => print(await (await load(module)).outcome(id)));
-  command("force", "End one promise by hand, whatever was decided: the others may end otherwise.")
-    .argument("<participant>", "as list shows it")
-    .argument("<branch>", "as list shows it")
-    .addArgument(new Argument("<verdict>").choices(["commit", "abort"]))
-    .action(async (module: string, participant: string, branch: string, as: Verdict) => {
-      const tx = await load(module);
-      const isThere = (await tx.inDoubt()).some(
-        (each) => each.participant === participant && each.branch === branch,
-      );
-      if (!isThere) throw new Error(`${participant} has promised nothing by the name ${branch}`);
-      await tx.force({ participant, branch }, as);
-      await print(`${participant} was told to ${as} ${branch}`);
+  moduleCommand(program, "force", "Commit or abort one branch. This can break atomicity.")
+    .argument("<participant>", "as printed by list")
+    .argument("<branch>", "as printed by list")
+    .addArgument(new Argument("<verdict>", "how to finish it").choices(["commit", "abort"]))
+    .option("--no-check", "do not check that the branch is in doubt, which needs all servers")
+    .action(force);
+}
+
+async function force(
+  module: string,
+  participant: string,
+  branch: string,
+  verdict: Verdict,
+  { check }: { readonly check: boolean },
+): Promise<void> {
+  const tx = await load(module);
+  if (check) {
+    const branches = await tx.inDoubt().catch((cause: unknown) => {
+      const message = `${messageOf(cause)}; add --no-check to force the branch without this check`;
+      throw new TransactionsError("unavailable", message, { cause });
     });
-
-  try {
-    await program.parseAsync(argv);
-    process.exit();
-  } catch (error) {
-    process.stderr.write(`quorate-transactions: ${(error as Error).message}\n`);
-    process.exit(EXIT_FAILED);
+    if (!branches.some((each) => each.participant === participant && each.branch === branch)) {
+      const message = `${describeValue(participant)} has no branch ${branch} in doubt; run list`;
+      throw new TransactionsError("invalid-option", message);
+    }
   }
+  await tx.force({ participant, branch }, verdict);
+  await print(`${participant} was told to ${verdict} ${branch}`);
 }
 
-async function load(module: string): Promise<Transactions> {
-  const exported: unknown[] = Object.values(await import(pathToFileURL(resolve(module)).href));
-  const [first, ...more] = exported.filter((each) => each instanceof Transactions);
-  if (first && more.length === 0) return first;
-  const count = first ? "more than one" : "nothing";
-  throw new Error(`${module} exports ${count} that createTransactions has made`);
+function addSagaCommands(program: Command): void {
+  moduleCommand(program, "sagas", "List the open sagas, oldest first.")
+    .option("--json", "print a JSON array")
+    .action(async (module: string, { json }: JsonFlag) => {
+      const sagas = await (await load(module)).openSagas();
+      if (json) return printJson(sagas);
+      if (sagas.length === 0) return print("no sagas are open");
+      const lines = sagas.flatMap((each) => [each.explain(), `  ${each.saga} ${each.id}`]);
+      return writeLines(process.stdout, lines);
+    });
+  const resolution = new Argument(
+    "<resolution>",
+    "retry its current step, compensate its steps, or close it without running anything",
+  ).choices(["retry", "compensate", "abandon"]);
+  moduleCommand(program, "resolve", "Take over an open saga and finish it in this process.")
+    .argument("<saga>", "as printed by sagas")
+    .argument("<id>", "as printed by sagas")
+    .addArgument(resolution)
+    .action(async (module: string, saga: string, id: string, how: SagaResolution) => {
+      const { kind } = await (await load(module)).resolveSaga({ saga, id }, how);
+      await print(kind);
+    });
 }
 
-function inWords(found: readonly InDoubt[]): string {
-  if (found.length === 0) return "nothing waits";
-  return found.map((each) => `${each.explain()}\n  ${each.participant} ${each.branch}`).join("\n");
+function addSchemaCommand(program: Command): void {
+  const database = new Argument("[database]", "mysql includes MariaDB")
+    .choices(["postgres", "mysql"])
+    .default("postgres");
+  program
+    .command("schema")
+    .description("Print the SQL for your migrations, so that the application needs no DDL rights.")
+    .addArgument(database)
+    .option(
+      "--parts <list>",
+      "comma-separated: decisions, actions, undo, outbox (PostgreSQL only) (default: all)",
+      (list, earlier?: readonly string[]) => [...(earlier ?? []), ...list.split(",")],
+    )
+    .option(
+      "--guard <table>",
+      "guard this table for undo; repeat it for more tables",
+      (table, earlier?: readonly string[]) => [...(earlier ?? []), table],
+    )
+    .option("--module <file>", "a file that exports mysqlUndo(pool); MySQL needs it for --guard")
+    .option("--grant <role>", "grant the needed privileges to this role, or user@host for MySQL")
+    .option("--json", "print a JSON array of statements")
+    .action(async (chosen: Database, flags: SchemaFlags & JsonFlag) => {
+      const statements = await schemaStatements(chosen, flags);
+      if (flags.json) return printJson(statements);
+      return writeLines(process.stdout, schemaScript(chosen, statements).split("\n"));
+    });
 }
 
-/** Resolves once it is written: the process ends then. Whoever has named a branch says nothing to the terminal. */
-function print(text: string): Promise<void> {
-  const shown = text.replaceAll(/[^\P{Cc}\n]/gu, "\uFFFD");
-  return new Promise((done) => void process.stdout.write(`${shown}\n`, () => done()));
+function moduleCommand(program: Command, name: string, description: string): Command {
+  return program
+    .command(name)
+    .description(description)
+    .argument("<module>", "a file that exports the result of createTransactions");
+}
+
+function load(module: string): Promise<Transactions> {
+  return loadExport<Transactions>(module, "createTransactions()", ["inDoubt", "outcome", "force"]);
 }

@@ -134,7 +134,8 @@ export function postgresOutbox(
             "rolls back; pass the transaction's handle or client",
         );
       }
-      const insert = `insert into ${qualified(pool, "quorate_outbox")} (topic, body) values ($1, $2)`;
+      const table = qualified(pool, "quorate_outbox");
+      const insert = `insert into ${table} (topic, body) values ($1, $2)`;
       await (db as PostgresClient).query(insert, [topic, stored]);
     },
     pending: async (limit = 100) => {
