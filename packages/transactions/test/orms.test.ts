@@ -303,7 +303,7 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", { tags: "long" }
     });
     if (outcome.kind !== "committed") throw new Error(JSON.stringify(outcome));
     for (const order of outcome.value) {
-      await expect(order.lines).rejects.toThrow(/over|finished|not Connected/);
+      await expect(order.lines).rejects.toMatchObject({ code: "over" });
     }
     expect(await app.dataSource.manager.count(orms.Line)).toBe(1);
   });

@@ -35,7 +35,13 @@ export function bindTypeorm<DataSource extends BindableDataSource>(
   const bound: DataSource = Object.create(dataSource);
   // TypeORM 0.3 calls the data source `connection`.
   const owner = { dataSource: bound, connection: bound };
-  const pools = { master: handle, slaves: [], isReplicated: false, connectedQueryRunners: [] };
+  const pools = {
+    master: handle,
+    slaves: [],
+    isReplicated: false,
+    connectedQueryRunners: [],
+    disconnect: async () => {},
+  };
   // An entity loads its lazy relations through the query runner that created it. Without one, or
   // after its release, it would use the application's pool. So every entity gets a runner, and
   // runners are never released; they hold no connection of their own.
