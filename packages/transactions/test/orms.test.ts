@@ -298,12 +298,13 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", { tags: "long" }
       const inner = await db.transaction((each) => each.findOneByOrFail(orms.Order, { id: 1 }));
       const repository = db.manager.withRepository(app.dataSource.getRepository(orms.Order));
       const rebound = await repository.findOneByOrFail({ id: 1 });
+      expect(await (await repository.findOneByOrFail({ id: 1 })).lines).toEqual([{ id: 7 }]);
       await db.destroy();
       return [found, inner, created, rebound];
     });
     if (outcome.kind !== "committed") throw new Error(JSON.stringify(outcome));
     for (const order of outcome.value) {
-      await expect(order.lines).rejects.toMatchObject({ code: "over" });
+      await expect(async () => order.lines).rejects.toMatchObject({ code: "over" });
     }
     expect(await app.dataSource.manager.count(orms.Line)).toBe(1);
   });
@@ -436,7 +437,10 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", { tags: "long" }
     };
     for (const [name, code] of Object.entries(files)) await writeFile(join(directory, name), code);
     const execute = (command: string, ...args: string[]) =>
-      promisify(execFile)(command, args, { cwd: ROOT, env: { ...process.env, ORDERS_URL: url } }).then(
+      promisify(execFile)(command, args, {
+        cwd: ROOT,
+        env: { ...process.env, ORDERS_URL: url },
+      }).then(
         ({ stdout }) => stdout,
         (error) => `${error.message}${error.stdout}`,
       );

@@ -1,5 +1,6 @@
+import type { PostgresBranch } from "../postgres/postgres-branch.ts";
 import type { PostgresHandle } from "../postgres/postgres-client.ts";
-import { bindingOf } from "../postgres/postgres-handle.ts";
+import { bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
 import { TransactionsError } from "../transactions-error.ts";
 
 /** The members of a TypeORM `DataSource` that `bindTypeorm` uses. */
@@ -27,16 +28,20 @@ export function bindTypeorm<DataSource extends BindableDataSource>(
   dataSource: DataSource,
   handle: PostgresHandle<unknown>,
 ): DataSource {
-  bindingOf(handle, "bindTypeorm()");
+  const { pool, use } = bindingOf(handle, "bindTypeorm()");
   if (dataSource?.options?.type !== "postgres" || !dataSource.isInitialized) {
     const message = 'bindTypeorm() needs an initialized DataSource of the type "postgres"';
     throw new TransactionsError("invalid-option", message);
   }
+  let branch: PostgresBranch | undefined;
+  const master = postgresHandle(pool, (work) =>
+    use((begun) => work((branch = begun as PostgresBranch))),
+  );
   const bound: DataSource = Object.create(dataSource);
   // TypeORM 0.3 calls the data source `connection`.
   const owner = { dataSource: bound, connection: bound };
   const pools = {
-    master: handle,
+    master,
     slaves: [],
     isReplicated: false,
     connectedQueryRunners: [],
@@ -45,13 +50,22 @@ export function bindTypeorm<DataSource extends BindableDataSource>(
   // An entity loads its lazy relations through the query runner that created it. Without one, or
   // after its release, it would use the application's pool. So every entity gets a runner, and
   // runners are never released; they hold no connection of their own.
+  const unreleased = {
+    release: async () => {},
+    // A lazy load reads this first. A later failure would also be an unhandled rejection in TypeORM.
+    get isReleased(): boolean {
+      if (!branch || branch.isOpen) return false;
+      const message = "TypeORM was used after its transaction; load lazy relations inside it";
+      throw new TransactionsError("over", message);
+    },
+  };
   override(bound, {
     driver: override(Object.create(dataSource.driver), { ...owner, ...pools }),
     relationLoader: override(Object.create(dataSource.relationLoader), owner),
     relationIdLoader: override(Object.create(dataSource.relationIdLoader), owner),
     queryResultCache: undefined,
     createQueryRunner: (mode?: unknown) =>
-      override(dataSource.createQueryRunner.call(bound, mode), { release: async () => {} }),
+      override(dataSource.createQueryRunner.call(bound, mode), unreleased),
     createQueryBuilder: (first?: unknown, alias?: string, runner?: unknown) =>
       alias
         ? dataSource.createQueryBuilder.call(
