@@ -112,6 +112,15 @@ describe("inner transactions on one branch", () => {
     expect(() => inner.verify()).toThrow(reason);
   });
 
+  it("fails the branch when more than 100,000 queries wait", { tags: "long" }, async () => {
+    const { inner, connect } = createBranch();
+    const query = connect();
+    await Promise.all(Array.from({ length: 100_001 }, () => query("insert 1")));
+    inner.verify();
+    await Promise.allSettled(Array.from({ length: 100_002 }, () => query("insert 1")));
+    expect(() => inner.verify()).toThrow("more than 100000 queries");
+  });
+
   it("drained waits for queries that the application did not await", async () => {
     const { inner, connect, rows } = createBranch();
     for (const row of [1, 2, 3]) void connect()(`insert ${row}`);

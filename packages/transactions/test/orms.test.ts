@@ -161,7 +161,7 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", { tags: "long" }
           await inner.insert(1);
           await inner.raw("select 1 / 0").catch(ignore);
         });
-        await expect(swallowing).rejects.toThrow();
+        await expect(swallowing).rejects.toThrow(/transaction is aborted|Failed query: commit/);
         await db.insert(2);
       });
       expect(outcome).toMatchObject({ kind: "committed" });
@@ -377,7 +377,8 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", { tags: "long" }
   });
 
   it("READ ONLY lasts as long as the inner transaction", async () => {
-    const outcome = await tx.run(async ({ orders: { query } }) => {
+    const outcome = await tx.run(async ({ orders }) => {
+      const query = (sql: string) => orders.query(sql);
       for (const end of ["commit", "rollback"]) {
         await query("begin read only");
         const { rows } = await query("show transaction_read_only");

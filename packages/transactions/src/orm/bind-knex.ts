@@ -1,4 +1,4 @@
-import type { PostgresHandle } from "../postgres/postgres-client.ts";
+import type { PostgresHandle, PostgresPool } from "../postgres/postgres-client.ts";
 import { bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
 import { TransactionsError } from "../transactions-error.ts";
 
@@ -8,6 +8,10 @@ export interface BindableKnex {
   readonly userParams?: object;
   readonly isTransaction?: boolean | undefined;
   withUserParams(params: object): unknown;
+}
+
+interface BranchPool {
+  connect(): Promise<Connection>;
 }
 
 interface Connection {
@@ -31,7 +35,7 @@ export function bindKnex<Knex extends BindableKnex>(
     const message = 'bindKnex() needs a Knex instance with the client "pg", not a transaction';
     throw new TransactionsError("invalid-option", message);
   }
-  const branchPool = postgresHandle<unknown, { connect(): Promise<Connection> }>(pool, use);
+  const branchPool = postgresHandle(pool as PostgresPool & BranchPool, use);
   const bound = knex.withUserParams({ ...knex.userParams }) as Knex;
   let searchPathSet: Promise<unknown> | undefined;
   // Knex sets `searchPath` on each connection that it opens. Here it must end with the branch.

@@ -44,12 +44,12 @@ const PROBE_RESULT = { rowCount: 0, rows: [], fields: [] };
  * `prismaClients` once, and its result in each transaction.
  *
  * @param create Creates a client on the given pool, without extensions:
- * `(pool: pg.Pool) => new PrismaClient({ adapter: new PrismaPg(pool) })`. Called when all earlier
+ * `(pool) => new PrismaClient({ adapter: new PrismaPg(pool) })`. Called when all earlier
  * clients are in use, so about once for each connection of the participant's pool.
  * @throws {TransactionsError} `invalid-option`.
  */
-export function prismaClients<Pool, Client extends BindablePrismaClient>(
-  create: (pool: Pool) => Client,
+export function prismaClients<Client extends BindablePrismaClient>(
+  create: (pool: any) => Client,
 ): (handle: PostgresHandle<unknown>) => Promise<Client> {
   if (typeof create !== "function") {
     const message = `prismaClients() needs a function, but got ${describeValue(create)}`;
@@ -64,7 +64,7 @@ export function prismaClients<Pool, Client extends BindablePrismaClient>(
       const client =
         [...clients].find((each) => each.isLentTo(branch)) ??
         [...clients].find((each) => each.isFree()) ??
-        new LentClient(pool, create as (pool: unknown) => unknown);
+        new LentClient(pool, create);
       clients.add(client);
       try {
         return (await client.lendTo(branch, use)) as Client;

@@ -34,7 +34,7 @@ const prototypes = new WeakMap<object, object>();
 
 /** Creates a handle whose queries run in the branch that `use` provides. */
 export function postgresHandle<Query, Pool = unknown>(
-  pool: PostgresPool<Query>,
+  pool: PostgresPool<Query> & Pool,
   use: Use,
 ): PostgresHandle<Query> & Pool {
   return Object.assign(Object.create(prototypeFor(pool)), {

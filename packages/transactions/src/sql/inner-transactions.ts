@@ -56,6 +56,8 @@ interface Waiter {
 
 /** Other sessions wait this long for an idle inner transaction before they run inside it. */
 const STALL_MS = 100;
+/** Queries that may wait for one branch. One more fails the branch. */
+const MAX_WAITING = 100_000;
 
 /** Runs the application's queries on one branch, one at a time. */
 export class InnerTransactions {
@@ -67,6 +69,8 @@ export class InnerTransactions {
   /** Sessions whose COMMIT has failed. ORMs send a ROLLBACK after that. */
   readonly #rolledBack = new Set<object>();
   readonly #waiting = new Set<Waiter>();
+  /** The same waiters, by session. */
+  readonly #waitingIn = new WeakMap<object, Set<Waiter>>();
   #isBusy = false;
   #onDrained: (() => void) | undefined;
   #stallTimer: Timer | undefined;
@@ -87,14 +91,9 @@ export class InnerTransactions {
   async run<Result>(query: Query<Result>): Promise<Result> {
     const { session } = query;
     const statement = classifyStatement(query.sql, this.#connection.dialect);
-    if (this.#isBusy || !this.#mayRun(session)) {
-      await new Promise<void>((start) => {
-        this.#waiting.add({ session, start });
-        if (!this.#isBusy) this.#watchForStall();
-      });
-    } else {
-      this.#occupy();
-    }
+    if (this.#isBusy || (this.#exclusiveSession() ?? session) !== session)
+      await this.#wait(session);
+    else this.#occupy();
     try {
       if (this.#failure) throw this.#failure.error;
       return await this.#perform(statement, query);
@@ -129,9 +128,10 @@ export class InnerTransactions {
     return error;
   }
 
-  #mayRun(session: object): boolean {
+  /** Returns the only session that may run now, or undefined if all may. */
+  #exclusiveSession(): object | undefined {
     const innermost = this.#stack.at(-1);
-    return !innermost || innermost.session === session || innermost.isShared || !!this.#failure;
+    return innermost?.isShared || this.#failure ? undefined : innermost?.session;
   }
 
   #occupy(): void {
@@ -140,15 +140,24 @@ export class InnerTransactions {
     this.#stallTimer = undefined;
   }
 
-  #startNext(): void {
-    for (const waiter of this.#waiting)
-      if (this.#mayRun(waiter.session)) return this.#start(waiter);
-    if (this.#waiting.size > 0) this.#watchForStall();
-    else this.#onDrained?.();
+  #wait(session: object): Promise<void> {
+    if (this.#waiting.size >= MAX_WAITING) {
+      throw this.reject(`more than ${MAX_WAITING} queries are waiting; send fewer concurrently`);
+    }
+    return new Promise((start) => {
+      const waiter = { session, start };
+      this.#waiting.add(waiter);
+      this.#waitingIn.set(session, (this.#waitingIn.get(session) ?? new Set()).add(waiter));
+      if (!this.#isBusy) this.#watchForStall();
+    });
   }
 
-  #start(waiter: Waiter): void {
+  #startNext(): void {
+    const exclusive = this.#exclusiveSession();
+    const [waiter] = exclusive ? (this.#waitingIn.get(exclusive) ?? []) : this.#waiting;
+    if (!waiter) return this.#waiting.size > 0 ? this.#watchForStall() : this.#onDrained?.();
     this.#waiting.delete(waiter);
+    this.#waitingIn.get(waiter.session)?.delete(waiter);
     this.#occupy();
     waiter.start();
   }
