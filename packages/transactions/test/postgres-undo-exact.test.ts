@@ -320,10 +320,12 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
        create table low partition of items for values from (0) to (10);
        create table plain (id int primary key); create table heir () inherits (plain);
        create table stamped (id int primary key); create table free (id int);
+       create table keyless (id int primary key);
        create function nothing() returns trigger language plpgsql as 'begin return new; end'`,
-      ["items", "plain", "stamped"],
+      ["items", "plain", "stamped", "keyless"],
     );
     await pool.query(`create table high partition of items for values from (10) to (20);
+      alter table keyless drop constraint keyless_pkey;
       create trigger stamp before insert on stamped for each row execute function nothing();
       insert into items values (1), (11); insert into heir values (1);
       insert into free values (1)`);
@@ -338,7 +340,10 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
       "do $$ begin create function f() returns int language sql as 'select 1'; end $$": "DDL",
       "grant select on free to public": "DDL",
       "create schema s": "DDL",
+      "alter table stamped drop constraint stamped_pkey": "DDL",
+      "create or replace function nothing() returns trigger language plpgsql as 'begin end'": "DDL",
       "select lo_create(0)": "large object",
+      "insert into keyless values (1)": "keyless has no primary key",
       "delete from plain": "heir is not guarded",
       "insert into stamped values (1)": "stamped has triggers of its own",
       "set local session_replication_role = replica": "session_replication_role",

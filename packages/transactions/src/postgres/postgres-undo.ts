@@ -159,10 +159,8 @@ async function discardUndoLog(
   isOnRecord: boolean,
 ): Promise<void> {
   await withClient(pool, "control", (client, session) =>
-    // A serializable delete could fail, or make the application's transactions fail.
-    client.query(`set transaction isolation level read committed;
-      set local synchronous_commit = '${isOnRecord ? "off" : session.durableCommit}';
-      select ${call(pool, "quorate_forget", name)}`),
+    client.query(`select ${call(pool, "quorate_forget", name)}, pg_catalog.set_config(
+      'synchronous_commit', '${isOnRecord ? "off" : session.durableCommit}', true)`),
   );
 }
 

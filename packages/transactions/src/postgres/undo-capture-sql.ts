@@ -6,7 +6,7 @@
 /** Fixes the text form of values, so that row images and lock keys do not depend on the session. */
 export const IMAGE_SETTINGS: string = `set timezone to 'UTC' set datestyle to 'ISO, YMD'
 set intervalstyle to 'postgres' set extra_float_digits to 1 set bytea_output to 'hex'
-set lc_monetary to 'C' set xmloption to 'content' set array_nulls to on`;
+set lc_monetary to 'C'`;
 
 /** Small tables are read by index too, because they may grow while a plan is cached. */
 export const PLAN_SETTINGS: string = `set enable_seqscan to off set jit to off
@@ -27,40 +27,50 @@ create or replace function quorate_lock_keys(
 declare
   unique_key record;
   image json;
+  names text[];
   name text;
   identity jsonb;
   key text;
   keys text[] := '{}';
+  has_primary_key bool := false;
 begin
   for unique_key in
-    select indisprimary, array(
-      select (select attname::text from pg_attribute
-        where attrelid = indrelid and attnum = indkey[place])
-      from generate_series(0, indnkeyatts - 1) as place
-    ) as names
-    from pg_index where indrelid = relation and indisunique and indexprs is null and indpred is null
+    select indisprimary, indkey, indnkeyatts from pg_index
+    where indrelid = relation and indisunique and indexprs is null and indpred is null
   loop
+    has_primary_key := has_primary_key or unique_key.indisprimary;
+    names := '{}';
+    for place in 0..unique_key.indnkeyatts - 1 loop
+      -- This reads the column's name from the catalog cache, which is faster than a query.
+      names := names || (pg_identify_object_as_address(
+        'pg_class'::regclass, relation, unique_key.indkey[place])).object_names[3];
+    end loop;
     foreach image in array array[before, after] loop
       continue when image is null;
       identity := '[]';
-      foreach name in array unique_key.names loop
+      foreach name in array names loop
         identity := identity || jsonb_build_array(image -> name);
       end loop;
       -- A unique key with a null conflicts with no other row.
       continue when not unique_key.indisprimary and identity @> '[null]';
       key := concat_ws(' ', table_label, case when unique_key.indisprimary then key_label
-        else array_to_string(unique_key.names, chr(31)) end, identity);
+        else array_to_string(names, chr(31)) end, identity);
       if octet_length(key) > ${MAX_KEY_BYTES} then
         key := encode(sha256(convert_to(key, 'UTF8')), 'hex');
       end if;
       if key <> all (keys) then keys := keys || key; end if;
     end loop;
   end loop;
+  if not has_primary_key and current_setting('quorate.branch', true) <> '' then
+    raise exception '%', quorate_obstacle(relation)
+      using errcode = 'object_not_in_prerequisite_state';
+  end if;
   return keys;
 end $$;
 
 -- Locks the keys for the branch "own". If that is empty, only checks that they are not locked.
-create or replace function quorate_lock_row(relation regclass, keys text[], own text) returns void
+-- Returns whether the write belongs to a branch.
+create or replace function quorate_lock_row(relation regclass, keys text[], own text) returns bool
 language plpgsql as $$
 declare
   locked int;
@@ -69,18 +79,23 @@ begin
   for attempt in 1..${MAX_LOCK_ATTEMPTS} loop
     -- Under read committed a query sees every committed lock. Otherwise only an insert does.
     if own <> '' or current_setting('transaction_isolation') <> 'read committed' then
-      insert into quorate_locks select key, own from unnest(keys) as key order by key
-      on conflict do nothing;
+      -- The first form is faster, and most tables have one key.
+      if cardinality(keys) = 1 then
+        insert into quorate_locks values (keys[1], own) on conflict do nothing;
+      else
+        insert into quorate_locks select key, own from unnest(keys) as key order by key
+        on conflict do nothing;
+      end if;
       get diagnostics locked = row_count;
       if own = '' then delete from quorate_locks where key = any (keys) and branch = ''; end if;
-      if locked = cardinality(keys) then return; end if;
+      if locked = cardinality(keys) then return own <> ''; end if;
     end if;
     select branch into holder from quorate_locks where key = any (keys) and branch <> own limit 1;
     exit when found;
     if own = ''
       or cardinality(keys) = (select count(*) from quorate_locks where key = any (keys))
     then
-      return;
+      return own <> '';
     end if;
   end loop;
   raise exception 'a row of % is locked by the transaction %',
@@ -115,6 +130,7 @@ declare
   new_text text;
   old_json json;
   new_json json;
+  keys text[];
 begin
   if own = 'undo' or pg_sequence_last_value('quorate_unlocked') is not null then
     return null;
@@ -127,14 +143,13 @@ begin
   if tg_op <> 'INSERT' then old_text := old::text; old_json := to_json(old); end if;
   if tg_op <> 'DELETE' then new_text := new::text; new_json := to_json(new); end if;
   if old_text = new_text then return null; end if;
-  perform quorate_lock_row(
-    tg_relid, quorate_lock_keys(tg_relid, tg_argv[0], tg_argv[1], old_json, new_json), own);
-  if own <> '' then
+  keys := quorate_lock_keys(tg_relid, tg_argv[0], tg_argv[1], old_json, new_json);
+  if quorate_lock_row(tg_relid, keys, own) then
     insert into quorate_undo
       (branch, relation, before, after, before_text, after_text, written_at, layout)
     values (own, tg_relid, old_json, new_json, old_text, new_text, statement_timestamp(),
-      array[tg_relid::text] || array(
-        select concat_ws(' ', attnum, atttypid::regtype) || chr(31) || attname from pg_attribute
+      tg_relid::text || array(
+        select concat(attnum, ' ', atttypid::regtype, chr(31), attname) from pg_attribute
         where attrelid = tg_relid and attnum > 0 and not attisdropped order by attnum));
   elsif date_part('microseconds', clock_timestamp())::int % 100 = 0 then
     perform quorate_mark_unlocked();

@@ -1,29 +1,33 @@
 /** Checks that reject a table or a branch whose writes could not be undone. */
 
-/** Catalogs that also change when a temporary table is created, which a branch may do. */
-const TABLE_CATALOGS = ["class", "attribute", "type", "constraint", "namespace", "sequence"];
-const OTHER_CATALOGS = [
-  "proc",
-  "enum",
-  "trigger",
-  "policy",
-  "description",
-  "extension",
-  "authid",
-  "auth_members",
-  "default_acl",
-  "db_role_setting",
-  "largeobject",
-  "largeobject_metadata",
-];
+type Counter = "inserted" | "updated" | "deleted";
+type Counters = Readonly<Record<string, readonly Counter[]>>;
 
-function countWrites(catalogs: readonly string[]): string {
-  const counters = catalogs.flatMap((catalog) =>
-    ["inserted", "updated", "deleted"].map(
-      (kind) => `pg_stat_get_xact_tuples_${kind}('pg_${catalog}'::regclass)`,
-    ),
+/**
+ * Creating or dropping nearly any object writes `pg_depend`, and altering a table updates one of
+ * the others. These counters also change for a temporary table, which a branch may create.
+ */
+const GENERAL_COUNTERS: Counters = {
+  pg_depend: ["inserted", "deleted"],
+  pg_class: ["updated"],
+  pg_attribute: ["updated"],
+  pg_constraint: ["updated"],
+  pg_type: ["updated"],
+  pg_namespace: ["inserted", "updated", "deleted"],
+};
+const OTHER_COUNTERS: Counters = {
+  pg_proc: ["inserted", "updated"],
+  pg_trigger: ["updated"],
+  pg_enum: ["inserted", "updated"],
+  pg_largeobject: ["inserted", "updated"],
+  pg_largeobject_metadata: ["inserted", "deleted"],
+};
+
+function sumOf(counters: Counters): string {
+  const calls = Object.entries(counters).flatMap(([catalog, kinds]) =>
+    kinds.map((kind) => `pg_stat_get_xact_tuples_${kind}('${catalog}'::regclass)`),
   );
-  return counters.join("\n    + ");
+  return calls.join("\n    + ");
 }
 
 export const CHECK_SQL: string = String.raw`
@@ -60,21 +64,23 @@ begin
   perform quorate_create_triggers(relation);
 end $$;
 
--- Counts this session's writes to the catalogs of tables, and to other catalogs. Within a
+-- Counts this session's writes to the system catalogs, in two groups. Within a
 -- transaction the counters only grow, so a difference means DDL.
 create or replace function quorate_catalog_writes() returns bigint[] language plpgsql as $$
 begin
   return array[
-    ${countWrites(TABLE_CATALOGS)},
-    ${countWrites(OTHER_CATALOGS)}];
+    ${sumOf(GENERAL_COUNTERS)},
+    ${sumOf(OTHER_COUNTERS)}];
 end $$;
 
 -- Starts a branch. The insert fails if the branch has already been rolled back.
 create or replace function quorate_start_branch(started text) returns void language plpgsql as $$
+declare
+  -- Unlike "perform", an assignment does not start the executor.
+  writes text := set_config('quorate.catalog_writes', quorate_catalog_writes()::text, true);
 begin
-  insert into quorate_actions (branch, action) values (started, 'undo');
-  perform set_config('quorate.branch', started, true),
-    set_config('quorate.catalog_writes', quorate_catalog_writes()::text, true);
+  insert into quorate_actions (branch, action)
+  values (set_config('quorate.branch', started, true), 'undo');
 end $$;
 
 -- Returns why the current role could not undo a branch's writes to a table, or null if it could.
@@ -100,10 +106,10 @@ end $$;
 
 -- Runs before a branch commits, under the pool's role. The branch's relation locks show which
 -- tables it has written.
-create or replace function quorate_check_branch(checked text) returns void language plpgsql
-set plan_cache_mode to force_generic_plan as $$
+create or replace function quorate_check_branch(checked text) returns void language plpgsql as $$
 declare
   held record;
+  triggers name[];
   problem text;
   started bigint[];
   writes bigint[] := quorate_catalog_writes();
@@ -117,26 +123,36 @@ begin
   else
     started := current_setting('quorate.catalog_writes');
     for held in
-      select relation::regclass, mode, relkind, relpersistence
-      -- "offset 0" looks up the few locked relations instead of joining all of them.
-      from pg_locks left join lateral (
-        select relkind, relpersistence, relname from pg_class where oid = relation offset 0
-      ) as class on true
-      where pid = pg_backend_pid() and relation >= 16384
+      select relation::regclass, mode, (
+        select case when relpersistence = 't' then 'temporary'
+          when relkind not in ('r', 'f') then 'other'
+          when relname in ('quorate_actions', 'quorate_locks', 'quorate_undo') then 'other'
+          when relhasrules or relrowsecurity then 'special' else 'table' end
+        from pg_class where oid = relation
+      ) as kind
+      from pg_lock_status() where pid = pg_backend_pid() and relation >= 16384
         and mode not in ('AccessShareLock', 'RowShareLock')
-        and (mode <> 'RowExclusiveLock' or relkind in ('r', 'f') and relpersistence <> 't'
-          and relname not in ('quorate_actions', 'quorate_locks', 'quorate_undo'))
     loop
-      if held.relpersistence = 't' then has_temporary_ddl := true;
-      elsif held.mode <> 'RowExclusiveLock' then has_ddl_lock := true;
-      elsif exists (
-        select from pg_trigger
-        where tgrelid = held.relation and tgname = 'quorate_write' and tgenabled in ('O', 'A')
-      ) then
+      if held.mode <> 'RowExclusiveLock' then
+        if held.kind = 'temporary' then has_temporary_ddl := true;
+        else has_ddl_lock := true;
+        end if;
+        continue;
+      end if;
+      continue when held.kind in ('temporary', 'other');
+      triggers := array(
+        select tgname from pg_trigger where tgrelid = held.relation and not tgisinternal
+          and tgenabled in ('O', 'A') and tgname <> 'quorate_truncate');
+      if 'quorate_write' <> all (triggers) then
+        problem := format('%s is not guarded: call guard for it', held.relation);
+      elsif held.kind = 'special' or cardinality(triggers) > 1
+        or not (has_table_privilege(held.relation, 'select')
+          and has_table_privilege(held.relation, 'insert')
+          and has_table_privilege(held.relation, 'update')
+          and has_table_privilege(held.relation, 'delete'))
+      then
         problem := coalesce(
           quorate_obstacle(held.relation), quorate_missing_right(held.relation, checked));
-      else
-        problem := format('%s is not guarded: call guard for it', held.relation);
       end if;
       exit when problem is not null;
     end loop;

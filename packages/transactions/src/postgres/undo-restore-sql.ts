@@ -360,7 +360,7 @@ end $$;
 
 -- Restores every row that a branch wrote, or fails and changes nothing.
 create or replace function quorate_undo_branch(undone text) returns void language plpgsql
-${IMAGE_SETTINGS}
+${IMAGE_SETTINGS} set xmloption to 'content' set array_nulls to on
 set jit to off set lock_timeout to ${LOCK_TIMEOUT_MS} as $$
 declare
   first bigint;

@@ -56,9 +56,12 @@ begin
   perform setval('quorate_unlocked', 1, false);
 end $$;
 
+-- Removes that value when a branch starts. The branch's lock on quorate_actions keeps it removed.
 create or replace function quorate_begin() returns trigger language plpgsql security definer as $$
 begin
-  perform setval('quorate_unlocked', 1, false);
+  if pg_sequence_last_value('quorate_unlocked') is not null then
+    perform setval('quorate_unlocked', 1, false);
+  end if;
   return null;
 end $$;
 
