@@ -83,7 +83,7 @@ describe("inner transactions on one branch", () => {
     }
   });
 
-  it("sessions that wait for each other lose no acknowledged write, or fail the branch", async () => {
+  it("interdependent sessions lose no acknowledged write, or fail the branch", async () => {
     let verified = 0;
     for (let seed = 0; seed < 500; seed++) {
       const { inner, rows, expected } = await runSessions(seed, true);

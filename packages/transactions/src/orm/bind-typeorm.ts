@@ -52,7 +52,7 @@ export function bindTypeorm<DataSource extends BindableDataSource>(
   // runners are never released; they hold no connection of their own.
   const unreleased = {
     release: async () => {},
-    // A lazy load reads this first. A later failure would also be an unhandled rejection in TypeORM.
+    // A lazy load reads this first. TypeORM turns a later failure into an unhandled rejection.
     get isReleased(): boolean {
       if (!branch || branch.isOpen) return false;
       const message = "TypeORM was used after its transaction; load lazy relations inside it";
