@@ -1,3 +1,5 @@
+import { isProgrammingError } from "@quorate/runtime/options";
+
 /** The fields of an error that are inspected. Errors from worker threads are copies of these. */
 interface ErrorFields {
   readonly name?: unknown;
@@ -45,8 +47,6 @@ const PATH_CODES: ReadonlySet<unknown> = new Set([
   "ELOOP",
 ]);
 
-const BUG_NAMES: ReadonlySet<unknown> = new Set(["TypeError", "ReferenceError", "RangeError"]);
-
 const brokenStreamErrors = new WeakSet<object>();
 
 /**
@@ -78,6 +78,6 @@ export function isPermanentFailure(failure: unknown, hasCheckpointed: boolean): 
   if (PATH_CODES.has(error.code)) return !hasCheckpointed && error.syscall !== "connect";
   // Parsing the same record fails again, but parsing the response to a call may succeed.
   if (error.name === "SyntaxError") return isAtRecord;
-  // `fetch` reports a network failure as a TypeError that has a cause.
-  return BUG_NAMES.has(error.name) && error.cause === undefined;
+  if (error.name === "RangeError") return error.cause === undefined;
+  return isProgrammingError(error);
 }
