@@ -70,3 +70,5 @@ export {
   type TextReadingOptions,
 } from "./text-reading.ts";
 export { isHiddenFileName } from "./hidden-file.ts";
+export { urlSchemeOf } from "./url-scheme.ts";
+export { webAssembly } from "./web-assembly.ts";

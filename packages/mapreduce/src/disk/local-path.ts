@@ -1,14 +1,12 @@
+import { urlSchemeOf } from "@quorate/records";
 import { MapReduceError, type MapReduceErrorCode } from "../mapreduce-error.ts";
-
-/** A scheme has at least two characters, so a Windows drive letter does not match. */
-const URL_SCHEME = /^([a-z][a-z\d+.-]+):\/\//i;
 
 /**
  * Rejects a URL such as `s3://bucket/key`, which the file system would treat as a relative path
  * below a directory named `s3:`. The message omits the rest of the URL, which may hold a secret.
  */
 export function rejectUrl(role: "input" | "output", path: string, code: MapReduceErrorCode): void {
-  const scheme = URL_SCHEME.exec(path)?.[1]?.toLowerCase();
+  const scheme = urlSchemeOf(path);
   if (scheme === undefined) return;
   const problem = `the ${role} is a URL (${scheme}://...), but only local paths and dfs:/ paths are supported`;
   throw new MapReduceError(code, `${problem}; ${advice(role, scheme)}`);

@@ -1,18 +1,11 @@
+import { webAssembly } from "@quorate/records";
+
 /** Memory that JavaScript shares with a WebAssembly program. */
 export interface PagedMemory {
   readonly buffer: ArrayBuffer;
 }
 
 type Imports = Readonly<Record<string, Readonly<Record<string, unknown>>>>;
-
-/** The parts of the WebAssembly API that this package uses. Node's types do not declare it. */
-interface WebAssemblyApi {
-  readonly Memory: new (pages: { initial: number; maximum: number }) => PagedMemory;
-  readonly Module: new (code: Uint8Array) => object;
-  readonly Instance: new (module: object, imports: Imports) => { readonly exports: unknown };
-}
-
-const webAssembly = (globalThis as unknown as { readonly WebAssembly: WebAssemblyApi }).WebAssembly;
 
 /** Compiled programs by their code. Each thread compiles a program once. */
 const modules = new Map<string, object>();

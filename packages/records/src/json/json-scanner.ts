@@ -1,4 +1,5 @@
 import type { Ranges } from "../text.ts";
+import { webAssembly, type WebAssemblyMemory } from "../web-assembly.ts";
 import { SCANNER_CODE } from "./scanner-code.ts";
 
 /** The kinds of value that the scanner reports. Must match `assembly/json-scanner.ts`. */
@@ -12,27 +13,11 @@ export const Found = {
   JSON: 4,
 } as const;
 
-/** The parts of the WebAssembly API that are used here. Node's types do not declare them. */
-interface WebAssemblyApi {
-  readonly Memory: new (size: { readonly initial: number }) => ProgramMemory;
-  readonly Module: new (code: Uint8Array) => object;
-  readonly Instance: new (
-    module: object,
-    imports: { readonly env: { readonly memory: ProgramMemory } },
-  ) => { readonly exports: unknown };
-}
-
-interface ProgramMemory {
-  readonly buffer: ArrayBuffer;
-  grow(pages: number): number;
-}
-
 interface Program {
   useFields(at: number, count: number, buckets: number): void;
   scan(start: number, end: number, spare: number): number;
 }
 
-const { WebAssembly } = globalThis as unknown as { readonly WebAssembly: WebAssemblyApi };
 const PAGE_BYTES = 65_536;
 const FIELD_BYTES = 48;
 const BUCKETS_AT = 16;
@@ -50,7 +35,7 @@ let module: object | undefined;
 export class JsonScanner {
   /** The distance between the entries of two fields in `found`. */
   static readonly STEP: number = FIELD_BYTES / 4;
-  readonly #memory: ProgramMemory;
+  readonly #memory: WebAssemblyMemory;
   readonly #program: Program;
   readonly #names: readonly string[];
   readonly #dataAt: number;
@@ -65,13 +50,13 @@ export class JsonScanner {
   values: Float64Array = new Float64Array();
 
   constructor(names: readonly string[]) {
-    module ??= new WebAssembly.Module(Buffer.from(SCANNER_CODE, "base64"));
+    module ??= new webAssembly.Module(Buffer.from(SCANNER_CODE, "base64"));
     this.#names = names;
     const nameBytes = Buffer.byteLength(names.join(""));
     this.#dataAt = FIELDS_AT + names.length * FIELD_BYTES + nameBytes + PADDING_BYTES;
     const initial = Math.ceil((this.#dataAt + PADDING_BYTES) / PAGE_BYTES);
-    this.#memory = new WebAssembly.Memory({ initial });
-    const { exports } = new WebAssembly.Instance(module, { env: { memory: this.#memory } });
+    this.#memory = new webAssembly.Memory({ initial });
+    const { exports } = new webAssembly.Instance(module, { env: { memory: this.#memory } });
     this.#program = exports as Program;
     this.#createViews();
     this.#writeNames();

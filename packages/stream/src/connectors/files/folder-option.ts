@@ -1,3 +1,4 @@
+import { urlSchemeOf } from "@quorate/records";
 import { critical, is, required, type Rule } from "@quorate/runtime/options";
 import { StreamError } from "../../stream-error.ts";
 import { describeUrl } from "../failures.ts";
@@ -9,7 +10,7 @@ export const FOLDER: Rule & { readonly required: true } = required(
 
 /** @throws {StreamError} `invalid-option` if `folder` is a URL such as `s3://bucket`. */
 export function checkLocalPath(folder: string): void {
-  if (!/^[a-z][a-z0-9+.-]+:\/\//i.test(folder)) return;
+  if (urlSchemeOf(folder) === undefined) return;
   const advice = folder.startsWith("file:")
     ? "Convert it with fileURLToPath"
     : "Mount the storage as a directory, or copy the files";
