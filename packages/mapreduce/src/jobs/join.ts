@@ -15,7 +15,7 @@ import { validate } from "../mapreduce-error.ts";
 import { outputError } from "../output/output-error.ts";
 import type { Output } from "../output/output.ts";
 import { jsonLinesFiles } from "../output/text-files.ts";
-import { GroupSpool } from "../streaming/group-spool.ts";
+import { GroupSpool } from "../sort/group-spool.ts";
 
 /** One of the two inputs of a join. */
 export interface JoinSide<T> {

@@ -2,8 +2,6 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ByteSink } from "../../src/codec/bytes.ts";
 import { escapeField, unescapeField } from "../../src/streaming/line-escape.ts";
-import { GroupSpool } from "../../src/streaming/group-spool.ts";
-import { MemoryDisk } from "../../src/testing/index.ts";
 
 const bytes = fc.uint8Array({ maxLength: 12 }).chain((some) =>
   // Favors bytes that need escaping, and fields that are prefixes of each other.
@@ -49,25 +47,5 @@ describe("escaped fields", () => {
 
   it("leave ordinary text unchanged", () => {
     expect(field(Buffer.from("Köln, am Rhein \\t 🎈")).toString()).toBe("Köln, am Rhein \\t 🎈");
-  });
-});
-
-describe("GroupSpool", () => {
-  it("returns the values in order, from memory and from disk", () => {
-    const values = fc.array(fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 20 }));
-    fc.assert(
-      fc.property(values, fc.integer({ min: 1, max: 100 }), (groups, memoryBytes) => {
-        const disk = new MemoryDisk();
-        const spool = new GroupSpool(disk, "/spool", memoryBytes);
-        for (const group of groups) {
-          for (const value of group) spool.add(value, 0, value.length);
-          const found = [...spool.values()].map((value) => [...value]);
-          expect(found).toEqual(group.map((value) => [...value]));
-          spool.clear();
-        }
-        spool.close();
-        expect(disk.list("/")).toEqual([]);
-      }),
-    );
   });
 });
