@@ -11,6 +11,7 @@ import { CsvOpening, type OpenedCsv } from "./open-csv.ts";
 import {
   checkTextOptions,
   type OpenedText,
+  type OpenTextOptions,
   TEXT_OPTION_RULES,
   type TextOptions,
 } from "./open-text.ts";
@@ -98,14 +99,11 @@ class BatchFormat<T> implements RecordFormat<T> {
   }
 }
 
-/** Returns the compression and encoding that a format was created with. */
-export function textOptionsOf(format: RecordFormat<unknown>): TextOptions {
-  return optionsOf(format)?.text ?? {};
-}
-
-/** Whether the text must be converted from a JSON array to lines before the format reads it. */
-export function readsJsonArray(format: RecordFormat<unknown>): boolean {
-  return optionsOf(format)?.isJsonArray ?? false;
+/** Returns the options with which the text of a format is opened. */
+export function textOptionsOf(format: RecordFormat<unknown>): OpenTextOptions {
+  const options = optionsOf(format);
+  const { compression, encoding } = options?.text ?? {};
+  return { compression, encoding, isJsonArray: options?.isJsonArray };
 }
 
 /** @throws {RecordsError} `invalid-input` if the text does not have the format. */

@@ -36,6 +36,7 @@ export {
   isPlainText,
   type OpenedText,
   openText,
+  type OpenTextOptions,
   TEXT_OPTION_RULES,
   type TextOptions,
 } from "./open-text.ts";
@@ -53,7 +54,6 @@ export { openCsv } from "./open-csv.ts";
 export { type CutOptions, lineOf, type RecordBatch, RecordCutter } from "./record-cutter.ts";
 export { type RandomAccess, type RecordBorders, recordStart } from "./record-start.ts";
 export { type BatchOptions, readBatches } from "./read-batches.ts";
-export { jsonArrayText } from "./json/json-array.ts";
 export { JsonFields } from "./json/json-fields.ts";
 export { JsonRecord } from "./json/json-record.ts";
 export {

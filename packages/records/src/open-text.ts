@@ -2,6 +2,7 @@ import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { isSignatureIncomplete, rejectBinaryData, rejectBinaryFormat } from "./binary.ts";
 import type { ByteSource } from "./byte-source.ts";
 import { createDecoder, DecodingSource } from "./decoding.ts";
+import { jsonArrayText } from "./json/json-array.ts";
 import { type Arrival, IncompleteHead, Lookahead } from "./lookahead.ts";
 import { validate } from "./records-error.ts";
 import { type Compression, compressionOf, unpacked } from "./unpack.ts";
@@ -27,6 +28,16 @@ export interface TextOptions {
    * @default false
    */
   readonly isLive?: boolean | undefined;
+}
+
+/** Options for `openText`. */
+export interface OpenTextOptions extends TextOptions {
+  /**
+   * Whether the text is one JSON array, which is then converted to one line per element.
+   *
+   * @internal
+   */
+  readonly isJsonArray?: boolean | undefined;
 }
 
 /** @internal */
@@ -73,7 +84,10 @@ export const HEAD_BYTES: number = 64 * 1_024;
  * @throws {RecordsError} `invalid-input` for binary data, with the name of its format if known, or
  *   `invalid-option` for an unknown encoding.
  */
-export async function openText(bytes: ByteSource, options: TextOptions = {}): Promise<OpenedText> {
+export async function openText(
+  bytes: ByteSource,
+  options: OpenTextOptions = {},
+): Promise<OpenedText> {
   checkTextOptions(options);
   return openArrivingText(bytes, options, options.isLive ? "live" : "complete");
 }
@@ -86,7 +100,7 @@ export async function openText(bytes: ByteSource, options: TextOptions = {}): Pr
  */
 export async function openArrivingText(
   bytes: ByteSource,
-  options: TextOptions,
+  options: OpenTextOptions,
   inputArrival: Arrival,
 ): Promise<OpenedText> {
   const { compression: specified = "auto" } = options;
@@ -122,7 +136,7 @@ export async function openArrivingText(
     head = text.head;
   }
   if (specified !== "none") rejectBinaryData(head);
-  return {
+  const opened: OpenedText = {
     source: text,
     head,
     isWhole: text.isAtEnd,
@@ -133,6 +147,7 @@ export async function openArrivingText(
     arrival: arrival === "complete" ? undefined : arrival,
     decoder,
   };
+  return options.isJsonArray ? jsonArrayText(opened) : opened;
 }
 
 /**

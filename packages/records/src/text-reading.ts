@@ -2,14 +2,12 @@ import { is, messageOf } from "@quorate/runtime/options";
 import { type ByteSource, skip } from "./byte-source.ts";
 import { type DecodingAnchor, DecodingSource } from "./decoding.ts";
 import {
-  readsJsonArray,
   RECORD_FORMAT,
   type RecordFormat,
   type RecordReader,
   recordReader,
   textOptionsOf,
 } from "./formats.ts";
-import { jsonArrayText } from "./json/json-array.ts";
 import { type Arrival, IncompleteHead } from "./lookahead.ts";
 import { HEAD_BYTES, openArrivingText } from "./open-text.ts";
 import { lineOf, type RecordBatch, RecordCutter } from "./record-cutter.ts";
@@ -136,7 +134,7 @@ export class TextReading<T> {
     isQuiet = false,
   ): Promise<TextReading<T> | undefined> {
     // A JSON array cannot be appended to, so it is read once its file has stopped growing.
-    if (readsJsonArray(options.format)) {
+    if (textOptionsOf(options.format).isJsonArray) {
       return isQuiet ? TextReading.open(bytesFrom, position, options) : undefined;
     }
     try {
@@ -246,11 +244,10 @@ async function openAt<T>(
   validate.argument("format", format, RECORD_FORMAT);
   validate.argument("readBytes", readBytes, is.integer({ min: 1 }));
   validate.argument("position.at", position.at, is.integer({ min: 0 }));
-  const isArray = readsJsonArray(format);
+  const textOptions = textOptionsOf(format);
   let source = bytesFrom(0);
   try {
-    const opened = await openArrivingText(source, textOptionsOf(format), arrival);
-    const text = isArray ? jsonArrayText(opened) : opened;
+    const text = await openArrivingText(source, textOptions, arrival);
     source = text.source;
     const reader = await recordReader(format, text);
     source = reader.source;
@@ -283,7 +280,7 @@ async function openAt<T>(
       position:
         position.at > first
           ? position
-          : { at: first, line: isArray ? undefined : reader.above.lines },
+          : { at: first, line: textOptions.isJsonArray ? undefined : reader.above.lines },
       bytesToSkip: missing,
       lineEnd: reader.lineEnd ?? text.lineEnd,
       isPlain,

@@ -4,17 +4,16 @@ import {
   type CsvHead,
   csvSplitter,
   isPlainText,
-  jsonArrayText,
   lineOf,
   openCsv,
   type OpenedText,
   openText,
+  type OpenTextOptions,
   readBatches,
   type RecordBatch as Records,
   type RecordBorders,
   RecordsError,
   recordStart,
-  type TextOptions,
 } from "@quorate/records";
 import { checkAborted } from "../check-aborted.ts";
 import { compressionNamed, type FileFormat, type OpenedFile } from "./file-input.ts";
@@ -116,10 +115,6 @@ export class TextFormat implements FileFormat {
     try {
       const text = await openText(source, this.#textOptions(path));
       source = text.source;
-      if (this.#kind === "json-array") {
-        const lines = jsonArrayText(text);
-        return { text: lines, source: lines.source };
-      }
       if (this.#kind !== "csv") return { text, source };
       return { text, ...(await openCsv(text, this.#options)) };
     } catch (error) {
@@ -128,9 +123,13 @@ export class TextFormat implements FileFormat {
     }
   }
 
-  #textOptions(path: string): TextOptions {
+  #textOptions(path: string): OpenTextOptions {
     const { compression = "auto", encoding } = this.#options;
-    return { compression: compression === "auto" ? compressionNamed(path) : compression, encoding };
+    return {
+      compression: compression === "auto" ? compressionNamed(path) : compression,
+      encoding,
+      isJsonArray: this.#kind === "json-array",
+    };
   }
 }
 

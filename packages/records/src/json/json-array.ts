@@ -8,8 +8,6 @@ import { RecordsError } from "../records-error.ts";
  * elements are not validated here; parsing each line does that.
  *
  * Reading throws `invalid-input` if the text is not exactly one array. An empty text has no lines.
- *
- * @internal
  */
 export function jsonArrayText(text: OpenedText): OpenedText {
   // The scanner has to see every byte, so reading cannot start or resume in the middle.
