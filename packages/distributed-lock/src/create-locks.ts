@@ -13,6 +13,7 @@ import type { Lock, Semaphore } from "./recipes/lock.ts";
 import { QueueLock } from "./recipes/queue-lock.ts";
 import { QueueSemaphore } from "./recipes/queue-semaphore.ts";
 import type { LockSession } from "./session/lock-session.ts";
+import { CLOCK_RULES } from "./store/backend-options.ts";
 import type { CoordinationStore, Role } from "./store/coordination-store.ts";
 import type { Guarantees } from "./store/guarantees.ts";
 
@@ -25,7 +26,7 @@ export interface LocksDependencies {
 }
 
 const DEPENDENCY_RULES: OptionRules<LocksDependencies> = {
-  clock: is.object("a Clock", ["now", "setTimer"]),
+  ...CLOCK_RULES,
   random: is.object("a Random", ["next", "fork"]),
 };
 

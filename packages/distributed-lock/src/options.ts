@@ -9,6 +9,7 @@ import {
 import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
 import { LockError } from "./lock-error.ts";
 import type { CoordinationStore } from "./store/coordination-store.ts";
+import { hasMethods } from "./store/wrong-client.ts";
 
 /** Options for `createLocks`. */
 export interface LocksOptions {
@@ -134,10 +135,9 @@ export function checkStore(store: CoordinationStore): void {
 }
 
 function describeNonStore(value: unknown): string {
-  const has = (method: string): boolean =>
-    typeof Reflect.get(Object(value) as object, method) === "function";
+  const has = (...methods: string[]): boolean => hasMethods(value, methods);
   if (has("evalsha") || has("evalSha")) return "a Redis client; pass createRedisStore(client)";
-  if (has("unsafe") || (has("query") && has("connect"))) {
+  if (has("unsafe") || has("query", "connect")) {
     return "a PostgreSQL client or pool; pass createPostgresStore(pool)";
   }
   if (has("then")) return "a promise; await it first";

@@ -1,13 +1,13 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import type { ICompare, IKeyValue, IRangeRequest, IRequestOp, ITxnResponse } from "etcd3";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
-  BACKEND_DEPENDENCY_RULES,
   BACKEND_OPTION_RULES,
   type BackendOptions,
+  backendTimeouts,
   validate,
-  validatedBackend,
+  validatedClock,
 } from "../store/backend-options.ts";
 import type {
   Blockers,
@@ -82,13 +82,9 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
   constructor(client: EtcdClient, given: EtcdStoreOptions, dependencies: EtcdStoreDependencies) {
     checkClient(client);
     const options = validate.options("createEtcdStore", given, OPTION_RULES);
-    const { clock = systemClock } = validate.options(
-      "createEtcdStore",
-      dependencies,
-      BACKEND_DEPENDENCY_RULES,
-    );
+    const clock = validatedClock("createEtcdStore", dependencies);
     this.#client = client;
-    this.#calls = new BackendCalls(clock, validatedBackend(options), isRefusal);
+    this.#calls = new BackendCalls(clock, backendTimeouts(options), isRefusal);
     this.#keys = new QueueKeys(namespaceOf(client, options.useNamespace) + (options.prefix ?? ""));
     this.#watches = new WatchStream(client);
     this.#createRevisions = new BatchedReads(MAX_READS_PER_BATCH, async (keys) => {

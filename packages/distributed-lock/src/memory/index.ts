@@ -12,8 +12,8 @@
  *
  * @packageDocumentation
  */
-import { is } from "@quorate/runtime/options";
 import { validate } from "../options.ts";
+import { CLOCK_RULES } from "../store/backend-options.ts";
 import type { CoordinationStore } from "../store/coordination-store.ts";
 import { MemoryStore, type MemoryStoreDependencies } from "./memory-store.ts";
 
@@ -21,6 +21,5 @@ export type { MemoryStoreDependencies } from "./memory-store.ts";
 
 /** Creates an in-memory store. Only `Locks` that are given the same store object share locks. */
 export function createMemoryStore(dependencies?: MemoryStoreDependencies): CoordinationStore {
-  const rules = { clock: is.object("a Clock", ["now", "setTimer"]) };
-  return new MemoryStore(validate.options("createMemoryStore", dependencies, rules));
+  return new MemoryStore(validate.options("createMemoryStore", dependencies, CLOCK_RULES));
 }

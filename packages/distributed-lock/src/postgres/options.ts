@@ -1,9 +1,9 @@
 import type { Clock } from "@quorate/runtime";
 import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import {
-  BACKEND_DEPENDENCY_RULES,
   BACKEND_OPTION_RULES,
   type BackendOptions,
+  CLOCK_RULES,
 } from "../store/backend-options.ts";
 import type { PostgresJs } from "./clients.ts";
 
@@ -84,6 +84,6 @@ export const OPTION_RULES: OptionRules<PostgresStoreOptions> = {
 };
 
 export const DEPENDENCY_RULES: OptionRules<PostgresStoreDependencies> = {
-  ...BACKEND_DEPENDENCY_RULES,
+  ...CLOCK_RULES,
   postgres: is.function,
 };

@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { BackendCalls } from "../store/backend-calls.ts";
-import { validatedBackend } from "../store/backend-options.ts";
+import { backendTimeouts } from "../store/backend-options.ts";
 import type {
   Blockers,
   Contender,
@@ -46,7 +46,7 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
   constructor(driver: Driver, options: PostgresStoreOptions, clock: Clock = systemClock) {
     const { schema = DEFAULT_SCHEMA, createSchema = true, failover = "asynchronous" } = options;
     const { maxConnections = driver.isBorrowing ? 1 : DEFAULT_MAX_CONNECTIONS } = options;
-    const backend = validatedBackend(options);
+    const backend = backendTimeouts(options);
     const label = `/* quorate-locks ${randomUUID()} */`;
     this.#settings = { driver, clock, timeoutMs: backend.requestTimeoutMs, label };
     this.#calls = new BackendCalls(clock, backend, isRefusal);

@@ -12,15 +12,15 @@ import {
   utf8,
   type WriteOutcome,
 } from "@quorate/kv";
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
-  BACKEND_DEPENDENCY_RULES,
   BACKEND_OPTION_RULES,
   type BackendOptions,
+  backendTimeouts,
   validate,
-  validatedBackend,
+  validatedClock,
 } from "../store/backend-options.ts";
 import type {
   Blockers,
@@ -93,13 +93,9 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
   ) {
     if (!hasMethods(client, CLIENT_METHODS)) throw wrongClient(CLIENT_REQUIREMENT, client);
     const options = validate.options("createQuorateStore", given, OPTION_RULES);
-    const { clock = systemClock } = validate.options(
-      "createQuorateStore",
-      dependencies,
-      BACKEND_DEPENDENCY_RULES,
-    );
+    const clock = validatedClock("createQuorateStore", dependencies);
     this.#client = client;
-    this.#calls = new BackendCalls(clock, validatedBackend(options), isRefusal);
+    this.#calls = new BackendCalls(clock, backendTimeouts(options), isRefusal);
     this.#keys = new QueueKeys(options.prefix ?? "locks/");
   }
 

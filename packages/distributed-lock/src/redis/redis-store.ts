@@ -1,12 +1,12 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
-  BACKEND_DEPENDENCY_RULES,
   BACKEND_OPTION_RULES,
   type BackendOptions,
+  backendTimeouts,
   validate,
-  validatedBackend,
+  validatedClock,
 } from "../store/backend-options.ts";
 import type {
   Blockers,
@@ -101,13 +101,9 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   ) {
     this.#client = adaptClient(client);
     const checked = validate.options("createRedisStore", options, OPTION_RULES);
-    const { clock = systemClock } = validate.options(
-      "createRedisStore",
-      dependencies,
-      BACKEND_DEPENDENCY_RULES,
-    );
+    const clock = validatedClock("createRedisStore", dependencies);
     outliveErrors(client);
-    this.#calls = new BackendCalls(clock, validatedBackend(checked), isRefusal);
+    this.#calls = new BackendCalls(clock, backendTimeouts(checked), isRefusal);
     this.#keys = new RedisKeys(checked.prefix ?? "quorate:locks");
     this.#eviction = new EvictionCheck(checked.eviction ?? "warn");
     this.#subscriptions = new Subscriptions(this.#client, async () =>

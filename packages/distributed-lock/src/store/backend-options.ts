@@ -1,3 +1,4 @@
+import { type Clock, systemClock } from "@quorate/runtime";
 import { is, type OptionRules, Validator } from "@quorate/runtime/options";
 import { StoreError } from "./store-error.ts";
 
@@ -30,15 +31,18 @@ export const BACKEND_OPTION_RULES: OptionRules<BackendOptions> = {
   pollMs: is.positiveNumber,
 };
 
-/** Applies the defaults and validates the two timeouts. Other keys of `options` are ignored. */
-export function validatedBackend(options: BackendOptions): Required<BackendOptions> {
+/** Returns the two timeouts of options that have been validated, with their defaults applied. */
+export function backendTimeouts(options: BackendOptions): Required<BackendOptions> {
   const { requestTimeoutMs = 5_000, pollMs = 5_000 } = options;
-  validate.argument("requestTimeoutMs", requestTimeoutMs, BACKEND_OPTION_RULES.requestTimeoutMs);
-  validate.argument("pollMs", pollMs, BACKEND_OPTION_RULES.pollMs);
   return { requestTimeoutMs, pollMs };
 }
 
-/** Rules for the `dependencies` argument of a store that needs only a clock. */
-export const BACKEND_DEPENDENCY_RULES: OptionRules<{ readonly clock?: unknown }> = {
+/** Rules for a `dependencies` argument that has a clock. */
+export const CLOCK_RULES: OptionRules<{ readonly clock?: unknown }> = {
   clock: is.object("a Clock", ["now", "setTimer"]),
 };
+
+/** Validates the `dependencies` of a store that needs only a clock, and returns that clock. */
+export function validatedClock(owner: string, dependencies: { readonly clock?: Clock }): Clock {
+  return validate.options(owner, dependencies, CLOCK_RULES).clock ?? systemClock;
+}

@@ -1,12 +1,12 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
-  BACKEND_DEPENDENCY_RULES,
   BACKEND_OPTION_RULES,
   type BackendOptions,
+  backendTimeouts,
   validate,
-  validatedBackend,
+  validatedClock,
 } from "../store/backend-options.ts";
 import { boundedCall, type CallBounds } from "../store/bounded-call.ts";
 import type {
@@ -108,15 +108,11 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
   ) {
     const connect = checkedConnect(createClient);
     const options = validate.options("createZooKeeperStore", given, OPTION_RULES);
-    const { clock = systemClock } = validate.options(
-      "createZooKeeperStore",
-      dependencies,
-      BACKEND_DEPENDENCY_RULES,
-    );
+    const clock = validatedClock("createZooKeeperStore", dependencies);
     const { root = "/quorate-locks", sessionTimeoutMs = 10_000 } = options;
     this.#connect = connect;
     this.#clock = clock;
-    const backend = validatedBackend(options);
+    const backend = backendTimeouts(options);
     this.#calls = new BackendCalls(clock, backend, isRefusal);
     this.#stopBounds = { clock, timeoutMs: backend.requestTimeoutMs, signal: undefined, isRefusal };
     this.#connectTimeoutMs = backend.requestTimeoutMs / CONNECTS_PER_REQUEST;
