@@ -1,5 +1,5 @@
 import { type Clock, inTime, type Random, type Timer } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options";
 import { CheckResults, type Thresholds } from "../core/check-results.ts";
 import { type CheckReport, checkReport } from "../instance.ts";
 
@@ -72,7 +72,8 @@ export class RunningCheck {
     try {
       return toReport(await inTime(this.#clock, timeoutMs, run, async (signal) => check(signal)));
     } catch (error) {
-      return checkReport("critical", describeFailure(error));
+      const hasMessage = error instanceof Error || typeof error === "string";
+      return checkReport("critical", hasMessage ? messageOf(error) : `threw ${messageOf(error)}`);
     } finally {
       this.#currentRun = undefined;
     }
@@ -89,10 +90,4 @@ function toReport(result: unknown): CheckReport {
   if (typeof warning === "string") return checkReport("warning", warning);
   const note = `the check must return nothing or { warning }, not ${describeValue(result)}`;
   return checkReport("critical", note);
-}
-
-/** Returns the message of any thrown value. */
-export function describeFailure(error: unknown): string {
-  const message = error instanceof Error ? error.message : error;
-  return typeof message === "string" ? message : `threw ${describeValue(error)}`;
 }

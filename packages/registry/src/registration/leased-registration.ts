@@ -1,11 +1,10 @@
 import { KvError, type KvLease } from "@quorate/kv";
 import { Backoff, emitWarning, inTime, Listeners, pause } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options";
 import { HEALTH, type Health, INSTANCE_RULES, type ServiceInstance } from "../instance.ts";
 import { checkRecordSize, encodeRecord, formatKey } from "../record.ts";
 import { RegistryError, validate } from "../registry-error.ts";
 import { type RegistryContext, RETRY_BACKOFF } from "../registry-store.ts";
-import { describeFailure } from "./check.ts";
 import { InstanceHealth } from "./instance-health.ts";
 import { InstanceKey } from "./instance-key.ts";
 import type { RegisterSettings } from "./options.ts";
@@ -229,7 +228,7 @@ export class LeasedRegistration implements Registration {
     try {
       if (hasChanged) this.#listeners.emit(state, cause);
     } catch (error) {
-      const message = `a listener of Registration.onState failed: ${describeFailure(error)}`;
+      const message = `a listener of Registration.onState failed: ${messageOf(error)}`;
       emitWarning("QUORATE_LISTENER_ERROR", message);
     }
   }

@@ -1,4 +1,3 @@
-import { describeValue } from "@quorate/runtime/options";
 import { TransportError, type TransportErrorCode } from "../transport-error.ts";
 
 /** The error codes that a peer can report. A code's index is its number on the wire. */
@@ -29,14 +28,4 @@ export function encodeReason(reason: string): Uint8Array {
 
 export function decodeReason(payload: Uint8Array): string {
   return decoder.decode(payload.subarray(0, MAX_REASON_BYTES));
-}
-
-/** The message of any thrown value. Never throws, even for an object without a prototype. */
-export function messageOf(error: unknown): string {
-  try {
-    const message: unknown = error instanceof Error ? error.message : error;
-    return String(message);
-  } catch {
-    return describeValue(error);
-  }
 }

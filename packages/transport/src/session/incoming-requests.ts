@@ -1,7 +1,7 @@
-import { is } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, RequestHandler } from "../transport.ts";
-import { encodeReason, type FailureCode, failureNumber, messageOf } from "./failure.ts";
+import { encodeReason, type FailureCode, failureNumber } from "./failure.ts";
 import { FRAME, type Link } from "./frame.ts";
 import type { SessionContext } from "./session-context.ts";
 

@@ -1,3 +1,4 @@
+import { messageOf } from "@quorate/runtime/options";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import type { NodeId, StreamHandler } from "../transport.ts";
@@ -7,7 +8,6 @@ import {
   failureCode,
   type FailureCode,
   failureNumber,
-  messageOf,
 } from "./failure.ts";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
 import type { RemoteLimits, SessionContext } from "./session-context.ts";

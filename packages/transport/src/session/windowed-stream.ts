@@ -1,7 +1,8 @@
+import { messageOf } from "@quorate/runtime/options";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import { PAYLOAD, validate } from "../validate.ts";
-import { encodeReason, failureNumber, messageOf } from "./failure.ts";
+import { encodeReason, failureNumber } from "./failure.ts";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
 
 /** Longer chunks are split into several frames, so that they do not delay messages. */
