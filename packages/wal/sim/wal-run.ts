@@ -1,7 +1,7 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import {
   createSimulation,
-  isOfTheDisk,
+  isDiskError,
   sequenceDiagram,
   type Simulation,
   SimulationError,
@@ -146,7 +146,7 @@ export class WalRun {
       return opened;
     } catch (error) {
       if (error instanceof SimulationError && error.code === "crashed") return undefined;
-      if (isOfTheDisk(error)) this.#cover("failed opens");
+      if (isDiskError(error)) this.#cover("failed opens");
       else this.#requireInjectedCorruption(error, "corruption found on open");
       return undefined;
     }
@@ -176,7 +176,7 @@ export class WalRun {
     try {
       found = await stateOf(wal);
     } catch (error) {
-      if (isOfTheDisk(error)) return;
+      if (isDiskError(error)) return;
       return this.#requireInjectedCorruption(error, "corruption found by a read");
     }
     const text = JSON.stringify(found);
@@ -190,7 +190,7 @@ export class WalRun {
       this.#endedCleanly = true;
       this.#cover("clean closes");
     } catch (error) {
-      if (!isOfTheDisk(error)) throw error;
+      if (!isDiskError(error)) throw error;
       this.#cover("failed logs");
     }
   }

@@ -1,5 +1,5 @@
 import { integerBetween, type Random } from "@quorate/runtime";
-import { isOfTheDisk } from "@quorate/simulation";
+import { isDiskError } from "@quorate/simulation";
 import { WalError, type Wal } from "../src/index.ts";
 import { type Call, type LogModel, make } from "@quorate/test-kit/log-model";
 import type { WalCoverage } from "./wal-coverage.ts";
@@ -67,7 +67,7 @@ export class Workload {
     if (!wasAccepted && (code === "overloaded" || code === "too-large")) {
       return this.#cover("rejected appends");
     }
-    if (!(error instanceof WalError && error.code === "failed" && isOfTheDisk(error))) throw error;
+    if (!(error instanceof WalError && error.code === "failed" && isDiskError(error))) throw error;
     if (!this.hasFailed) this.#cover("failed logs");
     this.hasFailed = true;
   }

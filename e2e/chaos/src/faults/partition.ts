@@ -1,5 +1,5 @@
 import { pick } from "@quorate/runtime";
-import { drawPartition, PARTITION_SHAPES, type Way } from "@quorate/simulation";
+import { type DirectedLink, generatePartition, PARTITION_SHAPES } from "@quorate/simulation";
 import { drawVictim, type Fault, type FaultContext } from "./fault.ts";
 
 /**
@@ -10,7 +10,7 @@ export const partition: Fault = {
   unavailable: async () => undefined,
   inject: async (context) => {
     const { cluster } = context;
-    const blocked = new Set((await drawWays(context)).map(([from, to]) => `${from}>${to}`));
+    const blocked = new Set((await drawLinks(context)).map(([from, to]) => `${from}>${to}`));
     const way = (from: string, to: string): "open" | "blocked" =>
       blocked.has(`${from}>${to}`) ? "blocked" : "open";
     for (const { id: from } of cluster.nodes) {
@@ -23,14 +23,16 @@ export const partition: Fault = {
   },
 };
 
-async function drawWays(context: FaultContext): Promise<readonly Way[]> {
+async function drawLinks(context: FaultContext): Promise<readonly DirectedLink[]> {
   const { cluster, random } = context;
   const ids = cluster.nodes.map(({ id }) => id);
   const direction = random.next() < 0.5 ? "both" : "one-way";
   const shape = pick(random, PARTITION_SHAPES);
-  if (random.next() < 0.5) return drawPartition(random, ids, shape, direction);
+  if (random.next() < 0.5) return generatePartition(random, ids, shape, direction);
   const { id: victim } = await drawVictim(context);
   const others = ids.filter((id) => id !== victim);
-  const out = others.map((other): Way => [victim, other]);
-  return direction === "both" ? [...out, ...others.map((other): Way => [other, victim])] : out;
+  const out = others.map((other): DirectedLink => [victim, other]);
+  return direction === "both"
+    ? [...out, ...others.map((other): DirectedLink => [other, victim])]
+    : out;
 }

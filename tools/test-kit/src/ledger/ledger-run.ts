@@ -2,7 +2,7 @@ import { ReplicationError, type SessionOptions } from "@quorate/replication";
 import type { DrivenNode, NodeMetrics } from "@quorate/replication/driver";
 import { type FileSystem, FileSystemError, integerBetween, pick } from "@quorate/runtime";
 import {
-  isOfTheDisk,
+  isDiskError,
   type NodeEnvironment,
   type SimulatedNode,
   type SwarmContext,
@@ -251,7 +251,7 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
   }
 
   onStartFailed({ name }: SimulatedNode, error: unknown): "retry" | "leave" {
-    if (isOfTheDisk(error)) return "retry";
+    if (isDiskError(error)) return "retry";
     const wasDamaged = this.#context.world.faultAtlas.damaged.has(name);
     if (isDataLoss(error) && wasDamaged) {
       this.#cover("lost data");
@@ -343,7 +343,7 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     }
     // A received snapshot can be corrupted before it is restored.
     const isFromCorruption = wasDamaged && isCorruption(error.cause);
-    const isFromDisk = isOfTheDisk(error) && !isSnapshotWriteError(error);
+    const isFromDisk = isDiskError(error) && !isSnapshotWriteError(error);
     if (error.code !== "storage-failed" || !(isFromCorruption || isFromDisk))
       return world.fail(error);
     this.#cover("failed storages");
