@@ -4,7 +4,7 @@ const SRC = "packages/transactions/src";
 
 const mutants: MutantsOfTarget = {
   target: "transactions",
-  maxSeeds: 30,
+  maxSeeds: 200,
   mutants: [
     {
       bug: "a branch that fails to prepare does not abort the transaction",

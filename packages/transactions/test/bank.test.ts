@@ -115,7 +115,7 @@ describe.skipIf(noPostgres ?? noMariadb)("a bank on three servers", { timeout: 3
     const random = seededRandom("bank");
     for (const index of TELLERS) startTeller(index);
     for (const { victim, index } of shuffled(random, KILLS)) {
-      await waitForSuccesses(integerBetween(random, 1, 60));
+      await waitForSuccesses(integerBetween(random, 1, 40));
       if (victim === "server") {
         await databases[index]!.server.process.kill();
         await databases[index]!.server.process.start();
