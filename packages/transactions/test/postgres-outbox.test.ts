@@ -252,11 +252,20 @@ describe.skipIf(noPostgres)("the outbox", () => {
     expect(delivered).toEqual(["good"]);
   });
 
-  it("warns once when put receives a pool, and stores the message", async () => {
+  it("warns once when put receives a pool, and never for a handle", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
     const outbox = postgresOutbox(pool, { deliver: async () => {}, lookEveryMs: 5 });
-    await outbox.put(pool, "t", 1);
+    const orders = postgres(pool);
+    const branch = await orders.begin("quorate/shop/1/orders");
+    const handle = orders.handle((work) => work(branch));
+    await outbox.put(handle, "t", 0);
+    await branch.rollback();
+    expect(warn).not.toHaveBeenCalled();
+    const other = connect();
+    onTestFinished(() => other.end());
+    await outbox.put(other, "t", 1);
+    expect(warn).toHaveBeenCalledOnce();
     await outbox.put(pool, "t", 2);
     expect(await outbox.pending()).toMatchObject([{ body: 1 }, { body: 2 }]);
     expect(warn).toHaveBeenCalledOnce();

@@ -126,7 +126,9 @@ export function postgresOutbox(
       validate.argument("db", db, DATABASE);
       validate.argument("topic", topic, is.string);
       const stored = encodeValue(body, "the body of an outbox message");
-      if (!hasWarned && (db === pool || "idleCount" in db)) {
+      // A handle imitates a pool, but only inherits its `options`.
+      const isPool = db === pool || ("idleCount" in db && Object.hasOwn(db, "options"));
+      if (isPool && !hasWarned) {
         hasWarned = true;
         emitWarning(
           "QUORATE_OUTBOX_POOL",
