@@ -522,6 +522,27 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
           expect(await db.leftovers()).toEqual([]);
         });
 
+        it("rejects truncate and an unfinished inner transaction, and undoes a finished one", async () => {
+          await db.run(...ITEMS);
+          await db.guard("items");
+          const before = await db.dump("items");
+          const write = "update items set n = n + 1";
+          for (const sql of ["truncate items", "begin"]) {
+            await expect(db.prepare(sql, write, sql)).rejects.toMatchObject({ code: "unsuitable" });
+          }
+          await db.prepare(
+            "inner",
+            "begin",
+            write,
+            "commit",
+            "begin",
+            "delete from items",
+            "rollback",
+          );
+          await db.abort("inner");
+          expect(await db.dump("items")).toEqual(before);
+        });
+
         it("rejects a branch that writes an unguarded table or disables the triggers", async () => {
           await db.run(...ITEMS, ...FOLDERS);
           await db.guard("items");

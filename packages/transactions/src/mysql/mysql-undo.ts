@@ -47,7 +47,7 @@ export interface MysqlUndo<Query, Execute, Pool = unknown> extends Participant<
  * undo log that restores its rows if the transaction aborts. Until the decision, other sessions can
  * read those rows, and their writes to them fail with `ER_LOCK_WAIT_TIMEOUT`.
  *
- * @param pool A pool of `mysql2/promise`. The handle is the same as that of `mysql()`, without `try`.
+ * @param pool A pool of `mysql2/promise`. The handle is that of `mysql()`, without `try`.
  */
 export function mysqlUndo<Query, Execute, Pool = unknown>(
   pool: MysqlPool<Query, Execute> & Pool,

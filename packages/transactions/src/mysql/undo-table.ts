@@ -44,7 +44,7 @@ interface Pair {
   readonly image: Column;
 }
 
-/** What is known about a table during one undo. */
+/** The definitions of a table and its image table, which stay locked during one undo. */
 interface Definition {
   readonly table: Table;
   readonly images: Table;
