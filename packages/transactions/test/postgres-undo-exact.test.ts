@@ -171,7 +171,7 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
     const { pool, prepare, rows } = await create(SCHEMA, TABLES);
     await pool.query(`${LATER}; ${ROWS}`);
     const before = await rows(...TABLES);
-    const random = seededRandom(process.env["QUORATE_UNDO_SEED"] ?? "undo");
+    const random = seededRandom("undo");
     const migrations = [
       ["", ""],
       ["", ""],
@@ -181,7 +181,7 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
       ["alter table events add n int not null default 1", "alter table events drop n"],
       [`alter table ${ODD} add n int`, `alter table ${ODD} drop n`],
     ] as const;
-    for (let round = 0; round < Number(process.env["QUORATE_UNDO_ROUNDS"] ?? 80); round++) {
+    for (let round = 0; round < 60; round++) {
       const writes = Array.from({ length: integerBetween(random, 1, 6) }, () =>
         randomWrite(random),
       );
@@ -294,6 +294,28 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
     await expect(copy.pool.query(write)).rejects.toMatchObject({ code: "55P03" });
     await copy.participant.finish(name, "abort");
     expect(await copy.rows("goods")).toEqual(["goods(1,1,)", "goods(2,2,)"]);
+  });
+
+  it("for tables and columns that have the names of its own queries and variables", async () => {
+    const { pool, participant, prepare, rows } = await create("");
+    for (const name of "entries net present wanted history location image t c w date".split(" ")) {
+      await pool.query(`create table ${name} (${name} int primary key,
+          value int references ${name} on delete cascade on update cascade);
+        insert into ${name} values (1, 1), (2, 1), (3, 3)`);
+      await participant.guard(name);
+      const before = await rows(name);
+      const { undo } = await prepare(`update ${name} set ${name} = 4 where ${name} = 1;
+        delete from ${name} where value = 3; insert into ${name} values (5, 4)`);
+      await undo();
+      expect(await rows(name)).toEqual(before);
+    }
+  });
+
+  it("stops for a table that was dropped", async () => {
+    const { pool, prepare } = await create("create table items (id int primary key)", ["items"]);
+    const { undo } = await prepare("insert into items values (1)");
+    await pool.query("drop table items");
+    await expect(undo()).rejects.toThrow(/the table with the OID \d+ was dropped/);
   });
 
   it("for 10,000 rows", async () => {

@@ -153,7 +153,8 @@ describe.skipIf(noPostgres)("postgresUndo", { timeout: 120_000 }, () => {
   });
 
   it("loses no outside write and leaves no undone write when both update the same rows", async () => {
-    await pool.query(`create table days (day timestamptz primary key, ours int, theirs int);
+    await pool.query(`create table days (day timestamptz primary key, ours int,
+      theirs int);
       insert into days select timestamptz '2026-03-01' + g * interval '1 day', 0, 0
       from generate_series(1, 4) g`);
     await postgresUndo(pool).guard("days");

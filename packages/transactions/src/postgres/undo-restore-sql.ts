@@ -103,6 +103,8 @@ declare
     'from quorate_undo where branch = %L and relation = %s::oid and number between %s and %s',
     undone, target::oid, first, last);
   row_type regtype := (select reltype from pg_class where oid = target);
+  -- Without its schema, the table could be hidden by a "with" query of the same name.
+  qualified text := (pg_identify_object('pg_class'::regclass, target, 0)).identity;
   newest quorate_undo;
   places int[];
   inserted text[];
@@ -193,7 +195,7 @@ begin
     from (select * from pairs order by number) as ordered
   $query$, format(image, 'before'), format(image, 'after'), entries, row_type,
     format(same_row, quorate_list('t.%I', inserted), quorate_list('(net.value).%I', inserted)),
-    target, replace(format(same_key, chr(1), 'net.value'), '(' || chr(1) || ')', 't'),
+    qualified, replace(format(same_key, chr(1), 'net.value'), '(' || chr(1) || ')', 't'),
     format(same_key, 'p.value', 'w.value'), quorate_list('(p.value).%I', key_names),
     coalesce(key_names <@ updated, false))
   into paired;
