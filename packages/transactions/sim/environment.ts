@@ -1,5 +1,5 @@
 import { pause, pick, type Random } from "@quorate/runtime";
-import { createSimulation, type Simulation } from "@quorate/simulation";
+import { createSimulation, type Simulation, Trace } from "@quorate/simulation";
 import type { LinkWeather } from "@quorate/test-kit/simulated-link";
 import { CommitSpec } from "./commit-spec.ts";
 import { SimulatedDatabase } from "./simulated-database.ts";
@@ -41,6 +41,8 @@ const SHORT_KEEP_MS = 60_000;
 export class Environment {
   readonly world: Simulation;
   readonly random: Random;
+  /** Outcomes and faults. The world's trace also has checksums of records with random IDs. */
+  readonly trace: Trace = new Trace(() => this.world.clock.now());
   readonly spec: CommitSpec = new CommitSpec((reason) => this.fail(reason));
   readonly coverage: Record<string, number> = Object.fromEntries(COVERAGE.map((name) => [name, 0]));
   readonly databases: Readonly<Record<ParticipantName, SimulatedDatabase>>;
@@ -73,7 +75,7 @@ export class Environment {
   }
 
   recordFault(node: string, fault: string): void {
-    this.world.trace.record(node, fault, "");
+    this.trace.record(node, fault, "");
     this.world.trace.count(fault);
   }
 

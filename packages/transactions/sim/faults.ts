@@ -128,6 +128,7 @@ export class Faults {
   async #pause(node: SimulatedNode, process: SimulatedProcess): Promise<void> {
     const pauseMs = integerBetween(this.#environment.random, 1, this.#maxDelayMs);
     process.pausedMs += pauseMs;
+    this.#environment.trace.record(node.name, "paused process", "");
     node.pause();
     await this.#environment.world.sleep(pauseMs);
     node.resume();

@@ -40,7 +40,7 @@ export class TransactionsRun {
   }
 
   async run(): Promise<TargetResult> {
-    const { world, coverage, processNames } = this.#environment;
+    const { world, trace, coverage, processNames } = this.#environment;
     const error = await this.#runPhases().catch((thrown: unknown) => thrown as Error);
     await world.stop();
     const result = {
@@ -49,12 +49,12 @@ export class TransactionsRun {
       coverage,
       events: world.events,
       simulatedMs: world.clock.now(),
-      traceHash: world.trace.hash,
+      traceHash: trace.hash,
       plan: [],
     };
     if (!error) return result;
     const nodes = ["burst", ...processNames, ...PARTICIPANTS];
-    const diagram = sequenceDiagram(world.trace.recent(), nodes);
+    const diagram = sequenceDiagram(trace.recent(), nodes);
     return { ...result, failure: { reason: error.message, details: error.stack ?? "", diagram } };
   }
 

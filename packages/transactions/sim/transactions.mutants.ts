@@ -129,12 +129,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a call to a silent server holds its connection forever",
+      firstSeed: 25,
       file: `${SRC}/sql/connection-source.ts`,
       original: "await Promise.race([call(lease.connection), expired])",
       planted: "await call(lease.connection)",
     },
     {
       bug: "a finished transaction does not release its connections",
+      firstSeed: 23,
       file: `${SRC}/attempt.ts`,
       original: "this.#lifetime.abort(FINISHED);",
       planted: "",

@@ -119,9 +119,9 @@ export class Workload {
   #record(process: SimulatedProcess, report: Report): void {
     const environment = this.#environment;
     const { entry, names, kind } = report;
-    const { decisionStore, world } = environment;
+    const { decisionStore, trace } = environment;
     this.#reports.push(report);
-    world.trace.record(process.node.name, kind, `${entry} in ${names.join("")}`);
+    trace.record(process.node.name, kind, `${entry} in ${names.join("")}`);
     environment.cover(kind);
     if (names.length === 1) environment.cover("one database");
     if (kind !== "committed") return;
