@@ -7,61 +7,85 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { type FolderLock, lockFolder } from "@quorate/runtime/folder-lock";
+import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { LogCleaner, makeDurableDirectory, openWal, type Wal, WalError } from "@quorate/wal";
 import imported from "sorted-btree";
 import type { DecisionAge, Decisions } from "./decisions.ts";
-import { TransactionsError } from "./transactions-error.ts";
+import { prefixMatcher } from "./prefix-matcher.ts";
+import { TransactionsError, validate } from "./transactions-error.ts";
 
-// Node imports a CommonJS module's exports as the default one, bundlers only `exports.default`.
+// For a CommonJS module, the default import is `exports` in Node.js and `exports.default` in
+// bundlers.
 const exported = imported as typeof imported | (typeof imported)["default"];
 const BTree = "default" in exported ? exported.default : exported;
 
-/** What `logDecisions` makes. */
+/** The decision store that `logDecisions` returns. */
 export interface LogDecisions extends Decisions, AsyncDisposable {
-  /** Gives the directory back, once all that is under way is written. */
+  /**
+   * Waits for the writes in flight and releases the directory. Later calls fail with `unavailable`.
+   * Stop the coordinator first.
+   */
+  stop(): Promise<void>;
+  /** Same as `stop`. */
   close(): Promise<void>;
 }
 
+/** Replacements for time, disk and randomness, for tests. */
 export interface LogDecisionsDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
-  /** Directories of another one than the system's are not locked. @default systemFileSystem */
+  /** The directory is locked only on the system's file system. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
   /** @default systemRandom */
   readonly random?: Random;
 }
 
-/** One record of the log. */
-interface Written {
-  /** Later ones have higher numbers, wherever they stand: cleaning moves old records to the end. */
+const DEPENDENCY_RULES: OptionRules<LogDecisionsDependencies> = {
+  clock: is.object("a Clock", ["wallTime"]),
+  fileSystem: is.object("a FileSystem", ["open"]),
+  random: is.object("a Random", ["next"]),
+};
+const KEYS = is.arrayOf(is.string);
+
+/** One record of the log, stored as JSON. */
+interface LogRecord {
+  /** Orders the records. Their position does not, because compaction moves old ones to the end. */
   readonly number: number;
-  /** A key that was removed. */
+  /** Present in a tombstone: the deleted key. `keys` then lists the decision's remaining keys. */
   readonly removed?: string;
   readonly keys: readonly string[];
   readonly decision: string;
   readonly atMs: number;
 }
 
-/** That are kept at once. Each takes some 300 bytes of memory, and Node gives a process 2 to 4 GB. */
+/** Each key takes about 300 bytes of memory, and the heap of Node.js is limited to 2 to 4 GB. */
 const MAX_KEYS = 5_000_000;
-/** Of one file: the disk gets its space back by files. */
+/** Size of one log file. Disk space is reclaimed in whole files. */
 const SEGMENT_BYTES = 4 * 2 ** 20;
-/** Beyond twice the keys that are kept, before the log is cleaned. */
+/** The log is compacted when it has this many records more than twice the number of keys. */
 const SLACK_RECORDS = 1_000;
+/** Pruning waits for the disk after this many keys, or decisions of this total length. */
+const PRUNE_BATCH_KEYS = 1_000;
+const PRUNE_BATCH_CHARACTERS = 2 ** 20;
 
 /**
- * Decisions in a write-ahead log on this machine's disk, in a directory of their own. Those that come together share a
- * write. One process at a time has the directory; another one is refused with `unavailable`.
+ * Creates a decision store in a write-ahead log on the local disk. Concurrent decisions share an
+ * fsync.
+ *
+ * @param directory Used for nothing else, and created if missing. It is locked from the first call
+ * until `stop`; calls in another process fail with `unavailable`.
+ * @throws {TransactionsError} `invalid-option`.
  */
 export function logDecisions(
   directory: string,
   dependencies: LogDecisionsDependencies = {},
 ): LogDecisions {
+  validate.argument("directory", directory, is.nonEmptyString);
   const {
     clock = systemClock,
     fileSystem = systemFileSystem,
     random = systemRandom,
-  } = dependencies;
+  } = validate.options("logDecisions", dependencies, DEPENDENCY_RULES);
   let lock: FolderLock | undefined;
   let last: DecisionLog | undefined;
   let opening: Promise<DecisionLog> | undefined;
@@ -76,21 +100,19 @@ export function logDecisions(
     return last;
   };
   const use = async <T>(work: (log: DecisionLog) => T | Promise<T>): Promise<T> => {
-    if (isClosed) throw new TransactionsError("unavailable", `${directory}: it was closed`);
+    if (isClosed) {
+      throw new TransactionsError("unavailable", `the decision log in ${directory} is closed`);
+    }
     const opened = (opening ??= open());
     try {
       return await work(await opened);
     } catch (cause) {
-      // A log takes no more writes after one that failed; what it has is read anew.
-      if (opening === opened && !isRefused(cause)) opening = undefined;
-      const error = cause as Error;
-      const { message } = error.cause instanceof Error ? error.cause : error; // that of the file system
-      throw new TransactionsError("unavailable", `the decisions in ${directory}: ${message}`, {
-        cause,
-      });
+      // A log accepts no writes after a failed one, so the next call reopens it.
+      if (opening === opened && !isRejection(cause)) opening = undefined;
+      throw storeError(directory, cause);
     }
   };
-  const close = async (): Promise<void> => {
+  const stop = async (): Promise<void> => {
     isClosed = true;
     await opening?.catch(() => {});
     await last?.close();
@@ -98,24 +120,31 @@ export function logDecisions(
   };
   return {
     start: () => use(() => {}),
-    decide: (keys, decision) => use((log) => log.decide(keys, decision)),
+    decide: async (keys, decision) => {
+      // A malformed record would prevent the log from opening again.
+      validate.argument("keys", keys, KEYS);
+      validate.argument("decision", decision, is.string);
+      return use((log) => log.decide(keys, decision));
+    },
     find: (keys) => use((log) => log.find(keys)),
     commitWith: () => undefined,
     list: (prefix) => use((log) => log.list(prefix)),
     remove: (key) => use((log) => log.remove(key)),
-    forget: (prefix, olderThanMs) => use((log) => log.forget(prefix, olderThanMs)),
-    close,
-    [Symbol.asyncDispose]: close,
+    forget: (prefix, olderThanMs) => use((log) => log.prune(prefix, olderThanMs, [])),
+    prune: (prefix, olderThanMs, except) => use((log) => log.prune(prefix, olderThanMs, except)),
+    stop,
+    close: stop,
+    [Symbol.asyncDispose]: stop,
   };
 }
 
-/** The log from one opening to the next, and what it says, in memory. */
+/** An open log, with all of its decisions in memory. */
 class DecisionLog {
   readonly #log: Wal;
   readonly #clock: Clock;
   readonly #cleaner: LogCleaner;
-  /** By their keys, in the order of their times. */
-  #all = new Map<string, Written>();
+  /** The current record of each key, oldest first. */
+  #all = new Map<string, LogRecord>();
   readonly #sorted = new BTree<string, undefined>();
 
   private constructor(log: Wal, clock: Clock) {
@@ -123,7 +152,7 @@ class DecisionLog {
     this.#clock = clock;
     this.#cleaner = new LogCleaner(log, SLACK_RECORDS, {
       live: () => this.#all.size,
-      lastSettled: () => Infinity, // memory changes with the call, before the disk
+      lastSettled: () => Infinity, // Memory is updated before the disk.
       isLive: (_, bytes) => {
         const { number, keys } = decode(bytes);
         return keys.some((key) => this.#all.get(key)?.number === number);
@@ -134,9 +163,14 @@ class DecisionLog {
 
   static async read(log: Wal, clock: Clock): Promise<DecisionLog> {
     const decisions = new DecisionLog(log, clock);
-    for await (const { record } of log.read(log.firstIndex)) decisions.#apply(decode(record));
-    const inTime = [...decisions.#all].sort(([, one], [, other]) => one.atMs - other.atMs);
-    decisions.#all = new Map(inTime);
+    try {
+      for await (const { record } of log.read(log.firstIndex)) decisions.#apply(decode(record));
+    } catch (error) {
+      await decisions.close();
+      throw error;
+    }
+    const oldestFirst = [...decisions.#all].sort(([, one], [, other]) => one.atMs - other.atMs);
+    decisions.#all = new Map(oldestFirst);
     return decisions;
   }
 
@@ -144,7 +178,10 @@ class DecisionLog {
     const found = this.#first(keys);
     if (found) return this.#durable(found);
     if (this.#all.size + keys.length > MAX_KEYS) {
-      throw new TransactionsError("unavailable", `more than ${MAX_KEYS} keys: lower keepMs`);
+      throw new TransactionsError(
+        "unavailable",
+        `the limit of ${MAX_KEYS} keys is reached; lower keepMs`,
+      );
     }
     await this.#write({ keys, decision, atMs: this.#clock.wallTime() });
     return decision;
@@ -162,58 +199,76 @@ class DecisionLog {
       const { atMs } = this.#all.get(key)!;
       found.push({ key, ageMs: Math.max(0, this.#clock.wallTime() - atMs) });
     }
-    await this.#log.append([]); // waits for what is on its way
+    await this.#log.append([]); // Waits for the writes in flight.
     return found;
   }
 
   async remove(key: string): Promise<void> {
     const found = this.#all.get(key);
-    if (!found) return void (await this.#log.append([])); // somebody else may be removing it
-    await this.#write({ ...found, removed: key, keys: found.keys.filter((each) => each !== key) });
+    if (!found) {
+      await this.#log.append([]); // Another call's tombstone may be in flight.
+      return;
+    }
+    // The tombstone supersedes the record, so that compaction cannot carry the deleted key along.
+    const keys = found.keys.filter((other) => other !== key && this.#all.get(other) === found);
+    const decision = keys.length > 0 ? found.decision : "";
+    await this.#write({ removed: key, keys, decision, atMs: found.atMs });
   }
 
-  /** In memory. On disk they stay until the log is cleaned: a crash may bring them back, as old as they are. */
-  forget(prefix: string, olderThanMs: number): void {
-    const oldestMs = this.#clock.wallTime() - olderThanMs;
-    for (const [key, { atMs }] of this.#all) {
-      if (atMs >= oldestMs) break;
-      if (key.startsWith(prefix)) this.#delete(key);
+  /**
+   * Writes a tombstone for each key. Otherwise a restart would restore pruned records, and mix them
+   * with those of a new saga that has the same ID.
+   */
+  async prune(prefix: string, olderThanMs: number, except: readonly string[]): Promise<void> {
+    const beforeMs = this.#clock.wallTime() - olderThanMs;
+    const isRetained = prefixMatcher(except);
+    const batch: Promise<void>[] = [];
+    let characters = 0;
+    for (const [key, { atMs, decision }] of this.#all) {
+      const isExpired = atMs < beforeMs && key.startsWith(prefix);
+      if (!isExpired || isRetained(key)) continue;
+      batch.push(this.remove(key));
+      characters += decision.length;
+      if (batch.length < PRUNE_BATCH_KEYS && characters < PRUNE_BATCH_CHARACTERS) continue;
+      await Promise.all(batch.splice(0));
+      characters = 0;
     }
-    this.#cleaner.run();
+    await Promise.all(batch);
   }
 
   async close(): Promise<void> {
     await this.#cleaner.stop();
-    await this.#log.close().catch(() => {}); // whoever waited for a write was told
+    await this.#log.close().catch(() => {}); // Each failed write has rejected its own call.
   }
 
-  #first(keys: readonly string[]): Written | undefined {
+  #first(keys: readonly string[]): LogRecord | undefined {
     return keys.map((key) => this.#all.get(key)).find((found) => found !== undefined);
   }
 
-  async #durable({ number, decision }: Written): Promise<string> {
-    if (number > this.#log.durableIndex) await this.#log.append([]); // waits for what is on its way
+  async #durable({ number, decision }: LogRecord): Promise<string> {
+    if (number > this.#log.durableIndex) await this.#log.append([]); // Waits for the writes in flight.
     return decision;
   }
 
-  /** Memory changes at once, so that whoever comes next finds it, and waits for the same write. */
-  async #write(record: Omit<Written, "number">): Promise<void> {
+  /** Updates memory synchronously, so the next call finds the record and waits for its write. */
+  async #write(record: Omit<LogRecord, "number">): Promise<void> {
     this.#cleaner.requireSound();
     const number = this.#log.lastIndex + 1;
     const bytes = new TextEncoder().encode(JSON.stringify({ ...record, number }));
     const writing = this.#log.append([bytes]);
-    // Strings that were parsed take half the memory of those that were put together.
-    if (this.#log.lastIndex === number) this.#apply(decode(bytes)); // else it was refused
+    const isAccepted = this.#log.lastIndex === number;
+    // Parsed strings take half the memory of concatenated ones.
+    if (isAccepted) this.#apply(decode(bytes));
     await writing;
     this.#cleaner.run();
   }
 
-  #apply(written: Written): void {
-    const { number, removed, keys } = written;
-    const isNews = (key: string): boolean => (this.#all.get(key)?.number ?? 0) < number;
-    if (removed !== undefined && isNews(removed)) this.#delete(removed);
-    for (const key of keys.filter(isNews)) {
-      this.#all.set(key, written);
+  #apply(record: LogRecord): void {
+    const { number, removed, keys } = record;
+    const isNewer = (key: string): boolean => (this.#all.get(key)?.number ?? 0) < number;
+    if (removed !== undefined && isNewer(removed)) this.#delete(removed);
+    for (const key of keys.filter(isNewer)) {
+      this.#all.set(key, record);
       this.#sorted.set(key, undefined);
     }
   }
@@ -224,12 +279,34 @@ class DecisionLog {
   }
 }
 
-function decode(bytes: Uint8Array): Written {
-  return JSON.parse(new TextDecoder().decode(bytes)) as Written;
+function decode(bytes: Uint8Array): LogRecord {
+  let record: Partial<LogRecord> | null = null;
+  try {
+    record = JSON.parse(new TextDecoder().decode(bytes)) as Partial<LogRecord> | null;
+  } catch {
+    // Reported below.
+  }
+  const isValid =
+    Number.isSafeInteger(record?.number) &&
+    Number.isFinite(record?.atMs) &&
+    typeof record?.decision === "string" &&
+    typeof (record.removed ?? "") === "string" &&
+    Array.isArray(record.keys) &&
+    record.keys.every(is.string.accepts);
+  if (!isValid) throw new Error("a record is not a decision; is this the log of another program?");
+  return record as LogRecord;
 }
 
-/** Nothing was written, and the log goes on. */
-function isRefused(error: unknown): boolean {
+/** Returns whether nothing was written and the log is still usable. */
+function isRejection(error: unknown): boolean {
   if (error instanceof TransactionsError) return true;
   return error instanceof WalError && (error.code === "too-large" || error.code === "overloaded");
+}
+
+function storeError(directory: string, cause: unknown): TransactionsError {
+  const isTooLarge = cause instanceof WalError && cause.code === "too-large";
+  // The log wraps the error of the file system, which is the more specific one.
+  const specific = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
+  const message = `the decision log in ${directory}: ${messageOf(specific)}`;
+  return new TransactionsError(isTooLarge ? "invalid-option" : "unavailable", message, { cause });
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { FileSystemError, integerBetween, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { openWal } from "@quorate/wal";
 import { describe, expect, it } from "vitest";
 import { logDecisions } from "../src/index.ts";
 
@@ -15,10 +16,10 @@ async function bytesOf(fileSystem) {
   return names.reduce((sum, name) => sum + fileSystem.file(`/decisions/${name}`).size, 0);
 }
 
-/** One process after the other decides, and dies at some operation. Resolves to what was answered, by the keys. */
-async function live(fileSystem, random) {
-  const answered = new Map();
-  for (let life = 0; life < 4; life++) {
+/** Runs four processes that each crash at some operation. Returns the acknowledged decisions. */
+async function decideWithCrashes(fileSystem, random) {
+  const acknowledged = new Map();
+  for (let run = 0; run < 4; run++) {
     let left = integerBetween(random, 1, 60);
     fileSystem.onOperation = ({ path }) => {
       left--;
@@ -30,21 +31,21 @@ async function live(fileSystem, random) {
     const calls = Array.from({ length: 30 }, async (_, at) => {
       for (let turns = integerBetween(random, 0, 40); turns > 0; turns--) await Promise.resolve();
       const id = String(integerBetween(random, 1, 20));
-      const own = `${id}~${life}-${at}`;
+      const own = `${id}~${run}-${at}`;
       const answer = await log.decide([own, id], own).catch(() => undefined);
       if (answer === undefined) return;
-      expect(answer).toBe(answered.get(id) ?? answer);
-      answered.set(id, answer).set(answer, answer);
+      expect(answer).toBe(acknowledged.get(id) ?? answer);
+      acknowledged.set(id, answer).set(answer, answer);
     });
     await Promise.all(calls);
     fileSystem.onOperation = () => {};
     if (left > 0) fileSystem.crash(random);
   }
-  return answered;
+  return acknowledged;
 }
 
 describe("decisions in a local log", () => {
-  it("the first writer wins, also of two that write at the same time", async () => {
+  it("the first of two concurrent writers wins", async () => {
     const log = on(new MemoryFileSystem());
     const answers = await Promise.all([
       log.decide(["a~1", "a"], "commit a~1"),
@@ -55,12 +56,12 @@ describe("decisions in a local log", () => {
     expect(await log.find(["a~2"])).toBeUndefined();
   });
 
-  it("nothing that was answered is lost in a crash at any operation, and there are no half decisions", async () => {
+  it("a crash at any operation loses no acknowledged decision and splits none", async () => {
     for (let seed = 0; seed < 30; seed++) {
       const fileSystem = new MemoryFileSystem();
-      const answered = await live(fileSystem, seededRandom(seed));
+      const acknowledged = await decideWithCrashes(fileSystem, seededRandom(seed));
       const log = on(fileSystem);
-      for (const [key, decision] of answered) {
+      for (const [key, decision] of acknowledged) {
         expect(await log.find([key]), `seed ${seed}: ${key}`).toBe(decision);
       }
       const keys = (await log.list("")).map(({ key }) => key);
@@ -70,7 +71,7 @@ describe("decisions in a local log", () => {
     }
   });
 
-  it("100 clients share each write to the disk", async () => {
+  it("100 clients share each fsync", async () => {
     const fileSystem = new MemoryFileSystem();
     const log = on(fileSystem);
     await log.start();
@@ -84,7 +85,7 @@ describe("decisions in a local log", () => {
     expect(writes / 1_000).toBeLessThan(0.2);
   });
 
-  it("forgetting decisions shrinks the log, and keeps the others", async () => {
+  it("pruning shrinks the log and retains the other decisions", async () => {
     const fileSystem = new MemoryFileSystem();
     const clock = new VirtualClock();
     const log = on(fileSystem, clock);
@@ -101,13 +102,12 @@ describe("decisions in a local log", () => {
     while ((await bytesOf(fileSystem)) >= before / 2) await setImmediate();
     fileSystem.crash();
     const again = on(fileSystem, clock);
-    await again.forget("shop/", 500);
     expect(await again.list("kept/")).toHaveLength(10);
     const young = Array.from({ length: 10 }, (_, at) => ({ key: `shop/young/${at}`, ageMs: 0 }));
     expect(await again.list("shop/")).toEqual(young);
   });
 
-  it("of each key the last record counts, wherever cleaning has moved the others", async () => {
+  it("the newest record of a key wins, wherever compaction has moved the others", async () => {
     const fileSystem = new MemoryFileSystem();
     let log = on(fileSystem);
     const waste = async (count) => {
@@ -118,7 +118,7 @@ describe("decisions in a local log", () => {
     };
     await log.decide(["a", "b"], "commit a");
     await log.remove("a");
-    await log.decide(["d"], "x".repeat(2 ** 20)); // cleaning goes on behind it in another step
+    await log.decide(["d"], "x".repeat(2 ** 20)); // Ends a step of compaction.
     await log.decide(["a"], "abort");
     await waste(480);
     for (let at = 0; at < 40; at++) {
@@ -131,7 +131,40 @@ describe("decisions in a local log", () => {
     }
   });
 
-  it("goes on when the disk works again, with what is on it", async () => {
+  it("pruned keys stay deleted after a crash, and excepted ones survive", async () => {
+    const fileSystem = new MemoryFileSystem();
+    const clock = new VirtualClock();
+    const log = on(fileSystem, clock);
+    await log.decide(["a~1", "a"], "commit a~1");
+    for (const key of ["saga/0", "saga/1"]) await log.decide([key], "old");
+    await clock.advance(1_000);
+    await log.prune!("", 500, ["a~"]);
+    await log.decide(["saga/0"], "new");
+    fileSystem.crash();
+    await using again = on(fileSystem, clock);
+    expect((await again.list("")).map(({ key }) => key)).toEqual(["a~1", "saga/0"]);
+    expect(await again.find(["a~1"])).toBe("commit a~1");
+    expect(await again.find(["saga/0"])).toBe("new");
+  });
+
+  it("rejects invalid arguments and an oversized decision, and stays usable", async () => {
+    expect(() => logDecisions({ directory: "a" } as never)).toThrow("directory must be");
+    await using log = on(new MemoryFileSystem());
+    for (const decision of [undefined as never, "x".repeat(2 ** 24 + 1)]) {
+      await expect(log.decide(["a"], decision)).rejects.toMatchObject({ code: "invalid-option" });
+    }
+    expect(await log.decide(["a"], "abort")).toBe("abort");
+  });
+
+  it("does not open the log of another program", async () => {
+    const fileSystem = new MemoryFileSystem();
+    const other = await openWal({ directory: "/decisions" }, { fileSystem });
+    await other.append([Buffer.from('{"keys":"abc"}')]);
+    await other.close();
+    await expect(on(fileSystem).start()).rejects.toThrow("a record is not a decision");
+  });
+
+  it("reopens the log after a disk error", async () => {
     const fileSystem = new MemoryFileSystem();
     const log = on(fileSystem);
     await log.decide(["a"], "commit a");
@@ -141,11 +174,11 @@ describe("decisions in a local log", () => {
     await expect(log.decide(["b"], "commit b")).rejects.toMatchObject({ code: "unavailable" });
     fileSystem.onOperation = () => {};
     expect(await log.find(["a"])).toBe("commit a");
-    const settled = await log.decide(["b"], "abort"); // it may have been written, or not
+    const settled = await log.decide(["b"], "abort"); // The failed write may be on disk.
     expect(await log.find(["b"])).toBe(settled);
   });
 
-  it("one process at a time has the directory: another one is told who", async () => {
+  it("locks the directory, and names the holder to a second user", async () => {
     const directory = await mkdtemp(join(tmpdir(), "quorate-decisions-"));
     const first = logDecisions(directory);
     const second = logDecisions(directory);
@@ -155,7 +188,7 @@ describe("decisions in a local log", () => {
         code: "unavailable",
         message: expect.stringContaining(`in use by process ${process.pid}`),
       });
-      await first.close();
+      await first.stop();
       await expect(first.find(["a"])).rejects.toThrow("closed");
       expect(await second.find(["a"])).toBe("commit a");
     } finally {

@@ -9,7 +9,7 @@ import {
 
 type Quorum = ThreePhaseCommitOptions["quorum"];
 
-/** Members, and what is on its way between them. */
+/** The members and the messages in flight between them. */
 class World {
   readonly members: readonly string[];
   readonly live = new Map<string, ThreePhaseCommit>();
@@ -26,10 +26,10 @@ class World {
       this.saved.set(this.members[at]!, { vote, ballot: 0 });
       this.restart(this.members[at]!);
     });
-    this.let("m0", (member) => member.begin());
+    this.call("m0", (member) => member.begin());
   }
 
-  let(id: string, act: (member: ThreePhaseCommit) => readonly OutgoingMessage[]): void {
+  call(id: string, act: (member: ThreePhaseCommit) => readonly OutgoingMessage[]): void {
     const member = this.live.get(id)!;
     const sent = act(member);
     this.saved.set(id, member.state);
@@ -37,16 +37,16 @@ class World {
     const { verdict } = member.state;
     if (!verdict) return;
     if ((this.verdicts.get(id) ?? verdict) !== verdict)
-      throw new Error(`${id} has changed its mind`);
+      throw new Error(`${id} has changed its verdict`);
     this.verdicts.set(id, verdict);
   }
 
   deliver(at: number): void {
     const [{ from, to, message }] = this.inFlight.splice(at, 1) as [(typeof this.inFlight)[0]];
-    if (this.live.has(to) && !this.isCut(from, to)) this.let(to, (m) => m.receive(from, message));
+    if (this.live.has(to) && !this.isCut(from, to)) this.call(to, (m) => m.receive(from, message));
   }
 
-  /** All that is on its way; what is cut off is lost. */
+  /** Delivers all messages. Those that cross a partition are lost. */
   settle(): void {
     while (this.inFlight.length > 0) this.deliver(0);
   }
@@ -54,10 +54,10 @@ class World {
   restart(id: string): void {
     const options = { id, members: this.members, state: this.saved.get(id)! };
     this.live.set(id, new ThreePhaseCommit({ ...options, quorum: this.#quorum }));
-    this.let(id, () => []); // who cannot commit has a verdict already
+    this.call(id, () => []); // A member that votes no starts with a verdict.
   }
 
-  /** Some of what it has just sent is lost. */
+  /** Also drops some of the member's messages in flight. */
   kill(id: string, random: Random): void {
     this.live.delete(id);
     this.inFlight = this.inFlight.filter(({ from }) => from !== id || random.next() < 0.5);
@@ -82,7 +82,7 @@ function disturb(world: World, id: string, random: Random): void {
   ])();
 }
 
-/** Mostly without a fault: what matters comes afterwards. */
+/** Usually completes the vote without faults, so that the later phases are exercised. */
 function castVotes(world: World, random: Random): void {
   const isVoting = () => world.inFlight.length > 0 && !world.saved.get("m0")!.prepared;
   while (isVoting() && random.next() < 0.99) world.deliver(0);
@@ -92,13 +92,13 @@ const anyVotes = (random: Random) =>
   Array.from({ length: integerBetween(random, 2, 6) }, () => random.next() < 0.95);
 
 describe("three-phase commit", () => {
-  it("commits when all can, and aborts when one cannot", () => {
+  it("commits if all members vote yes, and otherwise aborts", () => {
     for (const quorum of ["majority", "reachable"] as const) {
       for (const votes of [[true], [true, true, true], [true, false, true], [false, true]]) {
         const world = new World(votes, quorum);
         world.settle();
         while (world.undecided().length > 0) {
-          world.let(world.undecided()[0]!, (member) => member.timeOut());
+          world.call(world.undecided()[0]!, (member) => member.timeOut());
           world.settle();
         }
         expect(world.outcome()).toEqual([votes.every(Boolean) ? "commit" : "abort"]);
@@ -106,7 +106,7 @@ describe("three-phase commit", () => {
     }
   });
 
-  it("by those within reach: one verdict for all, whoever dies, as long as time-outs are right", () => {
+  it("reachable: members agree despite crashes, if timeouts are accurate", () => {
     const kinds = new Set();
     for (let seed = 0; seed < 1_000; seed++) {
       const random = seededRandom(`crash ${seed}`);
@@ -118,7 +118,7 @@ describe("three-phase commit", () => {
         if (isDying) world.kill(pick(random, [...world.live.keys()]), random);
         else if (world.inFlight.length > 0) {
           world.deliver(integerBetween(random, 0, world.inFlight.length - 1));
-        } else world.let(pick(random, world.undecided()), (member) => member.timeOut());
+        } else world.call(pick(random, world.undecided()), (member) => member.timeOut());
       }
       expect(world.outcome(), `seed ${seed}`).toHaveLength(1);
       if (votes.includes(false)) expect(world.outcome()).toEqual(["abort"]);
@@ -127,41 +127,39 @@ describe("three-phase commit", () => {
     expect(kinds.size).toBe(2);
   });
 
-  it("by those within reach: both verdicts, when a partition passes for a crash", () => {
+  it("reachable: members disagree if a partition is mistaken for a crash", () => {
     const world = new World([true, true, true], "reachable");
     while (!world.saved.get("m1")!.prepared) world.deliver(0);
-    // m1 is ready to commit, and nobody else is when the network parts.
+    // m1 has pre-committed and m2 has not when the network is partitioned.
     world.inFlight = [];
     world.isCut = (from, to) => (from === "m1") !== (to === "m1");
     world.live.delete("m0");
     for (const id of ["m1", "m2"]) {
       while (!world.verdicts.has(id)) {
-        world.let(id, (member) => member.timeOut());
+        world.call(id, (member) => member.timeOut());
         while (world.inFlight.length > 0) world.deliver(0);
       }
     }
     expect(Object.fromEntries(world.verdicts)).toEqual({ m1: "commit", m2: "abort" });
   });
 
-  it("by a majority: one verdict for all, whatever is lost, doubled, late, cut off, killed or restarted", () => {
+  it("majority: members agree despite loss, duplication, delay, partitions and restarts", () => {
     const kinds = new Set();
     for (let seed = 0; seed < 1_000; seed++) {
       const random = seededRandom(`anything ${seed}`);
       const votes = anyVotes(random);
       const world = new World(votes);
       castVotes(world, random);
-      // Worlds differ in how early they time out, how much they lose, and how long some of it is on its way.
-      const [impatience, loss, delay] = [
-        random.next() * 0.3,
-        random.next() * 0.3,
-        random.next() * 5,
-      ];
+      // Seeds differ in how often members time out, and in message loss and delay.
+      const impatience = random.next() * 0.3;
+      const loss = random.next() * 0.3;
+      const delay = random.next() * 5;
       for (let step = 0; step < 100; step++) {
         const id = pick(random, world.members);
         const reached = world.inFlight.filter(({ from, to }) => !world.isCut(from, to));
         const next = reached[Math.floor(reached.length * random.next() ** (1 / (1 + delay)))];
         if (random.next() < impatience && world.live.has(id)) {
-          world.let(id, (member) => member.timeOut());
+          world.call(id, (member) => member.timeOut());
         } else if (random.next() < 0.1) disturb(world, id, random);
         else if (next) {
           if (random.next() < 0.1) world.inFlight.push(next);
@@ -169,12 +167,12 @@ describe("three-phase commit", () => {
           else world.deliver(world.inFlight.indexOf(next));
         }
       }
-      // All are well again, and so a verdict comes.
+      // Once the faults end, every member must reach a verdict.
       world.isCut = () => false;
       for (const id of world.members) world.restart(id);
       world.settle();
       while (world.undecided().length > 0) {
-        world.let(pick(random, world.undecided()), (member) => member.timeOut());
+        world.call(pick(random, world.undecided()), (member) => member.timeOut());
         world.settle();
       }
       expect(world.outcome(), `seed ${seed}`).toHaveLength(1);
@@ -184,26 +182,61 @@ describe("three-phase commit", () => {
     expect(kinds.size).toBe(2);
   });
 
-  it("by a majority: what the latest ballot has made ready counts, not what an early one has", () => {
+  it("majority: the verdict prepared in the highest ballot wins", () => {
     const world = new World([true, true, true, true, true]);
     while (!world.saved.get("m0")!.prepared) world.deliver(0);
-    const letEnd = (id: string, within: readonly string[]) => {
+    const terminate = (id: string, within: readonly string[]) => {
       world.inFlight = [];
       world.isCut = (from, to) => !within.includes(from) || !within.includes(to);
-      world.let(id, (member) => member.timeOut());
+      world.call(id, (member) => member.timeOut());
       while (!world.verdicts.has(id)) world.deliver(0);
     };
-    letEnd("m1", ["m1", "m2", "m3"]); // none of them knows that m0 was ready to commit
-    letEnd("m4", ["m0", "m3", "m4"]);
+    terminate("m1", ["m1", "m2", "m3"]); // None of them knows that m0 has pre-committed.
+    terminate("m4", ["m0", "m3", "m4"]);
     expect(Object.fromEntries(world.verdicts)).toEqual({ m1: "abort", m4: "abort" });
   });
 
-  it("by a majority: none is decided without one", () => {
+  const options = { id: "a", members: ["a", "b", "c"], state: { vote: true } };
+  const invalid = expect.objectContaining({ code: "invalid-option" });
+
+  it.for([
+    { id: "d" },
+    { members: ["a", "b", "b"] },
+    { members: "abc" },
+    { state: { vote: "false" } },
+    { state: { vote: true, balot: 3 } },
+    { state: { vote: true, prepared: {} } },
+    { quorum: "all" },
+  ])("rejects the options %j", (bad) => {
+    expect(() => new ThreePhaseCommit({ ...options, ...bad } as never)).toThrow(invalid);
+  });
+
+  it.for([
+    ["d", { type: "answer", phase: "vote", ballot: 0 }],
+    ["b", null],
+    ["b", { type: "commit" }],
+    ["b", { type: "decided", verdict: "yes" }],
+    ["b", { type: "question", phase: "prepare", ballot: 1 }],
+    ["b", { type: "question", phase: "state", ballot: "1" }],
+    ["b", { type: "answer", phase: "state", ballot: 1, prepared: { ballot: 1 } }],
+  ] as const)("rejects from %s the message %j", ([from, message]) => {
+    const member = new ThreePhaseCommit(options);
+    expect(() => member.receive(from, message as never)).toThrow(invalid);
+    expect(member.state).toEqual({ vote: true, ballot: 0 });
+  });
+
+  it("never changes a verdict", () => {
+    const member = new ThreePhaseCommit({ ...options, state: { vote: false } });
+    member.receive("b", { type: "decided", verdict: "commit" });
+    expect(member.state.verdict).toBe("abort");
+  });
+
+  it("majority: a minority reaches no verdict", () => {
     const world = new World([true, true, true]);
     world.live.delete("m1");
     world.live.delete("m2");
     for (let time = 0; time < 10; time++) {
-      world.let("m0", (member) => member.timeOut());
+      world.call("m0", (member) => member.timeOut());
       world.settle();
     }
     expect(world.outcome()).toEqual([]);

@@ -1,165 +1,153 @@
 import {
   createRevision,
-  type KvClient,
-  modRevision,
-  put,
-  type Put,
-  type Delete,
+  type KeyValue,
+  MAX_OPERATIONS,
   remove,
+  scan,
   utf8,
+  value as compareValue,
   withPrefix,
 } from "@quorate/kv";
 import { type Clock, systemClock } from "@quorate/runtime";
-import type { Branch, Participant } from "../participant.ts";
+import { is, type Rule } from "@quorate/runtime/options";
+import type { Verdict } from "../core/coordinator.ts";
+import type { Participant, PreparedBranch, Use } from "../participant.ts";
+import { validate } from "../transactions-error.ts";
+import {
+  ageOf,
+  corruptRecordError,
+  DECISIONS,
+  getEntry,
+  LOCKS,
+  parseRecord,
+  PREPARED,
+  resultOf,
+  type TransactionKv,
+  validateStore,
+} from "./kv-access.ts";
+import { KvBranch, operationOf, type Write } from "./kv-branch.ts";
 
-/** What is needed of a client of `@quorate/kv`. */
-export type TransactionKv = Pick<KvClient, "transaction" | "get" | "range" | "delete">;
-
-/** What the work of a transaction does with a store. Its own writes are seen by it, and by nobody else. */
+/**
+ * A transaction's access to a key-value store. It reads its own writes, which no other client sees
+ * before the commit. A key or value that is not a string, an empty key, and a write to this
+ * package's own records are `invalid-option` errors.
+ */
 export interface KvHandle {
-  /** @throws {KvError} `unavailable`. */
+  /**
+   * Returns the key's value, or `undefined` if the key does not exist.
+   *
+   * @throws {TransactionsError} `conflict` if the key has changed since this transaction read it.
+   * `invalid-option` if the stored value is not UTF-8.
+   * @throws {KvError} `unavailable`.
+   */
   get(key: string): Promise<string | undefined>;
+  /** Sets the key's value when the transaction commits. */
   put(key: string, value: string): Promise<void>;
+  /** Deletes the key when the transaction commits. */
   delete(key: string): Promise<void>;
 }
 
-/** `LOCKS` + a key: the branch that has promised to write it. */
-const LOCKS = "transactions/locks/";
+/** Each key takes two operations, its write and its unlock, and the branch's record takes one. */
+const KEYS_PER_FINISH = Math.floor((MAX_OPERATIONS - 1) / 2);
+const RESERVED = [LOCKS, PREPARED, DECISIONS];
+const WRITABLE_KEY: Rule = {
+  expected: "outside transactions/locks/, transactions/prepared/ and transactions/decisions/",
+  accepts: (key) => !RESERVED.some((prefix) => (key as string).startsWith(prefix)),
+};
+
 /**
- * A key that is there as long as a transaction has promised to write `key`. Whoever writes the same without one compares
- * it with `createRevision(kvLock(key), "=", 0)`.
+ * Returns the key that exists while a prepared transaction is about to write `key`. Code that
+ * writes `key` outside a transaction must compare `createRevision(kvLock(key), "=", 0)`.
  */
 export function kvLock(key: string): string {
+  validate.argument("key", key, is.string);
   return LOCKS + key;
 }
 
-/** `PREPARED` + a branch: what it has promised. */
-const PREPARED = "transactions/prepared/";
-
-interface Promised {
-  readonly atMs: number;
-  /** Null: the key is deleted. */
-  readonly writes: Readonly<Record<string, string | null>>;
-}
-
 /**
- * A store of `@quorate/kv` as a participant. What was read must not have changed when the branch promises to commit:
- * else it refuses, and the transaction can be run again. Transactions heed each other's promises. Whoever writes the
- * same keys without one compares `kvLock`: else what he writes meanwhile is lost.
+ * Creates a participant for a `@quorate/kv` store. Transactions are optimistic and serializable:
+ * if a key has changed since it was read, or another transaction has locked it, the transaction is
+ * rejected with a `conflict`, to which the `retries` option applies.
+ *
+ * A write outside a transaction must check `kvLock`, or a prepared transaction may overwrite it.
+ *
+ * @throws {TransactionsError} `invalid-option`.
  */
 export function kv(client: TransactionKv, clock: Clock = systemClock): Participant<KvHandle> {
+  validateStore(client, clock);
   return {
     check: async () => {},
     begin: async (name) => new KvBranch(client, name, clock),
-    handle: (use) => {
-      const branchOf = (branch: Branch): KvBranch => branch as KvBranch;
-      return {
-        get: (key) => use((branch) => branchOf(branch).get(key)),
-        put: (key, value) => use(async (branch) => branchOf(branch).write(key, value)),
-        delete: (key) => use(async (branch) => branchOf(branch).write(key, null)),
-      };
-    },
-    finish: async (name, as) => {
-      const found = await client.get(PREPARED + name);
-      if (!found) return;
-      const { writes } = JSON.parse(utf8(found.value)) as Promised;
-      const locks = Object.keys(writes).map((key) => remove(kvLock(key)));
-      const success = [...(as === "commit" ? operations(writes) : []), ...locks];
-      const outcome = await client.transaction({
-        compares: [createRevision(PREPARED + name, ">", 0)],
-        success: [...success, remove(PREPARED + name)],
-        failure: [],
-      });
-      if (outcome.kind !== "committed") throw new Error(`${name} is not ended: ${outcome.reason}`);
-    },
+    handle: createHandle,
+    finish: (name, verdict) => finish(client, name, verdict),
     inDoubt: async (prefix) => {
-      const { kvs } = await client.range(withPrefix(PREPARED + prefix));
-      return kvs.map(({ key, value }) => {
-        const { atMs } = JSON.parse(utf8(value)) as Promised;
-        const ageMs = Math.max(0, clock.wallTime() - atMs);
-        return { name: utf8(key).slice(PREPARED.length), ageMs };
-      });
+      const branches: PreparedBranch[] = [];
+      for await (const entry of scan(client, withPrefix(PREPARED + prefix))) {
+        branches.push({ name: utf8(entry.key).slice(PREPARED.length), ageMs: ageOf(entry, clock) });
+      }
+      return branches;
     },
   };
 }
 
-/** Reads at once, and keeps its writes until it promises them. */
-export class KvBranch implements Branch {
-  readonly client: TransactionKv;
-  readonly #name: string;
-  readonly #clock: Clock;
-  /** The revisions of what was read; 0 is a key that was not there. */
-  readonly #read = new Map<string, number>();
-  readonly #writes = new Map<string, string | null>();
-
-  constructor(client: TransactionKv, name: string, clock: Clock) {
-    this.client = client;
-    this.#name = name;
-    this.#clock = clock;
-  }
-
-  async get(key: string): Promise<string | undefined> {
-    const own = this.#writes.get(key);
-    if (own !== undefined) return own ?? undefined;
-    const found = await this.client.get(key);
-    const revision = found?.modRevision ?? 0;
-    if ((this.#read.get(key) ?? revision) !== revision) throw new Error(`${key} has changed`);
-    this.#read.set(key, revision);
-    return found && utf8(found.value);
-  }
-
-  write(key: string, value: string | null): void {
-    this.#writes.set(key, value);
-  }
-
-  async prepare(): Promise<void> {
-    const writes = Object.fromEntries(this.#writes);
-    const promised: Promised = { atMs: this.#clock.wallTime(), writes };
-    const locks = Object.keys(writes).map((key) => put(kvLock(key), this.#name));
-    const kept = put(PREPARED + this.#name, JSON.stringify(promised));
-    await this.commit([...locks, kept]);
-  }
-
-  async rollback(): Promise<void> {}
-
-  /**
-   * Writes this, if all that was read is as it was, and nobody has promised to write the same keys.
-   *
-   * @param unless keys: with one of them there, it resolves to false
-   * @throws why it refuses; or when it is not known whether it was written
-   */
-  async commit(success: readonly (Put | Delete)[], ...unless: readonly string[]): Promise<boolean> {
-    const absent = [...unless, ...this.#keys.map(kvLock)];
-    const outcome = await this.client.transaction({
-      compares: [
-        ...absent.map((key) => createRevision(key, "=", 0)),
-        ...[...this.#read].map(([key, revision]) => modRevision(key, "=", revision)),
-      ],
-      success,
-      failure: [],
-    });
-    if (outcome.kind !== "committed") throw new Error(`the store says ${outcome.reason}`);
-    if (outcome.result.succeeded) return true;
-    if (unless.length > 0) return false;
-    throw this.conflict;
-  }
-
-  /** Why it refuses to commit. */
-  get conflict(): Error {
-    return new Error(`another one has written ${this.#keys.join(" or ")}: run it again`);
-  }
-
-  get #keys(): readonly string[] {
-    return [...new Set([...this.#read.keys(), ...this.#writes.keys()])];
-  }
-
-  get operations(): readonly (Put | Delete)[] {
-    return operations(Object.fromEntries(this.#writes));
-  }
+function createHandle(use: Use): KvHandle {
+  // Writes are validated outside `use`, which would hide the error of a call that is not awaited.
+  const write = (key: string, value: string | null): Promise<void> => {
+    const storedKey = storedKeyOf(key);
+    validate.argument("key", key, WRITABLE_KEY);
+    return use(async (branch) => (branch as KvBranch).write(storedKey, value));
+  };
+  return {
+    get: (key) => use((branch) => (branch as KvBranch).get(storedKeyOf(key))),
+    put: (key, value) => {
+      validate.argument("value", value, is.string);
+      return write(key, value);
+    },
+    delete: (key) => write(key, null),
+  };
 }
 
-function operations(writes: Promised["writes"]): readonly (Put | Delete)[] {
-  return Object.entries(writes).map(([key, value]) =>
-    value === null ? remove(key) : put(key, value),
-  );
+/** UTF-8 turns a lone surrogate into U+FFFD, so two different strings can be the same key. */
+function storedKeyOf(key: string): string {
+  validate.argument("key", key, is.nonEmptyString);
+  return key.replaceAll(/\p{Surrogate}/gu, "\uFFFD");
+}
+
+/**
+ * Applies or discards the writes and releases the locks. A large branch takes several steps. Each
+ * is conditional on a lock or record that it deletes, so a repeated step changes nothing.
+ */
+async function finish(client: TransactionKv, name: string, verdict: Verdict): Promise<void> {
+  const entry = await getEntry(client, PREPARED + name);
+  if (!entry) return;
+  const remaining = writesOf(entry, verdict);
+  do {
+    const writes = remaining.splice(0, KEYS_PER_FINISH);
+    const locks = writes.map(([key]) => kvLock(key));
+    const isLast = remaining.length === 0;
+    const outcome = await client.transaction({
+      compares: [
+        isLast ? createRevision(PREPARED + name, ">", 0) : compareValue(locks[0]!, "=", name),
+      ],
+      success: [
+        ...(verdict === "commit" ? writes.map(operationOf) : []),
+        ...locks.map((lock) => remove(lock)),
+        ...(isLast ? [remove(PREPARED + name)] : []),
+      ],
+      failure: [],
+    });
+    resultOf(`${verdict} the branch ${name}`, outcome);
+  } while (remaining.length > 0);
+}
+
+/** An abort needs only the keys, so it succeeds even if a value is corrupt. */
+function writesOf(entry: KeyValue, verdict: Verdict): Write[] {
+  const stored = parseRecord(entry)?.["writes"];
+  if (typeof stored !== "object" || !stored || Array.isArray(stored)) {
+    throw corruptRecordError(entry);
+  }
+  const writes: Write[] = Object.entries(stored);
+  const isValid = ([, value]: Write): boolean => value === null || typeof value === "string";
+  if (verdict === "commit" && !writes.every(isValid)) throw corruptRecordError(entry);
+  return writes;
 }
