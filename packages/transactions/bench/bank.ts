@@ -3,7 +3,7 @@ import pg from "pg";
 import { postgresUndo } from "../src/index.ts";
 
 export const CLIENTS = 16;
-/** Enough that no two transfers of one moment meet: what is measured is the protocol. */
+/** Large enough that concurrent transfers never share a row, so only the protocol is measured. */
 export const ACCOUNTS = 10_000;
 export const ADD = "update accounts set cents = cents + $1 where id = $2";
 
@@ -14,7 +14,7 @@ export interface Teller {
   stop(): Promise<void>;
 }
 
-/** Two servers, each with accounts. */
+/** Two PostgreSQL servers, each with the same accounts. */
 export class Bank {
   readonly north: pg.Pool;
   readonly south: pg.Pool;
@@ -23,12 +23,13 @@ export class Bank {
 
   private constructor(servers: readonly StartedServer[]) {
     this.#servers = servers;
-    [this.north, this.south] = servers.map(
-      ({ port }) => new pg.Pool({ host: "127.0.0.1", port, user: "postgres", max: 2 * CLIENTS }),
-    ) as [pg.Pool, pg.Pool];
+    const connect = ({ port }: StartedServer): pg.Pool =>
+      new pg.Pool({ host: "127.0.0.1", port, user: "postgres", max: 2 * CLIENTS });
+    this.north = connect(servers[0]!);
+    this.south = connect(servers[1]!);
   }
 
-  /** Runs what measures it, and leaves no server behind. */
+  /** Starts the servers, runs `work`, and stops them. */
   static async with<T>(work: (bank: Bank) => Promise<T>): Promise<T> {
     const bank = await Bank.#open();
     try {
@@ -58,12 +59,12 @@ export class Bank {
     await Promise.all(this.#servers.map((server) => server.stop()));
   }
 
-  /** What is not atomic: one commit, and then the other. */
+  /** The baseline without atomicity: two independent commits. */
   plain: Transfer = async (account) => {
     for (const pool of [this.north, this.south]) await pool.query(ADD, [1, account]);
   };
 
-  /** Both prepare, the decision is written, both are told. */
+  /** Textbook two-phase commit: prepare both, write the decision, commit both. */
   byHand: Transfer = async (account) => {
     const id = `hand-${++this.#prepared}`;
     const pools = [this.north, this.south];
@@ -80,7 +81,7 @@ export class Bank {
     await Promise.all(pools.map((pool) => pool.query(`commit prepared '${id}'`)));
   };
 
-  /** Writes to the disks of both servers' logs. */
+  /** Returns the total number of WAL fsyncs on both servers. */
   async syncs(): Promise<number> {
     const read = async (pool: pg.Pool): Promise<number> => {
       await pool.query("select pg_stat_force_next_flush()");
@@ -90,7 +91,7 @@ export class Bank {
   }
 }
 
-/** For a step that may run again: under its key it takes effect once. */
+/** An idempotent saga step: it takes effect once per key. */
 export async function addOnce(
   pool: pg.Pool,
   cents: number,
@@ -104,7 +105,7 @@ export async function addOnce(
   );
 }
 
-/** Makes up for such a step, if it took effect. */
+/** Compensates `addOnce`, if it took effect. */
 export async function takeBack(
   pool: pg.Pool,
   cents: number,
@@ -118,12 +119,13 @@ export async function takeBack(
   );
 }
 
+/** Runs `count` transfers with `CLIENTS` concurrent clients, and returns transfers per second. */
 export async function rate(count: number, transfer: Transfer): Promise<{ value: number }> {
   let next = 0;
-  const beganAtMs = performance.now();
+  const startMs = performance.now();
   const client = async (): Promise<void> => {
     while (next < count) await transfer((next++ % ACCOUNTS) + 1);
   };
   await Promise.all(Array.from({ length: CLIENTS }, client));
-  return { value: (1_000 * count) / (performance.now() - beganAtMs) };
+  return { value: (1_000 * count) / (performance.now() - startMs) };
 }

@@ -7,8 +7,8 @@ import { logDecisions } from "../src/index.ts";
 
 const CLIENTS = 100;
 
-/** Writes to the disk for each decision. */
-async function writesEach(count: number): Promise<{ value: number }> {
+/** Returns the number of fsyncs per decision. */
+async function syncsPerDecision(count: number): Promise<{ value: number }> {
   let writes = 0;
   const fileSystem: FileSystem = {
     ...systemFileSystem,
@@ -17,8 +17,14 @@ async function writesEach(count: number): Promise<{ value: number }> {
       return {
         read: (into, position) => file.read(into, position),
         write: (bytes, position) => file.write(bytes, position),
-        writeDurably: (bytes, position) => (writes++, file.writeDurably(bytes, position)),
-        sync: () => (writes++, file.sync()),
+        writeDurably: (bytes, position) => {
+          writes++;
+          return file.writeDurably(bytes, position);
+        },
+        sync: () => {
+          writes++;
+          return file.sync();
+        },
         truncate: (size) => file.truncate(size),
         size: () => file.size(),
         close: () => file.close(),
@@ -35,7 +41,7 @@ async function writesEach(count: number): Promise<{ value: number }> {
   };
   await Promise.all(Array.from({ length: CLIENTS }, client));
   const value = writes / count;
-  await log.close();
+  await log.stop();
   await rm(directory, { recursive: true });
   return { value };
 }
@@ -44,7 +50,7 @@ export default defineBench(async (options) => [
   await measured(options, {
     case: `decisions in a local log, ${CLIENTS} clients`,
     unit: "writes to the disk each",
-    ours: () => writesEach(options.quick ? 1_000 : 20_000),
+    ours: () => syncsPerDecision(options.quick ? 1_000 : 20_000),
     goal: ({ ours }) => ({ goal: 0.2, met: ours < 0.2 }),
   }),
 ]);

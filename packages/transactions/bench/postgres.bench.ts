@@ -18,7 +18,7 @@ import {
 } from "../src/index.ts";
 import { ACCOUNTS, ADD, Bank, CLIENTS, rate, type Transfer } from "./bank.ts";
 
-async function syncsEach(
+async function syncsPerTransfer(
   bank: Bank,
   count: number,
   transfer: Transfer,
@@ -28,42 +28,45 @@ async function syncsEach(
   return { value: ((await bank.syncs()) - before) / count };
 }
 
-/** PostgreSQL's own benchmark: a program that knows nothing of our transactions. */
+/** PostgreSQL's benchmark tool. It stands for a program that does not use this package. */
 const PGBENCH = "pgbench";
 
-function outside(bank: Bank, table: string, count: number): { value: number } {
+function pgbenchRate(bank: Bank, table: string, count: number): { value: number } {
   const { port = 0 } = bank.north.options;
   const server = ["-h", "127.0.0.1", "-p", String(port), "-U", "postgres", "postgres"];
   const load = ["-n", "-c", String(CLIENTS), "-t", String(Math.ceil(count / CLIENTS)), "-f", "-"];
   const input = `\\set id random(1, ${ACCOUNTS})
     update ${table} set cents = cents + 1 where id = :id;`;
   const report = execFileSync(PGBENCH, [...load, ...server], {
-    ...{ input, encoding: "utf8", stdio: ["pipe", "pipe", "ignore"] },
+    input,
+    encoding: "utf8",
+    stdio: ["pipe", "pipe", "ignore"],
   });
   return { value: Number(/^tps = ([\d.]+)/m.exec(report)![1]) };
 }
 
 async function rows(options: BenchOptions, bank: Bank): Promise<(Row | undefined)[]> {
-  const begin = async (
+  const startCoordinator = async (
     kind: (pool: pg.Pool) => Participant<PostgresHandle<pg.Pool["query"]>>,
     table: string,
   ) => {
     const tx = createTransactions({
-      ...{ name: "bench", decisions: postgresDecisions(bank.north) },
+      name: "bench",
+      decisions: postgresDecisions(bank.north),
       participants: { north: kind(bank.north), south: kind(bank.south) },
     });
     await tx.start();
     const add = ADD.replace("accounts", table);
     const transfer: Transfer = async (account) => {
-      const ended = await tx.run((t) =>
+      const outcome = await tx.run((t) =>
         Promise.all([t.north.query(add, [1, account]), t.south.query(add, [1, account])]),
       );
-      if (ended.kind !== "committed") throw new Error(ended.kind);
+      if (outcome.kind !== "committed") throw new Error(outcome.kind);
     };
     return { tx, transfer };
   };
-  const { tx, transfer: ours } = await begin(postgres, "accounts");
-  const { tx: undoing, transfer: undone } = await begin(postgresUndo, "guarded");
+  const { tx, transfer: ours } = await startCoordinator(postgres, "accounts");
+  const { tx: undoing, transfer: undone } = await startCoordinator(postgresUndo, "guarded");
   const count = options.quick ? 16 : 2_000;
   const serialCount = options.quick ? 5 : 100;
   const hasPgbench = hasProgram(PGBENCH);
@@ -86,11 +89,11 @@ async function rows(options: BenchOptions, bank: Bank): Promise<(Row | undefined
     await measured(options, {
       case: "writes to the disk for a transfer, one client",
       unit: "syncs",
-      ours: () => syncsEach(bank, serialCount, ours),
+      ours: () => syncsPerTransfer(bank, serialCount, ours),
       peers: {
-        "ours, by postgresUndo": () => syncsEach(bank, serialCount, undone),
-        "2PC by hand": () => syncsEach(bank, serialCount, bank.byHand),
-        "two plain commits": () => syncsEach(bank, serialCount, bank.plain),
+        "ours, by postgresUndo": () => syncsPerTransfer(bank, serialCount, undone),
+        "2PC by hand": () => syncsPerTransfer(bank, serialCount, bank.byHand),
+        "two plain commits": () => syncsPerTransfer(bank, serialCount, bank.plain),
       },
       goal: ({ ours: value }) => ({ goal: 3.2, met: value <= 3.2 }),
     }),
@@ -98,8 +101,8 @@ async function rows(options: BenchOptions, bank: Bank): Promise<(Row | undefined
       ? await measured(options, {
           case: `updates by a program outside, of a table under triggers, ${CLIENTS} clients`,
           unit: "updates/s",
-          ours: async () => outside(bank, "guarded", 10 * count),
-          peers: { "a table without": async () => outside(bank, "accounts", 10 * count) },
+          ours: async () => pgbenchRate(bank, "guarded", 10 * count),
+          peers: { "a table without": async () => pgbenchRate(bank, "accounts", 10 * count) },
           goal: ({ ours: value, peers }) => {
             const goal = 0.9 * peers["a table without"];
             return { goal, met: value >= goal };

@@ -147,12 +147,16 @@ describe("decisions in a local log", () => {
     expect(await again.find(["saga/0"])).toBe("new");
   });
 
-  it("rejects invalid arguments and an oversized decision, and stays usable", async () => {
+  it("rejects invalid arguments", async () => {
     expect(() => logDecisions({ directory: "a" } as never)).toThrow("directory must be");
     await using log = on(new MemoryFileSystem());
-    for (const decision of [undefined as never, "x".repeat(2 ** 24 + 1)]) {
-      await expect(log.decide(["a"], decision)).rejects.toMatchObject({ code: "invalid-option" });
-    }
+    await expect(log.decide(["a"], undefined as never)).rejects.toThrow("decision must be");
+  });
+
+  it("rejects an oversized decision as invalid, and stays usable", { tags: ["long"] }, async () => {
+    await using log = on(new MemoryFileSystem());
+    const deciding = log.decide(["a"], "x".repeat(2 ** 26)).then(() => "stored");
+    await expect(deciding).rejects.toMatchObject({ code: "invalid-option" });
     expect(await log.decide(["a"], "abort")).toBe("abort");
   });
 

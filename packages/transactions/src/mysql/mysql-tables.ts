@@ -1,5 +1,6 @@
 /** Creates and prunes the tables of this package. */
 import { messageOf } from "@quorate/runtime/options";
+import { prefixMatcher } from "../prefix-matcher.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { errorNumberOf, type MysqlConnection, type MysqlPool, rowsOf } from "./mysql-client.ts";
 import { connectionsOf, withConnection } from "./mysql-connections.ts";
@@ -82,9 +83,7 @@ interface OldRows {
 export async function deleteOld(pool: MysqlPool, rows: OldRows): Promise<void> {
   const { key, isOld, except = [] } = rows;
   const [first, end] = rangeOf(rows.prefix);
-  const retained = new Set(except);
-  const lengths = [...new Set(except.map((prefix) => prefix.length))];
-  const isRetained = (name: string) => lengths.some((to) => retained.has(name.slice(0, to)));
+  const isRetained = prefixMatcher(except);
   const deleteBatch = async (connection: MysqlConnection, from: Buffer) => {
     const table = connectionsOf(pool).table(rows.table);
     const batch = await rowsOf(
