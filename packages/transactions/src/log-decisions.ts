@@ -246,7 +246,8 @@ class DecisionLog {
   }
 
   async #durable({ number, decision }: LogRecord): Promise<string> {
-    if (number > this.#log.durableIndex) await this.#log.append([]); // Waits for the writes in flight.
+    // An empty append waits for the writes in flight.
+    if (number > this.#log.durableIndex) await this.#log.append([]);
     return decision;
   }
 
