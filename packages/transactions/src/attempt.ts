@@ -1,4 +1,5 @@
-import { inTime, type Timer } from "@quorate/runtime";
+import { setMaxListeners } from "node:events";
+import type { Timer } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { type BegunBranch, commit, type CommitOptions, type Ending } from "./commit.ts";
 import type { Branch, Participant, Participants, Use } from "./participant.ts";
@@ -34,17 +35,20 @@ export class Attempt {
   /** By key: the participant's name, followed by a dot and a number for an action. */
   readonly #branches = new Map<string, Enlisted>();
   readonly #inFlight = new Set<Promise<unknown>>();
-  /** Aborts the wait for the callback. */
-  readonly #work = new AbortController();
   /** Makes the branches release their connections. */
   readonly #lifetime = new AbortController();
   /** The branch that commits together with the decision. */
   #last: Branch | undefined;
+  /** Stops the wait for the callback. */
+  #interrupt: (error: Error) => void = () => {};
+  #hasTimedOut = false;
   #actions = 0;
   #isClosed = false;
 
   constructor(options: AttemptOptions) {
     this.#options = options;
+    // Every branch listens, and a transaction may have many actions.
+    setMaxListeners(0, this.#lifetime.signal);
   }
 
   /** Never rejects: every failure is in the result. */
@@ -57,17 +61,10 @@ export class Attempt {
   }
 
   async #run<T>(work: (handles: Record<string, unknown>) => Promise<T>): Promise<AttemptResult<T>> {
-    const { clock, timeoutMs } = this.#options;
     let value: T;
     let branches: readonly BegunBranch[];
     try {
-      value = await inTime(clock, timeoutMs, this.#work, async () => {
-        const result = await work(this.#handles());
-        // Calls that the callback has not awaited belong to the transaction too.
-        while (this.#inFlight.size > 0) await Promise.all(this.#inFlight);
-        this.#isClosed = true;
-        return result;
-      });
+      value = await this.#interruptibly(this.#complete(work));
       // Rejects if a branch could not begin and the callback has caught the error.
       branches = await Promise.all([...this.#branches.values()].map(({ begun }) => begun));
     } catch (cause) {
@@ -78,6 +75,28 @@ export class Attempt {
     const last = branches.find(({ branch }) => branch === this.#last);
     const ending = await commit(branches, last, this.#options);
     return ending.kind === "committed" ? { kind: "committed", value } : ending;
+  }
+
+  async #complete<T>(work: (handles: Record<string, unknown>) => Promise<T>): Promise<T> {
+    const result = await work(this.#handles());
+    // Calls that the callback has not awaited belong to the transaction too.
+    while (this.#inFlight.size > 0) await Promise.all(this.#inFlight);
+    this.#isClosed = true;
+    return result;
+  }
+
+  /** Rejects at the timeout, or when `#interrupt` is called. */
+  #interruptibly<T>(work: Promise<T>): Promise<T> {
+    const { clock, timeoutMs } = this.#options;
+    const timer = clock.setTimer(timeoutMs, () => {
+      this.#hasTimedOut = true;
+      const error = new Error(`timed out after ${timeoutMs} ms`);
+      this.#interrupt(Object.assign(error, { code: "timeout" }));
+    });
+    return new Promise<T>((resolve, reject) => {
+      this.#interrupt = reject;
+      work.then(resolve, reject);
+    }).finally(() => timer.cancel());
   }
 
   #handles(): Record<string, unknown> {
@@ -150,7 +169,7 @@ export class Attempt {
       const message =
         `suspected deadlock: waited ${deadlockTimeoutMs} ms for ${waiting.participantName} ` +
         `while holding locks in ${held.participantName}`;
-      this.#work.abort(new TransactionsError("conflict", message));
+      this.#interrupt(new TransactionsError("conflict", message));
     };
     return clock.setTimer(deadlockTimeoutMs, check);
   }
@@ -173,8 +192,7 @@ export class Attempt {
 
   /** After a timeout, names the participants that had not responded. */
   #describeWait(): string {
-    const { signal } = this.#work;
-    if (!signal.aborted || signal.reason instanceof TransactionsError) return "";
+    if (!this.#hasTimedOut) return "";
     const busy = [...this.#branches.values()].filter(({ callsInFlight }) => callsInFlight > 0);
     const names = new Set(busy.map(({ participantName }) => participantName));
     return names.size > 0 ? ` while waiting for ${[...names].join(" and ")}` : "";

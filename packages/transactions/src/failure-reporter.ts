@@ -15,10 +15,10 @@ export function failureReporter<Details extends readonly unknown[] = []>(
   const warn = (message: string): void => {
     if (clock.now() - warnedMs < WARNING_INTERVAL_MS) return;
     warnedMs = clock.now();
-    emitWarning("QUORATE_TRANSACTIONS_RETRY", message.replaceAll(/\p{Cc}/gu, " "));
+    emitWarning("QUORATE_TRANSACTIONS_ERROR", message.replaceAll(/\p{Cc}/gu, " "));
   };
   return (thrown, ...details) => {
-    if (!listener) return warn(`background work failed and is retried: ${messageOf(thrown)}`);
+    if (!listener) return warn(`background work failed: ${messageOf(thrown)}`);
     const error =
       thrown instanceof Error ? thrown : new Error(messageOf(thrown), { cause: thrown });
     const notify = async (): Promise<unknown> => listener(error, ...details);
