@@ -65,6 +65,8 @@ export class SimulatedDatabase {
   silence: Silence | undefined;
   /** The number of calls of `prune`, each of which reads all decisions. */
   fullScans = 0;
+  /** Cancelled actions. A `try` that arrives after its cancel is rejected. */
+  readonly #cancelled = new Set<string>();
   readonly #sessions = new Set<Session>();
   readonly #decisions = new Map<string, { readonly decision: string; readonly atMs: number }>();
   readonly #spec: CommitSpec;
@@ -138,6 +140,7 @@ export class SimulatedDatabase {
   /** @param holdsLocks False for an action, whose `try` commits locally. */
   prepare(session: Session, holdsLocks: boolean): void {
     const transaction = this.#openTransaction(session);
+    if (this.#cancelled.has(transaction.branch!)) throw new Error("the action was cancelled");
     session.transaction = undefined;
     const { client } = session;
     this.prepared.set(transaction.branch!, { transaction, sinceMs: this.#clock.now(), client });
@@ -160,6 +163,7 @@ export class SimulatedDatabase {
 
   /** Confirms or cancels an action, which needs the action's rows again. */
   async complete(session: Session, branch: string, verdict: Verdict): Promise<void> {
+    if (verdict === "abort") this.#cancelled.add(branch);
     await this.update(session, this.prepared.get(branch)?.transaction.write?.rows ?? []);
     this.finish(session, branch, verdict);
   }
