@@ -136,7 +136,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a finished transaction does not release its connections",
-      firstSeed: 23,
+      firstSeed: 56,
       file: `${SRC}/attempt.ts`,
       original: "this.#lifetime.abort(FINISHED);",
       planted: "",
