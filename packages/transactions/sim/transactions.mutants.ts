@@ -187,9 +187,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a run with an unknown outcome is retried",
       file: `${SRC}/transactions.ts`,
-      original: "if (!canRetry || !isConflict(result.cause, participants)) return",
+      original: 'if (result.kind !== "rejected") return { ...result, id };',
       planted:
-        'if (!(retry < retries && result.kind === "unknown") && (!canRetry || !isConflict(result.cause, participants))) return',
+        'if (result.kind === "unknown" && retry < retries) continue; if (result.kind !== "rejected") return { ...result, id };',
     },
     {
       bug: "a deadlock across databases is not detected",

@@ -41,6 +41,8 @@ export class Attempt {
   #last: Branch | undefined;
   /** Stops the wait for the callback. */
   #interrupt: (error: Error) => void = () => {};
+  /** Set when a handle is used after the callback has returned: part of the work is missing. */
+  #lateUse: Error | undefined;
   #hasTimedOut = false;
   #actions = 0;
   #isClosed = false;
@@ -73,7 +75,7 @@ export class Attempt {
       return { kind: "rejected", reason, cause };
     }
     const last = branches.find(({ branch }) => branch === this.#last);
-    const ending = await commit(branches, last, this.#options);
+    const ending = await commit(branches, last, () => this.#lateUse, this.#options);
     return ending.kind === "committed" ? { kind: "committed", value } : ending;
   }
 
@@ -109,7 +111,7 @@ export class Attempt {
 
   #use(participantName: string, participant: Participant): Use {
     return (work, isAction = false) => {
-      if (this.#isClosed) return Promise.reject(this.#closedError());
+      if (this.#isClosed) return Promise.reject((this.#lateUse = this.#closedError()));
       const key = isAction ? `${participantName}.${++this.#actions}` : participantName;
       const enlisted = this.#branches.get(key) ?? {
         participantName,

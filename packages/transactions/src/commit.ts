@@ -26,6 +26,8 @@ export interface CommitOptions {
   readonly attempt: string;
   readonly decisions: Decisions;
   readonly deadline: Deadline;
+  /** Called when a branch cannot be finished. */
+  readonly report: (error: unknown) => void;
   /** How long to retry reading the decision after its write has failed. */
   readonly settleMs: number;
   /** Monotonic time after which no commit is proposed, because an abort may have been pruned. */
@@ -39,18 +41,21 @@ const RETRY_MS = 100;
  * Never rejects: every failure is in the result.
  *
  * @param last The branch that commits together with the decision.
+ * @param veto Called just before the decision is written. An error that it returns aborts.
  */
 export function commit(
   branches: readonly BegunBranch[],
   last: BegunBranch | undefined,
+  veto: () => Error | undefined,
   options: CommitOptions,
 ): Promise<Ending> {
-  return new Commit(branches, last, options).run();
+  return new Commit(branches, last, veto, options).run();
 }
 
 class Commit {
   readonly #branches: ReadonlyMap<string, BegunBranch>;
   readonly #last: BegunBranch | undefined;
+  readonly #veto: () => Error | undefined;
   readonly #options: CommitOptions;
   readonly #coordinator: Coordinator;
   /** By branch name. Each resolves when `prepare` has settled or passed its deadline. */
@@ -63,10 +68,12 @@ class Commit {
   constructor(
     branches: readonly BegunBranch[],
     last: BegunBranch | undefined,
+    veto: () => Error | undefined,
     options: CommitOptions,
   ) {
     this.#branches = new Map(branches.map((each) => [each.name, each]));
     this.#last = last;
+    this.#veto = veto;
     this.#options = options;
     this.#coordinator = new Coordinator([...this.#branches.keys()], last?.name);
   }
@@ -129,6 +136,12 @@ class Commit {
   async #decide(as: Verdict): Promise<Verdict | undefined> {
     const { id, attempt, decisions, clock, settleMs, expiresMs } = this.#options;
     const last = this.#last?.branch;
+    const vetoed = this.#veto();
+    if (vetoed) {
+      this.#firstFailure ??= { cause: vetoed };
+      void last?.rollback(true).catch(() => {});
+      return "abort";
+    }
     if (as === "commit" && clock.now() < expiresMs) {
       const keys = attempt === id ? [id] : [attempt, id];
       const decide = (last && decisions.commitWith(last)) ?? decisions.decide.bind(decisions);
@@ -167,6 +180,6 @@ class Commit {
         if (as === "abort") await branch.rollback(this.#preparing.has(name));
         await participant.finish(name, as, true);
       })
-      .catch(() => {});
+      .catch(this.#options.report);
   }
 }

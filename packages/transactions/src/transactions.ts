@@ -8,6 +8,7 @@ import { type Decisions, decisionsOf } from "./decisions.ts";
 import { failureReporter } from "./failure-reporter.ts";
 import { isConflict, type Participant, type Participants } from "./participant.ts";
 import { prunePeriodically } from "./pruning.ts";
+import { queuedDecisions } from "./queued-decisions.ts";
 import { type InDoubt, Recovery } from "./recovery.ts";
 import { SagaSteps } from "./saga/saga-steps.ts";
 import type { Saga, SagaRunOptions } from "./saga/saga.ts";
@@ -34,7 +35,7 @@ export type Work<P extends Participants> = {
  *
  * - `committed`: every participant commits. One that is unreachable does so when it is back.
  * - `repeated`: another run with this ID has committed, and this run has changed nothing.
- * - `rejected`: this run has changed nothing and never will.
+ * - `rejected`: this run has no lasting effect. If a cancel or an undo fails, recovery repeats it.
  * - `unknown`: it may end either way. Call `outcome(id)` to find out.
  */
 export type Outcome<T> =
@@ -71,6 +72,8 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   readonly #prefix: string;
   readonly #deadline: Deadline;
   readonly #decisions: Decisions;
+  /** The same store, for calls that no prepared branch is waiting for. */
+  readonly #queued: Decisions;
   readonly #report: (error: unknown) => void;
   readonly #recovery: Recovery;
   readonly #sagas: Sagas;
@@ -88,6 +91,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     this.#prefix = branchPrefix(name);
     this.#deadline = deadlineOf(clock, settings.callTimeoutMs);
     this.#decisions = decisionsOf(name, settings.decisions, this.#deadline);
+    this.#queued = queuedDecisions(this.#decisions);
     this.#report = failureReporter(settings.onFailure, clock);
     this.#recovery = new Recovery({
       ...settings,
@@ -97,7 +101,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
       report: this.#report,
     });
     this.#sagas = new Sagas({
-      decisions: this.#decisions,
+      decisions: this.#queued,
       onFailure: this.#report,
       overdueMs,
       clock,
@@ -279,14 +283,19 @@ export class Transactions<P extends Participants = Participants> implements Asyn
         participants,
         decisions: this.#decisions,
         deadline: this.#deadline,
+        report: this.#report,
         timeoutMs,
         deadlockTimeoutMs: retry < retries ? deadlockTimeoutMs * 2 ** retry : undefined,
         settleMs: callTimeoutMs,
         expiresMs,
         clock,
       }).run((handles) => work(handles as Work<P>));
-      const canRetry = retry < retries && result.kind === "rejected";
-      if (!canRetry || !isConflict(result.cause, participants)) return { ...result, id };
+      if (result.kind !== "rejected") return { ...result, id };
+      if (retry === retries || !isConflict(result.cause, participants)) {
+        // A concurrent run with this ID may be the reason, for example through a unique key.
+        const other = givenId === undefined ? undefined : await this.#earlierOutcome(givenId);
+        return other?.kind === "repeated" ? other : { ...result, id };
+      }
       backoff ??= new Backoff(CONFLICT_BACKOFF, random);
       await pause(clock, backoff.next());
     }
@@ -295,7 +304,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   /** Returns `undefined` if no transaction with this ID has been decided. */
   async #earlierOutcome(id: string): Promise<Outcome<never> | undefined> {
     try {
-      const decision = await this.#decisions.find([id]);
+      const decision = await this.#queued.find([id]);
       if (decision === undefined) return undefined;
       if (decision !== "abort") return { kind: "repeated", id };
       const reason = "this ID was permanently aborted by outcome(); use a new ID";

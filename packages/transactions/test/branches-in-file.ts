@@ -31,7 +31,11 @@ export const shop = createTransactions({
 });
 shop.saga("trip", (steps) => steps.step("hotel", { run: async () => {}, undo: async () => {} }));
 
-// Exporting the same coordinator twice is not ambiguous.
+/**
+ * Exporting the same coordinator twice is not ambiguous.
+ *
+ * @alias
+ */
 export default shop;
 
 // Keeps the process alive, as a pool does.

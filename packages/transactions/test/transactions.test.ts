@@ -155,6 +155,61 @@ describe("run", () => {
     expect(north.prepared.size).toBe(0);
   });
 
+  test("is rejected when a handle is used after the callback, but before the decision", async () => {
+    const { tx, clock, north, south, advance } = setUp();
+    const begin = north.begin.bind(north);
+    north.begin = async (name) => ({ ...(await begin(name)), prepare: () => pause(clock, 1_000) });
+    const outcome = tx.run(async (t) => {
+      await t.north();
+      void pause(clock, 500).then(() => t.south().catch(() => {}));
+    });
+    await advance(2_000, 100);
+    expect(await outcome).toMatchObject({ kind: "rejected", cause: { code: "over" } });
+    expect([...north.committed, ...south.committed]).toEqual([]);
+  });
+
+  test("is repeated when it fails after a concurrent run with its ID has committed", async () => {
+    const { tx } = setUp();
+    const first = tx.run((t) => t.north(), { id: "o-1" });
+    const second = tx.run(() => first.then(() => Promise.reject(new Error("duplicate key"))), {
+      id: "o-1",
+    });
+    expect([(await first).kind, (await second).kind]).toEqual(["committed", "repeated"]);
+  });
+
+  test("reports a branch that it cannot finish", async () => {
+    const { tx, north, failures } = setUp();
+    north.finish = () => Promise.reject(new Error("disk full"));
+    expect((await tx.run((t) => t.north())).kind).toBe("committed");
+    expect(failures).toEqual(["disk full"]);
+  });
+
+  test("commits a burst whose lookups of IDs together take longer than the deadline", async () => {
+    const { tx, clock, decisions, advance } = setUp();
+    let lastMs = 0;
+    decisions.find = async () => {
+      lastMs = Math.max(lastMs, clock.now()) + 50;
+      await pause(clock, lastMs - clock.now());
+      return undefined;
+    };
+    const runs = Array.from({ length: 400 }, (_, at) => tx.run(async () => {}, { id: `o-${at}` }));
+    await advance(30_000);
+    expect(new Set((await Promise.all(runs)).map(({ kind }) => kind))).toEqual(
+      new Set(["committed"]),
+    );
+  });
+
+  test("ends a burst within one deadline when the lookup of IDs gets no response", async () => {
+    const { tx, decisions, advance } = setUp();
+    decisions.find = never;
+    const kinds: string[] = [];
+    for (let at = 0; at < 400; at++) {
+      void tx.run(async () => {}, { id: `o-${at}` }).then(({ kind }) => kinds.push(kind));
+    }
+    await advance(11_000);
+    expect(kinds).toEqual(Array.from({ length: 400 }, () => "unknown"));
+  });
+
   test("is unknown when the decision store is silent", async () => {
     const { tx, decisions, north, advance } = setUp();
     decisions.decide = never;
