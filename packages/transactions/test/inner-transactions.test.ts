@@ -100,6 +100,23 @@ describe("inner transactions on one branch", () => {
   });
 
   it.each([
+    ["insert 2", 1],
+    ["begin", 3],
+  ])("%s waits for an idle inner transaction for %i periods of 500 ms", async (sql, periods) => {
+    for (const idle of [periods - 1, periods]) {
+      const { connect, stall } = createBranch();
+      const first = connect();
+      await first("begin");
+      await first("insert 1");
+      const waiting = connect()(sql);
+      for (let period = 0; period < idle; period++) stall();
+      const outcome = await first("rollback").then(() => "rolled back", String);
+      expect(outcome).toContain(idle < periods ? "rolled back" : "idle while they waited");
+      await waiting;
+    }
+  });
+
+  it.each([
     [["commit"], "no matching BEGIN"],
     [["begin", "commit", "rollback"], "no matching BEGIN"],
     [["begin", "begin", "commit"], "sent twice"],

@@ -147,10 +147,12 @@ describe("the kv participant", () => {
     const bytes = Uint8Array.of(0xff);
     await { orders, stock }[name].put("binary", bytes);
     const calls: ((handle: KvHandle) => Promise<unknown>)[] = [
-      ...[1, undefined, null, bytes].map((bad) => (t: KvHandle) => t.put("key", bad as never)),
-      ...[1, undefined, "", bytes].map((bad) => (t: KvHandle) => t.put(bad as never, "value")),
+      ...[1, undefined, "a\uD800"].map((bad) => (t: KvHandle) => t.put("key", bad as never)),
+      ...[NaN, undefined, "", bytes, "\uDC00"].map(
+        (bad) => (t: KvHandle) => t.put(bad as never, "value"),
+      ),
       async (t) => void t.put("not awaited", 1 as never),
-      (t) => t.get(1 as never),
+      (t) => t.get("\uD800"),
       (t) => t.get("binary"),
       (t) => t.delete(kvLock("key")),
       (t) => t.put("key", "x".repeat(2 ** 21)),
@@ -163,9 +165,27 @@ describe("the kv participant", () => {
     expect(await keysOf(stock, "transactions/")).toEqual([]);
   });
 
-  it("stores the key __proto__, and keys that differ only in a lone surrogate", async () => {
+  it.for(["orders", "stock"] as const)(
+    "accepts bytes, null and numeric keys in %s",
+    async (name) => {
+      const store = { orders, stock }[name];
+      const put = (key: unknown, value: unknown) =>
+        run((t) => t[name].put(key as never, value as never));
+      await put(7, Buffer.from("\u{1F372}"));
+      expect(await store.getString("7")).toBe("\u{1F372}");
+      await put(Buffer.from("7"), null);
+      expect(await store.get("7")).toBeUndefined();
+      // The record of a prepared branch holds only text.
+      const isPrepared = name === "stock";
+      const outcome = await put("binary", Uint8Array.of(0xff));
+      expect(outcome).toMatchObject(isPrepared ? INVALID : { kind: "committed" });
+      expect((await store.get("binary"))?.value[0]).toBe(isPrepared ? undefined : 0xff);
+    },
+  );
+
+  it("stores the key __proto__", async () => {
     await run(async (t) => {
-      for (const key of ["__proto__", "\uD800", "\uFFFD"]) await t.stock.put(key, "value");
+      for (const key of ["__proto__", "\uFFFD"]) await t.stock.put(key, "value");
     });
     expect(await keysOf(stock, "")).toEqual(["__proto__", "\uFFFD"]);
   });

@@ -346,7 +346,51 @@ for (const { name, missing, start } of SERVERS) {
       expect(await counts(database)).toEqual([3, 0]);
     });
 
+    it.each(["XA", "action"])("a caught failure in the driver rejects: %s", async (kind) => {
+      const circular: Record<string, unknown> = {};
+      circular["self"] = circular;
+      const queries = [
+        (db: Db) => db.execute("select ?", [circular as never]),
+        (db: Db) => db.query({ sql: "update items set n = 1 + sleep(0.1)", timeout: 1 }),
+      ];
+      for (const query of queries) {
+        const outcome = await runIn(kind, async (db) => {
+          await db.query(ADD);
+          await query(db).catch(() => {});
+        });
+        expect(outcome.kind).toBe("rejected");
+      }
+      expect(await counts()).toEqual([0, 0]);
+    });
+
     describe("setup", () => {
+      it("does not start without the privileges on a table, and names the grant", async () => {
+        await admin.query(`create database partial; create user reader@'127.0.0.1';
+          grant select on partial.* to reader@'127.0.0.1'`);
+        if (name === "MySQL")
+          await admin.query("grant xa_recover_admin on *.* to reader@'127.0.0.1'");
+        const end = async () => {};
+        const actions = { hold: { try: end, confirm: end, cancel: end } };
+        for (const [begin, grant] of [
+          [
+            (pool: Pool) => mysqlDecisions(pool).start(),
+            "insert, delete on `partial`.quorate_decisions",
+          ],
+          [
+            (pool: Pool) => mysql(pool, actions).check(),
+            "insert, update, delete on `partial`.quorate_actions",
+          ],
+        ] as const) {
+          await begin(poolOf("partial"));
+          const asReader = () => begin(poolOf("partial", { user: "reader" }));
+          const sql = `grant ${grant} to 'reader'@'127.0.0.1'`;
+          const message = expect.stringContaining(sql);
+          await expect(asReader()).rejects.toMatchObject({ code: "unsuitable", message });
+          await admin.query(sql);
+          await asReader();
+        }
+      });
+
       it("needs no CREATE privilege once the tables exist", async () => {
         await admin.query("create database locked; create user app@'127.0.0.1'");
         await admin.query("grant select, insert, update, delete on locked.* to app@'127.0.0.1'");

@@ -200,7 +200,7 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", { tags: "long" }
       const outcome = await run((db) =>
         db.transaction(async (inner) => {
           await inner.insert(1);
-          await db.transaction((other) => other.insert(2));
+          await db.insert(2);
         }),
       );
       expect(outcome).toMatchObject({ kind: "committed" });

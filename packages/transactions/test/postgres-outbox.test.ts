@@ -71,6 +71,30 @@ describe.skipIf(noPostgres)("the outbox", () => {
     return outbox;
   }
 
+  it("remove withdraws a message from later batches, but not from the one in flight", async () => {
+    await insert(1, 2);
+    const delivered: unknown[] = [];
+    const removed: boolean[] = [];
+    const outbox = postgresOutbox(pool, { deliver: async () => {} });
+    const deliver = async ({ body }: OutboxMessage) => {
+      delivered.push(body);
+      if (body !== 1) return;
+      await insert(3, 4);
+      for (const { id } of (await outbox.pending()).slice(1, 3))
+        removed.push(await outbox.remove(id));
+    };
+    // The batch must not reach its time limit.
+    const clock: Clock = {
+      now: () => 0,
+      wallTime: () => 0,
+      setTimer: (...args) => systemClock.setTimer(...args),
+    };
+    await start({ deliver }, {}, clock);
+    await drained();
+    expect(removed).toEqual([true, true]);
+    expect(delivered).toEqual([1, 2, 4]);
+  });
+
   it("delivers only committed messages, in order, despite failures and competing processes", async () => {
     const delivered: OutboxMessage[] = [];
     const failures: string[] = [];

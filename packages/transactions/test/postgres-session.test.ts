@@ -5,9 +5,11 @@ import {
   ACTIONS_TABLE,
   createTransactions,
   DECISIONS_TABLE,
+  OUTBOX_TABLE,
   postgres,
   postgresAction,
   postgresDecisions,
+  postgresOutbox,
 } from "../src/index.ts";
 import type { PostgresBranch } from "../src/postgres/postgres-branch.ts";
 import { EVENTUALLY, usePostgres } from "./postgres-server.ts";
@@ -154,6 +156,70 @@ describe.skipIf(noPostgres)("PostgreSQL sessions and tables", { tags: "long" }, 
     expect(outcome).toMatchObject({ kind: "rejected", cause: { code: "40001" } });
     const { cause } = outcome as { cause: unknown };
     expect(postgres(tx.pools[side]).isConflict?.(cause)).toBe(true);
+  });
+
+  it.each(SIDES)("a caught failure in the driver rejects the transaction: %s", async (side) => {
+    await using tx = await start();
+    const slow = { text: "insert into items select from pg_sleep(600)", query_timeout: 1 };
+    const unserializable = { text: "select $1::json", values: [{ n: 1n }] };
+    for (const query of [slow, unserializable]) {
+      let cause: unknown;
+      let later: unknown;
+      const outcome = await tx.run(async (t) => {
+        for (const each of SIDES) await t[each].query(ADD);
+        cause = await t[side].query(query).catch((error: unknown) => error);
+        later = await t[side].query("savepoint late").catch((error: Error) => error.cause);
+      });
+      expect(outcome).toMatchObject({ kind: "rejected", cause });
+      expect(later).toBe(cause);
+    }
+    expect(await server.column("table items")).toEqual([]);
+  });
+
+  it("an inner rollback discards a query that failed in the driver", async () => {
+    await using tx = await start();
+    const outcome = await tx.run(async ({ prepared: db }) => {
+      for (const sql of [ADD, "begin", ADD]) await db.query(sql);
+      await db.query("select $1::json", [{ n: 1n }]).catch(() => db.query("rollback"));
+    });
+    expect(outcome.kind).toBe("committed");
+    expect(await server.column("table items")).toHaveLength(1);
+  });
+
+  it("retries a caught conflict that makes the next query fail", async () => {
+    await using tx = await start();
+    let runs = 0;
+    const conflict = "do $$ begin raise serialization_failure; end $$";
+    const outcome = await tx.run(
+      async (t) => {
+        if (runs++ === 0) await t.prepared.query(conflict).catch(() => {});
+        await t.prepared.query(ADD);
+      },
+      { retries: 1 },
+    );
+    expect(outcome.kind).toBe("committed");
+  });
+
+  it("does not start without the privileges on a table, and names the grant", async () => {
+    await server.column(`create role reader login; ${OUTBOX_TABLE};
+      grant select on quorate_decisions, quorate_actions to reader`);
+    const pool = server.pool({ user: "reader" });
+    const nothing = async () => {};
+    const participant = postgres(pool, {
+      run: { try: nothing, confirm: nothing, cancel: nothing },
+    });
+    await using outbox = postgresOutbox(pool, { deliver: nothing });
+    for (const [begin, grant] of [
+      [() => postgresDecisions(pool).start(), "insert, delete on quorate_decisions"],
+      [() => participant.check(), "insert, update, delete on quorate_actions"],
+      [() => outbox.start(), "select, delete on quorate_outbox"],
+    ] as const) {
+      const sql = `grant ${grant} to reader`;
+      const message = expect.stringContaining(sql);
+      await expect(begin()).rejects.toMatchObject({ code: "unsuitable", message });
+      await server.column(sql);
+      await begin();
+    }
   });
 
   it("names the schema command when a table is missing and cannot be created", async () => {

@@ -23,8 +23,9 @@ import type { Branch } from "../participant.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { getEntry, LOCKS, PREPARED, resultOf, type TransactionKv } from "./kv-access.ts";
 
-/** A key and its new value. `null` deletes the key. */
-export type Write = readonly [key: string, value: string | null];
+/** A key's new value. Bytes are used only if they are not UTF-8. `null` deletes the key. */
+export type Value = string | Uint8Array | null;
+export type Write = readonly [key: string, value: Value];
 
 const SHARED_LOCKS_START = "\0\0\0";
 const SHARED_LOCKS_END = "\0\0\u0001";
@@ -41,7 +42,7 @@ export class KvBranch implements Branch {
   readonly #clock: Clock;
   /** The revision at which each key was read. It is 0 for a key that did not exist. */
   readonly #reads = new Map<string, number>();
-  readonly #writes = new Map<string, string | null>();
+  readonly #writes = new Map<string, Value>();
 
   constructor(client: TransactionKv, name: string, clock: Clock) {
     this.client = client;
@@ -51,24 +52,25 @@ export class KvBranch implements Branch {
 
   async get(key: string): Promise<string | undefined> {
     const own = this.#writes.get(key);
+    if (own instanceof Uint8Array) throw binaryValueError(key, "transactions read strings");
     if (own !== undefined) return own ?? undefined;
     const found = await getEntry(this.client, key);
     const revision = found?.modRevision ?? 0;
     if ((this.#reads.get(key) ?? revision) !== revision) throw conflictError([key]);
     this.#reads.set(key, revision);
-    if (found && !isUtf8(found.value)) {
-      const message = `the value of ${describeValue(key)} is not UTF-8; transactions read strings`;
-      throw new TransactionsError("invalid-option", message);
-    }
+    if (found && !isUtf8(found.value)) throw binaryValueError(key, "transactions read strings");
     return found && utf8(found.value);
   }
 
-  write(key: string, value: string | null): void {
+  write(key: string, value: Value): void {
     this.#writes.set(key, value);
   }
 
   async prepare(): Promise<void> {
     const writes = new Map(this.#writes);
+    for (const [key, value] of writes) {
+      if (value instanceof Uint8Array) throw binaryValueError(key, "encode it, such as in base64");
+    }
     for (const key of this.#readOnlyKeys()) writes.set(key + SHARED_LOCKS_START + this.#name, null);
     const record = { atMs: this.#clock.wallTime(), writes: Object.fromEntries(writes) };
     const locks = [...writes.keys()].map((key) => put(LOCKS + key, this.#name));
@@ -120,6 +122,11 @@ export class KvBranch implements Branch {
     });
     return resultOf(action, outcome).succeeded;
   }
+}
+
+function binaryValueError(key: string, advice: string): TransactionsError {
+  const message = `the value of ${describeValue(key)} is not UTF-8; ${advice}`;
+  return new TransactionsError("invalid-option", message);
 }
 
 function conflictError(keys: readonly string[]): TransactionsError {

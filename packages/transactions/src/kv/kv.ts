@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import {
   createRevision,
   type KeyValue,
@@ -25,11 +26,11 @@ import {
   type TransactionKv,
   validateStore,
 } from "./kv-access.ts";
-import { KvBranch, operationOf, type Write } from "./kv-branch.ts";
+import { KvBranch, operationOf, type Value, type Write } from "./kv-branch.ts";
 
 /**
  * A transaction's access to a key-value store. It reads its own writes, which no other client sees
- * before the commit. A key or value that is not a string, an empty key, and a write to this
+ * before the commit. A key or value with a lone surrogate, an empty key, and a write to this
  * package's own records are `invalid-option` errors.
  */
 export interface KvHandle {
@@ -50,6 +51,10 @@ export interface KvHandle {
 /** Each key takes two operations, its write and its unlock, and the branch's record takes one. */
 const KEYS_PER_FINISH = Math.floor((MAX_OPERATIONS - 1) / 2);
 const RESERVED = [LOCKS, PREPARED, DECISIONS];
+const WELL_FORMED: Rule = {
+  expected: "a string without a lone surrogate, which UTF-8 cannot encode",
+  accepts: (text) => !/\p{Surrogate}/u.test(text as string),
+};
 const WRITABLE_KEY: Rule = {
   expected: "outside transactions/locks/, transactions/prepared/ and transactions/decisions/",
   accepts: (key) => !RESERVED.some((prefix) => (key as string).startsWith(prefix)),
@@ -92,25 +97,38 @@ export function kv(client: TransactionKv, clock: Clock = systemClock): Participa
 
 function createHandle(use: Use): KvHandle {
   // Writes are validated outside `use`, which would hide the error of a call that is not awaited.
-  const write = (key: string, value: string | null): Promise<void> => {
+  const write = (key: string, value: Value): Promise<void> => {
     const storedKey = storedKeyOf(key);
-    validate.argument("key", key, WRITABLE_KEY);
+    validate.argument("key", storedKey, WRITABLE_KEY);
     return use(async (branch) => (branch as KvBranch).write(storedKey, value));
   };
   return {
     get: (key) => use((branch) => (branch as KvBranch).get(storedKeyOf(key))),
-    put: (key, value) => {
-      validate.argument("value", value, is.string);
-      return write(key, value);
-    },
+    put: (key, value) => write(key, storedValueOf(value)),
     delete: (key) => write(key, null),
   };
 }
 
-/** UTF-8 turns a lone surrogate into U+FFFD, so two different strings can be the same key. */
-function storedKeyOf(key: string): string {
+/** JavaScript programs may also pass a number, or the bytes of a string. */
+function storedKeyOf(given: unknown): string {
+  const key = Number.isFinite(given) ? String(given) : decodeIfUtf8(given);
   validate.argument("key", key, is.nonEmptyString);
-  return key.replaceAll(/\p{Surrogate}/gu, "\uFFFD");
+  validate.argument("key", key, WELL_FORMED);
+  return key as string;
+}
+
+/** JavaScript programs may also pass bytes, or `null` to delete the key. */
+function storedValueOf(given: unknown): Value {
+  const value = decodeIfUtf8(given);
+  if (value === null) return null;
+  if (value instanceof Uint8Array) return Uint8Array.from(value);
+  validate.argument("value", value, is.string);
+  validate.argument("value", value, WELL_FORMED);
+  return value as string;
+}
+
+function decodeIfUtf8(given: unknown): unknown {
+  return given instanceof Uint8Array && isUtf8(given) ? Buffer.from(given).toString() : given;
 }
 
 /**

@@ -12,7 +12,7 @@ import {
   rowsOf,
 } from "./mysql-client.ts";
 import { connectionsOf, withConnection } from "./mysql-connections.ts";
-import { deleteOld, ensureSchema, rangeOf } from "./mysql-tables.ts";
+import { deleteOld, ensureSchema, rangeOf, requirePrivileges } from "./mysql-tables.ts";
 
 /** An action on a MySQL or MariaDB database. */
 export type MysqlAction<Query, Execute, Input, Result> = Action<
@@ -54,9 +54,10 @@ const PRUNE_EVERY_MS = TOMBSTONE_MS / 10;
 
 const prunedAtMs = new WeakMap<MysqlPool, number>();
 
-/** Creates `quorate_actions` if it is missing. */
+/** Creates `quorate_actions` if it is missing, and verifies the privileges on it. */
 export async function startActions(connection: MysqlConnection): Promise<void> {
   await ensureSchema(connection, [{ name: TABLE, sql: MYSQL_ACTIONS_TABLE }]);
+  await requirePrivileges(connection, TABLE, "action", ["select", "insert", "update", "delete"]);
 }
 
 /** Records the actions that have been tried in `quorate_actions`. */

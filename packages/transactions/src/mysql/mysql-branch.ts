@@ -1,9 +1,9 @@
 /** A transaction on one connection: an XA branch, or a local transaction. */
 import { systemClock } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
 import type { Verdict } from "../core/coordinator.ts";
 import type { Branch, Use } from "../participant.ts";
 import type { Lease } from "../sql/connection-source.ts";
+import { afterFailure, ROLLBACK_TO } from "../sql/failed-query.ts";
 import { InnerTransactions } from "../sql/inner-transactions.ts";
 import { splitStatements } from "../sql/split-statements.ts";
 import { TransactionsError } from "../transactions-error.ts";
@@ -20,7 +20,6 @@ import { connectionsOf, withConnection } from "./mysql-connections.ts";
 /** Statements that cannot end a transaction. Functions and triggers are not allowed to. */
 const TRANSPARENT = /^\s*(?:select|insert|update|delete|with|replace|do|show|savepoint|release)\b/i;
 const TRANSPARENT_TOKENS = /^(?:set (?!statement )|rollback )/;
-const ROLLBACK_TO = /^\s*rollback\s+(?:work\s+)?to\s[^;]*;?\s*$/i;
 const SAVEPOINT_NOT_FOUND = 1305;
 
 const CHANGED_DATABASE = "USE is not allowed; qualify table names with their database instead";
@@ -369,9 +368,4 @@ function leavesDatabase(results: unknown, database: string): boolean {
 
 function ended(): Error {
   return new TransactionsError("over", "the transaction's branch has already ended");
-}
-
-function afterFailure(cause: unknown): Error {
-  const message = `the transaction cannot continue, because a query failed: ${messageOf(cause)}`;
-  return new Error(message, { cause });
 }

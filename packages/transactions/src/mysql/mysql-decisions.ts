@@ -13,7 +13,7 @@ import {
   rowsOf,
 } from "./mysql-client.ts";
 import { connectionsOf, withConnection } from "./mysql-connections.ts";
-import { deleteOld, ensureSchema, rangeOf } from "./mysql-tables.ts";
+import { deleteOld, ensureSchema, rangeOf, requirePrivileges } from "./mysql-tables.ts";
 
 const TABLE = "quorate_decisions";
 const MAX_KEY_BYTES = 700;
@@ -87,6 +87,7 @@ export function mysqlDecisions(pool: MysqlPool): Decisions {
       control(async (connection) => {
         await check(connection);
         await ensureSchema(connection, [{ name: TABLE, sql: MYSQL_DECISIONS_TABLE }]);
+        await requirePrivileges(connection, TABLE, "decision", ["select", "insert", "delete"]);
         await checkColumns(connection);
         const [row] = await rowsOf(connection, "select @@max_allowed_packet as bytes");
         maxPacketBytes = Number(row?.["bytes"]);

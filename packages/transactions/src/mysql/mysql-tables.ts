@@ -2,6 +2,7 @@
 import { messageOf } from "@quorate/runtime/options";
 import { prefixMatcher } from "../prefix-matcher.ts";
 import { TransactionsError } from "../transactions-error.ts";
+import { quoted } from "./catalog.ts";
 import { errorNumberOf, type MysqlConnection, type MysqlPool, rowsOf } from "./mysql-client.ts";
 import { connectionsOf, withConnection } from "./mysql-connections.ts";
 
@@ -11,6 +12,10 @@ export interface SchemaObject {
   readonly sql: string;
 }
 
+type Privilege = "select" | "insert" | "update" | "delete";
+
+/** Access to a table, or to a column, is denied. */
+const DENIED: readonly unknown[] = [1142, 1143];
 /** Keys that one step of `deleteOld` reads. */
 const BATCH_KEYS = 1_000;
 
@@ -56,6 +61,40 @@ async function create(connection: MysqlConnection, name: string, sql: string): P
       { cause },
     );
   }
+}
+
+/**
+ * Verifies the user's privileges on a table. `EXPLAIN` needs the same ones as its statement, and
+ * unlike the catalog it accounts for roles and wildcards.
+ *
+ * @param column Any column of the table.
+ * @throws {TransactionsError} `unsuitable`, with the missing grant.
+ */
+export async function requirePrivileges(
+  connection: MysqlConnection,
+  table: string,
+  column: string,
+  privileges: readonly Privilege[],
+): Promise<void> {
+  const statements = {
+    select: `select ${column} from ${table} where false`,
+    insert: `insert into ${table} (${column}) select '' from dual where false`,
+    update: `update ${table} set ${column} = '' where false`,
+    delete: `delete from ${table} where false`,
+  };
+  const missing: Privilege[] = [];
+  for (const privilege of privileges) {
+    await connection.query(`explain ${statements[privilege]}`).catch((error: unknown) => {
+      if (errorNumberOf(error) === undefined) throw error;
+      // The server checks privileges first, so another error means that the user has this one.
+      if (DENIED.includes(errorNumberOf(error))) missing.push(privilege);
+    });
+  }
+  if (missing.length === 0) return;
+  const [row] = await rowsOf(connection, "select database() as db, current_user() as account");
+  const account = String(row?.["account"]).replace(/^(.*)@(.*)$/s, "'$1'@'$2'");
+  const grant = `grant ${missing.join(", ")} on ${quoted(String(row?.["db"]))}.${table} to ${account}`;
+  throw new TransactionsError("unsuitable", `the pool's user needs privileges: ${grant}`);
 }
 
 /** Returns the bounds for `key >= ? and key < ?`. The byte 0xff does not occur in UTF-8. */

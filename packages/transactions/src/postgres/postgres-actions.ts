@@ -66,7 +66,9 @@ const pruning = new WeakMap<PostgresPool, { after: string | undefined; dueMs: nu
 /** Creates the table and its index if they are missing, and prunes a first batch of tombstones. */
 export async function startActions(pool: PostgresPool): Promise<void> {
   const sql = `${ACTIONS_TABLE}; ${ACTIONS_INDEX}`;
-  await ensureSchema(pool, { tables: ["quorate_actions"], sql });
+  // Locking a row needs `update`.
+  const tables = { quorate_actions: ["select", "insert", "update", "delete"] };
+  await ensureSchema(pool, { tables, sql });
   await withClient(pool, "completion", async (client) => {
     const { rows } = await client.query(CAN_ADD_INDEX, [tableOf(pool)]);
     const addIndex = `set local lock_timeout = ${INDEX_LOCK_TIMEOUT_MS}; ${ACTIONS_INDEX}`;

@@ -3,6 +3,7 @@ import { systemClock } from "@quorate/runtime";
 import type { Verdict } from "../core/coordinator.ts";
 import type { Branch } from "../participant.ts";
 import type { Lease, Purpose } from "../sql/connection-source.ts";
+import { afterFailure, ROLLBACK_TO } from "../sql/failed-query.ts";
 import { InnerTransactions } from "../sql/inner-transactions.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import {
@@ -61,6 +62,11 @@ export class PostgresBranch implements Branch {
   #session!: Session;
   /** The error that aborted the transaction. The application may have caught it. */
   #failure: unknown;
+  /**
+   * An error that the server does not know about, such as a parameter that cannot be serialized or
+   * the driver's `query_timeout`. The statement may have run, or may still be running.
+   */
+  #clientFailure: { readonly error: unknown } | undefined;
   #mayBeReadOnly = false;
   /** Counts statements in flight, and those that may have ended the transaction or changed user. */
   #otherStatements = 0;
@@ -128,15 +134,21 @@ export class PostgresBranch implements Branch {
     this.#requireOpen();
     const text = typeof args[0] === "string" ? args[0] : (args[0] as { text?: unknown })?.text;
     const mentions = (pattern: RegExp): boolean => typeof text === "string" && pattern.test(text);
+    if (this.#clientFailure && !mentions(ROLLBACK_TO))
+      throw afterFailure(this.#clientFailure.error);
     this.#mayBeReadOnly ||= mentions(/read[\s_]+only/i);
     this.#otherStatements++;
     try {
       const result = await this.client.query(...(args as [string]));
       const isUsual = DATA_COMMANDS.has(result?.command) && !mentions(/session_authorization/i);
       if (isUsual) this.#otherStatements--;
+      this.#failure = undefined;
+      this.#clientFailure = undefined;
       return result;
     } catch (error) {
-      if (isServerError(error) && codeOf(error) !== IN_FAILED_TRANSACTION) this.#failure = error;
+      if (!isServerError(error)) this.#clientFailure ??= { error };
+      else if (codeOf(error) !== IN_FAILED_TRANSACTION) this.#failure = error;
+      else if (this.#failure) (error as Error).cause ??= this.#failure;
       throw error;
     }
   }
@@ -157,6 +169,7 @@ export class PostgresBranch implements Branch {
    */
   async queryAsPool(statements: string): Promise<void> {
     this.#requireOpen();
+    if (this.#clientFailure) throw this.#clientFailure.error;
     try {
       await this.client.query(`${this.#takeOver("none")}; ${statements}`);
     } catch (error) {
@@ -211,6 +224,7 @@ export class PostgresBranch implements Branch {
   async #end(ending: Ending, statements: string): Promise<void> {
     this.#requireOpen();
     try {
+      if (this.#clientFailure) throw this.#clientFailure.error;
       this.inner.verify();
     } catch (error) {
       await this.#rollBackAndRelease();
@@ -261,6 +275,8 @@ export class PostgresBranch implements Branch {
 
   async #rollBackAndRelease(): Promise<void> {
     if (this.#state === "released") return;
+    // A rollback would wait for a statement that is still running.
+    if (this.#clientFailure) return this.#release(true);
     this.#state = "ending";
     try {
       await this.client.query("rollback");

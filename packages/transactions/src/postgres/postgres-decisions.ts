@@ -29,7 +29,11 @@ const MAX_KEY_BYTES = 2_600;
 export function postgresDecisions(pool: PostgresPool): Decisions {
   validatePool(pool);
   return {
-    start: () => ensureSchema(pool, { tables: ["quorate_decisions"], sql: DECISIONS_TABLE }),
+    start: () =>
+      ensureSchema(pool, {
+        tables: { quorate_decisions: ["select", "insert", "delete"] },
+        sql: DECISIONS_TABLE,
+      }),
     find: (keys) => find(pool, keys),
     decide: (keys, decision) => decide(pool, keys, decision),
     commitWith: (branch) => {

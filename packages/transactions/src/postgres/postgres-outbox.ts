@@ -50,7 +50,8 @@ export interface Outbox extends AsyncDisposable {
    * Creates the table if it is missing, and starts delivering. One process delivers at a time, and
    * the others stand by. It can be called again after `stop`.
    *
-   * @throws {TransactionsError} `unsuitable`, if the table is missing and cannot be created.
+   * @throws {TransactionsError} `unsuitable`, if the table is missing and cannot be created, or
+   * if the role lacks `select` or `delete` on it.
    */
   start(): Promise<void>;
   /** Stops delivering. Waits for the message in flight, for up to `deliverTimeoutMs`. */
@@ -71,8 +72,9 @@ export interface Outbox extends AsyncDisposable {
    */
   pending(limit?: number): Promise<readonly OutboxMessage[]>;
   /**
-   * Deletes a message that cannot be delivered, and returns whether it existed. A batch in flight
-   * may still deliver it.
+   * Deletes a message that cannot be delivered, and returns whether it existed. `true` does not
+   * mean that it was withdrawn: a batch that has already read the message may have delivered it,
+   * or may still do so. No later batch delivers it.
    */
   remove(id: string): Promise<boolean>;
 }
@@ -185,7 +187,9 @@ class DeliveryLoop {
   start(): Promise<void> {
     if (this.#current) return this.#current.ready;
     const stopping = new AbortController();
-    const ready = ensureSchema(this.#batch.pool, { tables: ["quorate_outbox"], sql: OUTBOX_TABLE });
+    // A role that only delivers needs no `insert`.
+    const tables = { quorate_outbox: ["select", "delete"] };
+    const ready = ensureSchema(this.#batch.pool, { tables, sql: OUTBOX_TABLE });
     const previous = this.#stopped;
     this.#current = { stopping, ready };
     this.#stopped = ready.then(

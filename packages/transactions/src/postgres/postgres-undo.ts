@@ -26,13 +26,6 @@ const INSUFFICIENT_PRIVILEGE = "42501";
 const MAX_DDL_ATTEMPTS = 8;
 const DDL_RETRY_MS = 500;
 
-const FIND_MISSING_PRIVILEGES = `select format('grant %s on %s to %I',
-    string_agg(privilege, ', '), name::regclass, current_user) as "grant"
-  from (values ('quorate_actions', array['select', 'insert', 'update', 'delete']),
-    ('quorate_locks', array['select', 'delete']), ('quorate_undo', array['select', 'delete'])
-  ) as needed (name, privileges), unnest(privileges) as privilege
-  where not has_table_privilege(name, privilege) group by name order by name`;
-
 /** A PostgreSQL participant that rolls back from an undo log. */
 export interface PostgresUndo<Query, Pool = unknown> extends Participant<
   PostgresHandle<Query> & Pool
@@ -91,16 +84,10 @@ class UndoBranch extends PostgresBranch {
 
 async function start(pool: PostgresPool): Promise<void> {
   await startActions(pool);
-  const schema = { tables: ["quorate_locks", "quorate_undo"], isCurrent, sql: ONLINE_UNDO_SCHEMA };
+  const tables = { quorate_locks: ["select", "delete"], quorate_undo: ["select", "delete"] };
+  const schema = { tables, isCurrent, sql: ONLINE_UNDO_SCHEMA };
   await retryWhileLocked("upgrade the undo schema", () => ensureSchema(pool, schema));
-  await withClient(pool, "control", async (client) => {
-    const { rows } = await client.query(FIND_MISSING_PRIVILEGES);
-    if (rows.length > 0) {
-      const grants = rows.map((row) => String(row["grant"])).join("; ");
-      throw new TransactionsError("unsuitable", `postgresUndo needs privileges: ${grants}`);
-    }
-    await client.query("select quorate_mark_locked()");
-  });
+  await withClient(pool, "control", (client) => client.query("select quorate_mark_locked()"));
 }
 
 /** A newer schema counts as current, so that an older process does not downgrade it. */

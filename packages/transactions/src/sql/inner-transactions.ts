@@ -7,7 +7,7 @@
  * open, the other sessions wait.
  *
  * The inner transaction may itself be waiting for one of them, as when its callback uses the ORM's
- * root object. So once it has been idle for `STALL_MS`, the others run inside it. It is then
+ * root object. So once it has been idle for too long, the others run inside it. It is then
  * shared: it can still commit, but rolling it back fails the whole branch.
  */
 import type { Clock, Timer } from "@quorate/runtime";
@@ -51,11 +51,18 @@ interface InnerTransaction {
 
 interface Waiter {
   readonly session: object;
+  /** The query begins an inner transaction, or belongs to one. */
+  readonly isInner: boolean;
   readonly start: () => void;
 }
 
-/** Other sessions wait this long for an idle inner transaction before they run inside it. */
-const STALL_MS = 100;
+/** A query waits this long for an idle inner transaction, and then runs inside it. */
+const STALL_MS = 500;
+/**
+ * The same, if only inner transactions are waiting. These are usually independent of the idle one.
+ * A multiple of `STALL_MS`, and below the 2 s that Prisma waits for a transaction to begin.
+ */
+const INNER_STALL_MS = 1_500;
 /** Queries that may wait for one branch. One more fails the branch. */
 const MAX_WAITING = 100_000;
 
@@ -92,7 +99,7 @@ export class InnerTransactions {
     const { session } = query;
     const statement = classifyStatement(query.sql, this.#connection.dialect);
     if (this.#isBusy || (this.#exclusiveSession() ?? session) !== session)
-      await this.#wait(session);
+      await this.#wait(session, statement.kind === "begin" || this.#open.has(session));
     else this.#occupy();
     try {
       if (this.#failure) throw this.#failure.error;
@@ -140,12 +147,12 @@ export class InnerTransactions {
     this.#stallTimer = undefined;
   }
 
-  #wait(session: object): Promise<void> {
+  #wait(session: object, isInner: boolean): Promise<void> {
     if (this.#waiting.size >= MAX_WAITING) {
       throw this.reject(`more than ${MAX_WAITING} queries are waiting; send fewer concurrently`);
     }
     return new Promise((start) => {
-      const waiter = { session, start };
+      const waiter = { session, isInner, start };
       this.#waiting.add(waiter);
       this.#waitingIn.set(session, (this.#waitingIn.get(session) ?? new Set()).add(waiter));
       if (!this.#isBusy) this.#watchForStall();
@@ -162,8 +169,13 @@ export class InnerTransactions {
     waiter.start();
   }
 
-  #watchForStall(): void {
+  /** @param idleMs How long the others will have waited when the timer fires. */
+  #watchForStall(idleMs = STALL_MS): void {
     this.#stallTimer ??= this.#clock.setTimer(STALL_MS, () => {
+      this.#stallTimer = undefined;
+      if (idleMs < INNER_STALL_MS && [...this.#waiting].every(({ isInner }) => isInner)) {
+        return this.#watchForStall(idleMs + STALL_MS);
+      }
       this.#stack.at(-1)!.isShared = true;
       this.#startNext();
     });
@@ -277,8 +289,10 @@ export class InnerTransactions {
 
   #rejectSharedRollback(): TransactionsError {
     return this.reject(
-      "rolling back an inner transaction would also discard queries that ran outside it; " +
-        "send them through the inner transaction, or before or after it",
+      "rolling back an inner transaction would also discard other queries, which ran inside it " +
+        `because it was idle while they waited (${STALL_MS} ms for a query, ${INNER_STALL_MS} ms ` +
+        "for another inner transaction); if it awaits them, send them through it; otherwise run " +
+        "them before or after it, or move its slow step out of it",
     );
   }
 
