@@ -5,6 +5,8 @@ import { noPostgres, type StartedServer, startPostgres } from "@quorate/servers"
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { guardTable, postgresUndo, UNDO_SCHEMA } from "../src/index.ts";
+import { DECISIONS_TABLE } from "../src/postgres/postgres-decisions.ts";
+import { OUTBOX_TABLE } from "../src/postgres/postgres-outbox.ts";
 
 const ODD = `"we $guard$ ird"."100% ""T"" $$"`;
 
@@ -269,6 +271,91 @@ describe.skipIf(noPostgres)("an undo restores exactly, or stops", { timeout: 120
       const expected = outcome instanceof RegExp ? migrated : outcome.map((row) => table + row);
       expect(await rows(table), migration).toEqual(expected);
     }
+  });
+
+  it("stops if a narrower type would round or truncate a logged value", async () => {
+    const { pool, participant, prepare, rows } = await create("");
+    for (const [wide, narrow, value, write] of [
+      ["numeric(10,4)", "numeric(10,2)", "1.2345", "update % set v = 5"],
+      ["timestamp(6)", "timestamp(0)", "2020-01-01 23:59:59.9", "update % set v = '2021-01-01'"],
+      ["text", "varchar(3)", "ab    ", "delete from %"],
+      ["numeric(10,4)[]", "numeric(10,2)[]", "{1.2345}", "delete from %"],
+    ] as const) {
+      const table = `t${++count}`;
+      await pool.query(`create table ${table} (id int primary key, gone int, v ${wide});
+        insert into ${table} values (1, null, '${value}')`);
+      await participant.guard(table);
+      const before = (await rows(table)).map((row) => row.replace(",,", ","));
+      const { undo } = await prepare(write.replace("%", table));
+      await pool.query(`alter table ${table} drop gone, alter v type ${narrow}`);
+      await expect(undo(), narrow).rejects.toThrow(`the type of column v of ${table} no longer`);
+      await pool.query(`alter table ${table} alter v type ${wide}`);
+      await undo();
+      expect(await rows(table)).toEqual(before);
+    }
+  });
+
+  it("because Quorate's own tables cannot be guarded", async () => {
+    const { participant } = await create(`${DECISIONS_TABLE}; ${OUTBOX_TABLE}`);
+    for (const name of ["actions", "decisions", "locks", "outbox", "undo"]) {
+      await expect(participant.guard(`public.quorate_${name}`)).rejects.toMatchObject({
+        code: "unsuitable",
+        message: expect.stringContaining(`quorate_${name} belongs to Quorate`),
+      });
+    }
+  });
+
+  it("because a branch cannot replace a row that violates a NOT VALID check", async () => {
+    const { prepare, rows } = await create(
+      `create table items (id int primary key, n int);
+       insert into items values (1, 10), (2, 20), (3, null);
+       alter table items add constraint large check (n > 15) not valid,
+         add check (items::text <> '') not valid, add check (tableoid <> 0) not valid`,
+      ["items"],
+    );
+    for (const write of ["update items set n = 50", "delete from items where id = 1"]) {
+      await expect(prepare(write)).rejects.toThrow("violated the NOT VALID constraint large");
+    }
+    const { undo } = await prepare("delete from items where id > 1; insert into items values (4)");
+    await undo();
+    expect(await rows("items")).toEqual(["items(1,10)", "items(2,20)", "items(3,)"]);
+  });
+
+  it("stops at a NOT VALID foreign key until the missing row exists", async () => {
+    const { pool, prepare, rows } = await create(
+      `create table folders (id int primary key);
+       create table files (id int primary key, folder int);
+       insert into files values (1, 7);
+       alter table files add foreign key (folder) references folders not valid`,
+      ["files"],
+    );
+    const { undo } = await prepare("delete from files");
+    await expect(undo()).rejects.toThrow("Key (folder)=(7) is not present");
+    await pool.query("insert into folders values (7)");
+    await undo();
+    expect(await rows("files")).toEqual(["files(1,7)"]);
+  });
+
+  it("because its locks cover a citext key in any case, and a null that is unique", async () => {
+    const { pool, participant, prepare, rows } = await create(`create extension citext;
+      create table tags (name citext, kind text, slot int, note int unique,
+        primary key (name, kind));
+      insert into tags values ('Ab', 'x', null, null)`);
+    const { rowCount: hasUniqueNulls } = await pool.query(
+      "select where current_setting('server_version_num')::int >= 150000",
+    );
+    if (hasUniqueNulls) await pool.query("alter table tags add unique nulls not distinct (slot)");
+    await participant.guard("tags");
+    const { undo } = await prepare("delete from tags");
+    const taken = ["'Ab', 'x', 1", "'ab', 'x', 1", "'AB', 'x', 1"];
+    if (hasUniqueNulls) taken.push("'c', 'x', null");
+    for (const row of taken) {
+      const write = pool.query(`insert into tags values (${row})`);
+      await expect(write, row).rejects.toMatchObject({ code: "55P03" });
+    }
+    await pool.query("insert into tags values ('ab', 'X', 1)");
+    await undo();
+    expect((await rows("tags")).toSorted()).toEqual(["tags(Ab,x,,)", "tags(ab,X,1,)"]);
   });
 
   it("and its locks hold after a rename, and after a dump and restore", async () => {

@@ -37,7 +37,8 @@ export interface PostgresUndo<Query, Pool = unknown> extends Participant<
    *
    * @param table The name as written in SQL, such as `shop.orders` or `"Order"`.
    * @throws {TransactionsError} `unsuitable` if the table has no primary key, has triggers or rules
-   * of its own, or is not owned by the pool's role. `unavailable` if it stays locked.
+   * of its own, belongs to Quorate, or is not owned by the pool's role. `unavailable` if it stays
+   * locked.
    */
   guard(table: string): Promise<void>;
 }

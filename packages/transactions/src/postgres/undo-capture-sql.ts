@@ -28,22 +28,28 @@ declare
   unique_key record;
   image json;
   names text[];
+  caseless text[];
   name text;
   identity jsonb;
+  folded jsonb;
   key text;
   keys text[] := '{}';
   has_primary_key bool := false;
 begin
   for unique_key in
-    select indisprimary, indkey, indnkeyatts from pg_index
+    select indexrelid, indisprimary, indkey, indnkeyatts, indclass from pg_index
     where indrelid = relation and indisunique and indexprs is null and indpred is null
   loop
     has_primary_key := has_primary_key or unique_key.indisprimary;
     names := '{}';
+    caseless := null;
     for place in 0..unique_key.indnkeyatts - 1 loop
       -- This reads the column's name from the catalog cache, which is faster than a query.
       names := names || (pg_identify_object_as_address(
         'pg_class'::regclass, relation, unique_key.indkey[place])).object_names[3];
+      continue when unique_key.indclass[place] < 16384; -- A built-in operator class.
+      perform from pg_opclass where oid = unique_key.indclass[place] and opcname ^@ 'citext';
+      if found then caseless := caseless || names[place + 1]; end if;
     end loop;
     foreach image in array array[before, after] loop
       continue when image is null;
@@ -51,14 +57,28 @@ begin
       foreach name in array names loop
         identity := identity || jsonb_build_array(image -> name);
       end loop;
-      -- A unique key with a null conflicts with no other row.
-      continue when not unique_key.indisprimary and identity @> '[null]';
-      key := concat_ws(' ', table_label, case when unique_key.indisprimary then key_label
-        else array_to_string(names, chr(31)) end, identity);
-      if octet_length(key) > ${MAX_KEY_BYTES} then
-        key := encode(sha256(convert_to(key, 'UTF8')), 'hex');
+      -- A unique key with a null conflicts with no other row, unless it is NULLS NOT DISTINCT.
+      -- PostgreSQL 14 has no column for that, so it must not reach the query.
+      if not unique_key.indisprimary and identity @> '[null]' then
+        continue when current_setting('server_version_num')::int < 150000;
+        perform from pg_index where indexrelid = unique_key.indexrelid and indnullsnotdistinct;
+        continue when not found;
       end if;
-      if key <> all (keys) then keys := keys || key; end if;
+      -- A citext key is locked as written, which older processes check, and then in lower case.
+      loop
+        key := concat_ws(' ', table_label, case when unique_key.indisprimary then key_label
+          else array_to_string(names, chr(31)) end, identity);
+        if octet_length(key) > ${MAX_KEY_BYTES} then
+          key := encode(sha256(convert_to(key, 'UTF8')), 'hex');
+        end if;
+        if key <> all (keys) then keys := keys || key; end if;
+        exit when caseless is null;
+        select jsonb_agg(case when part = any (caseless) then to_jsonb(lower(image ->> part))
+          else (image -> part)::jsonb end order by place)
+        into folded from unnest(names) with ordinality as parts (part, place);
+        exit when folded = identity;
+        identity := folded;
+      end loop;
     end loop;
   end loop;
   if not has_primary_key and current_setting('quorate.branch', true) <> '' then

@@ -1,4 +1,5 @@
 /** Checks that reject a table or a branch whose writes could not be undone. */
+import { IMAGE_SETTINGS } from "./undo-capture-sql.ts";
 
 type Counter = "inserted" | "updated" | "deleted";
 type Counters = Readonly<Record<string, readonly Counter[]>>;
@@ -58,6 +59,11 @@ create or replace function quorate_guard(relation regclass) returns void languag
 declare
   obstacle text := (select min(quorate_obstacle(member)) from quorate_tree(relation) as member);
 begin
+  if (select relname from pg_class where oid = relation)
+    in ('quorate_actions', 'quorate_decisions', 'quorate_locks', 'quorate_outbox', 'quorate_undo')
+  then
+    obstacle := format('%s belongs to Quorate: guard only the application''s tables', relation);
+  end if;
   if obstacle is not null then
     raise exception '%', obstacle using errcode = 'object_not_in_prerequisite_state';
   end if;
@@ -104,6 +110,35 @@ begin
   return format('undo needs a privilege: grant %s on %s to %I', missing, target, current_user);
 end $$;
 
+-- Returns why a NOT VALID check constraint would reject a row that a branch has replaced, or null.
+create or replace function quorate_violated_check(target regclass, checked text) returns text
+language plpgsql stable ${IMAGE_SETTINGS} set xmloption to 'content' set array_nulls to on as $$
+declare
+  unchecked record;
+  is_violated bool;
+begin
+  for unchecked in
+    select conname, pg_get_expr(conbin, conrelid) as condition, relname, reltype::regtype
+    from pg_constraint join pg_class on pg_class.oid = conrelid
+    where conrelid = target and contype = 'c' and not convalidated
+      and 0 <= all (coalesce(conkey, '{}')) -- An image has no system columns.
+  loop
+    execute format('select exists (
+      select from (
+        select before_text from quorate_undo where branch = $1 and relation = $2
+          and before_text is not null offset 0
+      ) as entries
+      where (select not (%s) from unnest(array[entries.before_text::%s]) as %I))',
+      unchecked.condition, unchecked.reltype, unchecked.relname)
+    into is_violated using checked, target;
+    if is_violated then
+      return format('it wrote a row of %s that violated the NOT VALID constraint %I: %s',
+        target, unchecked.conname, 'repair that row outside the transaction');
+    end if;
+  end loop;
+  return null;
+end $$;
+
 -- Runs before a branch commits, under the pool's role. The branch's relation locks show which
 -- tables it has written.
 create or replace function quorate_check_branch(checked text) returns void language plpgsql as $$
@@ -127,11 +162,16 @@ begin
         select case when relpersistence = 't' then 'temporary'
           when relkind not in ('r', 'f') then 'other'
           when relname in ('quorate_actions', 'quorate_locks', 'quorate_undo') then 'other'
-          when relhasrules or relrowsecurity then 'special' else 'table' end
+          when relhasrules or relrowsecurity then 'special'
+          when relchecks > 0 then 'constrained' else 'table' end
         from pg_class where oid = relation
       ) as kind
       from pg_lock_status() where pid = pg_backend_pid() and relation >= 16384
         and mode not in ('AccessShareLock', 'RowShareLock')
+        -- Most locks are on indexes and on the log. These tests skip them without a query.
+        and (mode <> 'RowExclusiveLock' or relation not in ('quorate_actions'::regclass,
+            'quorate_locks'::regclass, 'quorate_undo'::regclass, 'quorate_unlocked'::regclass)
+          and pg_index_has_property(relation, 'clusterable') is null)
     loop
       if held.mode <> 'RowExclusiveLock' then
         if held.kind = 'temporary' then has_temporary_ddl := true;
@@ -153,6 +193,10 @@ begin
       then
         problem := coalesce(
           quorate_obstacle(held.relation), quorate_missing_right(held.relation, checked));
+      end if;
+      if problem is null and held.kind <> 'table' then
+        perform from pg_constraint where conrelid = held.relation and not convalidated;
+        if found then problem := quorate_violated_check(held.relation, checked); end if;
       end if;
       exit when problem is not null;
     end loop;

@@ -191,7 +191,8 @@ begin
       array_agg(wanted) as wanted, count(*) as total,
       bool_or(wanted is null) as deletes, bool_or(present is null) as inserts,
       bool_or(present is not null and wanted is not null) as updates,
-      (select min(row(%9$s)::text) from present as p where is_unchanged is not true) as changed
+      (select min(row(%9$s)::text) from present as p where is_unchanged is not true) as changed,
+      (select array[image, value::text] from net where value::text <> image limit 1) as altered
     from (select * from pairs order by number) as ordered
   $query$, format(image, 'before'), format(image, 'after'), entries, row_type,
     format(same_row, quorate_list('t.%I', inserted), quorate_list('(net.value).%I', inserted)),
@@ -199,7 +200,16 @@ begin
     format(same_key, 'p.value', 'w.value'), quorate_list('(p.value).%I', key_names),
     coalesce(key_names <@ updated, false))
   into paired;
-  if paired.changed is not null then
+  -- A cast to a type with a lower precision or length rounds or truncates without an error.
+  if paired.altered is not null then
+    raise exception 'the type of column % of % no longer holds a logged value exactly: %', (
+      select string_agg(quote_ident(name), ', ')
+      from quorate_map_columns(target, newest.layout, coalesce(newest.before, newest.after))
+        with ordinality as mapped (name, place, number)
+      where quorate_arrange(paired.altered[1], array[number::int])
+        <> quorate_arrange(paired.altered[2], array[number::int])
+    ), target, 'change it back';
+  elsif paired.changed is not null then
     raise exception 'the row of % with the key (%)=% was changed or deleted while it was locked: %',
       target, quorate_list('%I', key_names), paired.changed,
       'set it to the value of "after" in quorate_undo';

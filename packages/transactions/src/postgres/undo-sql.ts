@@ -7,7 +7,7 @@ import { CHECK_SQL } from "./undo-check-sql.ts";
 import { RESTORE_SQL } from "./undo-restore-sql.ts";
 
 /** The value of `quorate_undo_version()`. Increase it with every change to the schema. */
-export const UNDO_VERSION = 2;
+export const UNDO_VERSION = 3;
 
 /** DDL waits this long for a table, and so delays the application's queries by at most as much. */
 export const DDL_LOCK_TIMEOUT_MS = 500;
