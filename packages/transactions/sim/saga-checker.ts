@@ -7,6 +7,11 @@ export const RELEASES: readonly { readonly steps: readonly string[]; readonly pi
   { steps: ["reserve", "hold", "charge", "mail"], pivot: "hold" },
 ];
 
+/** This pivot has a timeout and no compensation. It never throws, so only an operator fails it. */
+export function isTimedPivot(step: string | undefined): boolean {
+  return step === "pay";
+}
+
 /** One call of a step or compensation. */
 export interface StepCall {
   readonly id: string;
@@ -87,7 +92,7 @@ export class SagaChecker {
       if (end !== "undone") continue;
       for (const [step, { call, isLate }] of effects) {
         // Only the process that ran a late step knows of it.
-        const isExcused = isLate && call.process.isDead;
+        const isExcused = isTimedPivot(step) || (isLate && call.process.isDead);
         this.require(isExcused, `${id} is undone, but the effect of ${step} remains`);
       }
     }

@@ -45,6 +45,12 @@ const mutants: MutantsOfTarget = {
       planted: "void undefined?.then(",
     },
     {
+      bug: "a pivot that rejects at its timeout counts as failed",
+      file: `${SRC}/step-calls.ts`,
+      original: "isTimedOut: timeout.signal.aborted",
+      planted: "isTimedOut: isRunning",
+    },
+    {
       bug: "the records of an open saga are pruned",
       file: `${SRC}/sagas.ts`,
       original: "retained.push(...journal.prefixes);",

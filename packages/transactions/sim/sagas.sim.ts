@@ -12,7 +12,7 @@ import type { SagaContext, SagaSteps } from "../src/saga/saga-steps.ts";
 import type { Saga } from "../src/saga/saga.ts";
 import { TransactionsError } from "../src/transactions-error.ts";
 import { createTransactions, type Transactions } from "../src/transactions.ts";
-import { RELEASES, SagaChecker, type StepCall } from "./saga-checker.ts";
+import { isTimedPivot, RELEASES, SagaChecker, type StepCall } from "./saga-checker.ts";
 import { SagaRecords } from "./saga-records.ts";
 
 const PROCESSES = ["p1", "p2", "p3"];
@@ -29,6 +29,7 @@ const COVERAGE = [
   "abandoned",
   "stuck",
   "late effect",
+  "rejected on abort",
   "resumed by another release",
   "resolved by an operator",
   "pruned",
@@ -59,6 +60,7 @@ class SagasRun {
   readonly #links: SimulatedLink[] = [];
   /** By saga ID, the release that wrote the first open record. */
   readonly #startedBy = new Map<string, number>();
+  readonly #stopped = new Set<Transactions>();
   readonly #random: Random;
   readonly #weather: LinkWeather;
   /** A short expiry causes takeovers. With a long one, a process notices a takeover late. */
@@ -79,7 +81,11 @@ class SagasRun {
     this.#records.onWrite = (key, record, release) => {
       const [, , kind, , id = ""] = key.split("/");
       if (kind === "open" && !this.#startedBy.has(id)) this.#startedBy.set(id, release);
-      if (kind === "over") this.#checker.ended(id, (JSON.parse(record) as { kind: string }).kind);
+      if (kind !== "over") return;
+      const end = JSON.parse(record) as { kind: string; step?: string; reason?: string };
+      this.#checker.ended(id, end.kind);
+      const hasFailed = isTimedPivot(end.step) && !end.reason?.endsWith("by an operator");
+      this.#checker.require(!hasFailed, `${id} is undone because ${end.step} ${end.reason}`);
     };
     this.#records.onPrune = (key) => {
       const id = key.split("/")[4] ?? "";
@@ -130,6 +136,7 @@ class SagasRun {
       if (this.#isHealed) return;
       const isGraceful = this.#chance(0.3);
       this.#count(name, isGraceful ? "stopped process" : "crashed process");
+      this.#stopped.add(tx);
       const stopped = tx.stop();
       if (isGraceful) await stopped;
       link.isDead = true;
@@ -173,20 +180,39 @@ class SagasRun {
     let defined = empty;
     for (const name of steps) {
       defined = defined[name === pivot ? "pivot" : "step"](name, {
-        run: (context) => this.#runStep(process, callOf(name, context), context.results),
-        compensate: async (context) => {
-          await process.link.pass();
-          if (!this.#isHealed && this.#chance(0.2)) throw pick(this.#random, THROWN);
-          this.#trace.record(process.name, "compensate", context.key);
-          this.#checker.compensated(callOf(name, context));
-        },
-        ...(name === "hold" && { timeoutMs: 4_000 }),
+        run: (context) => this.#callStep(process, callOf(name, context), context),
+        ...(!isTimedPivot(name) && {
+          compensate: async (context: SagaContext<Order, object>) => {
+            await process.link.pass();
+            if (!this.#isHealed && this.#chance(0.2)) throw pick(this.#random, THROWN);
+            this.#trace.record(process.name, "compensate", context.key);
+            this.#checker.compensated(callOf(name, context));
+          },
+        }),
+        ...((name === "hold" || isTimedPivot(name)) && { timeoutMs: 4_000 }),
       });
     }
     return defined;
   }
 
-  /** The step ignores its signal, and can throw before or after its effect. */
+  /** Some calls reject as soon as their signal aborts, while their request continues. */
+  #callStep(
+    process: Process,
+    call: StepCall,
+    context: SagaContext<Order, object>,
+  ): Promise<unknown> {
+    const request = this.#runStep(process, call, context.results);
+    if (!isTimedPivot(call.step) || this.#chance(0.3)) return request;
+    return new Promise((resolve, reject) => {
+      context.signal.addEventListener("abort", () => {
+        this.#cover("rejected on abort");
+        reject(context.signal.reason);
+      });
+      request.then(resolve, reject);
+    });
+  }
+
+  /** A request ignores the step's signal, and can throw before or after its effect. */
   async #runStep({ name, link }: Process, call: StepCall, results: object): Promise<unknown> {
     this.#checker.started(call);
     if (call.startedBy !== call.calledBy) this.#cover("resumed by another release");
@@ -194,7 +220,8 @@ class SagasRun {
       this.#checker.require(isDeepStrictEqual(result, resultOf(step)), `${step}'s result changed`);
     }
     const throwSometimes = (): void => {
-      if (!this.#isHealed && this.#chance(0.05)) throw pick(this.#random, THROWN);
+      if (!this.#isHealed && !isTimedPivot(call.step) && this.#chance(0.05))
+        throw pick(this.#random, THROWN);
     };
     await this.#sleepUpTo(pick(this.#random, [10, 10, 1_000, 8_000]));
     await link.pass();
@@ -232,6 +259,8 @@ class SagasRun {
       const code = error instanceof TransactionsError ? error.code : undefined;
       if (code === "saga-abandoned") this.#checker.ended(id, "abandoned");
       else if (code === "saga-stuck") this.#cover("stuck");
+      else if (code === "unavailable")
+        this.#checker.require(this.#stopped.has(process.tx), `run(${id}) gave up`);
       else this.#checker.require(signal.aborted, `run(${id}) threw ${String(error)}`);
     }
   }

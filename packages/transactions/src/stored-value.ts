@@ -79,13 +79,15 @@ export function decodeParsedValue(json: unknown): unknown {
 
 /** Hashes the JSON data in the text that `encodeValue` returned. The order of keys is ignored. */
 export function hashValue(text: string): string {
-  const canonical = JSON.stringify(JSON.parse(text), (_key, json: unknown) => {
-    if (!isRecord(json)) return json;
-    const keys = Object.keys(json).filter((key) => key !== TYPES);
-    return Object.fromEntries(keys.toSorted().map((key) => [key, json[key]]));
-  });
+  const canonical = text.includes("{") ? JSON.stringify(JSON.parse(text), sortKeys) : text;
   if (canonical.length < HASH_CHARACTERS) return canonical;
   return createHash("sha256").update(canonical).digest("base64url").slice(0, HASH_CHARACTERS);
+}
+
+function sortKeys(_key: string, json: unknown): unknown {
+  if (!isRecord(json)) return json;
+  const keys = Object.keys(json).filter((key) => key !== TYPES);
+  return Object.fromEntries(keys.toSorted().map((key) => [key, json[key]]));
 }
 
 /** Converts one value to JSON, and collects the types that the conversion loses. */
@@ -202,11 +204,13 @@ class Encoder {
     if (keys.some((key) => UNSAFE_TEXT.test(key))) {
       return this.#typed("Object", this.#convertItems(Object.entries(value)));
     }
-    const entries = keys.map((key) => {
+    // Without a prototype, "__proto__" is an ordinary key. Such objects are slower.
+    const json: Record<string, unknown> = keys.includes("__proto__") ? Object.create(null) : {};
+    for (const key of keys) {
       this.#count(key.length);
-      return [key, this.#convertChild(key, Reflect.get(value, key))];
-    });
-    return Object.fromEntries(entries);
+      json[key] = this.#convertChild(key, Reflect.get(value, key));
+    }
+    return json;
   }
 
   #convertChild(segment: string | number, value: unknown): unknown {

@@ -397,6 +397,21 @@ describe.skipIf(noMariadb)("transactions with MariaDB", { tags: "long", timeout:
     };
 
     it.each(["PostgreSQL", "MariaDB"] as const)(
+      "%s decides a key that is removed concurrently",
+      async (place) => {
+        const decisions = places[place]();
+        await decisions.start();
+        for (let round = 0; round < 30; round++) {
+          await decisions.decide(["removed"], "first");
+          const second = decisions.decide(["removed"], "second");
+          await decisions.remove("removed");
+          expect(["first", "second"]).toContain(await second);
+          await decisions.remove("removed");
+        }
+      },
+    );
+
+    it.each(["PostgreSQL", "MariaDB"] as const)(
       "a transfer commits in both or rolls back in both, with the decisions in %s",
       async (place) => {
         await using tx = await beginWith(places[place]());

@@ -182,6 +182,38 @@ describe("a saga", () => {
     expect(() => tx.saga("x", (steps) => steps)).toThrow("the last call of step()");
   });
 
+  it("warns of a step that is not in the returned list, and of a second pivot", () => {
+    coordinator().saga("order", (steps) => {
+      steps.step("charge", { run: async () => {} });
+      return steps.step("ship", { run: async () => {} });
+    });
+    release("charge! mail!");
+    expect(warnings).toEqual([
+      expect.stringContaining('the step "charge" never runs'),
+      expect.stringContaining('the pivot "mail" follows another pivot'),
+    ]);
+  });
+
+  it.each(["step", "store"])("stays open when its %s fails after stop()", async (failing) => {
+    const store = records.decisions();
+    let isDown = false;
+    const { tx, saga, run } = release(TRIP, {
+      decide: (...call) => (isDown ? fail("down")() : store.decide(...call)),
+    });
+    bodies["mail"] = failing === "step" ? fail("down") : slow(11_000);
+    const thrown = saga.run("t1", undefined).catch((error: unknown) => error);
+    await until(tx.stop());
+    isDown = failing === "store";
+    expect(await until(thrown)).toMatchObject({ code: "unavailable", cause: { message: "down" } });
+    expect(await tx.openSagas()).toMatchObject([{ step: "mail" }]);
+
+    isDown = false;
+    bodies["mail"] = () => (delete bodies["mail"], fail("down")());
+    await tx.start();
+    expect(await run()).toMatchObject({ kind: "finished" });
+    await until(tx.stop());
+  });
+
   it("infers the types of its input and results", async () => {
     const tx = coordinator();
     const define = (steps: SagaSteps<{ to: string }>) =>
@@ -294,14 +326,48 @@ describe("a slow step", () => {
     bodies["charge"] = () => (delete bodies["charge"], slow(5_000)());
     expect(await release(TRIP, {}, 100).run()).toMatchObject({ kind: "finished" });
     expect(calls).toEqual(["hotel", "flight", "charge", "charge", "mail"]);
+    await advance(6_000);
+    expect(warnings).toEqual([]);
   });
 
-  it("leaves one claim, which is not renewed after the run", async () => {
+  it("without a compensation is retried if it rejects as soon as its timeout aborts it", async () => {
+    bodies["charge"] = ({ signal }) => {
+      delete bodies["charge"];
+      return new Promise((_resolve, reject) => signal.addEventListener("abort", reject));
+    };
+    expect(await release(TRIP, {}, 100).run()).toMatchObject({ kind: "finished" });
+    expect(calls).toEqual(["hotel", "flight", "charge", "charge", "mail"]);
+  });
+
+  it("without a compensation does not fail while a call that timed out can succeed", async () => {
+    bodies["charge"] = () => ((bodies["charge"] = fail("in progress")), slow(5_000)());
+    expect(await release(TRIP, {}, 100).run()).toMatchObject({ results: { charge: "slow" } });
+    expect(warnings).toEqual([]);
+  });
+
+  it("costs two calls per renewal, and one per expiry in each other process", async () => {
+    const store = records.decisions();
+    const own = vi.spyOn(records.decisions(), "list");
+    const other = vi.spyOn(records.decisions(), "list");
+    const writes = { decide: vi.spyOn(store, "decide"), remove: vi.spyOn(store, "remove") };
+    const holder = release(TRIP, { ...writes, list: own });
+    await using first = holder.tx;
+    await using second = release(TRIP, { list: other }).tx;
+    await Promise.all([first.start(), second.start()]);
+    bodies["hotel"] = slow(20 * OVERDUE_MS);
+    await holder.run();
+    const reads = (list: typeof own) => list.mock.calls.filter(([key]) => key.includes("/t1"));
+    expect(reads(own)).toEqual([]);
+    expect(reads(other).length).toBeLessThanOrEqual(20);
+    expect(writes.decide.mock.calls.length + writes.remove.mock.calls.length).toBeLessThan(130);
+  });
+
+  it("leaves three claims, which are not renewed after the run", async () => {
     bodies["hotel"] = slow(20 * OVERDUE_MS);
     await release().run();
     const claims = keys("claims");
     await advance(5 * OVERDUE_MS);
-    expect(claims).toHaveLength(1);
+    expect(claims).toHaveLength(3);
     expect(keys("claims")).toEqual(claims);
   });
 });

@@ -1,4 +1,5 @@
 import type { Decisions } from "../decisions.ts";
+import { insertDecision } from "../sql/insert-decision.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { check } from "./check.ts";
 import { MysqlBranch } from "./mysql-branch.ts";
@@ -70,11 +71,10 @@ export function mysqlDecisions(pool: MysqlPool): Decisions {
     return row && String(row["decision"]);
   };
 
-  /** An INSERT waits for a concurrent writer of its key, so a duplicate can always be read. */
-  const orEarlier = async (keys: readonly string[], error: unknown): Promise<string> => {
-    const earlier = isDuplicate(error) ? await find(keys) : undefined;
-    if (earlier === undefined) throw error;
-    return earlier;
+  /** An INSERT waits for a concurrent writer of its key, so a duplicate is visible if it exists. */
+  const findEarlier = async (keys: readonly string[], error: unknown) => {
+    if (!isDuplicate(error)) throw error;
+    return find(keys);
   };
 
   const prune = (prefix: string, olderThanMs: number, except: readonly string[] = []) => {
@@ -95,12 +95,10 @@ export function mysqlDecisions(pool: MysqlPool): Decisions {
     find,
     decide: async (keys, decision) => {
       const { sql, values } = rowsFor(keys, decision, maxPacketBytes);
-      try {
-        await write(() => `insert into ${table()} ${sql}`, values);
-        return decision;
-      } catch (error) {
-        return orEarlier(keys, error);
-      }
+      return insertDecision(decision, {
+        insert: () => write(() => `insert into ${table()} ${sql}`, values),
+        findEarlier: (error) => findEarlier(keys, error),
+      });
     },
     commitWith: (branch) => {
       if (!(branch instanceof MysqlBranch) || branch.pool !== pool) return undefined;
@@ -113,7 +111,9 @@ export function mysqlDecisions(pool: MysqlPool): Decisions {
           return decision;
         } catch (error) {
           await branch.rollback();
-          return orEarlier(keys, error);
+          const earlier = await findEarlier(keys, error);
+          if (earlier === undefined) throw error;
+          return earlier;
         }
       };
     },

@@ -1,5 +1,6 @@
 import { describeValue } from "@quorate/runtime/options";
 import type { Decisions } from "../decisions.ts";
+import { insertDecision } from "../sql/insert-decision.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { durableCommit, PostgresBranch } from "./postgres-branch.ts";
 import { codeOf, type PostgresPool, quoted } from "./postgres-client.ts";
@@ -78,18 +79,17 @@ async function decide(
   decision: string,
 ): Promise<string> {
   rejectNul([...keys, decision]);
-  try {
-    await withClient(pool, "control", (client, session) =>
-      client.query(
-        `insert into ${tableOf(pool)} (key, decision) select unnest($1::text[]), $2
+  return insertDecision(decision, {
+    insert: () =>
+      withClient(pool, "control", (client, session) =>
+        client.query(
+          `insert into ${tableOf(pool)} (key, decision) select unnest($1::text[]), $2
          returning ${durableCommit(session)}`,
-        [keys, decision],
+          [keys, decision],
+        ),
       ),
-    );
-    return decision;
-  } catch (error) {
-    return findEarlier(pool, keys, error);
-  }
+    findEarlier: (error) => findEarlier(pool, keys, error),
+  });
 }
 
 async function commitWith(
@@ -109,27 +109,28 @@ async function commitWith(
     await branch.commit(`insert into ${tableOf(pool)} (key, decision) values ${rows.join(", ")}`);
     return decision;
   } catch (error) {
-    return findEarlier(pool, keys, error);
+    const earlier = await findEarlier(pool, keys, error);
+    if (earlier === undefined) throw error;
+    return earlier;
   }
 }
 
 /**
  * Returns the decision that made an insert fail, or throws. The insert has waited for that
- * decision's commit, so it is visible.
+ * decision's commit, so it is visible unless it has been removed since.
  */
 async function findEarlier(
   pool: PostgresPool,
   keys: readonly string[],
   error: unknown,
-): Promise<string> {
+): Promise<string | undefined> {
   const bytes = Math.max(...keys.map((key) => Buffer.byteLength(key)));
   if (codeOf(error) === PROGRAM_LIMIT_EXCEEDED && bytes > MAX_KEY_BYTES) {
     const message = `a decision's key must have at most ${MAX_KEY_BYTES} bytes, not ${bytes}`;
     throw new TransactionsError("invalid-option", message, { cause: error });
   }
-  const decision = codeOf(error) === UNIQUE_VIOLATION ? await find(pool, keys) : undefined;
-  if (decision === undefined) throw error;
-  return decision;
+  if (codeOf(error) !== UNIQUE_VIOLATION) throw error;
+  return find(pool, keys);
 }
 
 /** Each batch is a transaction of its own, and takes a connection only while it runs. */

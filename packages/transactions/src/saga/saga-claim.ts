@@ -5,6 +5,11 @@ import { describeSaga, type OpenRecord, SagaJournal, type SagaRef } from "./saga
 
 /** Renewals within `overdueMs`, so that a claim survives the loss of two of them. */
 const RENEWALS_PER_EXPIRY = 3;
+/**
+ * Claims that stay in the store. A number is thus not free again before the claim below it has
+ * expired, so a holder whose claim is fresh notices a takeover by its write alone.
+ */
+const RETAINED_CLAIMS = RENEWALS_PER_EXPIRY;
 
 /**
  * A lease on a saga. Claims are numbered records, and the process that writes the next number holds
@@ -16,10 +21,12 @@ export class SagaClaim {
   readonly #journal: SagaJournal;
   readonly #open: OpenRecord;
   readonly #lost = new AbortController();
+  #isLost = false;
   #nextNumber: number;
   #heldAtMs: number;
   #renewal: Promise<void> | undefined;
   #timer: Timer | undefined;
+  #release: (() => void) | undefined;
 
   /**
    * @param last The newest claim. `heldAtMs` is the time at which this process started to write it,
@@ -43,6 +50,11 @@ export class SagaClaim {
     return this.#lost.signal;
   }
 
+  /** Same as `signal.aborted`, but does not create the signal, which is slow on Node 20. */
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
   /** Whether the last renewal is so recent that the claim cannot have expired. */
   get isFresh(): boolean {
     return this.#environment.clock.now() - this.#heldAtMs < this.#environment.overdueMs;
@@ -50,12 +62,12 @@ export class SagaClaim {
 
   /** Renews the claim periodically while `work` runs. */
   async holdDuring<T>(work: () => Promise<T>): Promise<T> {
+    this.#release = this.#environment.hold(this.#journal.ref);
     this.#schedule();
     try {
       return await work();
     } finally {
-      this.#timer?.cancel();
-      this.#timer = undefined;
+      this.#stopHolding();
     }
   }
 
@@ -67,24 +79,35 @@ export class SagaClaim {
   #schedule(): void {
     const { clock, overdueMs } = this.#environment;
     this.#timer = clock.setTimer(overdueMs / RENEWALS_PER_EXPIRY, () => {
-      if (this.signal.aborted) return;
       this.#schedule();
-      if (!this.#renewal) this.renew().catch((error: unknown) => this.#environment.report(error));
+      if (this.#renewal) return;
+      this.renew().catch((error: unknown) => {
+        if (this.#environment.stopped.aborted) this.#stopHolding();
+        else this.#environment.report(error);
+      });
     });
+  }
+
+  #stopHolding(): void {
+    this.#timer?.cancel();
+    this.#release?.();
   }
 
   async #writeNext(): Promise<void> {
     const startedMs = this.#environment.clock.now();
     const number = this.#nextNumber;
     if (!(await this.#journal.recordClaim(number, this.owner))) return this.#lose();
-    // Old claims are removed, so a paused process can write a number that was used before.
-    const claims = await this.#journal.listClaims();
-    if (claims.some((claim) => claim.number > number)) return this.#lose();
-    if (!this.isFresh && !(await this.#isStillOpen())) return this.#lose();
+    const newestObsolete = number - RETAINED_CLAIMS;
+    let stored = newestObsolete > 0 ? [newestObsolete] : [];
+    if (!this.isFresh) {
+      // Old claims are removed, so a paused process can write a number that was used before.
+      stored = (await this.#journal.listClaims()).map((claim) => claim.number);
+      if (stored.some((each) => each > number) || !(await this.#isStillOpen())) return this.#lose();
+    }
     this.#nextNumber++;
     this.#heldAtMs = startedMs;
-    for (const claim of claims) {
-      if (claim.number < number) await this.#journal.removeClaim(claim.number);
+    for (const each of stored) {
+      if (each <= newestObsolete) await this.#journal.removeClaim(each);
     }
   }
 
@@ -96,6 +119,8 @@ export class SagaClaim {
 
   #lose(): void {
     const message = `another process has taken over ${describeSaga(this.#journal.ref)}`;
+    this.#isLost = true;
+    this.#stopHolding();
     this.#lost.abort(new TransactionsError("conflict", message));
   }
 }

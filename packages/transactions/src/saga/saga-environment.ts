@@ -10,6 +10,7 @@ import {
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
 import type { Decisions } from "../decisions.ts";
 import { TransactionsError } from "../transactions-error.ts";
+import { keyOf, type SagaRef } from "./saga-journal.ts";
 
 /** The coordinator's settings and dependencies that sagas use. */
 export interface SagaWorld {
@@ -25,6 +26,9 @@ export interface SagaWorld {
 
 /** The calls that a journal makes to the decision store. */
 export type SagaStore = Pick<Decisions, "decide" | "find" | "list" | "remove">;
+
+/** Returns a signal on demand. Most sagas need none, and creating one is slow on Node 20. */
+export type LazySignal<Signal = AbortSignal> = () => Signal;
 
 const BACKOFF = { minBackoffMs: 100, maxBackoffMs: 30_000 };
 /** Time for which one failing call to the store is retried. The saga then stays open. */
@@ -43,6 +47,8 @@ export class SagaEnvironment {
   readonly #random: Random;
   readonly #warnings = new Set<string>();
   readonly #inFlight = new Set<Promise<unknown>>();
+  /** By `keyOf`, the newest holder in this process of each saga's claim. */
+  readonly #holders = new Map<string, object>();
   #stopped = sharedController();
 
   constructor(world: SagaWorld) {
@@ -53,9 +59,42 @@ export class SagaEnvironment {
     this.report = world.onFailure;
   }
 
-  /** Aborts when the next `drain` ends. */
+  /** Aborts when `drain` ends, and stays aborted until `restart`. Nothing is retried meanwhile. */
   get stopped(): AbortSignal {
     return this.#stopped.signal;
+  }
+
+  restart(): void {
+    if (this.stopped.aborted) this.#stopped = sharedController();
+  }
+
+  /** Notes that this process holds the saga's claim, until the returned function is called. */
+  hold(ref: SagaRef): () => void {
+    const key = keyOf(ref);
+    const release = (): void => {
+      if (this.#holders.get(key) === release) this.#holders.delete(key);
+    };
+    this.#holders.set(key, release);
+    return release;
+  }
+
+  isHeld(ref: SagaRef): boolean {
+    return this.#holders.has(keyOf(ref));
+  }
+
+  /** Waits before a retry. Throws if `signal` aborts, and `unavailable` once stopped. */
+  async pauseAfter(
+    cause: unknown,
+    backoff: Backoff,
+    signal?: AbortSignal,
+    wake?: AbortSignal,
+  ): Promise<void> {
+    const { stopped } = this;
+    await pause(this.clock, backoff.next(), [signal, wake, stopped]);
+    signal?.throwIfAborted();
+    if (!stopped.aborted) return;
+    const message = `the coordinator has stopped, and does not retry: ${messageOf(cause)}`;
+    throw new TransactionsError("unavailable", message, { cause });
   }
 
   backoff(): Backoff {
@@ -65,9 +104,9 @@ export class SagaEnvironment {
   /**
    * Returns a view of the store that retries failed calls until `signal` aborts. Each call is tried
    * at least once. It throws a permanent error immediately, and `unavailable` after
-   * `STORE_RETRY_MS`.
+   * `STORE_RETRY_MS` or once stopped.
    */
-  retryingStore(signal: AbortSignal | undefined): SagaStore {
+  retryingStore(signal?: LazySignal<AbortSignal | undefined>): SagaStore {
     const { decisions } = this;
     return {
       decide: (keys, record) => this.retry(signal, () => decisions.decide(keys, record)),
@@ -78,7 +117,10 @@ export class SagaEnvironment {
   }
 
   /** Retries `call` in the same way as `retryingStore`. */
-  async retry<T>(signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> {
+  async retry<T>(
+    signal: LazySignal<AbortSignal | undefined> | undefined,
+    call: () => Promise<T>,
+  ): Promise<T> {
     const deadlineMs = this.clock.now() + STORE_RETRY_MS;
     let backoff: Backoff | undefined;
     for (;;) {
@@ -90,11 +132,9 @@ export class SagaEnvironment {
           const message = `the decision store has failed for ${STORE_RETRY_MS} ms`;
           throw new TransactionsError("unavailable", `${message}: ${messageOf(cause)}`, { cause });
         }
-        this.report(cause);
+        if (!this.stopped.aborted) this.report(cause);
+        await this.pauseAfter(cause, (backoff ??= this.backoff()), signal?.());
       }
-      backoff ??= this.backoff();
-      await pause(this.clock, backoff.next(), [signal]);
-      signal?.throwIfAborted();
     }
   }
 
@@ -119,7 +159,6 @@ export class SagaEnvironment {
       await settledOrAborted(Promise.all(this.#inFlight), deadline);
     }
     this.#stopped.abort(new TransactionsError("unavailable", "the coordinator has stopped"));
-    this.#stopped = sharedController();
   }
 }
 

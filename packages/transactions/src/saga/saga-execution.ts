@@ -5,7 +5,6 @@
  * that run the same saga therefore take the same path. A process whose record did not win is late:
  * its step may have had its effect after the winner compensated it, so it compensates it again.
  */
-import { pause } from "@quorate/runtime";
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { decodeValue, encodeValue, hashValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
@@ -57,13 +56,18 @@ export class SagaExecution {
   readonly #definition: readonly NamedStep[];
   readonly #saga: ClaimedSaga;
   readonly #options: ExecutionOptions;
-  readonly #signal: AbortSignal;
-  readonly #stopped: AbortSignal;
   readonly #journal: SagaJournal;
   readonly #calls: StepCalls;
   readonly #inputHash: string;
   /** The error that this execution last stored, to avoid writing it again. */
   #storedError: string | undefined;
+  #createdSignal: AbortSignal | undefined;
+  /** Aborts with the caller's signal, or when the claim is lost. */
+  readonly #signal = (): AbortSignal => {
+    const { signal } = this.#options;
+    const lost = this.#saga.claim.signal;
+    return (this.#createdSignal ??= signal ? AbortSignal.any([signal, lost]) : lost);
+  };
 
   constructor(
     environment: SagaEnvironment,
@@ -71,14 +75,12 @@ export class SagaExecution {
     saga: ClaimedSaga,
     options: ExecutionOptions,
   ) {
-    const { ref, open, claim } = saga;
+    const { ref, open } = saga;
     const input = encodeValue(open.input, "the input");
     this.#environment = environment;
     this.#definition = definition;
     this.#saga = saga;
     this.#options = options;
-    this.#signal = options.signal ? AbortSignal.any([options.signal, claim.signal]) : claim.signal;
-    this.#stopped = environment.stopped;
     this.#journal = new SagaJournal(ref, environment.retryingStore(this.#signal));
     this.#calls = new StepCalls(environment, ref, input);
     this.#inputHash = hashValue(input);
@@ -94,7 +96,7 @@ export class SagaExecution {
       if (end) void this.#environment.track(journal.close());
       return end;
     } catch (error) {
-      if (claim.signal.aborted) return undefined;
+      if (claim.isLost) return undefined;
       throw error;
     }
   }
@@ -135,12 +137,22 @@ export class SagaExecution {
   /** Runs the step until it has succeeded, or has failed in a way that the saga can compensate. */
   async #runStep(step: NamedStep): Promise<StepAttempt> {
     const { progress } = this.#saga;
+    // While a call that timed out can still succeed, the failure of a retry proves nothing.
+    let unsettled = 0;
+    let lateResult: StoredResult | undefined;
     return this.#retry(step.name, async () => {
-      const attempt = await this.#calls.run(step, progress.results, this.#signal);
+      // A copy, because a call that times out can outlast later steps.
+      const attempt = await this.#calls.run(step, new Map(progress.results), this.#signal);
       if ("result" in attempt) return attempt;
-      const { error, pending } = attempt;
-      void pending?.then((result) => this.#handleLate(step, result ? { result } : { error }));
-      const isUnknown = pending !== undefined && !hasCompensation(step.step);
+      const { error, isTimedOut, pending } = attempt;
+      if (pending) unsettled++;
+      void pending?.then((result) => {
+        unsettled--;
+        lateResult ??= result;
+        return this.#handleLate(step, result ? { result } : { error });
+      });
+      if (lateResult) return { result: lateResult };
+      const isUnknown = (isTimedOut || unsettled > 0) && !hasCompensation(step.step);
       if (isUnknown || isPastPivot(progress)) throw error;
       return attempt;
     });
@@ -164,24 +176,28 @@ export class SagaExecution {
       try {
         return await call();
       } catch (error) {
-        this.#signal.throwIfAborted();
+        this.#throwIfAborted();
         if (isUnstoredResult(error)) throw await this.#stuck(name, error);
         environment.report(error);
         await this.#storeError(name, error, false);
         beforeRetry?.(error);
+        backoff ??= environment.backoff();
+        await environment.pauseAfter(error, backoff, this.#signal(), stopping);
       }
-      backoff ??= environment.backoff();
-      await pause(environment.clock, backoff.next(), [this.#signal, stopping]);
     }
+  }
+
+  #throwIfAborted(): void {
+    if (this.#options.signal?.aborted || this.#saga.claim.isLost) this.#signal().throwIfAborted();
   }
 
   /** Throws if the execution must end. Renews a claim that may have expired. */
   async #requireClaim(): Promise<void> {
     const { claim } = this.#saga;
-    this.#signal.throwIfAborted();
+    this.#throwIfAborted();
     if (claim.isFresh) return;
     await this.#environment.retry(this.#signal, () => claim.renew());
-    this.#signal.throwIfAborted();
+    this.#throwIfAborted();
   }
 
   /** Records how the step ended, and returns the record that won. */
@@ -199,16 +215,15 @@ export class SagaExecution {
         return this.#journal.recordStep(name, this.#finished(results));
       }
       const result = convert(name, attempt.result);
-      const fields = "text" in result ? resultField(decodeValue(result.text)) : result;
-      return this.#journal.recordStep(name, { ...fields, owner });
+      return this.#journal.recordStep(name, successRecord(result, owner));
     };
     try {
       return await write((_step, result) => result);
     } catch (cause) {
-      this.#signal.throwIfAborted();
-      if (!isPermanent(cause) && ![...progress.results.values(), attempt.result].some(isLarge)) {
-        throw cause;
-      }
+      this.#throwIfAborted();
+      const hasLarge = [...progress.results.values(), attempt.result].some(isLarge);
+      // After `stop()` the write was not retried, so its failure says nothing about the size.
+      if (!isPermanent(cause) && (!hasLarge || this.#environment.stopped.aborted)) throw cause;
       // The step has had its effect. If the store rejects a large result, record it without one.
       return write((step, result) => {
         if (!isLarge(result)) return result;
@@ -244,7 +259,7 @@ export class SagaExecution {
   async #compensateIfLate(step: NamedStep, attempt: StepAttempt): Promise<void> {
     const environment = this.#environment;
     const { ref, open, progress: own } = this.#saga;
-    const journal = new SagaJournal(ref, environment.retryingStore(this.#stopped));
+    const journal = new SagaJournal(ref, environment.retryingStore());
     const progress = await journal.readProgress(open, own);
     // Read last: the step records of a saga that has ended can be pruned.
     const end = await journal.findEnd();
@@ -255,14 +270,14 @@ export class SagaExecution {
 
     const results = new Map(own.results);
     if ("result" in attempt) results.set(step.name, attempt.result);
+    const { signal } = new AbortController();
     for (const backoff = environment.backoff(); ;) {
       try {
-        return await this.#calls.compensate(step, results, new AbortController().signal);
+        return await this.#calls.compensate(step, results, () => signal);
       } catch (error) {
         environment.report(error);
+        await environment.pauseAfter(error, backoff);
       }
-      await pause(environment.clock, backoff.next(), [this.#stopped]);
-      this.#stopped.throwIfAborted();
     }
   }
 
@@ -293,8 +308,10 @@ function isLarge(result: StoredResult): boolean {
   return "text" in result && result.text.length > SMALL_RESULT_CHARACTERS;
 }
 
-function resultField(result: unknown): StepRecord {
-  return result === undefined ? {} : { result };
+function successRecord(stored: StoredResult, owner: string): StepRecord {
+  if ("unstored" in stored) return { unstored: stored.unstored, owner };
+  const result = decodeValue(stored.text);
+  return result === undefined ? { owner } : { result, owner };
 }
 
 function shortMessage(thrown: unknown): string {

@@ -85,6 +85,11 @@ export async function listOpenSagas(
   return open.toSorted((one, other) => other.ageMs - one.ageMs);
 }
 
+/** Identifies a saga in a map. */
+export function keyOf({ saga, id }: SagaRef): string {
+  return `${saga}/${id}`;
+}
+
 /** Names a saga in a message. */
 export function describeSaga({ saga, id }: SagaRef): string {
   return `the saga ${saga} ${describeValue(id)}`;

@@ -65,8 +65,9 @@ export class SagaRunner {
     const list = stepListOf(this.#definition ?? []);
     const heldAtMs = this.#environment.clock.now();
     const owner = crypto.randomUUID();
-    const given = input === undefined ? {} : { input: decodeValue(input) };
-    const open = await this.#journal.open({ ...given, owner, ...list });
+    const open = await this.#journal.open(
+      input === undefined ? { owner, ...list } : { input: decodeValue(input), owner, ...list },
+    );
     // Read after the write: a saga that ends in between has removed its open record.
     let end = await this.closeIfEnded();
     if (end) {
@@ -80,14 +81,21 @@ export class SagaRunner {
     return end ?? this.#awaitEnd();
   }
 
-  /** Resumes the saga unless it has ended, is claimed, or waits for an operator. */
-  async recover(): Promise<void> {
+  /**
+   * Resumes the saga unless it has ended, is claimed, or waits for an operator.
+   *
+   * @returns The time until the claim of another process can expire, in ms, or else 0.
+   */
+  async recover(): Promise<number> {
     const newest = await this.#journal.newestClaim();
-    if (!newest || newest.ageMs < this.#environment.overdueMs) return;
+    if (!newest) return 0;
+    const { overdueMs } = this.#environment;
+    if (newest.ageMs < overdueMs) return overdueMs - Math.max(0, newest.ageMs);
     const state = await this.inspect();
-    if (!state) return;
+    if (!state) return 0;
     if (state.error?.isStuck) throw this.#stuck(state.error.message);
     await this.#takeOver(state, newest.number);
+    return 0;
   }
 
   /** Takes the saga over, even from a live process, and runs it to its end. */
@@ -181,8 +189,11 @@ export class SagaRunner {
     // Checked before the claim, so that a process that still has the old steps can finish the saga.
     if (mismatch !== undefined) throw this.#stuck(mismatch);
     const claim = new SagaClaim(this.#environment, this.#ref, open, { number: newestClaim });
-    await this.#environment.retry(this.#options.signal, () => claim.renew());
-    if (claim.signal.aborted) return undefined;
+    await this.#environment.retry(
+      () => this.#options.signal,
+      () => claim.renew(),
+    );
+    if (claim.isLost) return undefined;
     if (error?.isStuck) await this.#journal.replaceError(undefined);
     // The previous holder may have recorded more steps since `state` was read.
     const progress = await this.#readProgress(open);

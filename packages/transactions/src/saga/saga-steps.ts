@@ -91,6 +91,9 @@ const STEP_WITHOUT_COMPENSATION: OptionRules<AnyStep> = {
   undo: critical(COMPENSATION),
 };
 
+/** For each list, the names that were added to it or to any list with the same origin. */
+const addedNames = new WeakMap<object, Set<string>>();
+
 /** The steps of a saga, in order. Adding a step returns a new list; this one is unchanged. */
 export class SagaSteps<Input, Results extends object = object> {
   readonly all: readonly NamedStep[];
@@ -139,8 +142,30 @@ export class SagaSteps<Input, Results extends object = object> {
         throw invalid(`${label} can have the same key as ${describeValue(other)}; rename one`);
       }
     }
-    return new SagaSteps<Input, never>([...this.all, { name, step, isPivot }]);
+    const longer = new SagaSteps<Input, never>([...this.all, { name, step, isPivot }]);
+    const added = (addedNames.get(this) ?? new Set<string>()).add(name);
+    addedNames.set(this, added).set(longer, added);
+    return longer;
   }
+}
+
+/** Describes what is probably a mistake in a definition, although a program may intend it. */
+export function findMistakes(steps: Pick<SagaSteps<unknown>, "all">): readonly string[] {
+  const added = [...(addedNames.get(steps) ?? [])];
+  const dropped = added.filter((name) => !steps.all.some((step) => step.name === name));
+  const laterPivots = steps.all.filter(({ isPivot }) => isPivot).slice(1);
+  return [
+    ...dropped.map(
+      (name) =>
+        `the step ${describeValue(name)} never runs, because it is not in the returned list. ` +
+        "Chain the calls: steps.step(...).step(...)",
+    ),
+    ...laterPivots.map(
+      ({ name }) =>
+        `the pivot ${describeValue(name)} follows another pivot, so it is retried until it ` +
+        "succeeds. Add it with step()",
+    ),
+  ];
 }
 
 export function hasCompensation(step: AnyStep): boolean {

@@ -49,7 +49,8 @@ export class Saga<Input, Results> {
    *
    * @param id Up to 512 bytes.
    * @throws {TransactionsError} `invalid-option` for a bad ID or an input that cannot be stored;
-   * `saga-stuck`; `saga-abandoned`; `unavailable` if the decision store fails for 15 minutes.
+   * `saga-stuck`; `saga-abandoned`; `unavailable` if the decision store fails for 15 minutes, or
+   * if anything would have to be retried after `stop()`.
    * @throws The reason of `signal`, or an error of the store that a retry cannot fix.
    */
   async run(id: string, input: Input, options?: SagaRunOptions): Promise<SagaOutcome<Results>> {
@@ -60,7 +61,10 @@ export class Saga<Input, Results> {
     const stored = input === undefined ? undefined : encodeValue(input, name);
     signal?.throwIfAborted();
     const environment = this.#environment;
-    const journal = new SagaJournal(ref, environment.retryingStore(signal));
+    const journal = new SagaJournal(
+      ref,
+      environment.retryingStore(() => signal),
+    );
     const runner = new SagaRunner(environment, this.#definition, journal, { signal });
     const outcome = outcomeOf(await environment.track(runner.run(stored)));
     if (outcome.kind !== "abandoned") return outcome as SagaOutcome<Results>;

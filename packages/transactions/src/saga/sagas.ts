@@ -6,10 +6,10 @@ import {
   type SagaWorld,
   sharedController,
 } from "./saga-environment.ts";
-import { describeSaga, listOpenSagas, SagaJournal, type SagaRef } from "./saga-journal.ts";
+import { describeSaga, keyOf, listOpenSagas, SagaJournal, type SagaRef } from "./saga-journal.ts";
 import { remainingSteps } from "./saga-progress.ts";
 import { SagaRunner, type SagaState } from "./saga-runner.ts";
-import { type NamedStep, SagaSteps } from "./saga-steps.ts";
+import { findMistakes, type NamedStep, SagaSteps } from "./saga-steps.ts";
 import {
   outcomeOf,
   Saga,
@@ -76,8 +76,8 @@ export class Sagas {
   readonly #active = new Set<string>();
   /** The members of `#active` that count towards `MAX_RESUMED_SAGAS`. */
   readonly #slots = new Set<string>();
-  /** When recovery checks a stuck saga again, by `keyOf`. */
-  readonly #stuckUntilMs = new Map<string, number>();
+  /** When recovery checks a claimed or stuck saga again, by `keyOf`. */
+  readonly #nextChecks = new Map<string, { readonly atMs: number; readonly isStuck: boolean }>();
   #stopping = sharedController();
 
   constructor(world: SagaWorld) {
@@ -88,6 +88,10 @@ export class Sagas {
     validate.argument(`the result of the function that defines the saga ${name}`, steps, STEPS);
     if (this.#definitions.has(name)) {
       throw new TransactionsError("invalid-option", `the saga ${name} is already defined`);
+    }
+    for (const mistake of findMistakes(steps)) {
+      const message = `in the saga ${name}, ${mistake}`;
+      this.#environment.warn("QUORATE_SAGA_MISTAKE", message, message);
     }
     this.#definitions.set(name, steps.all);
     return new Saga<Input, Results>(name, steps, this.#environment);
@@ -100,13 +104,15 @@ export class Sagas {
   async recover(signal: AbortSignal): Promise<void> {
     const { decisions, clock, overdueMs } = this.#environment;
     const stopping = this.#stopping.signal;
+    if (!signal.aborted) this.#environment.restart();
     const open = await listOpenSagas(decisions);
     if (signal.aborted || stopping.aborted) return;
     const keys = new Set(open.map(keyOf));
-    for (const key of this.#stuckUntilMs.keys()) if (!keys.has(key)) this.#stuckUntilMs.delete(key);
+    for (const key of this.#nextChecks.keys()) if (!keys.has(key)) this.#nextChecks.delete(key);
     for (const ref of open) {
+      if (this.#environment.isHeld(ref)) continue;
       const key = keyOf(ref);
-      const isDue = clock.now() >= (this.#stuckUntilMs.get(key) ?? -Infinity);
+      const isDue = clock.now() >= (this.#nextChecks.get(key)?.atMs ?? -Infinity);
       // Another process, such as a worker, may define the saga. It gets time to resume it.
       const minAgeMs = this.#definitions.has(ref.saga) ? overdueMs : 2 * overdueMs;
       if (ref.ageMs >= minAgeMs && isDue && !this.#active.has(key)) this.#queued.set(key, ref);
@@ -135,7 +141,8 @@ export class Sagas {
 
   /**
    * Waits until `deadline` aborts for calls of `run`, and for the steps that recovery has in
-   * flight. Recovery starts no further step. Calls of `run` continue after the deadline.
+   * flight. Recovery starts no further step. Calls of `run` continue after the deadline, but
+   * retry nothing.
    */
   async drain(deadline: AbortSignal): Promise<void> {
     this.#queued.clear();
@@ -211,19 +218,22 @@ export class Sagas {
     const options = { signal: environment.stopped, stopping, beforeRetry: freeSlot };
     // Without retries, since the next round of recovery is one.
     const journal = new SagaJournal(ref, environment.decisions);
+    const checkAgainIn = (ms: number, isStuck: boolean): void => {
+      this.#nextChecks.set(key, { atMs: environment.clock.now() + ms, isStuck });
+    };
     try {
-      await new SagaRunner(
+      const claimedMs = await new SagaRunner(
         environment,
         this.#definitions.get(ref.saga),
         journal,
         options,
       ).recover();
-      this.#stuckUntilMs.delete(key);
+      checkAgainIn(claimedMs, false);
     } catch (error) {
       if (stopping.aborted) return;
       const isStuck = error instanceof TransactionsError && error.code === "saga-stuck";
-      if (!isStuck || !this.#stuckUntilMs.has(key)) environment.report(error);
-      if (isStuck) this.#stuckUntilMs.set(key, environment.clock.now() + environment.overdueMs);
+      if (!isStuck || !this.#nextChecks.get(key)?.isStuck) environment.report(error);
+      if (isStuck) checkAgainIn(environment.overdueMs, true);
     } finally {
       this.#active.delete(key);
       freeSlot();
@@ -233,10 +243,6 @@ export class Sagas {
   #runner(journal: SagaJournal): SagaRunner {
     return new SagaRunner(this.#environment, this.#definitions.get(journal.ref.saga), journal);
   }
-}
-
-function keyOf({ saga, id }: SagaRef): string {
-  return `${saga}/${id}`;
 }
 
 function summarize(

@@ -4,15 +4,19 @@ import { inTime } from "@quorate/runtime";
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { decodeValue, encodeValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
-import type { SagaEnvironment } from "./saga-environment.ts";
+import type { LazySignal, SagaEnvironment } from "./saga-environment.ts";
 import type { SagaRef } from "./saga-journal.ts";
 import type { StoredResult } from "./saga-progress.ts";
-import type { NamedStep } from "./saga-steps.ts";
+import type { NamedStep, SagaContext } from "./saga-steps.ts";
 
-/** How one call of `run` ended. After a timeout, `pending` settles when the call does. */
+/** How one call of `run` ended. `pending` is a call that is still running after its timeout. */
 export type StepAttempt =
   | { readonly result: StoredResult }
-  | { readonly error: unknown; readonly pending?: Promise<StoredResult | undefined> };
+  | {
+      readonly error: unknown;
+      readonly isTimedOut?: boolean;
+      readonly pending?: Promise<StoredResult | undefined>;
+    };
 
 type Results = ReadonlyMap<string, StoredResult>;
 
@@ -35,36 +39,39 @@ export class StepCalls {
   }
 
   /** Calls the step's `run` once. Never throws. */
-  async run(named: NamedStep, results: Results, signal: AbortSignal): Promise<StepAttempt> {
+  async run(named: NamedStep, results: Results, signal: LazySignal): Promise<StepAttempt> {
     const { name, step } = named;
     let pending: Promise<StoredResult> | undefined;
     let isRunning = true;
-    const call = async (callSignal: AbortSignal): Promise<StoredResult> => {
+    const call = async (callSignal: LazySignal): Promise<StoredResult> => {
       try {
         const values = this.#values(results);
-        const result = await step.run({ ...values, key: this.#key(name), signal: callSignal });
+        const result = await step.run(this.#context(name, values, callSignal));
         if (this.#isChanged(values, results)) this.#warnOfChange(name);
         return this.#store(name, result);
       } finally {
         isRunning = false;
       }
     };
+    const timeout = new AbortController();
     try {
-      const result = await this.#inTime(named, signal, (each) => (pending = call(each)));
+      const result = await this.#inTime(named, signal, (each) => (pending = call(each)), timeout);
       return { result };
     } catch (error) {
-      return isRunning && pending ? { error, pending: pending.catch(() => undefined) } : { error };
+      // A step that rejects as soon as its signal aborts has ended, but its effect is unknown too.
+      const failed = { error, isTimedOut: timeout.signal.aborted };
+      return isRunning && pending ? { ...failed, pending: pending.catch(() => undefined) } : failed;
     }
   }
 
   /** Calls the step's compensation once, if it has one. Results that were not stored are absent. */
-  async compensate(named: NamedStep, results: Results, signal: AbortSignal): Promise<void> {
+  async compensate(named: NamedStep, results: Results, signal: LazySignal): Promise<void> {
     const { name, step } = named;
     const stored = new Map([...results].filter(([, result]) => "text" in result));
     const values = this.#values(stored);
     const result = Object.hasOwn(values.results, name) ? values.results[name] : undefined;
     await this.#inTime(named, signal, async (callSignal) => {
-      const context = { ...values, result, key: this.#key(name), signal: callSignal };
+      const context = Object.assign(this.#context(name, values, callSignal), { result });
       await (step.compensate ? step.compensate(context) : step.undo?.(context));
     });
   }
@@ -89,13 +96,30 @@ export class StepCalls {
   /** Only the timeout ends the wait. If `signal` aborts, the call is still awaited. */
   #inTime<T>(
     { step: { timeoutMs = Infinity } }: NamedStep,
-    signal: AbortSignal,
-    call: (signal: AbortSignal) => Promise<T>,
+    signal: LazySignal,
+    call: (signal: LazySignal) => Promise<T>,
+    timeout = new AbortController(),
   ): Promise<T> {
     if (timeoutMs === Infinity) return call(signal);
-    return inTime(this.#environment.clock, timeoutMs, new AbortController(), (timeout) =>
-      call(AbortSignal.any([signal, timeout])),
+    let either: AbortSignal | undefined;
+    return inTime(this.#environment.clock, timeoutMs, timeout, () =>
+      call(() => (either ??= AbortSignal.any([signal(), timeout.signal]))),
     );
+  }
+
+  #context(
+    name: string,
+    { input, results }: Values,
+    signal: LazySignal,
+  ): SagaContext<unknown, object> {
+    return {
+      input,
+      results,
+      key: `${this.#ref.id}/${name}`,
+      get signal() {
+        return signal();
+      },
+    };
   }
 
   #isChanged(values: Values, results: Results): boolean {
@@ -113,10 +137,6 @@ export class StepCalls {
       `${this.#label(name)} modified its input or results. Later steps do not see the change; ` +
       "return the value from the step instead";
     this.#environment.warn("QUORATE_SAGA_MISTAKE", `change ${this.#label(name)}`, message);
-  }
-
-  #key(name: string): string {
-    return `${this.#ref.id}/${name}`;
   }
 
   #label(name: string): string {
