@@ -128,8 +128,8 @@ export const MIGRATIONS = [
     "alter table things modify price decimal(30, 10) not null default 1.5",
   ],
   [
-    "alter table codes modify kind varchar(9) character set utf8mb4 collate utf8mb4_unicode_ci",
-    "alter table codes modify kind varchar(9)",
+    "alter table codes modify kind varchar(20), modify note text collate utf8mb4_unicode_ci",
+    "alter table codes modify kind varchar(9), modify note text",
   ],
   [
     "alter table things modify latin varchar(20) character set utf8mb4",

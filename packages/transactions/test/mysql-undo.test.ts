@@ -400,6 +400,108 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         });
       });
 
+      describe("changes of a primary key", () => {
+        beforeEach(async () => {
+          await db.run(
+            "create table stock (id varchar(9) primary key, shelf int not null, n int) charset latin1",
+            "insert into stock values ('é', 1, 10)",
+          );
+          await db.guard("stock");
+          await db.prepare("open", "update stock set n = 0");
+        });
+
+        it.each(["latin1 collate latin1_bin", "utf8mb4 collate utf8mb4_unicode_ci"])(
+          "stops the undo, and guard locks the rows again: %s",
+          async (target) => {
+            const convert = `convert to character set ${target}`;
+            const stopped = unsuitable('the key column "id" has a new type or collation');
+            await db.run(`alter table stock ${convert}`);
+            await db.run("delete from stock", "insert into stock values ('é', 1, 0)");
+            await expect(db.abort("open")).rejects.toMatchObject(stopped);
+            await db.guard("stock");
+            await expect(db.run("delete from stock")).rejects.toMatchObject(LOCKED);
+            await expect(db.abort("open")).rejects.toMatchObject(stopped);
+            expect(await db.rows("select n from stock")).toEqual([[0]]);
+            const archive = (await db.ownTables()).find((name) => name.includes("_old_"));
+            await db.run(`alter table ${archive} ${convert}`);
+            await db.abort("open");
+            expect(await db.rows("select n from stock")).toEqual([[10]]);
+            expect(await db.leftovers()).toEqual([]);
+          },
+        );
+
+        it("retains the locks when the key gets another of the saved columns", async () => {
+          await db.run("alter table stock drop primary key, add primary key (shelf, id)");
+          await expect(db.run("delete from stock")).rejects.toMatchObject(LOCKED);
+          await db.guard("stock");
+          await expect(db.run("delete from stock")).rejects.toMatchObject(LOCKED);
+          await db.abort("open");
+          expect(await db.rows("select n from stock")).toEqual([[10]]);
+        });
+      });
+
+      it("restores rows after a binary column was widened", async () => {
+        await db.run(
+          "create table tags (id int primary key, tag binary(2))",
+          "insert into tags values (1, 'a'), (2, 'b')",
+        );
+        await db.guard("tags");
+        await db.prepare("open", "update tags set tag = 'c'", "delete from tags where id = 2");
+        await db.run("alter table tags modify tag binary(4)");
+        await db.abort("open");
+        expect(await db.rows("select hex(tag) from tags")).toEqual([["61000000"], ["62000000"]]);
+      });
+
+      it("never restores a row into a new table with the same name", async () => {
+        const replaced = unsuitable("the table was replaced");
+        await db.run(...ITEMS);
+        await db.guard("items");
+        await db.prepare("open", "delete from items where id = 1");
+        await db.run("rename table items to past", "create table items like past");
+        await expect(db.abort("open")).rejects.toMatchObject(replaced);
+        await db.guard("items");
+        await expect(db.abort("open")).rejects.toMatchObject(replaced);
+        await db.prepare("new", "insert into items values (5, 5, '')");
+        await db.abort("new");
+        expect(await db.dump("items")).toEqual([]);
+
+        await db.run("drop table items", "rename table past to items");
+        await db.guard("items");
+        const report = String(await db.abort("open").catch((error: unknown) => error));
+        const [, from, to] = /rename the table "(\w+)" to "(\w+)"/.exec(report) ?? [];
+        await db.run(`rename table ${from} to ${to}`);
+        await db.abort("open");
+        expect(await db.rows("select id from items order by id")).toEqual([[1], [2]]);
+      });
+
+      it("restores an orphan only while its parent exists", async () => {
+        await db.run(
+          ...FOLDERS,
+          `create table files (id int primary key, folder int,
+           foreign key (folder) references folders (id))`,
+          "set foreign_key_checks = 0",
+          "insert into files values (7, 9)",
+        );
+        await db.guard("files");
+        await db.prepare("fix", "update files set folder = 1");
+        await expect(db.abort("fix")).rejects.toMatchObject(unsuitable("insert that row"));
+        await db.run("insert into folders values (9, 9)");
+        await db.abort("fix");
+        expect(await db.rows("select * from files")).toEqual([[7, 9]]);
+      });
+
+      it("rejects a branch with more writes than it can undo in time", async () => {
+        await db.run(...ITEMS);
+        await db.guard("items");
+        // Writing the undo records directly is much faster than firing the triggers.
+        const records = Array.from({ length: 49_999 }, () => "('large', 'items', 'insert')");
+        const fill = `insert into quorate_undo (branch, relation, kind) values ${records.join()}`;
+        await expect(db.prepare("large", fill, "update items set n = 0")).rejects.toMatchObject(
+          unsuitable("has written 50001 rows, and mysqlUndo can undo at most 50000"),
+        );
+        expect(await db.rows("select n from items")).toEqual([[10], [20]]);
+      });
+
       describe("changes between a write and its undo", () => {
         beforeEach(async () => {
           await db.run(...ITEMS);

@@ -52,6 +52,8 @@ export interface Written {
   readonly tables: readonly TableName[];
   /** The session's `@quorate_branch`. */
   readonly branch: string | undefined;
+  /** The result of the `count` query, if one was given. */
+  readonly count: number;
 }
 
 export interface ForeignKey {
@@ -100,8 +102,7 @@ export const CATALOG_PROCEDURES: ReadonlyMap<string, string> = new Map(
 );
 
 /** Each kind of server runs its own comment. */
-const WRITE_LOCKS = `select distinct db, name, db = database() as is_local, @quorate_branch as branch
-  from (select
+const WRITE_LOCKS = `(select
     /*M! table_schema as db, table_name as name from information_schema.metadata_lock_info
          where thread_id = connection_id() and lock_mode = 'MDL_SHARED_WRITE' */
     /*!80016 object_schema as db, object_name as name from performance_schema.metadata_locks
@@ -247,15 +248,21 @@ export async function tablesStartingWith(db: Db, prefix: string): Promise<readon
 /**
  * Returns the tables that the current transaction may have written, including through cascades and
  * triggers. Its metadata locks reveal them, and also prevent changes to their definitions.
+ *
+ * @param count A query for one number, which is read in the same round trip.
  */
-export async function writtenTables(db: Db): Promise<Written> {
-  const rows = await rowsOf(db, `${WRITE_LOCKS} ${NO_LIMIT}`);
+export async function writtenTables(db: Db, count = "select 0"): Promise<Written> {
+  const rows = await rowsOf(
+    db,
+    `select distinct db, name, db = database() as is_local, @quorate_branch as branch,
+       (${count}) as count from ${WRITE_LOCKS} ${NO_LIMIT}`,
+  );
   const tables = rows.map((row) => ({
     database: String(row["db"]),
     table: String(row["name"]),
     isLocal: Number(row["is_local"]) === 1,
   }));
-  return { tables, branch: optionalText(rows[0]?.["branch"]) };
+  return { tables, branch: optionalText(rows[0]?.["branch"]), count: Number(rows[0]?.["count"]) };
 }
 
 export function isTable(name: TableName, table: string): boolean {

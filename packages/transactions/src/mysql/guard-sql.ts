@@ -10,6 +10,7 @@
 import { createHash } from "node:crypto";
 import {
   type Column,
+  columnNamed,
   type KeyPart,
   literal,
   quoted,
@@ -43,6 +44,11 @@ export function archivePrefixOf(table: string): string {
   return `quorate_old_${digestOf(table)}_`;
 }
 
+/** Returns how the names of archives start whose table has been replaced or lost its triggers. */
+export function detachedPrefixOf(table: string): string {
+  return `${archivePrefixOf(table)}detached_`;
+}
+
 /** Returns whether a name is reserved for this package. */
 export function isOwnName(name: string): boolean {
   return name.toLowerCase().startsWith("quorate_");
@@ -66,6 +72,30 @@ export function fitsRows(images: Table | undefined, table: Table): boolean {
 
 export function hasSameType(one: Column, other: Column): boolean {
   return one.type === other.type && one.collation === other.collation;
+}
+
+/** Returns whether a key's locks stay valid when its column changes from the type of `image`. */
+export function hasSameLocks(column: Column, image: Column): boolean {
+  const families = [/^(tiny|small|medium|big)?int$/, /char|text/, /varbinary|blob/, /enum/];
+  const isSameFamily = families.some(
+    (family) => family.test(column.dataType) && family.test(image.dataType),
+  );
+  const isZeroFilled = [column, image].some(({ type }) => type.endsWith("zerofill"));
+  if (hasSameType(column, image)) return true;
+  return isSameFamily && !isZeroFilled && column.collation === image.collation;
+}
+
+/** Returns an image's value in the collation that the table's column has now. */
+export function inCollationOf({ collation }: Column, image: Column, side: Side): string {
+  const value = `${side}.${quoted(image.name)}`;
+  if (!collation || collation === image.collation) return value;
+  return `convert(${value} using ${collation.split("_")[0]}) collate ${collation}`;
+}
+
+/** Triggers follow a renamed table, so a new table with the same name has none of them. */
+export function hasAnyTrigger(table: Table, found: readonly Trigger[]): boolean {
+  const names = triggersFor(table).map(({ name }) => name.toLowerCase());
+  return found.some(({ name }) => names.includes(name.toLowerCase()));
 }
 
 /** Returns whether `found` contains the triggers that the table's columns and keys require. */
@@ -105,17 +135,49 @@ export function imageTableSql(table: Table, archive: string | undefined): readon
   ];
 }
 
-/** Returns the statements that replace this package's triggers among `found`. */
+/**
+ * Returns the statements that replace this package's triggers among `found`. They replace one at a
+ * time, so that an interrupted attempt does not look like a replaced table.
+ */
 export function triggerSql(table: Table, found: readonly Trigger[]): readonly string[] {
   const wanted = triggersFor(table);
-  const names = new Set([...found, ...wanted].map(({ name }) => name).filter(isOwnName));
+  const stale = found.filter(
+    ({ name }) => isOwnName(name) && !wanted.some((each) => each.name === name),
+  );
   return [
-    ...[...names].map((name) => `drop trigger if exists ${quoted(name)}`),
-    ...wanted.map(
-      ({ name, event, body }) =>
-        `create trigger ${quoted(name)} after ${event} on ${quoted(table.name)} for each row ${body}`,
-    ),
+    ...stale.map(dropTrigger),
+    ...wanted.flatMap(({ name, event, body }) => [
+      dropTrigger({ name }),
+      `create trigger ${quoted(name)} after ${event} on ${quoted(table.name)} for each row ${body}`,
+    ]),
   ];
+}
+
+/** Returns the statements that drop the table's triggers, even from a renamed predecessor. */
+export function dropTriggersSql(table: Table): readonly string[] {
+  return triggersFor(table).map(dropTrigger);
+}
+
+/**
+ * Returns the statement that locks the rows in `images` by the table's present primary key, or
+ * `undefined` if they lack one of its columns.
+ */
+export function relockSql(table: Table, images: Table): string | undefined {
+  const parts = table.uniqueKeys.get("PRIMARY") ?? [];
+  const values: string[] = [];
+  for (const { column } of parts) {
+    const image = columnNamed(imageColumnsOf(images), column.name);
+    if (!image) return undefined;
+    values.push(`${inCollationOf(column, image, "new")} as ${quoted(column.name)}`);
+  }
+  return `insert ignore into quorate_locks (id, branch)
+    select ${lockId(table.name, "PRIMARY", parts, "old")}, u.branch
+    from (select quorate_number, ${values.join(", ")} from ${quoted(images.name)} new) old
+    straight_join quorate_undo u on u.number = old.quorate_number`;
+}
+
+function dropTrigger({ name }: Pick<Trigger, "name">): string {
+  return `drop trigger if exists ${quoted(name)}`;
 }
 
 function triggersFor(table: Table): readonly Record<"name" | "event" | "body", string>[] {
@@ -158,16 +220,20 @@ function locksFor(table: Table, event: WriteKind): readonly string[] {
 }
 
 function lockCall(table: string, index: string, parts: readonly KeyPart[], side: Side): string {
+  // A unique key that contains a null conflicts with no other row.
+  const hasNoNull = parts.map(({ column }) => `${side}.${quoted(column.name)} is not null`);
+  const id = lockId(table, index, parts, side);
+  return `if ${hasNoNull.join(" and ")} then call quorate_lock(${literal(table)}, ${id}); end if;`;
+}
+
+function lockId(table: string, index: string, parts: readonly KeyPart[], side: Side): string {
   const values = parts.map(({ column, length }) => {
     const value = `${side}.${quoted(column.name)}`;
     return `hex(${canonical(column.dataType, length ? `left(${value}, ${length})` : value)})`;
   });
-  // A unique key that contains a null conflicts with no other row.
-  const hasNoNull = parts.map(({ column }) => `${side}.${quoted(column.name)} is not null`);
   const name = literal(table);
   const key = `hex(${name}), '${Buffer.from(index).toString("hex")}', ${values.join(", ")}`;
-  const id = `unhex(sha2(concat_ws(' ', ${key}), 256))`;
-  return `if ${hasNoNull.join(" and ")} then call quorate_lock(${name}, ${id}); end if;`;
+  return `unhex(sha2(concat_ws(' ', ${key}), 256))`;
 }
 
 /** Maps all values that a unique key treats as equal to the same string, in any session. */

@@ -19,12 +19,16 @@ import {
 import {
   archivePrefixOf,
   copiesInLocalTime,
+  detachedPrefixOf,
+  dropTriggersSql,
   fitsRows,
+  hasAnyTrigger,
   hasCurrentTriggers,
   IMAGE_KEY,
   imageTableOf,
   imageTableSql,
   isOwnName,
+  relockSql,
   triggerSql,
 } from "./guard-sql.ts";
 import { rowsOf } from "./mysql-client.ts";
@@ -79,7 +83,7 @@ export async function guardTable(db: Db, catalog: Catalog, name: string): Promis
  */
 export async function guardSql(db: Db, catalog: Catalog, name: string): Promise<readonly string[]> {
   const { table, triggers } = await inspect(db, catalog, name, "guard");
-  const archive = newArchiveName(table);
+  const archive = uniqueName(archivePrefixOf(table.name));
   return [
     ENTER_SESSION,
     // A placeholder, because `rename table` has no `if exists` in MySQL.
@@ -180,7 +184,17 @@ async function install(db: Db, { table, images, triggers, isGuarded }: Inspectio
   const run = async (statements: readonly string[]): Promise<void> => {
     for (const sql of statements) await rowsOf(db, sql);
   };
-  if (!fitsRows(images, table)) await run(imageTableSql(table, images && newArchiveName(table)));
+  if (images && !hasAnyTrigger(table, triggers)) {
+    // The table was replaced. Its predecessor's rows must not be restored into it.
+    const detached = detachedPrefixOf(table.name);
+    for (const archive of await tablesStartingWith(db, archivePrefixOf(table.name))) {
+      await run([`rename table ${quoted(archive)} to ${uniqueName(detached)}`]);
+    }
+    await run([...dropTriggersSql(table), ...imageTableSql(table, uniqueName(detached))]);
+  } else if (!fitsRows(images, table)) {
+    await run(imageTableSql(table, images && uniqueName(archivePrefixOf(table.name))));
+  }
+  if (!isGuarded) await relock(db, table);
   // While a trigger is missing, a writer could change a row that a branch has locked.
   const isLocked = await ifAllowed(rowsOf(db, `lock tables ${quoted(table.name)} write`));
   if (!isLocked && (await hasUndecidedWrites(db, table.name))) {
@@ -193,6 +207,17 @@ async function install(db: Db, { table, images, triggers, isGuarded }: Inspectio
     );
   }
   await run([...triggerSql(table, triggers), "unlock tables"]);
+}
+
+/** A lock is derived from the primary key's columns and collations, which may have changed. */
+async function relock(db: Db, table: Table): Promise<void> {
+  const archives = await tablesStartingWith(db, archivePrefixOf(table.name));
+  for (const name of [imageTableOf(table.name), ...archives]) {
+    if (name.startsWith(detachedPrefixOf(table.name))) continue;
+    const images = await describeTable(db, name);
+    const sql = images && relockSql(table, images);
+    if (sql) await rowsOf(db, sql);
+  }
 }
 
 async function hasUndecidedWrites(db: Db, table: string): Promise<boolean> {
@@ -208,6 +233,6 @@ async function dropEmptyArchives(db: Db, table: string): Promise<void> {
   }
 }
 
-function newArchiveName(table: Table): string {
-  return archivePrefixOf(table.name) + randomBytes(6).toString("hex");
+function uniqueName(prefix: string): string {
+  return prefix + randomBytes(6).toString("hex");
 }

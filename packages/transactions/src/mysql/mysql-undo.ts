@@ -19,6 +19,12 @@ import { connectionsOf, withConnection } from "./mysql-connections.ts";
 import { commitBranch, undoBranch } from "./undo-finish.ts";
 import { hiddenLocks, startUndo } from "./undo-schema.ts";
 
+/**
+ * The most row writes in one branch. An undo takes three round trips for each, may need two
+ * attempts, and must finish within its deadline of 10 minutes.
+ */
+const MAX_BRANCH_WRITES = 50_000;
+
 /** A MySQL or MariaDB participant that rolls back from an undo log. */
 export interface MysqlUndo<Query, Execute, Pool = unknown> extends Participant<
   MysqlHandle<Query, Execute> & Pool
@@ -96,8 +102,10 @@ class UndoBranch extends MysqlBranch {
     const db: MysqlConnection = handleIn((work) => work(this));
     const actions = connectionsOf(this.pool).table("quorate_actions");
     const own: Db = { query: (...args) => this.sendOwn(args) };
+    const writes = `select count(*) from ${connectionsOf(this.pool).table("quorate_undo")}
+      where branch = x'${Buffer.from(name).toString("hex")}'`;
     // The first query goes through the handle, which waits for the application's queries.
-    this.#verify = async () => verifier.verify(own, name, await writtenTables(db));
+    this.#verify = async () => verifier.verify(own, name, await writtenTables(db, writes));
     await this.#rollbackOnError(async () => {
       await db.query("set @quorate_branch = ?", [name]);
       // Fails with a duplicate key if recovery has already aborted this branch.
@@ -123,7 +131,7 @@ class UndoBranch extends MysqlBranch {
   }
 }
 
-/** Rejects a branch whose undo log may be incomplete. */
+/** Rejects a branch whose undo log may be incomplete, or is too long to apply. */
 class WriteVerifier {
   readonly #catalog: Catalog;
   /** Each table's definition when it last passed `requireGuarded`, which is slow. */
@@ -134,12 +142,19 @@ class WriteVerifier {
   }
 
   /** @throws {TransactionsError} `unsuitable`. */
-  async verify(db: Db, name: string, { tables, branch }: Written): Promise<void> {
+  async verify(db: Db, name: string, { tables, branch, count }: Written): Promise<void> {
     // The branch has written at least `quorate_actions`.
     if (tables.length === 0) throw hiddenLocks("the server reports no metadata locks");
     if (branch !== name) {
       const message = "the transaction has changed @quorate_branch, so its writes cannot be undone";
       throw new TransactionsError("unsuitable", message);
+    }
+    if (count > MAX_BRANCH_WRITES) {
+      throw new TransactionsError(
+        "unsuitable",
+        `the transaction has written ${count} rows, and mysqlUndo can undo at most ` +
+          `${MAX_BRANCH_WRITES} in time; split it into smaller transactions`,
+      );
     }
     for (const written of tables) {
       if (!written.isLocal) {

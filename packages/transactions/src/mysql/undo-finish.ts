@@ -90,9 +90,10 @@ async function undoWrites(
   const tables = new Map<string, TableUndo>();
   let before = Number.MAX_SAFE_INTEGER;
   for (;;) {
+    // Without the hint, MariaDB reads all the later records again for each batch.
     const records = await rowsOf(
       db,
-      `select number, relation, kind from quorate_undo
+      `select number, relation, kind from quorate_undo force index (branch)
        where branch = ? and number < ? order by number desc limit ${BATCH_WRITES}`,
       [branch, before],
     );

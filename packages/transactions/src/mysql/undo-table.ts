@@ -23,9 +23,13 @@ import {
 } from "./catalog.ts";
 import {
   archivePrefixOf,
+  detachedPrefixOf,
+  hasAnyTrigger,
+  hasSameLocks,
   hasSameType,
   imageColumnsOf,
   imageTableOf,
+  inCollationOf,
   isOwnName,
   type Side,
   type WriteKind,
@@ -119,7 +123,25 @@ export class TableUndo {
       const problem = `their saved rows are missing from ${printed(imageTableOf(table.name))}`;
       throw blocked(subject, `${problem}; restore that table from a backup`);
     }
+    if (images.name.startsWith(detachedPrefixOf(table.name))) {
+      const attached = images.name.replace(
+        detachedPrefixOf(table.name),
+        archivePrefixOf(table.name),
+      );
+      throw blocked(
+        subject,
+        "the table was replaced or lost its triggers; if it holds the branch's rows and no one " +
+          `else has written them, rename the table ${printed(images.name)} to ${printed(attached)}`,
+      );
+    }
     const triggers = await catalog.triggers(db, table.name);
+    if (!hasAnyTrigger(table, triggers)) {
+      throw blocked(
+        subject,
+        "the table was replaced or lost its triggers, or this user cannot see them; give the " +
+          `original table its name back, or call guard(${printed(name)}) and see the next report`,
+      );
+    }
     const foreignKeys = await catalog.foreignKeys(db, table.name);
     return new TableUndo(db, { table, images, triggers, foreignKeys });
   }
@@ -197,6 +219,14 @@ export class TableUndo {
       );
     }
     if (!isKeySaved) return "the table's primary key was dropped or has new columns; restore it";
+    const unlocked = this.#keyPairs().find(({ column, image }) => !hasSameLocks(column, image));
+    if (unlocked) {
+      return (
+        `the key column ${printed(unlocked.column.name)} has a new type or collation, which ` +
+        "released the branch's locks; if no one else has written its rows, convert the column " +
+        `in the same way in ${printed(images.name)}`
+      );
+    }
     const shifted = this.#pairs.find(({ column, image }) => isInstant(column) !== isInstant(image));
     if (!shifted) return undefined;
     return (
@@ -284,7 +314,7 @@ export class TableUndo {
         const problem = `the foreign key ${printed(key.name)} uses a generated or new column`;
         throw await this.#blocked(write, `${problem}; drop the key until the undo has finished`);
       }
-      matches.push(`c.${quoted(names.child)} = ${searchValue(pair, side)}`);
+      matches.push(`c.${quoted(names.child)} = ${inCollationOf(pair.column, pair.image, side)}`);
     }
     const qualified = ({ database, table }: TableName) => `${quoted(database)}.${quoted(table)}`;
     const links = key.columns.map(
@@ -306,7 +336,7 @@ export class TableUndo {
   #joined(number: number, sides: readonly Side[]): string {
     const [keySide = "new"] = sides;
     const hasKey = this.#keyPairs().map(
-      (pair) => `t.${quoted(pair.column.name)} = ${searchValue(pair, keySide)}`,
+      ({ column, image }) => `t.${quoted(column.name)} = ${keySide}.${quoted(image.name)}`,
     );
     const conditions = [...sides.map((side) => isImage(side, number)), ...hasKey];
     return `${sides.map((side) => this.#image(side)).join(" join ")}
@@ -381,17 +411,18 @@ function isEqual({ column, image }: Pair, row: string, side: Side): string {
   const compare = (form: (value: string) => string): string =>
     `${form(`${row}.${quoted(column.name)}`)} <=> ${form(`${side}.${quoted(image.name)}`)}`;
   if (isInstant(column)) return compare((value) => `unix_timestamp(${value})`);
+  if (binaryWidthOf(column) > binaryWidthOf(image)) {
+    // The server pads the values of a widened column with zero bytes.
+    return compare((value) => `cast(${value} as binary(${binaryWidthOf(column)}))`);
+  }
   if (!isText(column) && !isText(image)) return compare((value) => value);
   if (hasSameType(column, image)) return compare((value) => `cast(${value} as binary)`);
   return compare((value) => `cast(convert(${value} using utf8mb4) as binary)`);
 }
 
-/** Returns an image's value in the collation that the table's index has now. */
-function searchValue({ column, image }: Pair, side: Side): string {
-  const value = `${side}.${quoted(image.name)}`;
-  const { collation } = column;
-  if (!collation || collation === image.collation) return value;
-  return `convert(${value} using ${collation.split("_")[0]}) collate ${collation}`;
+/** Returns the length of a `binary` column, and `NaN` for any other type. */
+function binaryWidthOf({ type }: Column): number {
+  return Number(/^binary\((\d+)\)/.exec(type)?.[1]);
 }
 
 function printable({ name, dataType }: Column): string {
