@@ -34,6 +34,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a step whose record did not win is not compensated",
+      firstSeed: 50,
       file: `${SRC}/saga-execution.ts`,
       original: "        await this.#handleLate(step, attempt);\n        return undefined;",
       planted: "        return undefined;",

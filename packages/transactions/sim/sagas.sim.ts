@@ -202,6 +202,10 @@ class SagasRun {
     context: SagaContext<Order, object>,
   ): Promise<unknown> {
     const request = this.#runStep(process, call, context.results);
+    // An operator rarely picks a saga during a step by chance.
+    if (!this.#isHealed && this.#chance(0.04)) {
+      process.tx.resolveSaga({ saga: "order", id: call.id }, "compensate").catch(() => {});
+    }
     if (!isTimedPivot(call.step) || this.#chance(0.3)) return request;
     return new Promise((resolve, reject) => {
       context.signal.addEventListener("abort", () => {
