@@ -3,7 +3,7 @@ import { createTransactions, type Decisions, type Participants } from "@quorate/
 import { expect, vi } from "vitest";
 
 /** The fixtures get older every day, and their decisions must not expire. */
-const CENTURY_MS = 100 * 365 * 86_400_000;
+export const CENTURY_MS = 100 * 365 * 86_400_000;
 const POLL = { timeout: 30_000, interval: 20 };
 
 /**

@@ -9,10 +9,13 @@ import { run } from "../../src/command.ts";
 import { expectSagasToResume } from "./interrupted-work.ts";
 import { releases } from "./releases.ts";
 import { expectSqlRecovery, hold } from "./sql-work.ts";
+import { expectTypedSagasToResume, expectTypedSqlRecovery } from "./typed-work.ts";
 
-describe.each(releases("mariadb"))("a MariaDB database written by $release", ({ folder }) => {
+let pool: mysql2.Pool;
+
+/** Points `pool` at a new server with the contents of a dump, for the tests of the current suite. */
+function useDump(folder: string, file: string): void {
   let server: StartedServer;
-  let pool: mysql2.Pool;
 
   beforeAll(async () => {
     if (noMariadb) return;
@@ -22,7 +25,7 @@ describe.each(releases("mariadb"))("a MariaDB database written by $release", ({ 
     });
     const { port } = server;
     const args = ["--no-defaults", "-h", "127.0.0.1", "-P", String(port), "-u", "root", "test"];
-    const input = await readFile(join(folder, "transactions.sql"), "utf8");
+    const input = await readFile(join(folder, file), "utf8");
     const loaded = await run("mariadb", args, { cwd: folder, timeoutMs: 60_000, input });
     if (loaded.exitCode !== 0) throw new Error(loaded.report);
     pool = mysql2.createPool({ host: "127.0.0.1", port, user: "root", database: "test" });
@@ -34,6 +37,10 @@ describe.each(releases("mariadb"))("a MariaDB database written by $release", ({ 
     await pool?.end();
     await server?.stop();
   });
+}
+
+describe.each(releases("mariadb"))("a MariaDB database written by $release", ({ folder }) => {
+  useDump(folder, "transactions.sql");
 
   it("XA transactions, actions and undo records follow their decision", async () => {
     await expectSqlRecovery({
@@ -46,5 +53,24 @@ describe.each(releases("mariadb"))("a MariaDB database written by $release", ({ 
 
   it("sagas resume at the step that was interrupted", async () => {
     await expectSagasToResume(mysqlDecisions(pool));
+  });
+});
+
+describe.each(releases("typed-work"))("typed values in MariaDB from $release", ({ folder }) => {
+  useDump(folder, "mariadb.sql");
+
+  it("recovery restores the exact rows and the exact inputs of actions", async () => {
+    await expectTypedSqlRecovery({
+      decisions: mysqlDecisions(pool),
+      direct: (actions) => mysql(pool, actions),
+      undo: mysqlUndo(pool),
+      query: async (sql) => (await pool.query(sql))[0],
+      lockedCode: "ER_LOCK_WAIT_TIMEOUT",
+      data: { sql: "hex(data)", restored: "00FF" },
+    });
+  });
+
+  it("sagas resume with their recorded steps and exact values", async () => {
+    await expectTypedSagasToResume(mysqlDecisions(pool));
   });
 });

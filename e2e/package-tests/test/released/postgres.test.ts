@@ -9,39 +9,45 @@ import { run } from "../../src/command.ts";
 import { expectLocksToHold } from "./held-locks.ts";
 import { ORDERS, resumePipeline } from "./interrupted-pipeline.ts";
 import { expectSagasToResume } from "./interrupted-work.ts";
-import { releases, storedData } from "./releases.ts";
+import { type Recording, releases, storedData } from "./releases.ts";
 import { expectSqlRecovery, hold } from "./sql-work.ts";
+import { expectTypedSagasToResume, expectTypedSqlRecovery, TYPED } from "./typed-work.ts";
+
+let server: StartedServer;
+const pools: pg.Pool[] = [];
+
+/** Creates the database `<name>_<release>` from `<name>.sql`. */
+async function load({ folder, release }: Recording, name: string): Promise<pg.Pool> {
+  const database = `${name}_${release}`;
+  const url = `postgres://postgres@127.0.0.1:${server.port}`;
+  const args = ["-X", "-v", "ON_ERROR_STOP=1", "-c", `create database "${database}"`];
+  args.push("-c", `\\connect ${database}`, "-f", `${name}.sql`, url);
+  const loaded = await run("psql", args, { cwd: folder, timeoutMs: 60_000 });
+  if (loaded.exitCode !== 0) throw new Error(loaded.report);
+  const pool = new pg.Pool({ connectionString: `${url}/${database}` });
+  // An ended pool may still be closing connections when the server is killed.
+  pool.on("error", () => {});
+  pools.push(pool);
+  return pool;
+}
+
+beforeAll(async () => {
+  if (noPostgres) return;
+  server = await startPostgres({ max_prepared_transactions: 10 });
+});
+
+beforeEach(({ skip }) => skip(noPostgres !== undefined, noPostgres));
+
+afterAll(async () => {
+  await Promise.all(pools.map((pool) => pool.end()));
+  await server?.stop();
+});
 
 describe.each(releases("postgres"))("PostgreSQL databases written by $release", (recording) => {
-  let server: StartedServer;
   let transactions: pg.Pool;
-  const pools: pg.Pool[] = [];
-
-  /** Creates the database `name` from `<name>.sql`. */
-  async function load(name: string): Promise<pg.Pool> {
-    const url = `postgres://postgres@127.0.0.1:${server.port}`;
-    const args = ["-X", "-v", "ON_ERROR_STOP=1", "-c", `create database ${name}`];
-    args.push("-c", `\\connect ${name}`, "-f", `${name}.sql`, url);
-    const loaded = await run("psql", args, { cwd: recording.folder, timeoutMs: 60_000 });
-    if (loaded.exitCode !== 0) throw new Error(loaded.report);
-    const pool = new pg.Pool({ connectionString: `${url}/${name}` });
-    // An ended pool may still be closing connections when the server is killed.
-    pool.on("error", () => {});
-    pools.push(pool);
-    return pool;
-  }
 
   beforeAll(async () => {
-    if (noPostgres) return;
-    server = await startPostgres({ max_prepared_transactions: 10 });
-    transactions = await load("transactions");
-  });
-
-  beforeEach(({ skip }) => skip(noPostgres !== undefined, noPostgres));
-
-  afterAll(async () => {
-    await Promise.all(pools.map((pool) => pool.end()));
-    await server?.stop();
+    if (!noPostgres) transactions = await load(recording, "transactions");
   });
 
   it("a role that cannot upgrade the undo schema is told the command", async () => {
@@ -51,7 +57,7 @@ describe.each(releases("postgres"))("PostgreSQL databases written by $release", 
       host: "127.0.0.1",
       port: server.port,
       user: "app",
-      database: "transactions",
+      database: `transactions_${recording.release}`,
     });
     onTestFinished(() => limited.end());
     await expect(postgresUndo(limited).check()).rejects.toThrow("quorate-transactions schema");
@@ -78,7 +84,7 @@ describe.each(releases("postgres"))("PostgreSQL databases written by $release", 
   });
 
   it("the outbox delivers its pending messages in order, before new ones", async () => {
-    const pool = await load("outbox");
+    const pool = await load(recording, "outbox");
     const delivered = [];
     const outbox = postgresOutbox(pool, { deliver: async (message) => delivered.push(message) });
     await outbox.start();
@@ -94,7 +100,7 @@ describe.each(releases("postgres"))("PostgreSQL databases written by $release", 
   });
 
   it("locks are still held, and fencing tokens keep growing", async () => {
-    const store = createPostgresStore(await load("locks"));
+    const store = createPostgresStore(await load(recording, "locks"));
     onTestFinished(() => store.close());
     await expectLocksToHold(store, await storedData(recording));
 
@@ -112,7 +118,7 @@ describe.each(releases("postgres"))("PostgreSQL databases written by $release", 
   });
 
   it("the stream sink commits its backlog, and writes each record once", async () => {
-    const pool = await load("sink");
+    const pool = await load(recording, "sink");
     const orders = async () => (await pool.query("select * from orders order by id")).rows;
     expect(await orders()).toEqual(ORDERS.slice(0, 3));
     const insert = "insert into orders select * from json_populate_recordset(null::orders, $1)";
@@ -121,5 +127,37 @@ describe.each(releases("postgres"))("PostgreSQL databases written by $release", 
       postgres: postgresSink(pool, { write }),
     }));
     expect(await orders()).toEqual(ORDERS);
+  });
+});
+
+describe.each(releases("typed-work"))("typed values in PostgreSQL from $release", (recording) => {
+  let pool: pg.Pool;
+
+  beforeAll(async () => {
+    if (!noPostgres) pool = await load(recording, "postgres");
+  });
+
+  it("recovery restores the exact rows and the exact inputs of actions", async () => {
+    await expectTypedSqlRecovery({
+      decisions: postgresDecisions(pool),
+      direct: (actions) => postgres(pool, actions),
+      undo: postgresUndo(pool),
+      query: async (sql) => (await pool.query(sql)).rows,
+      lockedCode: "55P03",
+      data: { sql: "data::text", restored: "[0:1]={1,2}" },
+    });
+  });
+
+  it("sagas resume with their recorded steps and exact values", async () => {
+    await expectTypedSagasToResume(postgresDecisions(pool));
+  });
+
+  it("the outbox delivers the exact bodies", async () => {
+    const bodies: unknown[] = [];
+    const outbox = postgresOutbox(pool, { deliver: async ({ body }) => bodies.push(body) });
+    await outbox.start();
+    onTestFinished(() => outbox.stop());
+    await vi.waitFor(() => expect(bodies).toHaveLength(2), { timeout: 30_000 });
+    expect(bodies).toStrictEqual([TYPED, 7n]);
   });
 });
