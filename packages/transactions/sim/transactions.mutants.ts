@@ -131,8 +131,8 @@ const mutants: MutantsOfTarget = {
       bug: "a call to a silent server holds its connection forever",
       firstSeed: 25,
       file: `${SRC}/sql/connection-source.ts`,
-      original: "await Promise.race([call(lease.connection), expired])",
-      planted: "await call(lease.connection)",
+      original: "hasExpired = true;",
+      planted: "if (lease) return;",
     },
     {
       bug: "a finished transaction does not release its connections",

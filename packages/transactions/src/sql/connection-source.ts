@@ -109,42 +109,7 @@ export class ConnectionSource<Connection> {
    * @throws The pool's error, or the signal's reason.
    */
   acquire(purpose: Purpose, signal?: AbortSignal): Promise<Lease<Connection>> {
-    return new Promise((resolve, reject) => {
-      signal?.throwIfAborted();
-      const owner = purpose === "work" && signal ? ownerOf(signal) : undefined;
-      const lane = purpose !== "work" ? purpose : owner?.held ? "further" : "first";
-      if (lane === "first" && this.#waiting.first.size >= MAX_WAITING) {
-        const message = `${MAX_WAITING} transactions are already waiting for a connection`;
-        throw new TransactionsError("unavailable", message);
-      }
-      const abort = (): void => waiter.fail(signal?.reason);
-      const promote = (): void => {
-        if (!this.#waiting.first.delete(waiter)) return;
-        waiter.lane = "further";
-        this.#enqueue(waiter);
-      };
-      const leave = (): void => {
-        this.#waiting[waiter.lane].delete(waiter);
-        owner?.promotions.delete(promote);
-        signal?.removeEventListener("abort", abort);
-        if (!this.#hasUrgent()) this.#stopWatching();
-      };
-      const waiter: Waiter<Connection> = {
-        lane,
-        sinceMs: this.#clock.now(),
-        grant: (lease) => {
-          leave();
-          resolve(heldBy(owner, lease));
-        },
-        fail: (error) => {
-          leave();
-          reject(error);
-        },
-      };
-      owner?.promotions.add(promote);
-      signal?.addEventListener("abort", abort);
-      if (!this.#enqueue(waiter) && this.#surplusBorrows() < MAX_SURPLUS_BORROWS) this.#borrow();
-    });
+    return new Promise((resolve, reject) => void this.#request(purpose, signal, resolve, reject));
   }
 
   /**
@@ -159,26 +124,73 @@ export class ConnectionSource<Connection> {
     call: (connection: Connection) => Promise<T>,
     isHarmless: (error: unknown) => boolean = () => false,
   ): Promise<T> {
-    const deadline = new AbortController();
-    let timer: Timer | undefined;
-    const expired = new Promise<never>((_resolve, reject) => {
-      timer = this.#clock.setTimer(DEADLINE_MS[purpose], () => {
-        const message = `the database did not respond within ${DEADLINE_MS[purpose]} ms`;
-        deadline.abort(new TransactionsError("unavailable", message));
-        reject(deadline.signal.reason as Error);
-      });
-    });
     let lease: Lease<Connection> | undefined;
+    let timer: Timer | undefined;
+    let hasExpired = false;
     try {
-      lease = await Promise.race([this.acquire(purpose, deadline.signal), expired]);
-      return await Promise.race([call(lease.connection), expired]);
+      // Without an AbortController, which would cost more than the rest of this method.
+      return await new Promise<T>((resolve, reject) => {
+        const start = (granted: Lease<Connection>): void => {
+          lease = granted;
+          Promise.resolve(granted.connection).then(call).then(resolve, reject);
+        };
+        const waiter = this.#request(purpose, undefined, start, reject);
+        timer = this.#clock.setTimer(DEADLINE_MS[purpose], () => {
+          hasExpired = true;
+          const message = `the database did not respond within ${DEADLINE_MS[purpose]} ms`;
+          waiter.fail(new TransactionsError("unavailable", message));
+        });
+      });
     } catch (error) {
-      lease?.release(deadline.signal.aborted || !isHarmless(error));
+      lease?.release(hasExpired || !isHarmless(error));
       throw error;
     } finally {
       timer?.cancel();
       lease?.release(false);
     }
+  }
+
+  #request(
+    purpose: Purpose,
+    signal: AbortSignal | undefined,
+    onGranted: (lease: Lease<Connection>) => void,
+    onFailed: (error: unknown) => void,
+  ): Waiter<Connection> {
+    signal?.throwIfAborted();
+    const owner = purpose === "work" && signal ? ownerOf(signal) : undefined;
+    const lane = purpose !== "work" ? purpose : owner?.held ? "further" : "first";
+    if (lane === "first" && this.#waiting.first.size >= MAX_WAITING) {
+      const message = `${MAX_WAITING} transactions are already waiting for a connection`;
+      throw new TransactionsError("unavailable", message);
+    }
+    const abort = (): void => waiter.fail(signal?.reason);
+    const promote = (): void => {
+      if (!this.#waiting.first.delete(waiter)) return;
+      waiter.lane = "further";
+      this.#enqueue(waiter);
+    };
+    const leave = (): void => {
+      this.#waiting[waiter.lane].delete(waiter);
+      owner?.promotions.delete(promote);
+      signal?.removeEventListener("abort", abort);
+      if (!this.#hasUrgent()) this.#stopWatching();
+    };
+    const waiter: Waiter<Connection> = {
+      lane,
+      sinceMs: this.#clock.now(),
+      grant: (lease) => {
+        leave();
+        onGranted(heldBy(owner, lease));
+      },
+      fail: (error) => {
+        leave();
+        onFailed(error);
+      },
+    };
+    owner?.promotions.add(promote);
+    signal?.addEventListener("abort", abort);
+    if (!this.#enqueue(waiter) && this.#surplusBorrows() < MAX_SURPLUS_BORROWS) this.#borrow();
+    return waiter;
   }
 
   /** @returns Whether an idle extra connection has served the request. */
