@@ -10,7 +10,13 @@ import { defineConfig } from "vitest/config";
 export default defineConfig(({ mode }) => ({
   ...(mode !== "built" && { ssr: { resolve: { conditions: ["@quorate/source"] } } }),
   test: {
-    server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
+    server: {
+      deps: {
+        external: [/\/packages\/[^/]+\/dist\//],
+        // It imports users' modules, which must get the same copy of the package as the test.
+        inline: [/\/packages\/runtime\/dist\/command-line\.js$/],
+      },
+    },
     isolate: false,
     pool: "threads",
     // Every core: the default leaves one out, which is half of a small machine.
