@@ -18,7 +18,7 @@ export class CheckedSource extends ConnectionSource<SimulatedConnection> {
   readonly #cover: (name: `extra connection for ${Purpose}`) => void;
   readonly #extras = { control: 0, completion: 0, work: 0 };
   readonly #pooled = { control: 0, completion: 0, work: 0 };
-  #waiting = 0;
+  readonly #waiting = new Set<object>();
 
   constructor(
     pool: SimulatedPool,
@@ -31,20 +31,39 @@ export class CheckedSource extends ConnectionSource<SimulatedConnection> {
     this.#cover = cover;
   }
 
-  override async acquire(
+  protected override request(
     purpose: Purpose,
-    signal?: AbortSignal,
-  ): Promise<Lease<SimulatedConnection>> {
-    this.#waiting++;
-    const lease = await super.acquire(purpose, signal).finally(() => this.#waiting--);
+    signal: AbortSignal | undefined,
+    onGranted: (lease: Lease<SimulatedConnection>) => void,
+    onFailed: (error: unknown) => void,
+  ): (error: unknown) => void {
+    const request = {};
+    const grant = (lease: Lease<SimulatedConnection>): void => {
+      this.#waiting.delete(request);
+      onGranted(this.#checked(lease, purpose, signal));
+    };
+    const fail = (error: unknown): void => {
+      this.#waiting.delete(request);
+      onFailed(error);
+    };
+    signal?.throwIfAborted();
+    this.#waiting.add(request);
+    return super.request(purpose, signal, grant, fail);
+  }
+
+  #checked(
+    lease: Lease<SimulatedConnection>,
+    purpose: Purpose,
+    signal: AbortSignal | undefined,
+  ): Lease<SimulatedConnection> {
     const { connection } = lease;
     if (purpose === "work" && signal) {
       granted.set(signal, (granted.get(signal) ?? 0) + 1);
       // Two grants of one instant can arrive in either order.
-      if (connection.isExtra) await Promise.resolve();
-      if (connection.isExtra && granted.get(signal) === 1) {
+      void Promise.resolve().then(() => {
+        if (!connection.isExtra || granted.get(signal) !== 1) return;
         this.#fail("a transaction's first connection bypassed the pool");
-      }
+      });
     }
     const inUse = connection.isExtra ? this.#extras : this.#pooled;
     inUse[purpose]++;
@@ -71,9 +90,9 @@ export class CheckedSource extends ConnectionSource<SimulatedConnection> {
     const { pendingRequests, openingExtras, lastRejectionMs } = this.pool;
     if (openingExtras > MAX_OPENING) this.#fail(`${openingExtras} extra connections are opening`);
     const mayRetry = this.#link.clock.now() - lastRejectionMs <= RETRY_WITHIN_MS;
-    if (this.#waiting <= pendingRequests || mayRetry) return;
+    if (this.#waiting.size <= pendingRequests || mayRetry) return;
     this.#fail(
-      `${this.#waiting} requests wait, but only ${pendingRequests} connections are coming`,
+      `${this.#waiting.size} requests wait, but only ${pendingRequests} connections are coming`,
     );
   }
 

@@ -109,7 +109,7 @@ export class ConnectionSource<Connection> {
    * @throws The pool's error, or the signal's reason.
    */
   acquire(purpose: Purpose, signal?: AbortSignal): Promise<Lease<Connection>> {
-    return new Promise((resolve, reject) => void this.#request(purpose, signal, resolve, reject));
+    return new Promise((resolve, reject) => void this.request(purpose, signal, resolve, reject));
   }
 
   /**
@@ -134,11 +134,11 @@ export class ConnectionSource<Connection> {
           lease = granted;
           Promise.resolve(granted.connection).then(call).then(resolve, reject);
         };
-        const waiter = this.#request(purpose, undefined, start, reject);
+        const fail = this.request(purpose, undefined, start, reject);
         timer = this.#clock.setTimer(DEADLINE_MS[purpose], () => {
           hasExpired = true;
           const message = `the database did not respond within ${DEADLINE_MS[purpose]} ms`;
-          waiter.fail(new TransactionsError("unavailable", message));
+          fail(new TransactionsError("unavailable", message));
         });
       });
     } catch (error) {
@@ -150,12 +150,13 @@ export class ConnectionSource<Connection> {
     }
   }
 
-  #request(
+  /** Queues a request. Returns a function that fails it, also after it has been granted. */
+  protected request(
     purpose: Purpose,
     signal: AbortSignal | undefined,
     onGranted: (lease: Lease<Connection>) => void,
     onFailed: (error: unknown) => void,
-  ): Waiter<Connection> {
+  ): (error: unknown) => void {
     signal?.throwIfAborted();
     const owner = purpose === "work" && signal ? ownerOf(signal) : undefined;
     const lane = purpose !== "work" ? purpose : owner?.held ? "further" : "first";
@@ -190,7 +191,7 @@ export class ConnectionSource<Connection> {
     owner?.promotions.add(promote);
     signal?.addEventListener("abort", abort);
     if (!this.#enqueue(waiter) && this.#surplusBorrows() < MAX_SURPLUS_BORROWS) this.#borrow();
-    return waiter;
+    return waiter.fail;
   }
 
   /** @returns Whether an idle extra connection has served the request. */
