@@ -1,4 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
  * - `not-found`, `already-exists`, `not-a-folder`, `is-a-folder`, `not-empty`: what is at a path does not allow it.
@@ -50,3 +51,7 @@ export function requireWhole(
     `${name} must be a whole number from ${least}${to}, not ${value}`,
   );
 }
+
+export const validate: Validator = new Validator(
+  (message) => new DfsError("invalid-option", message),
+);
