@@ -62,6 +62,7 @@ export {
   type StoreListener,
 } from "./kv-state-machine.ts";
 export type { BackupPart } from "./backup/export-backup.ts";
+export { consistentCut, type Cut, type CutOptions, type Revisions } from "./cut/consistent-cut.ts";
 export type { ImportOptions } from "./backup/import-backup.ts";
 export type { RestoreOptions } from "./client/import-parts.ts";
 export type { KvMachineOptions } from "./machine-options.ts";
@@ -79,6 +80,7 @@ export { Lessor, type Renewal } from "./lease/lessor.ts";
 export { encodeCommand } from "./codec/encode-operation.ts";
 export { decodeResult } from "./codec/decode-result.ts";
 export type {
+  AdvanceRevision,
   Command,
   Compact,
   Compare,

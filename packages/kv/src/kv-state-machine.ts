@@ -261,7 +261,7 @@ export class KvStateMachine implements StateMachine {
         listener.granted?.({ id: result.lease, ttlSeconds: result.ttlSeconds });
       }
       if (command.kind === "revoke-lease") listener.revoked?.(command.lease);
-      if (command.kind === "load") listener.restored?.();
+      if (command.kind === "load" || command.kind === "advance-revision") listener.restored?.();
     }
   }
 

@@ -14,6 +14,7 @@ export type DoneResult<B = Uint8Array> = Exclude<CommandResult<B>, RefusedResult
 export type CommandResult<B = Uint8Array> =
   | OperationResult<B>
   | CompactResult
+  | AdvanceRevisionResult
   | GrantLeaseResult
   | RevokeLeaseResult
   | DisarmResult
@@ -75,6 +76,12 @@ export interface TransactionResult<B = Uint8Array> {
 export interface CompactResult {
   readonly kind: "compact";
   /** The store's revision. Compaction does not change it. */
+  readonly revision: number;
+}
+
+export interface AdvanceRevisionResult {
+  readonly kind: "advance-revision";
+  /** The store's revision, which is at least the requested one. */
   readonly revision: number;
 }
 

@@ -6,6 +6,7 @@ import type { KeyValue } from "./operation-result.ts";
 export type Command<B = BytesLike> =
   | Operation<B>
   | Compact
+  | AdvanceRevision
   | GrantLease
   | RevokeLease
   | Disarm
@@ -188,6 +189,15 @@ export interface RevokeLease {
   readonly lease: number;
 }
 
+/**
+ * Raises the store's revision, and compacts the history before it. It has no effect if the store is
+ * already at or past that revision.
+ */
+export interface AdvanceRevision {
+  readonly kind: "advance-revision";
+  readonly revision: number;
+}
+
 /** Clears the `no-space` alarm, so that writes are accepted again. Compact first to free space. */
 export interface Disarm {
   readonly kind: "disarm";
@@ -213,6 +223,7 @@ export interface Load<B = BytesLike> {
 export type DecodedCommand =
   | DecodedOperation
   | Compact
+  | AdvanceRevision
   | GrantLease
   | RevokeLease
   | Disarm

@@ -9,6 +9,7 @@ import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
+import { holdsOf, WriteGate } from "./cut/write-gate.ts";
 import { validate } from "./kv-error.ts";
 import type { KvStateMachine } from "./kv-state-machine.ts";
 import { type KeepAlivesOutcome, LeaseKeeper } from "./lease/lease-keeper.ts";
@@ -88,6 +89,7 @@ interface Served {
   readonly log: ReplicatedLog<KvStateMachine>;
   readonly leases: LeaseKeeper;
   readonly reads: Readonly<Record<ReadConsistency, ReadBatcher>>;
+  readonly gate: WriteGate;
   /** The replies that are still being prepared. */
   readonly inFlight: Set<Promise<unknown>>;
 }
@@ -117,9 +119,10 @@ export function serveKv(
     linearizable: new ReadBatcher(log, "linearizable"),
     stale: new ReadBatcher(log, "stale"),
   };
-  const served: Served = { log, leases: keeper, reads, inFlight: new Set() };
+  const gate = new WriteGate(clock);
+  const served: Served = { log, leases: keeper, reads, gate, inFlight: new Set() };
   const watchServer = new WatchServer(log, hub, { clock, maxMessageBytes: watchMessageBytes });
-  const cleanups: (() => void)[] = [];
+  const cleanups: (() => void)[] = [() => gate.open()];
   if (!leases) cleanups.push(() => keeper.stop());
   if (!watches) cleanups.push(() => hub.stop());
   cleanups.push(() => watchServer.stop());
@@ -129,6 +132,7 @@ export function serveKv(
   try {
     cleanups.push(transport.onRequest(protocol, (_from, bytes) => handleMessage(served, bytes)));
     cleanups.push(transport.onStream(protocol, (_from, stream) => watchServer.serve(stream)));
+    cleanups.push(transport.onRequest(holdsOf(protocol), (_from, bytes) => gate.handle(bytes)));
     cleanups.push(serveExports(log, transport, exportsOf(protocol)));
   } catch (error) {
     close();
@@ -187,7 +191,7 @@ function dispatch(served: Served, request: Request, replies: ReplyBatch, at: num
 }
 
 function handleRequest(
-  { log, leases }: Served,
+  { log, leases, gate }: Served,
   request: Exclude<Request, { readonly kind: "read" }>,
 ): Promise<Reply> {
   const { timeoutMs } = request;
@@ -195,7 +199,8 @@ function handleRequest(
     case "propose": {
       const { sessionId, sequence, answeredBelow, command } = request;
       const session = { sessionId, sequence, answeredBelow };
-      return log.propose(command, { session, timeoutMs }).then(proposalReply);
+      const propose = (): Promise<Outcome> => log.propose(command, { session, timeoutMs });
+      return (gate.opened?.then(propose) ?? propose()).then(proposalReply);
     }
     case "open-session": {
       const { nonce } = request;

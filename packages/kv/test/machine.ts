@@ -33,6 +33,7 @@ export function inText(result: CommandResult): CommandResult<string> {
     case "transaction":
       return textOf(result);
     case "compact":
+    case "advance-revision":
     case "grant-lease":
     case "revoke-lease":
     case "disarm":

@@ -80,6 +80,7 @@ export class NaiveStore {
       }
       case "disarm":
         return { kind: "disarm", revision, disarmed: false };
+      case "advance-revision":
       case "load":
         throw new Error("what is restored is compared with the store that it was");
       case "put":

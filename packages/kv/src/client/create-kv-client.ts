@@ -5,10 +5,12 @@ import type { Transport } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
 import { BYTES_LIKE_RULE, type BytesLike, utf8 } from "../byte-string.ts";
 import { encodeCommand } from "../codec/encode-operation.ts";
+import { encodeHold, holdsOf } from "../cut/write-gate.ts";
 import { commandErrorCode, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
 import type { Command, Load, Range, Transaction } from "../operation.ts";
 import type {
+  AdvanceRevisionResult,
   CommandResult,
   CompactResult,
   DeleteResult,
@@ -22,6 +24,7 @@ import type {
 } from "../operation-result.ts";
 import { type KeyRange, withPrefix } from "../prefix.ts";
 import type { TimeToLive } from "../protocol/protocol.ts";
+import { protocolOf } from "../protocol/store-protocol.ts";
 import { put, remove } from "../transaction-parts.ts";
 import { Attempts } from "./attempts.ts";
 import type { CacheOptions, KvCache } from "./cache/kv-cache.ts";
@@ -88,6 +91,8 @@ export interface KvClientDependencies {
 const DEPENDENCIES = is.object("an object such as { transport }");
 const TRANSPORT = is.object("a Transport", ["request", "openStream"]);
 const CLOCK = is.object("a Clock", ["now", "setTimer"]);
+/** Leaves room for further writes within the 48 bits that LMDB keys have for a revision. */
+const ADVANCED_REVISION = is.integer({ min: 0, max: 2 ** 46 });
 const RANDOM = is.object("a Random", ["next"]);
 
 /**
@@ -110,6 +115,7 @@ export function createKvClient(
 
 class RetryingKvClient implements ExtendedKvClient {
   readonly #options: ValidatedClientOptions;
+  readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #store = new StoreTracker();
@@ -124,6 +130,7 @@ class RetryingKvClient implements ExtendedKvClient {
 
   constructor(options: ValidatedClientOptions, dependencies: Required<KvClientDependencies>) {
     this.#options = options;
+    this.#transport = dependencies.transport;
     this.#clock = dependencies.clock;
     this.#random = dependencies.random;
     const stopping = this.#stopping.signal;
@@ -253,6 +260,24 @@ class RetryingKvClient implements ExtendedKvClient {
   async compact(revision: number, options?: CallOptions): Promise<WriteOutcome<CompactResult>> {
     validate.argument("revision", revision, NATURAL);
     return this.#write({ kind: "compact", revision }, checkOptions("compact", options, CALL_RULES));
+  }
+
+  async advanceRevision(
+    revision: number,
+    options?: CallOptions,
+  ): Promise<WriteOutcome<AdvanceRevisionResult>> {
+    validate.argument("revision", revision, ADVANCED_REVISION);
+    const call = checkOptions("advanceRevision", options, CALL_RULES);
+    return this.#write({ kind: "advance-revision", revision }, call);
+  }
+
+  holdWrites(holdMs: number): void {
+    const { nodes, store, attemptTimeoutMs: timeoutMs } = this.#options;
+    const protocol = holdsOf(protocolOf(store));
+    for (const node of nodes()) {
+      // A node that is down accepts no writes, and a lost release ends by its timeout.
+      this.#transport.request(node, protocol, encodeHold(holdMs), { timeoutMs }).catch(() => {});
+    }
   }
 
   async exportFrom(revision: number, options?: CallOptions): Promise<BackupPart> {

@@ -4,6 +4,7 @@ import type { BytesLike } from "../byte-string.ts";
 import type { Lease } from "../lease/lease-table.ts";
 import type { Delete, Put, Range, Transaction } from "../operation.ts";
 import type {
+  AdvanceRevisionResult,
   CompactResult,
   DeleteResult,
   DisarmResult,
@@ -177,4 +178,19 @@ export interface ExtendedKvClient extends KvClient {
    * @throws Same as `range`, and `result-too-large` if the keys exceed `maxBytes`.
    */
   cache(prefix: BytesLike, options?: CacheOptions): Promise<KvCache>;
+  /**
+   * Raises the store's revision to at least `revision` (up to 2^46), so that fencing tokens continue
+   * above those of a store that this one replaces. Earlier history is compacted. Every node must
+   * run a release that has this method.
+   */
+  advanceRevision(
+    revision: number,
+    options?: CallOptions,
+  ): Promise<WriteOutcome<AdvanceRevisionResult>>;
+  /**
+   * Requests all nodes to delay writes for `holdMs`, or with 0 to resume them. Best effort.
+   *
+   * @internal
+   */
+  holdWrites(holdMs: number): void;
 }

@@ -35,6 +35,7 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
 function readCommand(reader: ByteReader, kind: Kind): DecodedCommand {
   switch (kind) {
     case "compact":
+    case "advance-revision":
       return { kind, revision: reader.varint() };
     case "grant-lease":
       return { kind, lease: reader.varint(), ttlSeconds: reader.varint() };
@@ -72,6 +73,7 @@ function readOperation(reader: ByteReader, kind: Kind, depth: number): DecodedOp
       return readTransaction(reader, depth + 1);
     case "refused":
     case "compact":
+    case "advance-revision":
     case "grant-lease":
     case "revoke-lease":
     case "disarm":

@@ -24,6 +24,7 @@ function readResult(reader: ByteReader, kind: Kind): CommandResult {
     case "refused":
       return { kind, code: reader.oneOf(COMMAND_ERROR_CODES) };
     case "compact":
+    case "advance-revision":
     case "load":
       return { kind, revision: reader.varint() };
     case "grant-lease": {
@@ -63,6 +64,7 @@ function readOperationResult(reader: ByteReader, kind: Kind, depth: number): Ope
     }
     case "refused":
     case "compact":
+    case "advance-revision":
     case "grant-lease":
     case "revoke-lease":
     case "disarm":

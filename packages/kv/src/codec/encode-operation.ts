@@ -48,6 +48,7 @@ export function checkLength(command: Uint8Array): void {
 function writeCommand(command: Command): void {
   switch (command.kind) {
     case "compact":
+    case "advance-revision":
       writer.byte(KINDS.indexOf(command.kind));
       writer.varint(checked("revision", command.revision));
       return;

@@ -18,6 +18,7 @@ export function writeResult(writer: ByteWriter, result: CommandResult<ByteString
       writer.byte(COMMAND_ERROR_CODES.indexOf(result.code));
       return;
     case "compact":
+    case "advance-revision":
     case "grant-lease":
     case "revoke-lease":
     case "disarm":

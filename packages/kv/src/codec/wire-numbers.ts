@@ -15,6 +15,7 @@ export const KINDS = [
   "revoke-lease",
   "disarm",
   "load",
+  "advance-revision",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 

@@ -34,6 +34,9 @@ export function executeCommand(
   switch (command.kind) {
     case "compact":
       return compact(store, command);
+    case "advance-revision":
+      if (command.revision > store.revision) store.advanceTo(command.revision);
+      return { kind: "advance-revision", revision: store.revision };
     case "grant-lease":
       return grant(store, command, context);
     case "revoke-lease":

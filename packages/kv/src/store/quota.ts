@@ -26,6 +26,7 @@ function costOf(command: DecodedCommand): number {
     case "delete":
     case "range":
     case "compact":
+    case "advance-revision":
     case "revoke-lease":
     case "disarm":
       return 0;

@@ -218,6 +218,12 @@ export class Store {
     this.#compactTo = this.#compactRevision;
   }
 
+  /** Skips to a later revision and compacts up to it. Not undone by `rollback`. */
+  advanceTo(revision: number): void {
+    this.#revision = revision;
+    this.compact(revision);
+  }
+
   /** Moves an empty store to `revision`. Versions added by `load` then count as already swept. */
   beginAt(revision: number): void {
     this.#revision = revision;
