@@ -216,17 +216,20 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     return core.every(
       (node) =>
         node.state === "running" &&
+        !this.#isLogTooLong(node.instance!) &&
         (node.instance!.machine.lines.length >= newLine ||
           this.#context.isBeyondReach(node, this.leader())),
     );
   }
 
-  describe({ log, machine }: LedgerNode<L>): string {
+  describe(node: LedgerNode<L>): string {
+    const { log, machine } = node;
     const { role, leader, term, commitIndex, appliedIndex, lastIndex, ...more } = log.status();
     return [
       `${role} of term ${term}, leader ${leader}, ${machine.lines.length} lines`,
       `commit ${commitIndex}, applied ${appliedIndex}, last ${lastIndex}, ${JSON.stringify(more)}`,
       ...log.explain(),
+      ...(this.#isLogTooLong(node) ? ["the log is not being compacted"] : []),
     ].join("; ");
   }
 
@@ -239,7 +242,6 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
       throw new Error(`${this.#seen.lines} lines were acknowledged, ${this.#oracle.length} exist`);
     }
     if (core.length === 0) throw new Error("no node is left");
-    if (this.#hasLargeCommands) for (const { instance } of core) this.#checkLength(instance!);
   }
 
   /**
@@ -319,13 +321,13 @@ export class LedgerRun<L extends DrivenNode<WatchedLedger>> implements SwarmRun<
     return ledger;
   }
 
-  #checkLength({ log, machine }: LedgerNode<L>): void {
-    const { firstIndex, commitIndex } = log.status();
-    const bytes = machine.bytesFrom(firstIndex);
+  /** The bound holds only eventually, because the log grows while a snapshot is being written. */
+  #isLogTooLong({ log, machine }: LedgerNode<L>): boolean {
+    if (!this.#hasLargeCommands) return false;
+    const bytes = machine.bytesFrom(log.status().firstIndex);
+    if (bytes <= MAX_FINAL_LOG_BYTES + this.#snapshotAfterBytes) return false;
     // The last snapshot may have failed for lack of space, and the next one is backing off.
-    const isPostponed = log.explain().some((reason) => reason.includes("no snapshot can be"));
-    if (isPostponed || bytes <= MAX_FINAL_LOG_BYTES + this.#snapshotAfterBytes) return;
-    throw new Error(`a log goes from ${firstIndex} to ${commitIndex}: ${bytes} bytes of commands`);
+    return !log.explain().some((reason) => reason.includes("no snapshot can be"));
   }
 
   #leads(name: string, term: number): void {
