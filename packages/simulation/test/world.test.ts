@@ -274,6 +274,17 @@ describe("a node", () => {
     expect(hasFired).toBe(true);
   });
 
+  it("accepts a timer in the far future, whatever the clock's rate", async () => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const world = createSimulation({ seed, clocks: { skewPpm: 10_000 } });
+      const clock = await world.node("a", (environment) => environment.clock).start();
+      let hasFired = false;
+      clock.setTimer(Number.MAX_SAFE_INTEGER, () => (hasFired = true));
+      await world.run(1_000);
+      expect(hasFired).toBe(false);
+    }
+  });
+
   it("calls stop() on its instance and then goes down", async () => {
     const world = createSimulation({ seed: 1 });
     let stopped = false;

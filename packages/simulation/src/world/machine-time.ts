@@ -39,8 +39,10 @@ export class MachineTime {
   worldTimeAfter(delayMs: number): number {
     const target = this.now() + Math.max(0, delayMs);
     let atMs = roundUpToTick(this.#scheduler.now() + Math.max(0, delayMs) / this.#rate);
-    while (this.#baseMs + (atMs - this.#sinceMs) * this.#rate < target)
-      atMs = roundUpToTick(atMs + 2e-4);
+    while (this.#baseMs + (atMs - this.#sinceMs) * this.#rate < target) {
+      // Far in the future, a fixed step is too small to change the number.
+      atMs = roundUpToTick(atMs + Math.max(2e-4, Math.max(atMs, target) * Number.EPSILON));
+    }
     return atMs;
   }
 }
