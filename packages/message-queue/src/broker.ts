@@ -1,6 +1,9 @@
 import type { RaftNode } from "@quorate/raft";
 import { type ProposeOptions, ReplicationError } from "@quorate/replication";
 import { type Clock, FileSystemError, pause, type Random } from "@quorate/runtime";
+import { type BackupCalls, captureBackup, readBackup } from "./backup/backup-source.ts";
+import { CompactionHolds } from "./backup/compaction-holds.ts";
+import * as commands from "./core/commands.ts";
 import { type Assignment, type Heartbeat, unchangedBy } from "./core/consumer-group.ts";
 import { Deadlines } from "./core/deadlines.ts";
 import * as queries from "./core/queries.ts";
@@ -12,6 +15,7 @@ import type { Commands, QueueMachine } from "./storage/queue-machine.ts";
 
 /** All that a client can ask of the leader, each by a name and with one argument. */
 export type Calls = Commands &
+  BackupCalls &
   typeof queries & {
     fetch(_: unknown, wanted: Wanted & { readonly waitMs: number }): Fetched;
     findTime(
@@ -51,6 +55,7 @@ export class Broker {
   deadlines: Deadlines = new Deadlines();
   /** What was found wrong with this node's files. */
   damage: string | undefined;
+  readonly compactionHolds: CompactionHolds = new CompactionHolds();
   readonly #waiting = new Map<string, Set<() => void>>();
 
   constructor(raft: RaftNode<QueueMachine>, nodeId: string, world: World) {
@@ -93,6 +98,8 @@ export class Broker {
     this.requireLeader();
     if (name === "fetch") return this.#poll(argument, signal);
     if (name === "reconcile") return this.heartbeat(argument);
+    if (name === "captureBackup") return captureBackup(this, timeoutMs);
+    if (name === "readBackup") return readBackup(this, argument);
     if (name === "findTime") {
       const { key, timeMs } = argument;
       await this.current();
@@ -100,6 +107,9 @@ export class Broker {
     }
     const query = QUERIES.get(name);
     if (query) return query(await this.current(timeoutMs), argument);
+    // An unknown command in the log would stop every node that applies it.
+    if (!Object.hasOwn(commands, name))
+      throw new QueueError("invalid-option", `unknown call ${JSON.stringify(name)}`);
     return this.command(name as keyof Commands, argument, { timeoutMs });
   }
 
@@ -113,7 +123,8 @@ export class Broker {
     argument: Argument<Name>,
     options?: ProposeOptions,
   ): Promise<Result<Name>> {
-    if (name === "append" && this.raft.machine.unwrittenBytes > MAX_UNWRITTEN_BYTES) {
+    const addsMessages = name === "append" || name === "restoreBatches";
+    if (addsMessages && this.raft.machine.unwrittenBytes > MAX_UNWRITTEN_BYTES) {
       throw new QueueError("overloaded", "messages come faster than the disk takes them");
     }
     const command = [name, Math.floor(this.world.clock.wallTime()), argument];

@@ -14,6 +14,7 @@
  *
  * @packageDocumentation
  */
+export { type QueueBackup, queueBackup } from "./backup/queue-backup.ts";
 export type { GroupOptions } from "./client/membership.ts";
 export { bytes, type Codec, json, type Message, type NewMessage, text } from "./client/messages.ts";
 export type { PublishOutcome } from "./client/publisher.ts";

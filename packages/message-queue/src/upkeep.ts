@@ -86,6 +86,8 @@ export class Upkeep {
       );
       if (offset > partition.start) await broker.command("dropBefore", { key, offset });
     }
-    if (byKey) await compact(machine, key, { nowMs, tombstoneMs, signal: this.#stopping.signal });
+    if (!byKey) return;
+    const limit = broker.compactionHolds.limitOf(key, broker.world.clock.now());
+    await compact(machine, key, { nowMs, tombstoneMs, limit, signal: this.#stopping.signal });
   }
 }

@@ -1,5 +1,5 @@
 import { Backoff, pause } from "@quorate/runtime";
-import { type Transport, TransportError } from "@quorate/transport";
+import { type RequestHandler, type Transport, TransportError } from "@quorate/transport";
 import { setMaxListeners } from "node:events";
 import {
   type Argument,
@@ -35,8 +35,19 @@ const MAY_HAVE_ARRIVED = new Set(["timeout", "connection-lost", "stopped", "remo
 /** A transport is started once, and no two that run have the same name. */
 const lives = new WeakMap<Transport, string>();
 
-function protocolOf(name: string): string {
-  return `quorate/queue/1/${name}`;
+/**
+ * These calls use a protocol of their own. A node of a version without backups would append an
+ * unknown call to the log, and every node would then fail to apply it.
+ */
+const BACKUP_CALLS: ReadonlySet<keyof Calls> = new Set([
+  "captureBackup",
+  "readBackup",
+  "restoreBatches",
+  "restorePosition",
+] as const);
+
+function protocolOf(name: string, isBackup: boolean): string {
+  return `quorate/${isBackup ? "queue-backup" : "queue"}/1/${name}`;
 }
 
 /** One that any number may listen to. */
@@ -48,13 +59,19 @@ export function sharedController(): AbortController {
 
 /** Answers the links of other processes. */
 export function serveCalls(broker: Broker, transport: Transport, name: string): () => void {
-  return transport.onRequest(protocolOf(name), async (_from, request, signal) => {
+  const handle: RequestHandler = async (_from, request, signal) => {
     const [call, argument] = unpack(request) as [keyof Calls, never];
     const answer = await broker
       .answer(call, argument, signal)
       .then((value) => ({ value }), refusalOf);
     return pack({ ...answer, leader: broker.leader });
-  });
+  };
+  const stopCalls = transport.onRequest(protocolOf(name, false), handle);
+  const stopBackupCalls = transport.onRequest(protocolOf(name, true), handle);
+  return () => {
+    stopCalls();
+    stopBackupCalls();
+  };
 }
 
 /** Brings calls to whichever node leads, again and again: each does no harm when it arrives twice. */
@@ -127,9 +144,10 @@ export class LeaderLink {
     if (broker?.leads) return broker.answer(name, argument, signal, timeoutMs);
     const nodes = this.options.nodes();
     const node = broker?.leader ?? (this.#leader ??= nodes[this.#turn++ % nodes.length]!);
+    const protocol = protocolOf(this.options.name, BACKUP_CALLS.has(name));
     let bytes: Uint8Array;
     try {
-      bytes = await transport.request(node, protocolOf(this.options.name), pack([name, argument]), {
+      bytes = await transport.request(node, protocol, pack([name, argument]), {
         timeoutMs,
         signal,
       });

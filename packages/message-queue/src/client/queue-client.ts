@@ -61,6 +61,11 @@ export class QueueClient implements AsyncDisposable {
     this.#link = link;
   }
 
+  /** @internal */
+  static linkOf(client: QueueClient): LeaderLink {
+    return client.#link;
+  }
+
   /** Asks nobody: whether it exists shows when it is used. @param codec by default `json()` */
   topic<T = unknown>(name: string, codec: Codec<T> = json()): Topic<T> {
     requireName(name);

@@ -92,6 +92,32 @@ export function* batchesIn(bytes: Buffer): Generator<Buffer> {
   }
 }
 
+/** Like `batchesIn`, but checks the length of each batch. @throws {QueueError} `corrupt`. */
+export function splitBatches(bytes: Buffer): Buffer[] {
+  const batches: Buffer[] = [];
+  for (let at = 0; at < bytes.length;) {
+    if (bytes.length - at < HEADER_BYTES) throw corrupt("is truncated");
+    const length = AT.leaderEpoch + bytes.readInt32BE(at + AT.length);
+    if (length < HEADER_BYTES || at + length > bytes.length) throw corrupt("has a wrong length");
+    batches.push(bytes.subarray(at, (at += length)));
+  }
+  return batches;
+}
+
+/** Returns the number of records in a batch. */
+export function countOf(batch: Buffer): number {
+  return batch.readInt32BE(AT.count);
+}
+
+/** Returns a copy of the batch that belongs to no producer and no transaction. */
+export function withoutProducer(batch: Buffer): Buffer {
+  const copy = Buffer.from(batch);
+  writeInt64(copy, NOBODY.producer, AT.producer);
+  copy.writeInt16BE(NOBODY.epoch, AT.epoch);
+  copy.writeInt32BE(NOBODY.sequence, AT.sequence);
+  return sealed(copy, copy.readInt16BE(AT.attributes) & ~TRANSACTIONAL, countOf(copy));
+}
+
 /** Refuses all but one whole batch, as a producer may send it. Compressed records are not looked at. */
 export function requireBatch(batch: Buffer): void {
   if (batch.length < HEADER_BYTES || batch[AT.magic] !== 2) throw corrupt("is not of format 2");

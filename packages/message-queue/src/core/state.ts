@@ -70,6 +70,8 @@ export interface Partition {
   readonly open: Map<number, number>;
   /** In the order of their markers. */
   aborted: Aborted[];
+  /** The end after the last `restoreBatches`, by which a duplicate of that command is detected. */
+  restoredEnd?: number;
 }
 
 export interface Producer {

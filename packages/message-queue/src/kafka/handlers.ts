@@ -103,6 +103,7 @@ const CODES: Required<Codes> = {
   "other-protocol": ERROR.INCONSISTENT_GROUP_PROTOCOL,
   "too-large": ERROR.MESSAGE_TOO_LARGE,
   "too-many": ERROR.POLICY_VIOLATION,
+  "not-empty": ERROR.INVALID_REQUEST,
   "out-of-range": ERROR.OFFSET_OUT_OF_RANGE,
   undecodable: ERROR.INVALID_RECORD,
   corrupt: ERROR.INVALID_RECORD,

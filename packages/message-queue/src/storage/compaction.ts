@@ -23,19 +23,28 @@ export async function compact(
   {
     nowMs,
     tombstoneMs,
+    limit = Infinity,
     signal,
-  }: { readonly nowMs: number; readonly tombstoneMs: number; readonly signal: AbortSignal },
+  }: {
+    readonly nowMs: number;
+    readonly tombstoneMs: number;
+    /** Messages from this offset on neither are removed nor replace earlier ones. */
+    readonly limit?: number;
+    readonly signal: AbortSignal;
+  },
 ): Promise<void> {
   const partition = partitionOf(machine.state, key);
   const log = machine.logOf(key);
   const { upTo, length, tombstones } = log.compacted;
-  const end = Math.min(stableOf(partition), log.segments.at(-1)?.end ?? 0);
+  const end = Math.min(stableOf(partition), log.segments.at(-1)?.end ?? 0, limit);
   const areDue = tombstones !== undefined && nowMs - tombstones.sinceMs >= tombstoneMs;
   const wasCut = partition.start >= upTo;
   if (!areDue && (end <= upTo || (log.length < 2 * length && !wasCut))) return;
 
   const pass = new Pass(partition.aborted, areDue ? tombstones.upTo : 0);
   await pass.findLatest(log, Math.max(upTo, partition.start), end, signal);
+  log.passes++;
+  log.compactedUpTo = Math.max(log.compactedUpTo, pass.upTo);
   // Oldest first: a crash in between never leaves a value without its tombstone.
   for (let from = 0; from < pass.upTo;) {
     if (signal.aborted) return;

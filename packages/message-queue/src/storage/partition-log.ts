@@ -27,6 +27,13 @@ export class PartitionLog implements StoredLog {
   segments: readonly Segment[];
   compacted: Compacted;
   tail: Batch[] = [];
+  /**
+   * Only messages before this offset can have caused the compaction of others. Unlike
+   * `compacted.upTo`, it covers interrupted passes and those of the node that sent a snapshot.
+   */
+  compactedUpTo = 0;
+  /** Compaction passes started since the node started. */
+  passes = 0;
 
   constructor(files: SegmentFiles, stored?: StoredLog) {
     this.files = files;

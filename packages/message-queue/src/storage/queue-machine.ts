@@ -7,7 +7,13 @@ import {
 import { type FileSystem, makeDurableDirectory } from "@quorate/runtime";
 import { crc32 } from "node:zlib";
 import * as commands from "../core/commands.ts";
-import { emptyState, type PartitionKey, type QueueState, type Step } from "../core/state.ts";
+import {
+  emptyState,
+  type PartitionKey,
+  type QueueState,
+  stableOf,
+  type Step,
+} from "../core/state.ts";
 import { asBuffer, pack, refusalOf, unpack } from "../packing.ts";
 import { QueueError } from "../queue-error.ts";
 import { PartitionLog, type StoredLog } from "./partition-log.ts";
@@ -167,6 +173,7 @@ export class QueueMachine implements StateMachine {
       for await (const _ of source.rest()); // it is checked at its end
       this.state = state;
       this.#logs = logs;
+      this.#assumeCompacted();
       this.#notes = new Map();
       this.unwrittenBytes = 0;
     });
@@ -263,6 +270,15 @@ export class QueueMachine implements StateMachine {
     this.state = unpack(state) as QueueState;
     this.#notes = notes;
     for (const [key, stored] of logs) this.#logs.set(key, new PartitionLog(this.#files, stored));
+    this.#assumeCompacted();
+  }
+
+  /** Stored data does not show how far compaction got, but it never passes the stable offset. */
+  #assumeCompacted(): void {
+    for (const [key, partition] of this.state.partitions) {
+      const log = this.#logs.get(key);
+      if (log) log.compactedUpTo = stableOf(partition);
+    }
   }
 }
 

@@ -1,0 +1,72 @@
+import { deflateRawSync } from "node:zlib";
+import type { Broker } from "../broker.ts";
+import type { PartitionKey } from "../core/state.ts";
+import type { Fetched } from "../fetch.ts";
+import { QueueError } from "../queue-error.ts";
+import { type CapturedPosition, capturePosition, captureState } from "./captured-state.ts";
+
+/** The calls that the leader serves for a backup. */
+export interface BackupCalls {
+  /** Returns the `CapturedState` as deflated JSON. */
+  captureBackup(_: unknown, none: object): Uint8Array;
+  readBackup(_: unknown, request: PageRequest): BackupPage;
+}
+
+interface PageRequest {
+  readonly key: PartitionKey;
+  readonly offset: number;
+  /** The partition's end at the capture. */
+  readonly end: number;
+}
+
+export interface BackupPage extends Fetched {
+  /** Only messages before this offset can have caused the compaction of others. */
+  readonly compactedUpTo: number;
+  /** Equal for two pages if they come from one node and no compaction started between them. */
+  readonly generation: string;
+  /** By group name. Present if retention has removed the requested offset. */
+  readonly positions?: ReadonlyMap<string, CapturedPosition> | undefined;
+}
+
+const PAGE_BYTES = 1_024 * 1_024;
+/** Half of the transport's default limit for a message. */
+const MAX_CAPTURE_BYTES = 8 * 1_024 * 1_024;
+
+/** Reads the state atomically and linearizably, and delays compaction for the export. */
+export async function captureBackup(broker: Broker, timeoutMs: number): Promise<Uint8Array> {
+  const state = await broker.current(timeoutMs);
+  broker.compactionHolds.add(state, broker.world.clock.now());
+  const captured = deflateRawSync(JSON.stringify(captureState(state)), { level: 1 });
+  if (captured.length <= MAX_CAPTURE_BYTES) return captured;
+  throw new QueueError(
+    "too-large",
+    `cannot back up the queue: its group positions and waiting jobs take ${captured.length} bytes compressed, and the limit is ${MAX_CAPTURE_BYTES}`,
+  );
+}
+
+/** Reads stored batches, including those of open and aborted transactions. */
+export async function readBackup(
+  broker: Broker,
+  { key, offset, end }: PageRequest,
+): Promise<BackupPage> {
+  const { raft } = broker;
+  // A new leader may not have applied everything up to the capture yet.
+  if (end > (broker.state.partitions.get(key)?.end ?? -1)) await broker.current();
+  const generationOf = (): string => `${raft.status().term}/${raft.machine.logOf(key).passes}`;
+  const generation = generationOf();
+  const page = await broker.fetch({ key, offset, maxBytes: PAGE_BYTES, isUncommitted: true });
+  if (generation !== generationOf())
+    throw new QueueError("unavailable", "a compaction or an election started during the read");
+  const { compactedUpTo } = raft.machine.logOf(key);
+  const positions = page.start > offset ? positionsIn(broker, key) : undefined;
+  return { ...page, compactedUpTo, generation, positions };
+}
+
+function positionsIn({ state }: Broker, key: PartitionKey): Map<string, CapturedPosition> {
+  const found = new Map<string, CapturedPosition>();
+  for (const [name, { positions }] of state.groups) {
+    const position = positions.get(key);
+    if (position) found.set(name, capturePosition(key, position));
+  }
+  return found;
+}

@@ -1,0 +1,229 @@
+/**
+ * Restores a chain of parts in two passes. The first verifies every part and finds the runs that
+ * later ones replace, so a corrupt backup leaves the target untouched. The second sends the data.
+ */
+import { drawId } from "../broker.ts";
+import type { LeaderLink } from "../client/leader-link.ts";
+import { countOf, headerOf, markerBatch, placeBatch, splitBatches } from "../core/record-batch.ts";
+import { keyOf, type PartitionKey, splitKey } from "../core/state.ts";
+import { QueueError } from "../queue-error.ts";
+import { recordsOf } from "../records.ts";
+import { type CapturedState, partitionsOf } from "./captured-state.ts";
+import { corruptPart, digestOf, readPart } from "./part-records.ts";
+
+/** Opens a part. It may be called more than once. */
+export type OpenPart = () => AsyncIterable<Uint8Array>;
+
+interface Run {
+  readonly key: PartitionKey;
+  /** A later run replaces the batches from this offset on. */
+  replacedFrom: number;
+}
+
+interface Plan {
+  /** The state of the last part. */
+  readonly state: CapturedState;
+  /** The runs of all parts, in order. */
+  readonly runs: readonly Run[];
+  /** The offsets to restore in each partition. */
+  readonly ranges: ReadonlyMap<PartitionKey, { readonly start: number; readonly end: number }>;
+}
+
+/** Size of one command, unless a single batch is larger. */
+const COMMAND_BYTES = 1_024 * 1_024;
+const JOBS_PER_COMMAND = 10_000;
+const MAX_POSITIONS_IN_FLIGHT = 32;
+/** No real producer has this ID. */
+const MARKER_PRODUCER = 0;
+
+export async function importParts(
+  link: LeaderLink,
+  parts: readonly OpenPart[],
+): Promise<Record<string, number>> {
+  const plan = await planImport(parts);
+  await requireEmpty(link);
+  const { topics, groups } = plan.state;
+  // New IDs keep a backup of the copy from continuing a backup of the original.
+  const ids = new Map(topics.map(({ id }) => [id, drawId(link.options.random)]));
+  const targetOf = (key: PartitionKey): PartitionKey => {
+    const [id, index] = splitKey(key);
+    return keyOf(ids.get(id) ?? id, index);
+  };
+  for (const { id, name, partitions, maxMessageBytes } of topics) {
+    const settings = { partitions: partitions.length, maxMessageBytes };
+    await link.call("createTopic", { ...settings, name, id: ids.get(id)! });
+  }
+  const messages = await importMessages(link, parts, plan, targetOf);
+  const jobs = await importPositions(link, plan.state, targetOf);
+  // Retention comes last, so that it removes nothing from a half-restored partition.
+  for (const { name, retention } of topics) await link.call("changeTopic", { name, retention });
+  return { topics: topics.length, messages, groups: groups.length, jobs };
+}
+
+async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
+  let state: CapturedState | undefined;
+  const runs: (Run & { readonly offset: number })[] = [];
+  const starts = new Map<PartitionKey, number>();
+  for (const [index, open] of parts.entries()) {
+    let isFirst = true;
+    for await (const record of readPart(open())) {
+      if (isFirst !== (record.type === "state")) throw corruptPart("its records are out of order");
+      isFirst = false;
+      if (record.type === "state") {
+        if (record.continues !== (state ? digestOf(state) : null))
+          throw corruptPart(`part ${index + 1} does not continue the parts before it`);
+        ({ state } = record);
+      } else if (record.type === "run") {
+        runs.push({ key: record.key, offset: record.offset, replacedFrom: Infinity });
+      } else {
+        const key = runs.at(-1)?.key;
+        if (key === undefined) throw corruptPart("its records are out of order");
+        if (record.type === "batches") splitBatches(record.batches);
+        else starts.set(key, Math.max(record.offset, starts.get(key) ?? 0));
+      }
+    }
+    if (isFirst) throw corruptPart(`part ${index + 1} is empty`);
+  }
+  if (!state) throw corruptPart("it has no parts");
+
+  const lowest = new Map<PartitionKey, number>();
+  for (const run of runs.toReversed()) {
+    run.replacedFrom = lowest.get(run.key) ?? Infinity;
+    lowest.set(run.key, Math.min(run.offset, run.replacedFrom));
+  }
+  const ranges = [...partitionsOf(state)].map(
+    ([key, { start, end }]) =>
+      [key, { start: Math.max(start, starts.get(key) ?? 0), end }] as const,
+  );
+  return { state, runs, ranges: new Map(ranges) };
+}
+
+async function requireEmpty(link: LeaderLink): Promise<void> {
+  const [topic] = await link.call("topics", {});
+  const [group] = await link.call("groups", {});
+  const existing = topic ?? group;
+  if (!existing) return;
+  const found = `${topic ? "topic" : "group"} ${JSON.stringify(existing.name)}`;
+  const message = `cannot restore into a queue that is not empty: it has the ${found}`;
+  throw new QueueError("not-empty", message);
+}
+
+/** Returns the number of messages. */
+async function importMessages(
+  link: LeaderLink,
+  parts: readonly OpenPart[],
+  { runs, ranges }: Plan,
+  targetOf: (key: PartitionKey) => PartitionKey,
+): Promise<number> {
+  const writers = new Map(
+    [...ranges].map(([key, range]) => [key, new PartitionWriter(link, targetOf(key), range)]),
+  );
+  let runIndex = -1;
+  // Undefined in the run of a topic that was deleted before the last part.
+  let writer: PartitionWriter | undefined;
+  for (const open of parts) {
+    for await (const record of readPart(open())) {
+      if (record.type === "run") {
+        await writer?.flush();
+        writer = writers.get(record.key);
+        runIndex++;
+      } else if (record.type === "batches") {
+        await writer?.add(splitBatches(record.batches), runs[runIndex]!.replacedFrom);
+      }
+    }
+  }
+  let messages = 0;
+  for (const each of writers.values()) messages += await each.finish();
+  return messages;
+}
+
+/** Sends the batches of one partition in order, combined into commands. */
+class PartitionWriter {
+  readonly #link: LeaderLink;
+  readonly #key: PartitionKey;
+  readonly #range: { readonly start: number; readonly end: number };
+  readonly #pending: Buffer[] = [];
+  #pendingBytes = 0;
+  /** The partition's end in the target, and its end once the pending batches are sent. */
+  #sentEnd = 0;
+  #end = 0;
+  #messages = 0;
+
+  constructor(
+    link: LeaderLink,
+    key: PartitionKey,
+    range: { readonly start: number; readonly end: number },
+  ) {
+    this.#link = link;
+    this.#key = key;
+    this.#range = range;
+  }
+
+  async add(batches: readonly Buffer[], replacedFrom: number): Promise<void> {
+    const { start } = this.#range;
+    for (const batch of batches) {
+      const { offset, span } = headerOf(batch);
+      if (offset + span <= start || offset + span > replacedFrom) continue;
+      if (this.#pendingBytes + batch.length > COMMAND_BYTES) await this.flush();
+      this.#pending.push(batch);
+      this.#pendingBytes += batch.length;
+      this.#end = offset + span;
+      this.#messages +=
+        offset >= start
+          ? countOf(batch)
+          : recordsOf(batch).filter((record) => record.offset >= start).length;
+    }
+  }
+
+  async flush(): Promise<void> {
+    if (this.#end === this.#sentEnd) return;
+    const batches = Buffer.concat(this.#pending.splice(0));
+    const command = { key: this.#key, from: this.#sentEnd, end: this.#end, batches };
+    await this.#link.call("restoreBatches", command);
+    this.#pendingBytes = 0;
+    this.#sentEnd = this.#end;
+  }
+
+  /** Sets the partition's start and end, and returns the number of its messages. */
+  async finish(): Promise<number> {
+    const { start, end } = this.#range;
+    await this.flush();
+    if (Math.max(this.#end, start) < end) {
+      // Kafka's clients reach the end of a partition only through a batch at its last offset.
+      const marker = markerBatch(MARKER_PRODUCER, 0, true, 0);
+      placeBatch(marker, 0, end - 1);
+      this.#pending.push(marker);
+    }
+    this.#end = end;
+    await this.flush();
+    if (start > 0) await this.#link.call("dropBefore", { key: this.#key, offset: start });
+    return this.#messages;
+  }
+}
+
+/** Returns the number of jobs. */
+async function importPositions(
+  link: LeaderLink,
+  { groups }: CapturedState,
+  targetOf: (key: PartitionKey) => PartitionKey,
+): Promise<number> {
+  let jobCount = 0;
+  const calls: (() => Promise<void>)[] = [];
+  const send = (): Promise<unknown> => Promise.all(calls.splice(0).map((call) => call()));
+  for (const { name: group, protocolType, positions } of groups) {
+    for (const { key, offset, metadata, jobs } of positions) {
+      jobCount += jobs.length;
+      const position = { group, protocolType, key: targetOf(key), offset, metadata };
+      calls.push(async () => {
+        for (let at = 0; at === 0 || at < jobs.length; at += JOBS_PER_COMMAND) {
+          const some = jobs.slice(at, at + JOBS_PER_COMMAND);
+          const states = new Map(some.map(([jobOffset, ...job]) => [jobOffset, job]));
+          await link.call("restorePosition", { ...position, jobs: states });
+        }
+      });
+      if (calls.length === MAX_POSITIONS_IN_FLIGHT) await send();
+    }
+  }
+  await send();
+  return jobCount;
+}

@@ -1,0 +1,55 @@
+import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
+import { hash } from "node:crypto";
+import type { PartitionKey } from "../core/state.ts";
+import { pack, unpack } from "../packing.ts";
+import { QueueError } from "../queue-error.ts";
+import { type CapturedState, parseState, partitionsOf } from "./captured-state.ts";
+
+/** A part is one `state` record followed by runs. `batches` and `start` belong to the last `run`. */
+export type PartRecord =
+  | {
+      readonly type: "state";
+      readonly state: CapturedState;
+      /** Digest of the state that this part continues; null in a full part. */
+      readonly continues: string | null;
+    }
+  /** Replaces what earlier runs, in any part, hold of the partition from this offset on. */
+  | { readonly type: "run"; readonly key: PartitionKey; readonly offset: number }
+  | { readonly type: "batches"; readonly batches: Buffer }
+  /** Retention removed the messages before this offset during the export. */
+  | { readonly type: "start"; readonly offset: number };
+
+const KIND = "queue";
+
+/** Identifies the messages of a state, which is all that a later part depends on. */
+export function digestOf(state: CapturedState): string {
+  const ranges = [...partitionsOf(state)].map(([key, { start, end }]) => [key, start, end]);
+  return hash("sha256", JSON.stringify(ranges));
+}
+
+export function writePart(records: AsyncIterable<PartRecord>): AsyncIterable<Uint8Array> {
+  async function* packed(): AsyncGenerator<Uint8Array> {
+    for await (const record of records) yield pack(record);
+  }
+  return writeRecords(KIND, packed());
+}
+
+/** @throws {QueueError} `corrupt`; {BackupRecordsError} as `readRecords`. */
+export async function* readPart(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<PartRecord> {
+  for await (const bytes of readRecords(KIND, chunks)) {
+    const record = unpack(bytes) as PartRecord;
+    if (record.type === "state") parseState(record.state);
+    else if (!isValid(record)) throw corruptPart("a record is malformed or of a later version");
+    yield record;
+  }
+}
+
+function isValid(record: Exclude<PartRecord, { type: "state" }>): boolean {
+  if (record.type === "batches") return record.batches instanceof Uint8Array;
+  if (!Number.isSafeInteger(record.offset)) return false;
+  return record.type === "start" || (record.type === "run" && typeof record.key === "string");
+}
+
+export function corruptPart(reason: string): QueueError {
+  return new QueueError("corrupt", `cannot read the queue's backup: ${reason}`);
+}

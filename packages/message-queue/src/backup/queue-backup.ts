@@ -1,0 +1,74 @@
+import { isDeepStrictEqual } from "node:util";
+import { inflateRawSync } from "node:zlib";
+import { QueueClient } from "../client/queue-client.ts";
+import { parseState } from "./captured-state.ts";
+import { canContinue, exportRecords } from "./export-queue.ts";
+import { importParts, type OpenPart } from "./import-queue.ts";
+import { writePart } from "./part-records.ts";
+
+type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
+
+/**
+ * The queue's section of a cluster backup.
+ *
+ * @internal
+ */
+export interface QueueBackup {
+  /** Descriptions of the state that a backup does not hold, for printing. */
+  readonly notIncluded: readonly string[];
+  /**
+   * Reads topics, settings, offsets, group positions and jobs in one atomic, linearizable read.
+   * Equal results mean that nothing has changed. The size grows with the number of waiting jobs.
+   *
+   * @throws {QueueError} `unavailable`, `too-large`.
+   */
+  capture(): Promise<Json>;
+  /**
+   * Streams the state that `capture` returned as `position`. If that continues `since`, the part
+   * holds only the messages added in between.
+   *
+   * Reading `chunks` throws a `QueueError` with `out-of-range` or `unknown-topic` if messages that
+   * the backup needs were removed after the capture. A new capture then helps.
+   */
+  export(
+    position: unknown,
+    since?: unknown,
+  ): Promise<{ isFull: boolean; isEmpty: boolean; chunks: AsyncIterable<Uint8Array> }>;
+  /**
+   * Restores a full part and its incremental parts into a queue without topics and groups. No
+   * other client may use the queue until this resolves. After a failure, start with a new queue.
+   *
+   * @returns The numbers of `topics`, `messages`, `groups` and `jobs`.
+   * @throws {QueueError} `not-empty`, `corrupt`, `unavailable`, `unknown`.
+   */
+  import(parts: readonly OpenPart[]): Promise<Record<string, number>>;
+}
+
+const NOT_INCLUDED = [
+  "the queue's group members (they join again)",
+  "the queue's producer sessions and transactional IDs",
+  "Kafka transactions that were open at the time of the backup",
+];
+
+/**
+ * Backs up and restores the queue that `client` is connected to.
+ *
+ * @internal
+ */
+export function queueBackup(client: QueueClient): QueueBackup {
+  const link = QueueClient.linkOf(client);
+  return {
+    notIncluded: NOT_INCLUDED,
+    async capture() {
+      return JSON.parse(inflateRawSync(await link.call("captureBackup", {})).toString()) as Json;
+    },
+    async export(position, since) {
+      const state = parseState(position);
+      const earlier = since === undefined ? undefined : parseState(since);
+      const isEmpty = isDeepStrictEqual(state, earlier);
+      const base = earlier && (isEmpty || canContinue(state, earlier)) ? earlier : undefined;
+      return { isFull: !base, isEmpty, chunks: writePart(exportRecords(link, state, base)) };
+    },
+    import: (parts) => importParts(link, parts),
+  };
+}
