@@ -6,7 +6,7 @@ import { brandError, QuorateError } from "@quorate/runtime/errors";
  * - `unknown-topic`, `topic-exists`, `unknown-group`.
  * - `group-in-use`: it has members; `other-protocol`: they are of another kind.
  * - `too-large`: a message; `too-many`: partitions, groups, members or transactional ids.
- * - `not-empty`: the target of a restore has topics or groups, or another client is using it.
+ * - `not-empty`: the target of a restore already has messages.
  * - `out-of-range`: the partition has no such offset, or not any more.
  * - `undecodable`: the topic's codec refuses a message; `corrupt`: its batch is not in Kafka's format.
  * - `revoked`: the partition is somebody else's by now.

@@ -362,6 +362,45 @@ describe("a backup", () => {
     await expect(exportPart(queue, { version: 2 })).rejects.toThrow(/version must be 1, not 2/);
   });
 
+  it("replaces an unused topic, whose running worker continues at the restored position", async () => {
+    const queue = await started();
+    await queue.createTopic("t");
+    await publish(queue, "t", ["a", "1"], ["a", "2"]);
+    const worker = queue.topic("t").work({ group: "g" }, () => {});
+    await until(async () => expect(await queue.lag("g")).toMatchObject([{ offset: 2, lag: 0 }]));
+    await worker.stop();
+    await publish(queue, "t", ["a", "3"]);
+    const { chunks } = await exportPart(queue, await capture(queue));
+
+    const target = await started();
+    await target.createTopic("t", { partitions: 3 });
+    const values = [];
+    target
+      .topic("t")
+      .work({ group: "g", sessionTimeoutMs: 1_000 }, (job) => values.push(job.value));
+    await until(async () => expect((await capture(target)).groups).toHaveLength(1));
+    expect(await queueBackup(target).isEmpty()).toBe(true);
+    await queueBackup(target).import([opener(chunks)]);
+    await until(async () => expect(await target.lag("g")).toMatchObject([{ offset: 3, lag: 0 }]));
+    expect(values).toEqual([3]);
+    expect(await target.topics()).toMatchObject([{ name: "t", partitions: 1 }]);
+    expect(await queueBackup(target).isEmpty()).toBe(false);
+  });
+
+  it("does not replace a topic that receives a message during the restore", async () => {
+    const queue = await started();
+    const target = await started();
+    for (const each of [queue, target]) await each.createTopic("t");
+    const { chunks } = await exportPart(queue, await capture(queue));
+    let passes = 0;
+    const open = async function* () {
+      if (++passes === 2) await publish(target, "t", ["a", "1"]);
+      yield* chunks;
+    };
+    await expect(queueBackup(target).import([open])).rejects.toMatchObject({ code: "not-empty" });
+    expect(await read(target, "t")).toHaveLength(1);
+  });
+
   it("stores repeated batches once, and detects another writer", async () => {
     const queue = await started();
     await queue.createTopic("t");

@@ -5,6 +5,7 @@
 import { drawId } from "../broker.ts";
 import type { LeaderLink } from "../client/leader-link.ts";
 import { countOf, headerOf, markerBatch, placeBatch, splitBatches } from "../core/record-batch.ts";
+import { temporaryNameOf } from "../core/restore.ts";
 import { keyOf, type PartitionKey, splitKey } from "../core/state.ts";
 import { QueueError } from "../queue-error.ts";
 import { recordsOf } from "../records.ts";
@@ -41,7 +42,11 @@ export async function importParts(
   parts: readonly OpenPart[],
 ): Promise<Record<string, number>> {
   const plan = await planImport(parts);
-  await requireEmpty(link);
+  const used = await findUsedTopic(link);
+  if (used !== undefined) {
+    const message = `cannot restore into a queue that is not empty: "${used}" has had messages`;
+    throw new QueueError("not-empty", message);
+  }
   const { topics, groups } = plan.state;
   // New IDs keep a backup of the copy from continuing a backup of the original.
   const ids = new Map(topics.map(({ id }) => [id, drawId(link.options.random)]));
@@ -49,14 +54,18 @@ export async function importParts(
     const [id, index] = splitKey(key);
     return keyOf(ids.get(id) ?? id, index);
   };
-  for (const { id, name, partitions, maxMessageBytes } of topics) {
-    const settings = { partitions: partitions.length, maxMessageBytes };
-    await link.call("createTopic", { ...settings, name, id: ids.get(id)! });
+  for (const topic of topics) {
+    const id = ids.get(topic.id)!;
+    const settings = {
+      partitions: topic.partitions.length,
+      maxMessageBytes: topic.maxMessageBytes,
+    };
+    await link.call("createTopic", { ...settings, id, name: temporaryNameOf(id) });
   }
   const messages = await importMessages(link, parts, plan, targetOf);
   const jobs = await importPositions(link, plan.state, targetOf);
-  // Retention comes last, so that it removes nothing from a half-restored partition.
-  for (const { name, retention } of topics) await link.call("changeTopic", { name, retention });
+  const finished = topics.map(({ id, name, retention }) => ({ id: ids.get(id)!, name, retention }));
+  await link.call("finishRestore", { topics: finished });
   return { topics: topics.length, messages, groups: groups.length, jobs };
 }
 
@@ -98,14 +107,10 @@ async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
   return { state, runs, ranges: new Map(ranges) };
 }
 
-async function requireEmpty(link: LeaderLink): Promise<void> {
-  const [topic] = await link.call("topics", {});
-  const [group] = await link.call("groups", {});
-  const existing = topic ?? group;
-  if (!existing) return;
-  const found = `${topic ? "topic" : "group"} ${JSON.stringify(existing.name)}`;
-  const message = `cannot restore into a queue that is not empty: it has the ${found}`;
-  throw new QueueError("not-empty", message);
+/** Returns the name of a topic that has or had messages. */
+export async function findUsedTopic(link: LeaderLink): Promise<string | undefined> {
+  const topics = await link.call("topics", {});
+  return topics.find(({ offsets }) => offsets.some(({ end }) => end > 0))?.name;
 }
 
 /** Returns the number of messages. */

@@ -3,7 +3,7 @@ import { inflateRawSync } from "node:zlib";
 import { QueueClient } from "../client/queue-client.ts";
 import { parseState } from "./captured-state.ts";
 import { canContinue, exportRecords } from "./export-queue.ts";
-import { importParts, type OpenPart } from "./import-queue.ts";
+import { findUsedTopic, importParts, type OpenPart } from "./import-queue.ts";
 import { writePart } from "./part-records.ts";
 
 type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
@@ -34,9 +34,12 @@ export interface QueueBackup {
     position: unknown,
     since?: unknown,
   ): Promise<{ isFull: boolean; isEmpty: boolean; chunks: AsyncIterable<Uint8Array> }>;
+  /** Whether no topic has ever had a message, which `import` requires. */
+  isEmpty(): Promise<boolean>;
   /**
-   * Restores a full part and its incremental parts into a queue without topics and groups. No
-   * other client may use the queue until this resolves. After a failure, start with a new queue.
+   * Restores a full part and its incremental parts. All topics appear atomically at the end, and
+   * replace unused topics with the same names. A failed import can leave topics whose names start
+   * with `quorate-restore-`; delete them before the next attempt.
    *
    * @returns The numbers of `topics`, `messages`, `groups` and `jobs`.
    * @throws {QueueError} `not-empty`, `corrupt`, `unavailable`, `unknown`.
@@ -69,6 +72,7 @@ export function queueBackup(client: QueueClient): QueueBackup {
       const base = earlier && (isEmpty || canContinue(state, earlier)) ? earlier : undefined;
       return { isFull: !base, isEmpty, chunks: writePart(exportRecords(link, state, base)) };
     },
+    isEmpty: async () => (await findUsedTopic(link)) === undefined,
     import: (parts) => importParts(link, parts),
   };
 }

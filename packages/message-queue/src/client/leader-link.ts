@@ -44,6 +44,7 @@ const BACKUP_CALLS: ReadonlySet<keyof Calls> = new Set([
   "readBackup",
   "restoreBatches",
   "restorePosition",
+  "finishRestore",
 ] as const);
 
 function protocolOf(name: string, isBackup: boolean): string {

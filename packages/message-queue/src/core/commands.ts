@@ -3,7 +3,7 @@ export { joinGroup, syncGroup } from "./classic-group.ts";
 export { reconcile, removeMembers } from "./consumer-group.ts";
 export { advance, bury, commitOffsets, deleteGroup, take } from "./positions.ts";
 export { append, forgetIdle, newProducer } from "./producers.ts";
-export { restoreBatches, restorePosition } from "./restore.ts";
+export { finishRestore, restoreBatches, restorePosition } from "./restore.ts";
 export { advertise, changeTopic, createTopic, deleteTopic, dropBefore } from "./topics.ts";
 export {
   addToTransaction,

@@ -1,8 +1,31 @@
 // The commands that restore a backup. `append` cannot do this: it assigns its own offsets, one
 // batch at a time, and a backup has gaps where messages were compacted or aborted.
+// Topics are restored under temporary names, so no group reads one that is incomplete.
 import { QueueError } from "../queue-error.ts";
 import { headerOf, splitBatches } from "./record-batch.ts";
-import { groupOf, type JobState, type PartitionKey, partitionOf, type Step } from "./state.ts";
+import {
+  groupOf,
+  type JobState,
+  keysOf,
+  type PartitionKey,
+  partitionOf,
+  type QueueState,
+  type Retention,
+  sizeOf,
+  splitKey,
+  type Step,
+  topicOf,
+} from "./state.ts";
+import { deleteTopic, requireName, requireSettings, tellGroups } from "./topics.ts";
+
+/** Returns the name that a topic has until `finishRestore`. */
+export function temporaryNameOf(topicId: string): string {
+  return `quorate-restore-${topicId}`;
+}
+
+function isBeingRestored({ names }: QueueState, topicId: string): boolean {
+  return names.get(topicId) === temporaryNameOf(topicId);
+}
 
 interface RestoredBatches {
   readonly key: PartitionKey;
@@ -43,17 +66,52 @@ interface RestoredPosition {
   readonly jobs: ReadonlyMap<number, JobState>;
 }
 
-/** Sets a position of a group that no member has joined yet. */
+/** Sets a group's position. It has no effect after `finishRestore`. */
 export function restorePosition({ state }: Step, restored: RestoredPosition): void {
   const { key, offset, metadata } = restored;
   partitionOf(state, key);
+  if (!isBeingRestored(state, splitKey(key)[0])) return;
   const group = groupOf(state, restored.group);
-  if (group.epoch > 0 || group.phase !== "Empty") {
-    const name = JSON.stringify(restored.group);
-    throw new QueueError("not-empty", `a member joined the group ${name} during the restore`);
-  }
-  group.protocolType = restored.protocolType;
+  if (sizeOf(group) === 0) group.protocolType = restored.protocolType;
   const position = group.positions.get(key) ?? { offset, metadata };
   for (const [jobOffset, job] of restored.jobs) (position.jobs ??= new Map()).set(jobOffset, job);
   group.positions.set(key, position);
+}
+
+interface RestoredTopic {
+  readonly id: string;
+  readonly name: string;
+  /** Set last, so that it removes nothing from an incomplete partition. */
+  readonly retention: Retention;
+}
+
+/** Atomically gives all restored topics their names, replacing unused topics with those names. */
+export function finishRestore(
+  step: Step,
+  { topics }: { readonly topics: readonly RestoredTopic[] },
+): void {
+  const { state } = step;
+  for (const { id, name, retention } of topics) {
+    requireName(name);
+    requireSettings({ retention });
+    if (!state.names.has(id))
+      throw new QueueError("unknown-topic", `"${name}" was deleted during the restore`);
+    const existing = state.topics.get(name);
+    if (!existing || existing.id === id) continue;
+    // Evidence for the deletion below: no partition has ever assigned an offset.
+    if (keysOf(existing).every((key) => partitionOf(state, key).end === 0)) continue;
+    throw new QueueError("not-empty", `a client published to "${name}" during the restore`);
+  }
+  for (const { id, name, retention } of topics) {
+    if (!isBeingRestored(state, id)) continue;
+    const existing = state.topics.get(name);
+    if (existing) deleteTopic(step, existing);
+    const topic = { ...topicOf(state, temporaryNameOf(id)), name, retention };
+    state.topics.delete(temporaryNameOf(id));
+    state.topics.set(name, topic);
+    state.names.set(id, name);
+    for (const key of keysOf(topic))
+      state.partitions.set(key, { ...partitionOf(state, key), topic: name });
+    tellGroups(state, name);
+  }
 }

@@ -64,7 +64,8 @@ export function requireSettings({
 export function createTopic({ state }: Step, wanted: Wanted & { readonly id: string }): TopicState {
   const { id, name } = wanted;
   requireName(name);
-  const known = state.topics.get(name);
+  // By its ID first, because a restore renames the topics that it has created.
+  const known = state.topics.get(state.names.get(id) ?? name);
   if (known?.id === id) return known;
   if (known) throw new QueueError("topic-exists", `there is a topic "${name}" already`);
   const empty = { id, name, partitions: 0, retention: {}, maxMessageBytes: DEFAULT_MESSAGE_BYTES };
@@ -129,7 +130,7 @@ export function deleteTopic({ state }: Step, { id }: { readonly id: string }): v
   tellGroups(state, name);
 }
 
-function tellGroups(state: QueueState, topic: string): void {
+export function tellGroups(state: QueueState, topic: string): void {
   for (const group of state.groups.values()) {
     if ([...group.consumers.values()].some(({ topics }) => topics.includes(topic)))
       reassign(state, group);
