@@ -1,0 +1,161 @@
+import {
+  type ExtendedKvWatch,
+  type KvClient,
+  KvError,
+  type KvWatch,
+  scan,
+  utf8,
+  withPrefix,
+} from "@quorate/kv";
+import type { Clock } from "@quorate/runtime";
+import type { Entry } from "../core/entries.ts";
+import { DfsError } from "../dfs-error.ts";
+import { parseEntry, parseKey, ROOT_ID } from "./part-format.ts";
+
+/** An entry, and the revision that last changed it. */
+export interface EntryVersion {
+  readonly key: string;
+  readonly entry: Entry;
+  readonly revision: number;
+}
+
+/** The net effect of a range of revisions on one key. */
+export interface EntryChange {
+  readonly key: string;
+  readonly before: Entry | undefined;
+  readonly after: Entry | undefined;
+  readonly revision: number;
+}
+
+/** Changes are collected in memory up to this size. Beyond it, the caller lists all entries. */
+const MAX_CHANGED_BYTES = 64 * 2 ** 20;
+/** Approximate memory for one change, not counting its key and values. */
+const CHANGE_OVERHEAD_BYTES = 200;
+const PROGRESS_INTERVAL_MS = 50;
+const CHANGES_TIMEOUT_MS = 60_000;
+
+/** Reads past states of the namespace from the metadata store. */
+export class NamespaceHistory {
+  readonly #kv: KvClient;
+  readonly #clock: Clock;
+  readonly #prefix: string;
+
+  /** @param prefix The prefix of all of the file system's keys. */
+  constructor(kv: KvClient, clock: Clock, prefix: string) {
+    this.#kv = kv;
+    this.#clock = clock;
+    this.#prefix = `${prefix}entries/`;
+  }
+
+  /**
+   * Lists all entries at a revision, including those below removed directories that have not been
+   * garbage-collected yet.
+   */
+  async *entriesAt(revision: number): AsyncGenerator<EntryVersion> {
+    try {
+      for await (const found of scan(this.#kv, withPrefix(this.#prefix), { revision })) {
+        const key = utf8(found.key).slice(this.#prefix.length);
+        yield { key, entry: parseEntry(key, found.value), revision: found.modRevision };
+      }
+    } catch (cause) {
+      if (!isCompacted(cause)) throw cause;
+      throw new DfsError(
+        "unavailable",
+        `the metadata store compacted revision ${revision} before the backup had listed the files; retry, or raise the store's keepRevisions`,
+        { cause },
+      );
+    }
+  }
+
+  /**
+   * Returns the changes after revision `since`, up to and including `until`. Returns undefined if
+   * they have been compacted or exceed `MAX_CHANGED_BYTES`.
+   */
+  async changesBetween(since: number, until: number): Promise<EntryChange[] | undefined> {
+    if (since === until) return [];
+    const deadline = new AbortController();
+    const watch: KvWatch & Partial<ExtendedKvWatch> = this.#kv.watch(withPrefix(this.#prefix), {
+      startRevision: since + 1,
+      prevKv: true,
+      progress: true,
+      signal: deadline.signal,
+    });
+    // Usually no entry changed at `until`, so only a progress mark shows that nothing is missing.
+    const deadlineMs = this.#clock.now() + CHANGES_TIMEOUT_MS;
+    const poll = (): void => {
+      if (this.#clock.now() > deadlineMs) {
+        const message = `the metadata store did not report its changes up to revision ${until} within ${CHANGES_TIMEOUT_MS} ms`;
+        return deadline.abort(new DfsError("unavailable", message));
+      }
+      watch.requestProgress?.();
+      timer = this.#clock.setTimer(PROGRESS_INTERVAL_MS, poll);
+    };
+    let timer = this.#clock.setTimer(0, poll);
+    try {
+      return await this.#collect(watch, until);
+    } catch (error) {
+      if (isCompacted(error)) return undefined;
+      throw error;
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  async #collect(watch: KvWatch, until: number): Promise<EntryChange[] | undefined> {
+    const changes = new Map<string, EntryChange>();
+    let bytes = 0;
+    for await (const { events, revision, isFragment } of watch) {
+      for (const { kind, kv, prevKv } of events) {
+        if (kv.modRevision > until) break;
+        const key = utf8(kv.key).slice(this.#prefix.length);
+        const earlier = changes.get(key);
+        changes.set(key, {
+          key,
+          before: earlier ? earlier.before : prevKv && parseEntry(key, prevKv.value),
+          after: kind === "put" ? parseEntry(key, kv.value) : undefined,
+          revision: kv.modRevision,
+        });
+        bytes += CHANGE_OVERHEAD_BYTES + key.length + kv.value.length + (prevKv?.value.length ?? 0);
+      }
+      if (bytes > MAX_CHANGED_BYTES) return undefined;
+      if (revision > until || (revision === until && !isFragment)) return [...changes.values()];
+    }
+    throw new DfsError("unavailable", `the watch of the metadata ended before revision ${until}`);
+  }
+}
+
+/** Tracks the directory tree, to distinguish live entries from those below removed directories. */
+export class DirectoryTree {
+  readonly #subdirectories = new Map<string, string[]>();
+
+  add(key: string, { kind, id }: Pick<Entry, "kind" | "id">): void {
+    if (kind !== "folder") return;
+    const { parentId } = parseKey(key);
+    const siblings = this.#subdirectories.get(parentId);
+    if (siblings) siblings.push(id);
+    else this.#subdirectories.set(parentId, [id]);
+  }
+
+  /** Returns the IDs of the directories that have a path, one array per depth, the root first. */
+  levels(): string[][] {
+    const seen = new Set([ROOT_ID]);
+    const levels: string[][] = [];
+    for (let level = [ROOT_ID]; level.length > 0;) {
+      levels.push(level);
+      level = level.flatMap((id) => this.#subdirectories.get(id) ?? []);
+      for (const id of level) {
+        if (seen.has(id)) throw new DfsError("damaged", `directory ${id} has two parents`);
+        seen.add(id);
+      }
+    }
+    return levels;
+  }
+
+  liveIds(): Set<string> {
+    return new Set(this.levels().flat());
+  }
+}
+
+function isCompacted(error: unknown): boolean {
+  return error instanceof KvError && error.code === "compacted";
+}
