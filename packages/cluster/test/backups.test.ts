@@ -171,7 +171,7 @@ describe("`backup`", () => {
     );
     expect(process.exitCode).toBe(2);
     const early = ["restore", folder, "--port", port, "--at", "2001-01-01"];
-    expect(await run(...early)).toBe("shop: no backup covers the requested moment\n");
+    expect(await run(...early)).toMatch(/^shop: no backup matches the time /);
     expect(await run("create", "s3://shop/backups", "--port", port)).toMatch(
       /^shop: AWS_ACCESS_KEY_ID is not set/,
     );

@@ -64,6 +64,7 @@ export {
 export type { BackupPart } from "./backup/export-backup.ts";
 export { consistentCut, type Cut, type CutOptions, type Revisions } from "./cut/consistent-cut.ts";
 export type { ImportOptions } from "./backup/import-backup.ts";
+export type { StateHashes } from "./backup/live-hash.ts";
 export type { RestoreOptions } from "./client/import-parts.ts";
 export type { KvMachineOptions } from "./machine-options.ts";
 export type { Entry } from "./history/entry.ts";

@@ -133,7 +133,7 @@ export function serveKv(
     cleanups.push(transport.onRequest(protocol, (_from, bytes) => handleMessage(served, bytes)));
     cleanups.push(transport.onStream(protocol, (_from, stream) => watchServer.serve(stream)));
     cleanups.push(transport.onRequest(holdsOf(protocol), (_from, bytes) => gate.handle(bytes)));
-    cleanups.push(serveExports(log, transport, exportsOf(protocol)));
+    cleanups.push(serveExports(log, transport, exportsOf(protocol), clock));
   } catch (error) {
     close();
     throw error;

@@ -1,11 +1,27 @@
 import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { validate } from "../kv-error.ts";
-import type { ArchiveOptions, CreateOptions, FollowOptions, Moment } from "./archive.ts";
+import type { ArchiveOptions, FollowOptions } from "./archive.ts";
+import type { CreateOptions, WriterOptions } from "./archive-writer.ts";
+import type { Position } from "./archived-part.ts";
+import type { Moment } from "./locate-backup.ts";
 import type { Retention } from "./retention.ts";
+import type { VerifyOptions } from "./verify-parts.ts";
 
 /* Validation rules for the options and arguments of `Archive`. */
 
 const NON_NEGATIVE: Rule = is.number({ min: 0, max: Infinity });
+const REVISION: Rule = is.integer({ min: 0 });
+const HISTORY: Rule = {
+  expected: "a history ID of 16 hexadecimal digits",
+  accepts: (id) => typeof id === "string" && /^[0-9a-f]{16}$/.test(id),
+};
+const POSITIONS: Rule = is.arrayOf({
+  expected: "{ history, revision }, with a history ID of 16 hexadecimal digits",
+  accepts: (value) => {
+    const { history, revision } = (value ?? {}) as Partial<Position>;
+    return HISTORY.accepts(history) && REVISION.accepts(revision);
+  },
+});
 
 export const BACKUP_SOURCE: Rule = is.object("a KvClient or a KvStateMachine", ["exportFrom"]);
 export const BACKUP_TARGET: Rule = is.object("a KvClient or a KvStateMachine", ["importFrom"]);
@@ -27,6 +43,16 @@ export const CREATE_RULES: OptionRules<CreateOptions> = {
   onProgress: is.function,
 };
 
+export const WRITER_RULES: OptionRules<WriterOptions> = {
+  consolidateEveryMs: NON_NEGATIVE,
+  onFailure: critical(is.function, ["onError"]),
+};
+
+export const VERIFY_RULES: OptionRules<VerifyOptions> = {
+  onProgress: is.function,
+  positions: critical(POSITIONS),
+};
+
 export const FOLLOW_RULES: OptionRules<FollowOptions> = {
   signal: required(is.abortSignal),
   everyMs: critical(is.number({ min: 0 }), ["intervalMs", "interval"]),
@@ -38,16 +64,18 @@ export const FOLLOW_RULES: OptionRules<FollowOptions> = {
 export const PRUNE_RULES: OptionRules<Retention & { readonly dryRun?: boolean }> = {
   days: required(NON_NEGATIVE),
   daily: critical(NON_NEGATIVE),
+  positions: critical(POSITIONS, ["keep", "retain"]),
   dryRun: critical(is.boolean, ["dry"]),
 };
 
 const MOMENT_RULES: OptionRules<Moment> = {
-  revision: critical(is.integer({ min: 0 }), ["rev"]),
+  revision: critical(REVISION, ["rev"]),
+  history: critical(HISTORY, ["historyId"]),
   timeMs: critical(is.number({ max: Infinity }), ["at", "atMs", "date", "timestamp"]),
 };
 
 /** Keys that look like an attempt to select the moment. */
-const MOMENT_KEY = /^(rev|time(?!out)|at(Ms)?$|date$)/i;
+const MOMENT_KEY = /^(rev|hist|time(?!out)|at(Ms)?$|date$)/i;
 
 /**
  * Validates the options of `restore`. A misspelled key throws, because the newest state would be

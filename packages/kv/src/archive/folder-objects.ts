@@ -1,11 +1,14 @@
+import { open, stat } from "node:fs/promises";
+import { join } from "node:path";
 import {
+  type File,
   type FileSystem,
   FileSystemError,
+  fileSystemError,
   makeDurableDirectory,
   systemFileSystem,
 } from "@quorate/runtime";
-import { is } from "@quorate/runtime/options";
-import { join } from "node:path";
+import { is, type Rule } from "@quorate/runtime/options";
 import { KvError, validate } from "../kv-error.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
 
@@ -15,8 +18,23 @@ const READ_BYTES = 262_144;
 /** The number of files whose size `list` reads concurrently. */
 const LIST_CONCURRENCY = 32;
 
+/** Other names would leave the directory, or would be stored and never listed. */
+const OBJECT_NAME: Rule = {
+  expected: `a file name without a directory that does not end with ${UNFINISHED}`,
+  accepts: (name) =>
+    typeof name === "string" && !/^\.{0,2}$|\/|\.\.\\/.test(name) && !name.endsWith(UNFINISHED),
+};
+
+/** Read access to files. */
+interface FileReader {
+  /** Returns a file's size in bytes, or undefined if the path is a directory. */
+  sizeOf(path: string): Promise<number | undefined>;
+  open(path: string): Promise<Pick<File, "read" | "close">>;
+}
+
 /**
- * Stores objects as files in a directory, which the first `put` creates.
+ * Stores objects as files in a directory, which the first `put` creates. Subdirectories are
+ * ignored. `list` and `get` need only read access.
  *
  * @throws {KvError} `invalid-option`.
  */
@@ -26,58 +44,32 @@ export function folderObjects(
 ): ObjectStore {
   validate.argument("directory", directory, is.nonEmptyString);
   validate.argument("fileSystem", fileSystem, is.object("a FileSystem", ["open", "list"]));
-  const sizeOf = async (name: string): Promise<StoredObject> => {
-    const file = await fileSystem.open(join(directory, name));
-    try {
-      return { name, bytes: await file.size() };
-    } finally {
-      await file.close();
-    }
+  const reader = fileSystem === systemFileSystem ? SYSTEM_READER : readerOf(fileSystem);
+  const pathOf = (name: string): string => {
+    validate.argument("name", name, OBJECT_NAME);
+    return join(directory, name);
   };
   return {
     async list() {
-      const all = await unlessNotFound(fileSystem.list(directory));
-      const names = (all ?? []).filter((name) => !name.endsWith(UNFINISHED)).toSorted();
-      const objects: StoredObject[] = [];
-      for (let at = 0; at < names.length; at += LIST_CONCURRENCY) {
-        const some = names
-          .slice(at, at + LIST_CONCURRENCY)
-          .map((name) => unlessNotFound(sizeOf(name)));
-        objects.push(...(await Promise.all(some)).filter((each) => each !== undefined));
-      }
-      return objects;
+      const names = (await unlessNotFound(fileSystem.list(directory))) ?? [];
+      const finished = names.filter((name) => !name.endsWith(UNFINISHED));
+      return withSizes(reader, directory, finished.toSorted());
     },
     async put(name, chunks) {
+      const path = pathOf(name);
       await makeDurableDirectory(fileSystem, directory);
-      const path = join(directory, name);
-      const unfinished = path + UNFINISHED;
-      await unlessNotFound(fileSystem.remove(unfinished));
-      const file = await fileSystem.open(unfinished, { create: "new" });
-      try {
-        let at = 0;
-        for await (const chunk of chunks) {
-          await file.write(chunk, at);
-          at += chunk.length;
-        }
-        await file.sync();
-      } catch (error) {
-        await file.close();
-        await unlessNotFound(fileSystem.remove(unfinished));
-        throw error;
-      }
-      await file.close();
-      await fileSystem.rename(unfinished, path);
+      await writeAndRename(fileSystem, path, chunks);
       await fileSystem.syncDirectory(directory);
     },
     async *get(name) {
-      const file = await unlessNotFound(fileSystem.open(join(directory, name)));
+      const file = await unlessNotFound(reader.open(pathOf(name)));
       if (!file) throw new KvError("not-found", `object ${name} not found in ${directory}`);
       try {
+        const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
         for (let at = 0; ;) {
-          const chunk = new Uint8Array(READ_BYTES);
-          const bytes = await file.read(chunk, at);
+          const bytes = await file.read(buffer, at);
           if (bytes === 0) return;
-          yield chunk.subarray(0, bytes);
+          yield new Uint8Array(buffer.subarray(0, bytes));
           at += bytes;
         }
       } finally {
@@ -85,8 +77,95 @@ export function folderObjects(
       }
     },
     async remove(name) {
-      await unlessNotFound(fileSystem.remove(join(directory, name)));
+      await unlessNotFound(fileSystem.remove(pathOf(name)));
       await unlessNotFound(fileSystem.syncDirectory(directory));
+    },
+  };
+}
+
+async function withSizes(
+  reader: FileReader,
+  directory: string,
+  names: readonly string[],
+): Promise<StoredObject[]> {
+  const objects: StoredObject[] = [];
+  for (let at = 0; at < names.length; at += LIST_CONCURRENCY) {
+    const batch = names.slice(at, at + LIST_CONCURRENCY).map(async (name) => {
+      const bytes = await unlessNotFound(reader.sizeOf(join(directory, name)));
+      return bytes === undefined ? [] : [{ name, bytes }];
+    });
+    objects.push(...(await Promise.all(batch)).flat());
+  }
+  return objects;
+}
+
+/**
+ * Writes a temporary file, and renames it once it is durable. Removing the temporary file loses
+ * nothing: its suffix shows that it was never renamed, so no `put` has resolved for it.
+ */
+async function writeAndRename(
+  fileSystem: FileSystem,
+  path: string,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const unfinished = path + UNFINISHED;
+  await unlessNotFound(fileSystem.remove(unfinished));
+  const file = await fileSystem.open(unfinished, { create: "new" });
+  try {
+    let at = 0;
+    for await (const chunk of chunks) {
+      await file.write(chunk, at);
+      at += chunk.length;
+    }
+    await file.sync();
+  } catch (error) {
+    await file.close();
+    await unlessNotFound(fileSystem.remove(unfinished));
+    throw error;
+  }
+  await file.close();
+  await fileSystem.rename(unfinished, path);
+}
+
+/** Calls `node:fs` directly, because `FileSystem.open` needs write access. */
+const SYSTEM_READER: FileReader = {
+  async sizeOf(path) {
+    const stats = await stat(path).catch(rethrowAs("stat", path));
+    return stats.isFile() ? stats.size : undefined;
+  },
+  async open(path) {
+    const handle = await open(path, "r").catch(rethrowAs("open", path));
+    return {
+      read: async (into, at) =>
+        (await handle.read(into, 0, into.length, at).catch(rethrowAs("read", path))).bytesRead,
+      close: () => handle.close(),
+    };
+  },
+};
+
+function rethrowAs(operation: string, path: string): (error: unknown) => never {
+  return (error) => {
+    throw fileSystemError(operation, path, error);
+  };
+}
+
+function readerOf(fileSystem: FileSystem): FileReader {
+  return {
+    open: (path) => fileSystem.open(path),
+    async sizeOf(path) {
+      let file: File;
+      try {
+        file = await fileSystem.open(path);
+      } catch (error) {
+        // `FileSystem` has no `stat`, but only a directory can be listed.
+        if (await fileSystem.list(path).catch(() => undefined)) return undefined;
+        throw error;
+      }
+      try {
+        return await file.size();
+      } finally {
+        await file.close();
+      }
     },
   };
 }

@@ -22,20 +22,29 @@
  */
 export {
   Archive,
+  type ArchiveDependencies,
   type ArchiveOptions,
-  type BackupKind,
-  type BackupSource,
   type BackupTarget,
-  type CreatedBackup,
-  type CreateOptions,
   type FollowOptions,
-  type Moment,
   storesIn,
 } from "./archive.ts";
-export type { ArchivedPart } from "./archived-part.ts";
+export type {
+  AddedBackup,
+  ArchiveWriter,
+  BackupKind,
+  BackupSource,
+  CreatedBackup,
+  CreateOptions,
+  WriterOptions,
+} from "./archive-writer.ts";
+export type { ArchivedPart, Position } from "./archived-part.ts";
+export type { Fault } from "./check-part.ts";
 export { folderObjects } from "./folder-objects.ts";
+export type { LocatedBackup, Moment } from "./locate-backup.ts";
 export type { ObjectStore, StoredObject } from "./object-store.ts";
+export { type LocationOptions, objectsAt } from "./objects-at.ts";
+export type { RestoreReport } from "./read-chain.ts";
+export type { Retention } from "./retention.ts";
 export { type S3Dependencies, s3Objects, type S3Options } from "./s3-objects.ts";
 export type { S3Credentials } from "./s3-signature.ts";
-export type { Retention } from "./retention.ts";
-export type { Fault } from "./verify-parts.ts";
+export type { PositionFault, VerifyOptions } from "./verify-parts.ts";

@@ -34,7 +34,8 @@ interface S3Request {
 
 export interface BucketOptions {
   readonly bucket: string;
-  readonly endpoint: URL;
+  /** The URL of the bucket's root, which ends with a slash. */
+  readonly url: URL;
   readonly region: string;
   readonly credentials: () => Promise<S3Credentials>;
   readonly timeoutMs: number;
@@ -87,14 +88,11 @@ export class S3Bucket {
   }
 
   #send(request: S3Request, credentials: S3Credentials): Promise<IncomingMessage> {
-    const { bucket, endpoint, region, timeoutMs } = this.#options;
+    const { url: root, region, timeoutMs } = this.#options;
     const { method, key, query = {}, body = EMPTY_PAYLOAD } = request;
-    const path = [
-      endpoint.pathname.replace(/\/$/, ""),
-      bucket,
-      ...key.split("/").map(percentEncoded),
-    ];
-    const url = new URL(`${path.join("/")}?${queryString(query)}`, endpoint);
+    // Concatenated, because a relative URL that starts with two slashes would name another host.
+    const path = key.split("/").map(percentEncoded).join("/");
+    const url = new URL(`${root.href}${path}?${queryString(query)}`);
     const headers = signedHeaders(
       {
         method,

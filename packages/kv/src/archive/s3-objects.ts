@@ -9,6 +9,7 @@ import {
   secret,
 } from "@quorate/runtime/options";
 import { KvError, validate } from "../kv-error.ts";
+import { awsCredentials } from "./aws-credentials.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
 import { element, notS3 } from "./s3-response.ts";
 import { S3Bucket } from "./s3-bucket.ts";
@@ -18,6 +19,12 @@ import { upload } from "./s3-upload.ts";
 /** Maximum size of an object key in UTF-8, including the prefix. */
 const MAX_KEY_BYTES = 1_024;
 
+/** The endpoints of Alibaba Cloud OSS and Tencent Cloud COS, which reject path-style requests. */
+const VIRTUAL_HOSTED_ONLY = /^(?:(?:s3\.)?oss-[\w-]+\.aliyuncs|cos\.[\w-]+\.myqcloud)\.com$/;
+
+export const S3_ADDRESSING: Rule = is.oneOf("path", "virtual-hosted");
+
+/** Options for `s3Objects`. */
 export interface S3Options {
   /** The name of an existing bucket. */
   readonly bucket: string;
@@ -25,13 +32,23 @@ export interface S3Options {
   readonly prefix?: string;
   /** The server's URL: `https://s3.eu-central-1.amazonaws.com`, or any S3-compatible server. */
   readonly endpoint: string;
+  /**
+   * The URL style: `path` is `https://ENDPOINT/BUCKET/KEY`, and `virtual-hosted` is
+   * `https://BUCKET.ENDPOINT/KEY`.
+   *
+   * @default "virtual-hosted" for Alibaba Cloud OSS and Tencent Cloud COS, otherwise "path"
+   */
+  readonly addressing?: "path" | "virtual-hosted" | undefined;
   /** The bucket's region, as the server names it. */
   readonly region: string;
   /**
    * The credentials, or a function that is called for each request so that they can be rotated. If
    * the function throws, the call rejects with that error.
+   *
+   * @default the environment, profile or role, through `@aws-sdk/credential-provider-node`, which
+   *   you must install
    */
-  readonly credentials: S3Credentials | (() => Promise<S3Credentials>);
+  readonly credentials?: S3Credentials | (() => Promise<S3Credentials>) | undefined;
   /**
    * A request is aborted and retried if its connection is idle for this long, in ms.
    *
@@ -56,8 +73,14 @@ const RULES: OptionRules<S3Options> = {
       accepts: isEndpoint,
     }),
   ),
+  addressing: critical(S3_ADDRESSING, ["forcePathStyle", "pathStyle", "addressingStyle"]),
   region: required(is.nonEmptyString),
-  credentials: required(secret(is.either(is.object(), is.function))),
+  // With a misspelled key, requests would silently be signed with the machine's own identity.
+  credentials: critical(secret(is.either(is.object(), is.function)), [
+    "accessKeyId",
+    "secretAccessKey",
+    "auth",
+  ]),
   timeoutMs: is.positiveNumber,
 };
 const CREDENTIAL: Rule = secret({
@@ -65,10 +88,11 @@ const CREDENTIAL: Rule = secret({
   accepts: (value: unknown) => typeof value === "string" && /^[!-~]+$/.test(value),
 });
 
+/** Optional dependencies of `s3Objects`. */
 export interface S3Dependencies {
-  /** Its `wallTime` is the timestamp of each signature. @default systemClock */
+  /** Provides the timestamp of each signature, and the retry timers. @default systemClock */
   readonly clock?: Clock;
-  /** @default systemRandom */
+  /** Randomizes the delays between retries. @default systemRandom */
   readonly random?: Random;
 }
 
@@ -86,12 +110,12 @@ export function s3Objects(
   { clock = systemClock, random = systemRandom }: S3Dependencies = {},
 ): ObjectStore {
   const checked = validate.options("s3Objects", options, RULES);
-  const { prefix = "", region, credentials, timeoutMs = 60_000 } = checked;
+  const { prefix = "", region, credentials = awsCredentials(region), timeoutMs = 60_000 } = checked;
   const bucket = new S3Bucket(
     {
       bucket: checked.bucket,
       region,
-      endpoint: new URL(checked.endpoint),
+      url: bucketUrl(checked),
       credentials: async () =>
         validCredentials(typeof credentials === "function" ? await credentials() : credentials),
       timeoutMs,
@@ -112,6 +136,26 @@ export function s3Objects(
   };
 }
 
+/** Returns the URL of the bucket's root, which ends with a slash. */
+export function bucketUrl(options: Pick<S3Options, "bucket" | "endpoint" | "addressing">): URL {
+  const url = new URL(options.endpoint);
+  const usual = VIRTUAL_HOSTED_ONLY.test(url.hostname) ? "virtual-hosted" : "path";
+  const { bucket, addressing = usual } = options;
+  const root = url.pathname.replace(/\/$/, "");
+  if (addressing === "path") {
+    url.pathname = `${root}/${bucket}/`;
+    return url;
+  }
+  const hostname = `${bucket}.${url.hostname}`;
+  url.hostname = hostname;
+  url.pathname = `${root}/`;
+  // The setter ignores an invalid host name, and converts uppercase letters.
+  if (url.hostname === hostname) return url;
+  const requirement = "a lowercase bucket name and an endpoint that is not an IP address";
+  const message = `virtual-hosted addressing needs ${requirement}; got ${hostname}`;
+  throw new KvError("invalid-option", message);
+}
+
 async function list(bucket: S3Bucket, prefix: string): Promise<readonly StoredObject[]> {
   const objects: StoredObject[] = [];
   const query = { "encoding-type": "url", "list-type": "2", prefix };
@@ -127,12 +171,9 @@ async function list(bucket: S3Bucket, prefix: string): Promise<readonly StoredOb
     if (isTruncated === undefined) throw notS3("did not return an object listing");
     const isEncoded = element(text, "EncodingType") === "url";
     for (const [contents] of text.matchAll(/<Contents>.*?<\/Contents>/gs)) {
-      const key = element(contents, "Key")!;
-      // URL-encoded listings represent a space as a plus sign.
-      const object = isEncoded ? decodeURIComponent(key.replaceAll("+", " ")) : key;
+      const object = parseListEntry(contents, prefix, isEncoded);
       // Other tools create an object named like the prefix as a directory marker.
-      if (object === prefix) continue;
-      objects.push({ name: object.slice(prefix.length), bytes: Number(element(contents, "Size")) });
+      if (object.name !== "") objects.push(object);
     }
     const next = isTruncated === "true" ? element(text, "NextContinuationToken") : undefined;
     if (isTruncated === "true" && (next === undefined || next === token)) {
@@ -141,6 +182,21 @@ async function list(bucket: S3Bucket, prefix: string): Promise<readonly StoredOb
     token = next;
   } while (token !== undefined);
   return objects.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function parseListEntry(xml: string, prefix: string, isEncoded: boolean): StoredObject {
+  let key = element(xml, "Key");
+  try {
+    // URL-encoded listings represent a space as a plus sign.
+    if (isEncoded) key &&= decodeURIComponent(key.replaceAll("+", " "));
+  } catch {
+    throw notS3("listed an object whose name is not URL-encoded");
+  }
+  const bytes = Number(element(xml, "Size"));
+  if (!key?.startsWith(prefix) || !Number.isSafeInteger(bytes)) {
+    throw notS3("listed an object without a size, or outside the requested prefix");
+  }
+  return { name: key.slice(prefix.length), bytes };
 }
 
 /** Downloads an object, and resumes after a broken connection if the object is unchanged. */

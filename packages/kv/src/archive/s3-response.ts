@@ -19,6 +19,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
 ]);
 
 const OTHER_REGION = "Set `region` and `endpoint` to those of the bucket";
+const VIRTUAL_HOSTED = 'Set `addressing` or QUORATE_S3_ADDRESSING to "virtual-hosted"';
 const NEW_CREDENTIALS = "The credentials are no longer valid; pass a function that renews them";
 const MISSING_PERMISSIONS =
   "Grant the key permission to list the bucket and to get, put and delete its objects";
@@ -32,9 +33,11 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ["InvalidAccessKeyId", "Check that `accessKeyId` is correct and belongs to this server"],
   ["InvalidToken", NEW_CREDENTIALS],
   ["NoSuchBucket", "Create the bucket first, or check `bucket` and `endpoint`"],
+  ["PathStyleDomainForbidden", VIRTUAL_HOSTED],
   ["PermanentRedirect", OTHER_REGION],
   ["PreconditionFailed", "The object was replaced during the download; read it again"],
   ["RequestTimeTooSkewed", "Set the clock of this machine"],
+  ["SecondLevelDomainForbidden", VIRTUAL_HOSTED],
   ["SignatureDoesNotMatch", "Check `secretAccessKey`"],
   ["TemporaryRedirect", OTHER_REGION],
 ]);

@@ -1,74 +1,89 @@
-import { FileSystemError } from "@quorate/runtime";
-import { PartReader } from "../backup/part-reader.ts";
-import { readEntry } from "../codec/decode-result.ts";
 import { KvError } from "../kv-error.ts";
-import { type ArchivedPart, beginOf, endOf } from "./archived-part.ts";
+import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
+import { Chains, endOf, startOf } from "./chains.ts";
+import { checkPart, type Fault, firstRevisionOf } from "./check-part.ts";
 import type { ObjectStore } from "./object-store.ts";
 
-/** A problem that `Archive.verify` found in a part. */
-export interface Fault {
-  readonly part: ArchivedPart;
-  /** `corrupt`, `truncated`, `unsupported-version`, `not-found`, or `wrong-part`. */
+/** A position that `Archive.verify` was given and that cannot be restored. */
+export interface PositionFault {
+  readonly position: Position;
+  /** `not-found`: no chain of intact parts covers the position. */
   readonly error: KvError;
 }
 
-export async function faultsOf(
-  parts: readonly ArchivedPart[],
+/** Options for `Archive.verify`. */
+export interface VerifyOptions {
+  /** Called after each part with the bytes read so far and the total. */
+  readonly onProgress?: ((bytes: number, all: number) => void) | undefined;
+  /** Positions that must be restorable. This also detects that the newest parts are missing. */
+  readonly positions?: readonly Position[] | undefined;
+}
+
+/** Reads every part once, and returns the faults of parts followed by those of positions. */
+export async function verifyParts(
   objects: ObjectStore,
-  onProgress: (bytes: number, all: number) => void = () => {},
-): Promise<readonly Fault[]> {
+  parts: readonly ArchivedPart[],
+  { onProgress, positions = [] }: VerifyOptions,
+): Promise<readonly (Fault | PositionFault)[]> {
+  const faults = faultsInNames(parts);
+  const intact: ArchivedPart[] = [];
+  const totalBytes = parts.reduce((sum, { bytes }) => sum + bytes, 0);
+  let readBytes = 0;
+  for (const part of parts) {
+    const fault = await checkPart(objects, part);
+    if (fault) faults.push(fault);
+    else intact.push(part);
+    readBytes += part.bytes;
+    onProgress?.(readBytes, totalBytes);
+  }
+  faults.sort((a, b) => a.part.madeAtMs - b.part.madeAtMs);
+  return [...faults, ...(await faultsInPositions(objects, intact, positions))];
+}
+
+/** Finds the parts that have no predecessor, and those that duplicate another. */
+function faultsInNames(parts: readonly ArchivedPart[]): Fault[] {
   const faults: Fault[] = [];
   const ends = new Set(parts.map(endOf));
-  const seen = new Map<string, ArchivedPart>();
-  const all = parts.reduce((sum, { bytes }) => sum + bytes, 0);
-  let before = 0;
+  const bySpan = new Map<string, ArchivedPart>();
+  let chains: Chains | undefined;
   for (const part of parts) {
-    if (part.after !== undefined) {
-      if (!ends.has(beginOf(part))) faults.push({ part, error: missingBefore(part, parts) });
-      const same = `${beginOf(part)} ${endOf(part)}`;
-      const other = seen.get(same);
-      if (other) faults.push({ part, error: wrongPart(`the part duplicates ${other.name}`) });
-      seen.set(same, part);
+    if (isFull(part)) continue;
+    if (!ends.has(startOf(part))) {
+      chains ??= new Chains(parts);
+      faults.push({ part, error: chains.gapBefore(part) });
     }
-    try {
-      await checkPart(part, objects.get(part.name));
-    } catch (error) {
-      const isCorrupt = error instanceof FileSystemError && error.code === "damaged";
-      const fault = isCorrupt ? new KvError("corrupt", error.message, { cause: error }) : error;
-      if (!(fault instanceof KvError) || fault.code === "unavailable") throw error;
-      faults.push({ part, error: fault });
+    const span = `${startOf(part)} ${part.revision} ${part.mark}`;
+    const original = bySpan.get(span);
+    if (original) {
+      const error = new KvError("wrong-part", `the part duplicates ${original.name}`);
+      faults.push({ part, error });
     }
-    before += part.bytes;
-    onProgress(before, all);
+    bySpan.set(span, part);
   }
   return faults;
 }
 
-async function checkPart(part: ArchivedPart, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  const reader = new PartReader(chunks);
-  try {
-    const { fromRevision, revision } = await reader.open();
-    for await (const { payload } of reader.versions()) {
-      while (payload.remaining > 0) reader.count(readEntry(payload));
-    }
-    const isNamed = fromRevision === part.fromRevision && revision === part.revision;
-    if (isNamed && reader.mark === part.mark) return;
-    throw wrongPart(
-      `the part does not match its name: it has revisions ${fromRevision} to ${revision}`,
-    );
-  } finally {
-    await reader.close();
+async function faultsInPositions(
+  objects: ObjectStore,
+  intact: readonly ArchivedPart[],
+  positions: readonly Position[],
+): Promise<PositionFault[]> {
+  if (positions.length === 0) return [];
+  const chains = new Chains(intact);
+  const covering = chains.covering(positions);
+  const firstRevisions = new Map<ArchivedPart, number | undefined>();
+  const isRestorable = async (part: ArchivedPart, revision: number): Promise<boolean> => {
+    if (!isFull(part) || revision === part.revision) return !!chains.lastFor(part, revision);
+    if (!firstRevisions.has(part)) firstRevisions.set(part, await firstRevisionOf(objects, part));
+    return (firstRevisions.get(part) ?? Infinity) <= revision;
+  };
+  const faults: PositionFault[] = [];
+  for (const [index, position] of positions.entries()) {
+    const { history, revision } = position;
+    const part = covering[index];
+    if (part && (await isRestorable(part, revision))) continue;
+    const message = `no chain of intact parts covers revision ${revision} of history ${history}`;
+    faults.push({ position, error: new KvError("not-found", message) });
   }
-}
-
-/** Creates the error for a part whose predecessor is missing. */
-export function missingBefore(part: ArchivedPart, parts: readonly ArchivedPart[]): KvError {
-  const last = part.fromRevision - 1;
-  const ended = parts.filter(({ revision }) => revision < last).map(({ revision }) => revision);
-  const first = Math.max(-1, ...ended) + 1;
-  return wrongPart(`an earlier part is missing: revisions ${first} to ${last}`);
-}
-
-function wrongPart(why: string): KvError {
-  return new KvError("wrong-part", why);
+  return faults;
 }

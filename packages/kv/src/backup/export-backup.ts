@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { is } from "@quorate/runtime/options";
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { writeKeyValue } from "../codec/encode-result.ts";
@@ -10,6 +11,7 @@ import { StateHash } from "../store/state-hash.ts";
 import type { Standing, Store } from "../store/store.ts";
 import { block, many } from "../store/write-blocks.ts";
 import { BACKUP_MAGIC, BACKUP_VERSION } from "./backup-format.ts";
+import { type StateHashes, stateHashesOf } from "./live-hash.ts";
 
 /** One part of a backup, in chunks of about 128 KiB. Iterate it once, to its end. */
 export interface BackupPart extends AsyncIterable<Uint8Array> {
@@ -27,15 +29,27 @@ export interface BackupPart extends AsyncIterable<Uint8Array> {
    * was compacted.
    */
   readonly after: string | undefined;
+  /**
+   * Returns hashes of all keys before and after the part. An archive compares them to tell apart
+   * stores whose last writes are equal. Absent if the node runs an earlier version.
+   *
+   * @param pause Awaited between slices of the computation. By default, it yields to the event loop.
+   */
+  readonly stateHashes?: (pause?: () => Promise<void>) => Promise<StateHashes>;
 }
 
-interface Moment {
+/** The state of the store when the export was requested. */
+interface CapturedState {
   readonly view: StoreView;
   readonly leases: readonly Lease[];
   readonly standing: Standing;
 }
 
-/** @throws {KvError} `invalid-option`, `compacted`, `future-revision`. */
+/**
+ * Captures the store immediately, and returns its changes from `fromRevision` onward.
+ *
+ * @throws {KvError} `invalid-option`, `compacted`, `future-revision`.
+ */
 export function exportBackup(store: Store, fromRevision: number): BackupPart {
   validate.argument("revision", fromRevision, is.integer({ min: 0 }));
   const { revision, compactRevision } = store;
@@ -49,20 +63,30 @@ export function exportBackup(store: Store, fromRevision: number): BackupPart {
       `cannot export from revision ${fromRevision}: the store is at revision ${revision}`,
     );
   }
-  const moment = {
+  const captured = {
     view: store.engine.view(),
     leases: store.leases.all(),
     standing: store.standing,
   };
-  const chunks = blocks(moment, fromRevision);
+  const chunks = blocks(captured, fromRevision);
+  const keys = store.reads.size;
   return {
     fromRevision,
     revision,
     aboutBytes: fromRevision === 0 ? store.bytes : 0,
     mark: markOf(store, revision),
     after: fromRevision > compactRevision + 1 ? markOf(store, fromRevision - 1) : undefined,
+    stateHashes: (pause = () => setImmediate()) =>
+      stateHashesOf(store, { fromRevision, revision, keys }, pause),
     [Symbol.asyncIterator]: () => chunks,
   };
+}
+
+/** Releases a part that will not be read. The node holds its resources until then. */
+export async function discard(part: BackupPart): Promise<void> {
+  const chunks = part[Symbol.asyncIterator]();
+  await chunks.next();
+  await chunks.return?.();
 }
 
 function markOf(store: Store, revision: number): string {
@@ -74,8 +98,8 @@ function markOf(store: Store, revision: number): string {
   return hash.digest([revision]);
 }
 
-async function* blocks(moment: Moment, fromRevision: number): AsyncGenerator<Uint8Array> {
-  const { view, leases, standing } = moment;
+async function* blocks(captured: CapturedState, fromRevision: number): AsyncGenerator<Uint8Array> {
+  const { view, leases, standing } = captured;
   const writer = new ByteWriter(MAX_BLOCK_BYTES, "result-too-large");
   const hash = new StateHash();
   let versions = 0;

@@ -3,11 +3,15 @@ import { ByteWriter } from "../codec/byte-writer.ts";
 import { CODEC_VERSION } from "../codec/wire-numbers.ts";
 import { COMMAND_ERROR_CODES, type CommandErrorCode } from "../kv-error.ts";
 import type { BackupPart } from "./export-backup.ts";
+import type { StateHashes } from "./live-hash.ts";
 
 /**
  * A client's request for a backup part. Each export uses its own stream: the client sends this
- * request, the node sends an `ExportAnswer`, and the part follows in frames, the last of which is
+ * request, the node sends an `ExportResponse`, and the part follows in frames, the last of which is
  * empty.
+ *
+ * On the protocol `withHashes`, the node first sends any number of `hashing` responses to show
+ * progress, and a `hashes` response before the `part` response.
  */
 export interface ExportRequest {
   readonly fromRevision: number;
@@ -15,8 +19,10 @@ export interface ExportRequest {
 }
 
 /** The node's response: the metadata of the part that follows, or the reason why none does. */
-export type ExportAnswer =
-  | ({ readonly kind: "part" } & Omit<BackupPart, typeof Symbol.asyncIterator>)
+export type ExportResponse =
+  | ({ readonly kind: "part" } & Omit<BackupPart, typeof Symbol.asyncIterator | "stateHashes">)
+  | { readonly kind: "hashing" }
+  | ({ readonly kind: "hashes" } & StateHashes)
   /** This node cannot serve a linearizable read now. Another node may. */
   | { readonly kind: "unreadable" }
   | {
@@ -25,9 +31,15 @@ export type ExportAnswer =
       readonly compactRevision: number;
     };
 
-const ANSWER_KINDS = ["part", "unreadable", "refused"] as const;
+/** The positions are sent, so add new kinds at the end. */
+const RESPONSE_KINDS = ["part", "unreadable", "refused", "hashing", "hashes"] as const;
 const MAX_BYTES = 4_096;
 const writer = new ByteWriter(MAX_BYTES, "request-too-large");
+
+/** Returns the name of the export protocol with state hashes, which older nodes do not serve. */
+export function withHashes(protocol: string): string {
+  return `${protocol}2`;
+}
 
 export function encodeExportRequest({ fromRevision, timeoutMs }: ExportRequest): Uint8Array {
   return writer.message(() => {
@@ -45,46 +57,55 @@ export function decodeExportRequest(bytes: Uint8Array): ExportRequest {
   return request;
 }
 
-export function encodeExportAnswer(answer: ExportAnswer): Uint8Array {
+export function encodeExportResponse(response: ExportResponse): Uint8Array {
   return writer.message(() => {
     writer.byte(CODEC_VERSION);
-    writer.byte(ANSWER_KINDS.indexOf(answer.kind));
-    if (answer.kind === "part") {
-      writer.varint(answer.fromRevision);
-      writer.varint(answer.revision);
-      writer.varint(answer.aboutBytes);
-      writer.byteString(answer.mark);
-      writer.byteString(answer.after ?? "");
-    } else if (answer.kind === "refused") {
-      writer.byte(COMMAND_ERROR_CODES.indexOf(answer.code));
-      writer.varint(answer.compactRevision);
+    writer.byte(RESPONSE_KINDS.indexOf(response.kind));
+    if (response.kind === "part") {
+      writer.varint(response.fromRevision);
+      writer.varint(response.revision);
+      writer.varint(response.aboutBytes);
+      writer.byteString(response.mark);
+      writer.byteString(response.after ?? "");
+    } else if (response.kind === "hashes") {
+      writer.byteString(response.start ?? "");
+      writer.byteString(response.end ?? "");
+    } else if (response.kind === "refused") {
+      writer.byte(COMMAND_ERROR_CODES.indexOf(response.code));
+      writer.varint(response.compactRevision);
     }
   });
 }
 
 /** @throws {KvError} `malformed`, `unsupported-version`. */
-export function decodeExportAnswer(bytes: Uint8Array): ExportAnswer {
+export function decodeExportResponse(bytes: Uint8Array): ExportResponse {
   const reader = versionedReader(bytes);
-  const answer = readAnswer(reader);
+  const response = readResponse(reader);
   reader.end();
-  return answer;
+  return response;
 }
 
-function readAnswer(reader: ByteReader): ExportAnswer {
-  const kind = reader.oneOf(ANSWER_KINDS);
+function readResponse(reader: ByteReader): ExportResponse {
+  const kind = reader.oneOf(RESPONSE_KINDS);
   switch (kind) {
     case "part": {
       const fromRevision = reader.varint();
       const revision = reader.varint();
       const aboutBytes = reader.varint();
       const mark = reader.byteString();
-      const after = reader.byteString();
-      const part = { fromRevision, revision, aboutBytes, mark };
-      return { kind, ...part, after: after === "" ? undefined : after };
+      return { kind, fromRevision, revision, aboutBytes, mark, after: optionalHash(reader) };
     }
+    case "hashes":
+      return { kind, start: optionalHash(reader), end: optionalHash(reader) };
+    case "hashing":
     case "unreadable":
       return { kind };
     case "refused":
       return { kind, code: reader.oneOf(COMMAND_ERROR_CODES), compactRevision: reader.varint() };
   }
+}
+
+function optionalHash(reader: ByteReader): string | undefined {
+  const hash = reader.byteString();
+  return hash === "" ? undefined : hash;
 }

@@ -41,40 +41,68 @@ export async function importBackup(
   validate.argument("parts", parts, PARTS);
   validate.argument("revision", revision, is.integer({ min: 0 }));
   validate.argument("keepsPast", keepsPast, is.boolean);
-  const readers = parts.map((part) => new PartReader(part));
+  const readers = new PartReaders(parts);
   try {
     return await buildStore(engine, readers, options);
   } catch (error) {
     if (error instanceof KvError && error.code === "malformed") {
-      throw new KvError("corrupt", `the backup is damaged: ${error.message}`);
+      throw new KvError("corrupt", `the backup is corrupt: ${error.message}`);
     }
     throw error;
   } finally {
-    await Promise.all(readers.map((reader) => reader.close()));
+    await readers.closeAll();
+  }
+}
+
+/** Opens parts on demand, so that a chain of any length has only a few readers in memory. */
+class PartReaders {
+  readonly #parts: readonly AsyncIterable<Uint8Array>[];
+  readonly #open = new Map<number, PartReader>();
+
+  constructor(parts: readonly AsyncIterable<Uint8Array>[]) {
+    this.#parts = parts;
+  }
+
+  get count(): number {
+    return this.#parts.length;
+  }
+
+  async open(index: number): Promise<PartReader> {
+    const chunks = this.#parts[index];
+    if (!chunks) throw new KvError("wrong-part", "a restore needs at least a full part");
+    const reader = this.#open.get(index) ?? new PartReader(chunks);
+    this.#open.set(index, reader);
+    await reader.open();
+    return reader;
+  }
+
+  async close(index: number): Promise<void> {
+    await this.#open.get(index)?.close();
+    this.#open.delete(index);
+  }
+
+  async closeAll(): Promise<void> {
+    await Promise.all([...this.#open.keys()].map((index) => this.close(index)));
   }
 }
 
 async function buildStore(
   engine: StoreEngine,
-  readers: readonly PartReader[],
+  readers: PartReaders,
   { revision: wanted, keepsPast = true }: ImportOptions,
 ): Promise<Store> {
-  const [first] = readers;
-  if (!first) throw new KvError("wrong-part", "a restore needs at least a full part");
-  const { compactRevision, sweptRevision } = await first.open();
-  const used = [...readers];
+  const { compactRevision, sweptRevision } = (await readers.open(0)).header;
   // Open the last required parts now, because their leases must be granted before any key.
-  let { revision: after, fromRevision } = await used.at(-1)!.open();
-  const revision = wanted ?? after;
-  requireWithin(revision, Math.max(1, compactRevision), after);
-  while (fromRevision > revision && used.length > 1 && revision < after) {
-    await used.pop()!.close();
-    ({ revision: after, fromRevision } = await used.at(-1)!.open());
+  let lastIndex = readers.count - 1;
+  let last = await readers.open(lastIndex);
+  const revision = wanted ?? last.header.revision;
+  requireWithin(revision, Math.max(1, compactRevision), last.header.revision);
+  while (lastIndex > 0 && last.header.fromRevision > revision && revision < last.header.revision) {
+    await readers.close(lastIndex--);
+    last = await readers.open(lastIndex);
   }
-  const last = used.at(-1)!;
-  const isCut = revision < after;
-  const before = isCut ? used.at(-2) : undefined;
-  await before?.open();
+  const isCut = revision < last.header.revision;
+  const before = isCut && lastIndex > 0 ? await readers.open(lastIndex - 1) : undefined;
   const standing = {
     revision,
     compactRevision,
@@ -86,8 +114,8 @@ async function buildStore(
   const leases = isCut ? leasesWithin(last, before) : { certain: last.leases, possible: [] };
   for (const lease of [...leases.certain, ...leases.possible]) store.grant(lease);
   let next = 0;
-  for (const reader of used) {
-    await reader.open();
+  for (let index = 0; index <= lastIndex; index++) {
+    const reader = await readers.open(index);
     requireNext(reader, next);
     next = reader.header.revision + 1;
     for await (const { kind, payload } of reader.versions()) {
@@ -95,7 +123,7 @@ async function buildStore(
         while (payload.remaining > 0) loadEntry(store, reader, kind, readEntry(payload), isCut);
       });
     }
-    await reader.close();
+    await readers.close(index);
     if (!keepsPast) store.forgetBefore(Math.min(revision, next - 1));
   }
   const isIdle = ({ id }: Lease): boolean => store.leases.keysOf(id).length === 0;

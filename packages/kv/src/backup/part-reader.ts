@@ -118,5 +118,5 @@ function readHeader(payload: ByteReader): PartHeader {
 }
 
 function corrupt(why: string): KvError {
-  return new KvError("corrupt", `the backup is damaged: ${why}`);
+  return new KvError("corrupt", `the backup is corrupt: ${why}`);
 }

@@ -1,35 +1,47 @@
 import { type ReplicatedLog, ReplicationError } from "@quorate/replication";
+import { type Clock, pause } from "@quorate/runtime";
 import type { Transport, TransportStream, Unsubscribe } from "@quorate/transport";
 import { commandErrorCode, KvError } from "../kv-error.ts";
 import type { KvStateMachine } from "../kv-state-machine.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
+import type { BackupPart } from "./export-backup.ts";
 import {
   decodeExportRequest,
-  encodeExportAnswer,
-  type ExportAnswer,
+  encodeExportResponse,
   type ExportRequest,
+  type ExportResponse,
+  withHashes,
 } from "./export-codec.ts";
-import type { BackupPart } from "./export-backup.ts";
+
+type Rejection = Extract<ExportResponse, { readonly kind: "unreadable" | "refused" }>;
 
 /** Serves backup parts to clients. Any node can serve them. */
 export function serveExports(
   log: ReplicatedLog<KvStateMachine>,
   transport: Transport,
   protocol: string,
+  clock: Clock,
 ): Unsubscribe {
-  return transport.onStream(protocol, async (_from, stream) => {
-    for await (const frame of readFrames(stream)) {
-      await send(stream, await partOf(log, decodeExportRequest(frame)));
-      return stream.end();
-    }
-  });
+  const serve = (name: string, sendsHashes: boolean): Unsubscribe =>
+    transport.onStream(name, async (_from, stream) => {
+      for await (const frame of readFrames(stream)) {
+        const part = await exportPart(log, decodeExportRequest(frame));
+        if ("kind" in part) await writeFrame(stream, encodeExportResponse(part));
+        else await sendPart(stream, part, sendsHashes, clock);
+        return stream.end();
+      }
+    });
+  const subscriptions = [serve(protocol, false), serve(withHashes(protocol), true)];
+  return () => {
+    for (const unsubscribe of subscriptions) unsubscribe();
+  };
 }
 
 /** Exports through a linearizable read, so that the part includes every acknowledged write. */
-async function partOf(
+async function exportPart(
   log: ReplicatedLog<KvStateMachine>,
   { fromRevision, timeoutMs }: ExportRequest,
-): Promise<BackupPart | Exclude<ExportAnswer, { readonly kind: "part" }>> {
+): Promise<BackupPart | Rejection> {
   try {
     const exported = (): BackupPart => log.machine.exportFrom(fromRevision);
     return (await log.read(exported, { timeoutMs })).value;
@@ -44,22 +56,36 @@ async function partOf(
   }
 }
 
-async function send(
+async function sendPart(
   stream: TransportStream,
-  part: BackupPart | Exclude<ExportAnswer, { readonly kind: "part" }>,
+  part: BackupPart,
+  sendsHashes: boolean,
+  clock: Clock,
 ): Promise<void> {
-  const write = async (message: Uint8Array): Promise<void> => {
-    const frame: Uint8Array[] = [];
-    addFrame(frame, message);
-    await stream.write(Buffer.concat(frame));
-  };
-  if ("kind" in part) return write(encodeExportAnswer(part));
   let hasResponded = false;
   // Leaving the loop releases the part's view of the store, so enter it before anything can fail.
   for await (const chunk of part) {
-    if (!hasResponded) await write(encodeExportAnswer({ kind: "part", ...part }));
+    if (!hasResponded) {
+      if (sendsHashes) await sendHashes(stream, part, clock);
+      await writeFrame(stream, encodeExportResponse({ kind: "part", ...part }));
+    }
     hasResponded = true;
-    await write(chunk);
+    await writeFrame(stream, chunk);
   }
-  await write(new Uint8Array(0));
+  await writeFrame(stream, new Uint8Array(0));
+}
+
+async function sendHashes(stream: TransportStream, part: BackupPart, clock: Clock): Promise<void> {
+  const hashes = await part.stateHashes?.(async () => {
+    // This resets the client's timeout, and throws if the client has disconnected.
+    await writeFrame(stream, encodeExportResponse({ kind: "hashing" }));
+    await pause(clock, 1, []);
+  });
+  if (hashes) await writeFrame(stream, encodeExportResponse({ kind: "hashes", ...hashes }));
+}
+
+async function writeFrame(stream: TransportStream, message: Uint8Array): Promise<void> {
+  const frame: Uint8Array[] = [];
+  addFrame(frame, message);
+  await stream.write(Buffer.concat(frame));
 }

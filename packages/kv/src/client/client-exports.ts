@@ -1,7 +1,8 @@
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
-import { decodeExportAnswer, encodeExportRequest } from "../backup/export-codec.ts";
+import { decodeExportResponse, encodeExportRequest, withHashes } from "../backup/export-codec.ts";
+import type { StateHashes } from "../backup/live-hash.ts";
 import { KvError } from "../kv-error.ts";
 import { addFrame, readFrames } from "../protocol/frames.ts";
 import { exportsOf, protocolOf } from "../protocol/store-protocol.ts";
@@ -82,7 +83,12 @@ export class ClientExports {
     try {
       const { signal } = controller;
       const stream = await withTimeout(() =>
-        this.#transport.openStream(node, this.#protocol, { signal }),
+        this.#transport
+          .openStream(node, withHashes(this.#protocol), { signal })
+          .catch((error: unknown) => {
+            if (!(error instanceof TransportError && error.code === "no-handler")) throw error;
+            return this.#transport.openStream(node, this.#protocol, { signal });
+          }),
       );
       const request: Uint8Array[] = [];
       addFrame(request, encodeExportRequest({ fromRevision, timeoutMs }));
@@ -93,9 +99,16 @@ export class ClientExports {
         if (!done) return value;
         throw new TransportError("stream-reset", `${node} ended the stream too early`);
       };
-      const reply = decodeExportAnswer(await next());
-      if (reply.kind === "part")
-        return { ...reply, [Symbol.asyncIterator]: () => chunks(next, release) };
+      let reply = decodeExportResponse(await next());
+      let hashes: StateHashes | undefined;
+      while (reply.kind === "hashing" || reply.kind === "hashes") {
+        if (reply.kind === "hashes") hashes = { start: reply.start, end: reply.end };
+        reply = decodeExportResponse(await next());
+      }
+      if (reply.kind === "part") {
+        const part = { ...reply, [Symbol.asyncIterator]: () => chunks(next, release) };
+        return hashes ? { ...part, stateHashes: () => Promise.resolve(hashes) } : part;
+      }
       release();
       if (reply.kind === "unreadable") return new Error(`${node} is not up to date`);
       const { code, compactRevision } = reply;

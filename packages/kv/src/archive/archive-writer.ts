@@ -1,0 +1,302 @@
+import { type Clock, emitWarning, FileSystemError, type Random } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+import { type BackupPart, discard } from "../backup/export-backup.ts";
+import { hashOfKeys, type StateHashes } from "../backup/live-hash.ts";
+import { KvError, validate } from "../kv-error.ts";
+import { CREATE_RULES } from "./archive-rules.ts";
+import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
+import { Chains } from "./chains.ts";
+import { asFault, isEncrypted } from "./check-part.ts";
+import { newestRestorable, type PartStorage } from "./part-storage.ts";
+
+/** The store to back up: a `KvClient`, or a `KvStateMachine` in the same process. */
+export interface BackupSource {
+  exportFrom(revision: number): BackupPart | Promise<BackupPart>;
+}
+
+/**
+ * - `incremental`: the changes since the previous part.
+ * - `differential`: the changes since the last full part, so that a restore needs two parts.
+ * - `full`: the whole store.
+ */
+export type BackupKind = "full" | "incremental" | "differential";
+
+/** Options for `Archive.create` and `ArchiveWriter.add`. */
+export interface CreateOptions {
+  /** @default "incremental" */
+  readonly kind?: BackupKind;
+  /** Called with the bytes written so far and the estimated total, which is 0 if unknown. */
+  readonly onProgress?: (bytes: number, about: number) => void;
+}
+
+/** The result of `Archive.create`. */
+export interface CreatedBackup {
+  /** The new part, or undefined if the store has not changed since the last backup. */
+  readonly part: ArchivedPart | undefined;
+  /**
+   * The reason why a full backup was made although another kind was requested:
+   *
+   * - `first`: there was no backup to build on.
+   * - `forgotten`: the store has compacted the revisions after the last backup.
+   * - `another-store`: the last backup is of a different store, or of this one before a restore.
+   */
+  readonly fullSince: "first" | "forgotten" | "another-store" | undefined;
+}
+
+/** The result of `ArchiveWriter.add`. */
+export interface AddedBackup extends CreatedBackup {
+  /** The newest state that the archive now covers, also if no part was added. */
+  readonly position: Position;
+}
+
+/** Options for `Archive.writer`. */
+export interface WriterOptions {
+  /**
+   * Interval at which the parts since the last full one are consolidated in the background, in ms.
+   * `Infinity` turns this off.
+   *
+   * @default 3_600_000
+   */
+  readonly consolidateEveryMs?: number | undefined;
+  /** Called when a consolidation fails. The default emits a process warning. */
+  readonly onFailure?: ((error: unknown) => void) | undefined;
+}
+
+/** Adds parts of one store to an archive, without listing the archive for each. */
+export interface ArchiveWriter extends AsyncDisposable {
+  /**
+   * Same as `Archive.create`, and also returns the position reached. After a failure, call it
+   * again: the next part includes the changes that were missed.
+   *
+   * @throws {KvError} `overloaded` if the previous call has not finished; `stopped`.
+   */
+  add(options?: CreateOptions): Promise<AddedBackup>;
+  /** Waits for a running `add` and consolidation. */
+  stop(): Promise<void>;
+}
+
+type FullReason = NonNullable<CreatedBackup["fullSince"]>;
+
+/** An exported part. `hashes` is undefined if the store runs a version that has none. */
+interface Export {
+  readonly part: BackupPart;
+  readonly hashes: StateHashes | undefined;
+}
+
+/** The cached end of the archive. */
+interface ArchiveEnd {
+  /** The part to continue from, or undefined if the next part must be a full one. */
+  last: ArchivedPart | undefined;
+  /** The newest full part of the same history. */
+  lastFull: ArchivedPart | undefined;
+  /** The creation time of the newest part of any history. */
+  newestMs: number;
+  readonly listedAtMs: number;
+}
+
+/** The archive is listed again after this long, in case another process has changed it. */
+const RELIST_AFTER_MS = 3_600_000;
+/** The largest chain that is loaded into memory to compute a state hash that its name is missing. */
+const MAX_REHASH_BYTES = 134_217_728;
+
+export class PartWriter implements ArchiveWriter {
+  readonly #storage: PartStorage;
+  readonly #source: BackupSource;
+  readonly #options: WriterOptions;
+  readonly #clock: Clock;
+  readonly #random: Random;
+  #end: ArchiveEnd | undefined;
+  /** The history of the last `add`. It is continued even if another store has newer parts. */
+  #history: string | undefined;
+  #consolidatedAtMs = -Infinity;
+  #adding: Promise<AddedBackup> | undefined;
+  #consolidating: Promise<void> | undefined;
+  #isStopped = false;
+
+  constructor(
+    storage: PartStorage,
+    source: BackupSource,
+    options: WriterOptions,
+    { clock, random }: { readonly clock: Clock; readonly random: Random },
+  ) {
+    this.#storage = storage;
+    this.#source = source;
+    this.#options = options;
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  async add(options?: CreateOptions): Promise<AddedBackup> {
+    const checked = validate.options("add", options, CREATE_RULES);
+    if (this.#isStopped) throw new KvError("stopped", "the archive writer was stopped");
+    if (this.#adding) throw new KvError("overloaded", "the previous `add` has not finished");
+    try {
+      return await (this.#adding = this.#add(checked));
+    } finally {
+      this.#adding = undefined;
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#adding?.catch(() => {});
+    await this.#consolidating;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #add({ kind = "incremental", onProgress }: CreateOptions): Promise<AddedBackup> {
+    const end = await this.#currentEnd(kind);
+    // Keep the parts in order even if the clock was set back.
+    const madeAtMs = Math.max(this.#clock.wallTime(), end.newestMs + 1);
+    const { exported, base, history, fullSince } = await this.#export(end, kind);
+    const position = { history, revision: exported.part.revision };
+    let part: ArchivedPart | undefined;
+    if (base && hasNothingNew(exported.part, end.last)) await discard(exported.part);
+    else {
+      const placement = { history, madeAtMs, after: base?.mark, stateHash: exported.hashes?.end };
+      // A failed upload may still have stored the object, which only a new listing shows.
+      this.#end = undefined;
+      part = await this.#storage.put(exported.part, placement, onProgress);
+      end.last = part;
+      if (isFull(part)) end.lastFull = part;
+      end.newestMs = madeAtMs;
+      this.#end = end;
+    }
+    this.#history = history;
+    this.#consolidateIfDue(end);
+    return { part, fullSince: kind === "full" ? undefined : fullSince, position };
+  }
+
+  /** Exports the next part, and decides which part and history it continues. */
+  async #export(
+    { last, lastFull }: ArchiveEnd,
+    kind: BackupKind,
+  ): Promise<{ exported: Export; history: string; base?: ArchivedPart; fullSince?: FullReason }> {
+    // Every kind is checked against the last part, so that a history never branches.
+    const next = last ? await this.#exportAfter(last) : "first";
+    if (!last || typeof next === "string") {
+      const fullSince = typeof next === "string" ? next : "first";
+      return { exported: await this.#exportFrom(0), history: this.#newHistory(), fullSince };
+    }
+    const { history } = last;
+    if (kind === "incremental") return { exported: next, history, base: last };
+    await discard(next.part);
+    if (kind === "full" || !lastFull) return { exported: await this.#exportFrom(0), history };
+    const changes = await this.#exportAfter(lastFull);
+    if (typeof changes !== "string") return { exported: changes, history, base: lastFull };
+    return { exported: await this.#exportFrom(0), history, fullSince: changes };
+  }
+
+  /** Exports the changes after `base`, or returns the reason why the store does not continue it. */
+  async #exportAfter(base: ArchivedPart): Promise<Export | FullReason> {
+    let exported: Export;
+    try {
+      exported = await this.#exportFrom(base.revision + 1);
+    } catch (error) {
+      if (error instanceof KvError && error.code === "compacted") return "forgotten";
+      if (error instanceof KvError && error.code === "future-revision") return "another-store";
+      throw error;
+    }
+    const { part, hashes } = exported;
+    if (hashes?.start !== undefined && base.stateHash === undefined) {
+      await discard(part);
+      const stateHash = await this.#rehash(base);
+      if (stateHash === undefined) return "first";
+      const hashed = { ...base, stateHash };
+      if (this.#end?.last === base) this.#end.last = hashed;
+      return this.#exportAfter(hashed);
+    }
+    const reason = mismatch(base, exported);
+    if (reason) await discard(part);
+    return reason ?? exported;
+  }
+
+  async #exportFrom(revision: number): Promise<Export> {
+    const part = await this.#source.exportFrom(revision);
+    try {
+      return { part, hashes: await part.stateHashes?.() };
+    } catch (error) {
+      await discard(part).catch(() => {});
+      throw error;
+    }
+  }
+
+  /** Computes a part's state hash from its chain. Undefined if that is too large or unreadable. */
+  async #rehash(part: ArchivedPart): Promise<string | undefined> {
+    const parts = await this.#storage.list();
+    const chain = new Chains(parts).to(part, part.revision);
+    if (chain.reduce((sum, { bytes }) => sum + bytes, 0) > MAX_REHASH_BYTES) return undefined;
+    try {
+      return hashOfKeys(await this.#storage.load(parts, chain));
+    } catch (error) {
+      if (asFault(error) || error instanceof FileSystemError) return undefined;
+      throw error;
+    }
+  }
+
+  async #currentEnd(kind: BackupKind): Promise<ArchiveEnd> {
+    const listedAtMs = this.#clock.now();
+    if (this.#end && listedAtMs - this.#end.listedAtMs < RELIST_AFTER_MS) return this.#end;
+    const parts = await this.#storage.list();
+    const newest = parts.at(-1);
+    if (newest && (await isEncrypted(this.#storage.objects, newest))) rejectPlaintext(newest, kind);
+    const chains = new Chains(parts);
+    const last = newestRestorable(parts, chains, this.#history) ?? newestRestorable(parts, chains);
+    const lastFull = parts.findLast((part) => isFull(part) && part.history === last?.history);
+    return (this.#end = { last, lastFull, newestMs: newest?.madeAtMs ?? 0, listedAtMs });
+  }
+
+  #consolidateIfDue(end: ArchiveEnd): void {
+    const { consolidateEveryMs = 3_600_000, onFailure = warnOfFailure } = this.#options;
+    const { last, lastFull } = end;
+    if (!last || !lastFull || last.revision === lastFull.revision || this.#consolidating) return;
+    const nowMs = this.#clock.wallTime();
+    if (nowMs - Math.max(lastFull.madeAtMs, this.#consolidatedAtMs) < consolidateEveryMs) return;
+    this.#consolidatedAtMs = nowMs;
+    // Incremental backups continue during the consolidation.
+    this.#consolidating = this.#storage
+      .consolidate(last.history)
+      .then((full) => {
+        if (full && end.lastFull === lastFull) end.lastFull = full;
+      }, onFailure)
+      .catch(warnOfFailure)
+      .finally(() => (this.#consolidating = undefined));
+  }
+
+  #newHistory(): string {
+    const word = (): string => Math.floor(this.#random.next() * 2 ** 32).toString(16);
+    return word().padStart(8, "0") + word().padStart(8, "0");
+  }
+}
+
+/** Returns the reason why an export does not continue `base`, or undefined if it does. */
+function mismatch(base: ArchivedPart, { part, hashes }: Export): FullReason | undefined {
+  if (part.after !== undefined && part.after !== base.mark) return "another-store";
+  if (!hashes) return part.after === undefined ? "forgotten" : undefined;
+  if (hashes.start === undefined) return "forgotten";
+  return hashes.start === base.stateHash ? undefined : "another-store";
+}
+
+/** Whether a part has no changes, or repeats the last differential backup. */
+function hasNothingNew(part: BackupPart, last: ArchivedPart | undefined): boolean {
+  if (part.revision < part.fromRevision) return true;
+  return part.fromRevision === last?.fromRevision && part.revision === last.revision;
+}
+
+function rejectPlaintext(encrypted: ArchivedPart, kind: BackupKind): void {
+  const problem = `the last backup, ${encrypted.name}, is encrypted, but no keys were given`;
+  if (kind === "full") {
+    emitWarning("QUORATE_BACKUP_PLAINTEXT", `The new backup is not encrypted: ${problem}.`);
+    return;
+  }
+  const advice = "pass the keys, or make a full backup to continue without encryption";
+  throw new KvError("invalid-option", `${problem}: ${advice}`);
+}
+
+export function warnOfFailure(error: unknown): void {
+  const message = `A backup failed, and will be retried: ${messageOf(error)}`;
+  emitWarning("QUORATE_BACKUP_FAILED", message);
+}

@@ -1,0 +1,173 @@
+/*
+ * The hash of the keys that exist at a revision, which tells whether a store continues an archive.
+ * Unlike the store's own hash, it does not depend on compaction or on leases without keys.
+ *
+ * Writes do not maintain it. A node scans its keys for the first export and caches the result.
+ * Later exports apply only the changes since then. The work is done in slices, between which the
+ * store keeps accepting writes.
+ */
+import type { ByteString } from "../byte-string.ts";
+import type { Entry } from "../history/entry.ts";
+import { type HashSum, StateHash } from "../store/state-hash.ts";
+import { sizeOf, type Store } from "../store/store.ts";
+
+/** Hashes of all keys before and after a backup part, each as 16 hexadecimal digits. */
+export interface StateHashes {
+  /** The hash at `fromRevision - 1`. Undefined for a full part, or if that revision is compacted. */
+  readonly start: string | undefined;
+  /** The hash at `revision`. Undefined if the store was compacted or restored in the meantime. */
+  readonly end: string | undefined;
+}
+
+/** The hash and the number of the keys at one revision. */
+interface Checkpoint {
+  readonly revision: number;
+  readonly sum: HashSum;
+  readonly keys: number;
+}
+
+/** The number of keys or changes that are read with one call. */
+const BATCH_ENTRIES = 256;
+/** The work between two pauses, in bytes hashed. It takes a few milliseconds. */
+const SLICE_BYTES = 262_144;
+/** The maximum number of attempts, if compactions or a restore keep invalidating the hash. */
+const MAX_ATTEMPTS = 3;
+
+const checkpoints = new WeakMap<Store, Checkpoint>();
+
+/** Returns the hash of a store's current keys, without pausing. */
+export function hashOfKeys(store: Store): string {
+  const hash = new StateHash();
+  for (const entry of store.reads.range("\0", "\0")) hash.add(entry);
+  return hash.digest([store.reads.size]);
+}
+
+/**
+ * Computes the hashes for a part.
+ *
+ * @param part Its revisions, and the number of keys that the store had when it was captured.
+ * @param pause Awaited between slices of work.
+ */
+export async function stateHashesOf(
+  store: Store,
+  part: { readonly fromRevision: number; readonly revision: number; readonly keys: number },
+  pause: () => Promise<void>,
+): Promise<StateHashes> {
+  const hash = await currentHash(store, pause);
+  // A restore adds keys without a new revision, so the part may be missing keys that exist now.
+  if (!hash || !(await hash.moveTo(part.revision)) || hash.keys !== part.keys) {
+    return { start: undefined, end: undefined };
+  }
+  const end = hash.digest();
+  const hasStart = part.fromRevision > 0 && (await hash.moveTo(part.fromRevision - 1));
+  return { start: hasStart ? hash.digest() : undefined, end };
+}
+
+async function currentHash(
+  store: Store,
+  pause: () => Promise<void>,
+): Promise<LiveHash | undefined> {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const hash = new LiveHash(store, checkpoints.get(store), pause);
+    if (await hash.catchUp()) return hash;
+    checkpoints.delete(store);
+  }
+  return undefined;
+}
+
+/** The hash of the keys at a revision, which can be moved forward and backward. */
+class LiveHash {
+  readonly #store: Store;
+  readonly #pause: () => Promise<void>;
+  readonly #hash = new StateHash();
+  #revision: number;
+  #keys: number;
+  /** The first key that the scan has not reached. Undefined once all keys are included. */
+  #cursor: ByteString | undefined;
+  #bytesSincePause = 0;
+
+  constructor(store: Store, checkpoint: Checkpoint | undefined, pause: () => Promise<void>) {
+    this.#store = store;
+    this.#pause = pause;
+    this.#revision = checkpoint?.revision ?? store.revision;
+    this.#keys = checkpoint?.keys ?? 0;
+    if (checkpoint) this.#hash.reset(checkpoint.sum);
+    else this.#cursor = "\0";
+  }
+
+  get keys(): number {
+    return this.#keys;
+  }
+
+  digest(): string {
+    return this.#hash.digest([this.#keys]);
+  }
+
+  /** Includes all keys at the current revision, and caches the result. False if it is invalid. */
+  async catchUp(): Promise<boolean> {
+    const store = this.#store;
+    for (;;) {
+      if (this.#revision !== store.revision) {
+        if (!this.#step(store.revision)) return false;
+      } else if (this.#cursor === undefined) break;
+      else this.#scan(this.#cursor);
+      if (this.#bytesSincePause >= SLICE_BYTES) await this.#rest();
+    }
+    if (this.#keys !== store.reads.size) return false;
+    checkpoints.set(store, { revision: this.#revision, sum: this.#hash.sum, keys: this.#keys });
+    return true;
+  }
+
+  /** Moves to a revision. Returns false if the history in between is compacted. */
+  async moveTo(revision: number): Promise<boolean> {
+    while (this.#revision !== revision) {
+      if (!this.#step(revision)) return false;
+      if (this.#bytesSincePause >= SLICE_BYTES) await this.#rest();
+    }
+    return true;
+  }
+
+  #scan(cursor: ByteString): void {
+    const entries = this.#store.reads.range(cursor, "\0", BATCH_ENTRIES);
+    for (const entry of entries) this.#count(entry, 1);
+    const last = entries[BATCH_ENTRIES - 1];
+    this.#cursor = last && `${last.key}\0`;
+  }
+
+  /** Moves at most one batch of revisions toward `target`. */
+  #step(target: number): boolean {
+    const { reads, compactRevision } = this.#store;
+    const from = this.#revision;
+    if (Math.min(from, target) < compactRevision) return false;
+    const to = Math.max(from - BATCH_ENTRIES, Math.min(from + BATCH_ENTRIES, target));
+    for (const key of this.#changedKeys(Math.min(from, to), Math.max(from, to))) {
+      if (this.#cursor !== undefined && key >= this.#cursor) continue;
+      for (const entry of reads.rangeAt(from, key, "")) this.#count(entry, -1);
+      for (const entry of reads.rangeAt(to, key, "")) this.#count(entry, 1);
+    }
+    this.#revision = to;
+    return true;
+  }
+
+  #changedKeys(after: number, upTo: number): Set<ByteString> {
+    const keys = new Set<ByteString>();
+    for (let next = after + 1; next <= upTo;) {
+      const changes = this.#store.reads.changes(next, BATCH_ENTRIES);
+      for (const { key, modRevision } of changes) if (modRevision <= upTo) keys.add(key);
+      next = (changes.at(-1)?.modRevision ?? upTo) + 1;
+    }
+    return keys;
+  }
+
+  #count(entry: Entry, sign: 1 | -1): void {
+    if (sign === 1) this.#hash.add(entry);
+    else this.#hash.remove(entry);
+    this.#keys += sign;
+    this.#bytesSincePause += sizeOf(entry);
+  }
+
+  #rest(): Promise<void> {
+    this.#bytesSincePause = 0;
+    return this.#pause();
+  }
+}
