@@ -1,159 +1,137 @@
-import { crc32c } from "@quorate/runtime/crc32c";
-import { createHash, hash } from "node:crypto";
-import { hasCode, requireWhole } from "../dfs-error.ts";
+import { describeValue } from "@quorate/runtime/options";
+import { hasCode } from "../dfs-error.ts";
 import type { DistributedFileSystem } from "../file-system.ts";
-import type { FileStatus, OpenFile } from "../open-file.ts";
-import { type Call, type Operations, RemoteException } from "./call.ts";
+import type { FileStatus } from "../open-file.ts";
+import { type Call, EMPTY, json, type Operations, REDIRECT, type Result } from "./call.ts";
+import { BYTES_PER_CRC, fileChecksum } from "./file-checksum.ts";
+import { END_OF_FILE, IO_ERROR, RemoteException } from "./remote-exception.ts";
 
-const PAGE = 1_000;
-const BYTES_PER_CRC = 512;
+/** Entries per page of a listing. Same as HDFS's default `dfs.ls.limit`. */
+const PAGE_ENTRIES = 1_000;
 const NO_QUOTAS = { quota: -1, spaceQuota: -1, typeQuota: {} };
+const STICKY_BIT = 0o1000;
 
-/** The operations of GET. */
+/** The operations of the GET method. */
 export const READS: Operations = {
-  OPEN: async (call) => {
-    const file = await call.fs.open(call.path);
-    const from = call.number("offset") ?? 0;
-    if (from > file.length)
-      throw new RemoteException(
-        403,
-        "java.io.EOFException",
-        `the file ends at ${file.length}, before ${from}`,
-      );
-    if (call.flag("noredirect")) return { redirects: true };
-    const length = Math.min(call.number("length") ?? Infinity, file.length - from);
-    return {
-      bytes: { length, type: "application/octet-stream", parts: file.read({ from, length }) },
-    };
-  },
-
-  GETFILESTATUS: async (call) => ({
-    json: { FileStatus: await shown(call, await call.status(), "") },
-  }),
-
-  LISTSTATUS: (call) => ({ bytes: { type: "application/json", parts: wholeList(call) } }),
-
-  LISTSTATUS_BATCH: async (call) => {
-    const { statuses, after } = await pageOf(call, call.text("startafter") ?? "");
-    const remainingEntries = after === undefined ? 0 : await call.fs.count(call.path, { after });
-    return {
-      json: {
-        DirectoryListing: {
-          partialListing: { FileStatuses: { FileStatus: statuses } },
-          remainingEntries,
-        },
-      },
-    };
-  },
-
-  GETCONTENTSUMMARY: async (call) => ({
-    json: {
-      ContentSummary: {
-        ...(await summaryOf(call.fs, call.path, await call.status())),
-        ...NO_QUOTAS,
-        ecPolicy: "",
-      },
-    },
-  }),
-
-  GETQUOTAUSAGE: async (call) => {
-    const { fileCount, directoryCount, spaceConsumed } = await summaryOf(
-      call.fs,
-      call.path,
-      await call.status(),
-    );
-    return {
-      json: {
-        QuotaUsage: {
-          fileAndDirectoryCount: fileCount + directoryCount,
-          spaceConsumed,
-          ...NO_QUOTAS,
-        },
-      },
-    };
-  },
-
+  OPEN: open,
   GETFILECHECKSUM: async (call) => {
     const file = await call.fs.open(call.path);
-    return call.flag("noredirect")
-      ? { redirects: true }
-      : { json: { FileChecksum: await checksumOf(file) } };
+    return call.needsReadRedirect ? REDIRECT : json({ FileChecksum: await fileChecksum(file) });
+  },
+  GETFILEBLOCKLOCATIONS: blockLocations,
+
+  GETFILESTATUS: async (call) =>
+    json({ FileStatus: await formatStatus(call, await call.status(), "") }),
+  LISTSTATUS: (call) => ({
+    kind: "stream",
+    contentType: "application/json",
+    chunks: listAll(call),
+  }),
+  LISTSTATUS_BATCH: async (call) => {
+    const { statuses, after } = await listPage(call, call.string("startafter") ?? "");
+    const remainingEntries = after === undefined ? 0 : await call.fs.count(call.path, { after });
+    const partialListing = { FileStatuses: { FileStatus: statuses } };
+    return json({ DirectoryListing: { partialListing, remainingEntries } });
   },
 
-  GETFILEBLOCKLOCATIONS: async (call) => {
-    const first = call.number("offset") ?? 0;
-    requireWhole("offset", first, 0);
-    const end = first + (call.number("length") ?? Infinity);
-    const blocks = (await call.fs.blocks(call.path)).filter(
-      ({ from, length }) => from < end && from + length > first,
-    );
-    const locations = blocks.map(({ from: offset, length, hosts, nodes: names }) => ({
-      offset,
-      length,
-      hosts,
-      names,
-      corrupt: false,
-      cachedHosts: [],
-      topologyPaths: names.map((name) => `/default-rack/${name}`),
-      storageTypes: names.map(() => "DISK"),
-    }));
-    return { json: { BlockLocations: { BlockLocation: locations } } };
+  GETCONTENTSUMMARY: async (call) =>
+    json({ ContentSummary: { ...(await summarize(call)), ...NO_QUOTAS, ecPolicy: "" } }),
+  GETQUOTAUSAGE: async (call) => {
+    const { fileCount, directoryCount, spaceConsumed } = await summarize(call);
+    const fileAndDirectoryCount = fileCount + directoryCount;
+    return json({ QuotaUsage: { fileAndDirectoryCount, spaceConsumed, ...NO_QUOTAS } });
   },
 
   GETACLSTATUS: async (call) => {
     const { owner, group, mode } = await call.status();
-    return {
-      json: {
-        AclStatus: {
-          entries: [],
-          owner,
-          group,
-          permission: mode.toString(8),
-          stickyBit: mode > 0o777,
-        },
-      },
-    };
+    const stickyBit = (mode & STICKY_BIT) !== 0;
+    return json({
+      AclStatus: { entries: [], owner, group, permission: mode.toString(8), stickyBit },
+    });
   },
-  LISTXATTRS: (call) => call.status().then(() => ({ json: { XAttrNames: "[]" } })),
-  GETXATTRS: (call) => call.status().then(() => ({ json: { XAttrs: [] } })),
-  CHECKACCESS: (call) => call.status().then(() => ({})),
-  GETHOMEDIRECTORY: ({ user }) => ({ json: { Path: `/user/${user}` } }),
-  GETTRASHROOT: ({ user }) => ({ json: { Path: `/user/${user}/.Trash` } }),
-  GETDELEGATIONTOKEN: () => ({ json: { Token: null } }),
+  LISTXATTRS: (call) => call.status().then(() => json({ XAttrNames: "[]" })),
+  GETXATTRS: async (call) => {
+    await call.status();
+    const name = call.string("xattr.name");
+    if (name === undefined) return json({ XAttrs: [] });
+    throw new RemoteException(IO_ERROR, `extended attribute ${describeValue(name)} not found`);
+  },
+  CHECKACCESS: (call) => call.status().then(() => EMPTY),
+  GETHOMEDIRECTORY: ({ user }) => json({ Path: `/user/${user}` }),
+  GETTRASHROOT: ({ user }) => json({ Path: `/user/${user}/.Trash` }),
+  GETDELEGATIONTOKEN: () => json({ Token: null }),
 
-  GETSERVERDEFAULTS: ({ fs: { layout } }) => ({
-    json: {
+  GETSERVERDEFAULTS: ({ fs: { layout } }) =>
+    json({
       FsServerDefaults: {
         replication: layout.copies,
         blockSize: layout.blockBytes,
         bytesPerChecksum: BYTES_PER_CRC,
-        checksumType: 2,
+        checksumType: 2, // CRC32C
         writePacketSize: 65_536,
         fileBufferSize: 4_096,
         encryptDataTransfer: false,
         trashInterval: 0,
         keyProviderUri: "",
-        defaultStoragePolicyId: 7,
+        defaultStoragePolicyId: 7, // HOT
       },
-    },
-  }),
+    }),
 
-  // How large the disks are is not known: as Hadoop's own answer for such file systems, there is no end to them.
+  // Disk sizes are unknown. Like Hadoop's default implementation, this reports unlimited capacity.
   GETSTATUS: async ({ fs }) => {
     const used = (await fs.health()).nodes.reduce((sum, { bytes }) => sum + bytes, 0);
     const capacity = Number.MAX_SAFE_INTEGER;
-    return { json: { FsStatus: { used, capacity, remaining: capacity - used } } };
+    return json({ FsStatus: { used, capacity, remaining: capacity - used } });
   },
 };
 
-async function shown({ fs, path }: Call, status: FileStatus, pathSuffix: string): Promise<object> {
+/** The path and the range are checked in the first step too, where clients expect errors. */
+async function open(call: Call): Promise<Result> {
+  const from = call.integer("offset") ?? 0;
+  const maxLength = call.integer("length") ?? Infinity;
+  const file = await call.fs.open(call.path);
+  if (from > file.length) {
+    const message = `offset ${from} is beyond the end of ${call.path}, which has ${file.length} bytes`;
+    throw new RemoteException(END_OF_FILE, message);
+  }
+  if (call.needsReadRedirect) return REDIRECT;
+  const length = Math.min(maxLength, file.length - from);
+  const chunks = file.read({ from, length });
+  return { kind: "stream", contentType: "application/octet-stream", length, chunks };
+}
+
+async function blockLocations(call: Call): Promise<Result> {
+  const start = call.integer("offset") ?? 0;
+  const end = start + (call.integer("length") ?? Infinity);
+  const locations = (await call.fs.blocks(call.path))
+    .filter(({ from, length }) => from < end && from + length > start)
+    .map(({ from, length, hosts, nodes }) => ({
+      offset: from,
+      length,
+      hosts,
+      names: nodes,
+      corrupt: false,
+      cachedHosts: [],
+      topologyPaths: nodes.map((node) => `/default-rack/${node}`),
+      storageTypes: nodes.map(() => "DISK"),
+    }));
+  return json({ BlockLocations: { BlockLocation: locations } });
+}
+
+/** Returns a `FileStatus` object of WebHDFS. `pathSuffix` is relative to the call's path. */
+async function formatStatus(
+  { fs, path }: Call,
+  status: FileStatus,
+  pathSuffix: string,
+): Promise<object> {
   const { id, kind, length, owner, group, mode } = status;
-  const gone = (error: unknown) =>
-    hasCode(error, "not-found", "not-a-folder") ? 0 : Promise.reject(error);
+  const childrenNum =
+    kind === "file" ? 0 : await fs.count(`${path}/${pathSuffix}`).catch(ignoreRemoved);
   return {
     accessTime: status.accessedAtMs,
     blockSize: status.blockBytes,
-    childrenNum: kind === "file" ? 0 : await fs.count(`${path}/${pathSuffix}`).catch(gone),
+    childrenNum: childrenNum ?? 0,
+    // 52 bits, which every JSON parser reads exactly.
     fileId: Number.parseInt(id.slice(0, 13), 16),
     group,
     length,
@@ -167,80 +145,62 @@ async function shown({ fs, path }: Call, status: FileStatus, pathSuffix: string)
   };
 }
 
-/** A file lists itself. `after`: where the next page begins, if there may be one. */
-async function pageOf(
-  call: Call,
-  after: string,
-): Promise<{ readonly statuses: readonly object[]; readonly after?: string | undefined }> {
-  const own = await call.status();
-  if (own.kind === "file") return { statuses: [await shown(call, own, "")] };
-  const page: FileStatus[] = [];
-  for await (const each of call.fs.list(call.path, { after })) if (page.push(each) === PAGE) break;
+interface Page {
+  readonly statuses: readonly object[];
+  /** The last name, if another page may follow. */
+  readonly after?: string | undefined;
+}
+
+/** Lists a page of a directory. The listing of a file has that file as its only entry. */
+async function listPage(call: Call, after: string): Promise<Page> {
+  const status = await call.status();
+  if (status.kind === "file") return { statuses: [await formatStatus(call, status, "")] };
+  const entries: FileStatus[] = [];
+  for await (const entry of call.fs.list(call.path, { after })) {
+    if (entries.push(entry) === PAGE_ENTRIES) break;
+  }
   return {
-    statuses: await Promise.all(page.map((each) => shown(call, each, each.name))),
-    after: page[PAGE - 1]?.name,
+    statuses: await Promise.all(entries.map((entry) => formatStatus(call, entry, entry.name))),
+    after: entries[PAGE_ENTRIES - 1]?.name,
   };
 }
 
-async function* wholeList(call: Call): AsyncGenerator<string> {
-  let page = await pageOf(call, "");
+/** Streams the JSON of a complete listing, holding one page in memory. */
+async function* listAll(call: Call): AsyncGenerator<string> {
+  let page = await listPage(call, "");
   yield `{"FileStatuses":{"FileStatus":${JSON.stringify(page.statuses).slice(0, -1)}`;
   while (page.after !== undefined) {
-    page = await pageOf(call, page.after);
-    yield page.statuses.map((each) => `,${JSON.stringify(each)}`).join("");
+    page = await listPage(call, page.after);
+    yield page.statuses.map((status) => `,${JSON.stringify(status)}`).join("");
   }
   yield "]}}";
 }
 
 type Summary = Record<"directoryCount" | "fileCount" | "length" | "spaceConsumed", number>;
 
-async function summaryOf(
+async function summarize(call: Call): Promise<Summary> {
+  const summary = { directoryCount: 0, fileCount: 0, length: 0, spaceConsumed: 0 };
+  await addTree(summary, call.fs, call.path, await call.status());
+  return summary;
+}
+
+async function addTree(
+  summary: Summary,
   fs: DistributedFileSystem,
   path: string,
   { kind, length, copies }: FileStatus,
-  sum: Summary = { directoryCount: 0, fileCount: 0, length: 0, spaceConsumed: 0 },
-): Promise<Summary> {
-  sum[kind === "file" ? "fileCount" : "directoryCount"]++;
-  sum.length += length;
-  sum.spaceConsumed += length * copies;
-  if (kind === "folder")
-    for await (const each of fs.list(path)) await summaryOf(fs, `${path}/${each.name}`, each, sum);
-  return sum;
+): Promise<void> {
+  summary[kind === "file" ? "fileCount" : "directoryCount"]++;
+  summary.length += length;
+  summary.spaceConsumed += length * copies;
+  if (kind === "file") return;
+  for await (const entry of fs.list(path)) {
+    await addTree(summary, fs, `${path}/${entry.name}`, entry).catch(ignoreRemoved);
+  }
 }
 
-/** What HDFS says of the same bytes in blocks of the same size: the MD5 of the MD5s of each block's CRCs. It reads the file. */
-async function checksumOf(file: OpenFile): Promise<object> {
-  const { length, blockBytes } = file;
-  const digests: Buffer[] = [];
-  for (let from = 0; from < length; from += blockBytes) {
-    const digest = createHash("md5");
-    let rest = Buffer.alloc(0);
-    for await (const part of file.read({ from, length: blockBytes })) {
-      const bytes = Buffer.concat([rest, part]);
-      rest = bytes.subarray(bytes.length - (bytes.length % BYTES_PER_CRC));
-      digest.update(crcsOf(bytes.subarray(0, bytes.length - rest.length)));
-    }
-    digests.push(digest.update(crcsOf(rest)).digest());
-  }
-  // Hadoop digests all of a buffer that doubles as it grows.
-  const padded = Buffer.alloc(2 ** Math.ceil(Math.log2(Math.max(32, 16 * digests.length))));
-  padded.set(Buffer.concat(digests));
-  const crcsPerBlock = digests.length > 1 ? Math.ceil(blockBytes / BYTES_PER_CRC) : 0;
-  const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, "0");
-  return {
-    algorithm: `MD5-of-${crcsPerBlock}MD5-of-${length > 0 ? `${BYTES_PER_CRC}CRC32C` : "0CRC32"}`,
-    bytes: `${hex(length > 0 ? BYTES_PER_CRC : 0, 8)}${hex(crcsPerBlock, 16)}${hash("md5", padded)}00000000`,
-    length: 28,
-  };
-}
-
-function crcsOf(bytes: Buffer): Buffer {
-  const crcs = Buffer.alloc(4 * Math.ceil(bytes.length / BYTES_PER_CRC));
-  for (let at = 0; at < crcs.length / 4; at++) {
-    crcs.writeUInt32BE(
-      crc32c(bytes.subarray(at * BYTES_PER_CRC, (at + 1) * BYTES_PER_CRC)),
-      4 * at,
-    );
-  }
-  return crcs;
+/** A subdirectory that is removed during a request must not make its parent appear missing. */
+function ignoreRemoved(error: unknown): undefined {
+  if (!hasCode(error, "not-found", "not-a-folder")) throw error;
+  return undefined;
 }

@@ -1,185 +1,142 @@
 /**
- * Hadoop's protocol over HTTP in front of a file system.
+ * A server for WebHDFS, Hadoop's REST API, so that HDFS clients can use the file system.
  *
  * @packageDocumentation
  */
+import { pause, systemClock } from "@quorate/runtime";
+import { critical, describeValue, is, type OptionRules, secret } from "@quorate/runtime/options";
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { type AddressInfo, isIPv6 } from "node:net";
-import { pipeline } from "node:stream/promises";
-import { DfsError, type DfsErrorCode } from "../dfs-error.ts";
+import { DfsError, validate } from "../dfs-error.ts";
 import type { DistributedFileSystem } from "../file-system.ts";
-import { type Answer, Call, type Operations, RemoteException } from "./call.ts";
-import { CHANGES } from "./changes.ts";
-import { READS } from "./reads.ts";
+import { handleRequest, LOOPBACK } from "./handle-request.ts";
+import { createUtf8Server } from "./raw-utf8-targets.ts";
 
+/** Options for `serveWebHdfs`. */
 export interface WebHdfsOptions {
-  /** 0 takes any free one. @default 9_870 */
+  /** The port to listen on. 0 selects a free one. @default 9_870 */
   readonly port?: number;
-  /** Beyond loopback it needs `insecure`. @default "127.0.0.1" */
+  /** The address to listen on. Any but loopback requires `insecure`. @default "127.0.0.1" */
   readonly host?: string;
-  /** Whoever reaches the port may read and remove all files: `user.name` proves nothing. @default false */
+  /**
+   * Allows any `host`, and any `Host` header. The server does not authenticate `user.name`, so
+   * anyone who can reach the port can read and delete all files.
+   *
+   * @default false
+   */
   readonly insecure?: boolean;
-  /** Under which clients reach it through a proxy, such as `https://files.example`. @default that of each request */
+  /**
+   * The URL of a proxy in front of the server, such as `https://files.example`. Redirects point to
+   * it, and its host name is accepted in the `Host` header.
+   *
+   * @default the host of each request
+   */
   readonly origin?: string;
+  /**
+   * Whether `OPEN` and `GETFILECHECKSUM` respond with a redirect, as HDFS does. With `false` they
+   * respond with the data, which saves a round trip but breaks PyHDFS.
+   *
+   * @default true
+   */
+  readonly redirectReads?: boolean;
+  /** Maximum time that `stop` waits for requests in flight, in ms. @default 10_000 */
+  readonly drainTimeoutMs?: number;
 }
 
+/** A running WebHDFS server. `await using` calls `stop`. */
 export interface WebHdfsServer extends AsyncDisposable {
-  /** `http://host:port`. */
+  /** The server's address, as `http://host:port`. */
   readonly url: string;
   readonly port: number;
-  /** Ends all connections; files that were being written do not appear. */
+  /** Stops listening, waits up to `drainTimeoutMs` for requests in flight, then calls `close`. */
+  stop(): Promise<void>;
+  /** Closes all connections immediately. Files that are partly uploaded are discarded. */
   close(): Promise<void>;
 }
 
-const OPERATIONS: Readonly<Record<string, Operations>> = { GET: READS, ...CHANGES };
-/** Not by `URL`, which would take `..` out and turn `\` round. */
-const TARGET = /^\/webhdfs\/v1(\/[^?]*)?(?:\?(.*))?$/s;
-const LOOPBACK = /^(localhost|127(\.\d+){3}|::1|\[::1\])(:\d+)?$/i;
-/** A connection on which nothing moves for so long is closed. */
-const IDLE_MS = 600_000;
-/** Of a connection, either way: a packet. */
-const BUFFERED_BYTES = 1_024 * 1_024;
+/** A connection without traffic is closed after this long. */
+const IDLE_TIMEOUT_MS = 600_000;
+/** Buffer size per connection and direction. It equals one packet to a storage node. */
+const BUFFER_BYTES = 1_024 * 1_024;
+/** Fits two paths of the maximum length, with every byte percent-encoded. */
+const MAX_HEADER_BYTES = 128 * 1_024;
+/** Further connections are closed immediately. */
 const MAX_CONNECTIONS = 10_000;
 
-type Exception = readonly [status: number, javaClassName: string];
-const IO: Exception = [403, "java.io.IOException"];
-const ILLEGAL: Exception = [400, "java.lang.IllegalArgumentException"];
-const NOT_FOUND: Exception = [404, "java.io.FileNotFoundException"];
-const EXCEPTIONS: Partial<Record<DfsErrorCode, Exception>> = {
-  "not-found": NOT_FOUND,
-  "is-a-folder": NOT_FOUND,
-  "invalid-path": ILLEGAL,
-  "invalid-option": ILLEGAL,
-  "already-exists": [403, "org.apache.hadoop.fs.FileAlreadyExistsException"],
-  "not-a-folder": [403, "org.apache.hadoop.fs.ParentNotDirectoryException"],
-  "not-empty": [403, "org.apache.hadoop.fs.PathIsNotEmptyDirectoryException"],
+const PORT = is.integer({ min: 0, max: 65_535 });
+const RULES: OptionRules<WebHdfsOptions> = {
+  // Programs pass the port from an environment variable as a string.
+  port: {
+    ...PORT,
+    accepts: (value) => PORT.accepts(typeof value === "string" && value ? Number(value) : value),
+  },
+  host: is.string,
+  insecure: critical(is.boolean),
+  // A URL can contain a password.
+  origin: secret({
+    expected: 'a URL such as "https://files.example"',
+    accepts: (value) => /^https?:\/\//i.test(String(value)) && URL.canParse(String(value)),
+  }),
+  redirectReads: is.boolean,
+  drainTimeoutMs: is.integer({ min: 0, max: 2 ** 31 - 1 }),
 };
 
 /**
- * Serves all files, wherever their blocks are. Any number of processes may do so.
+ * Starts a WebHDFS server. It serves all files, wherever their blocks are stored, and any number of
+ * servers can serve the same file system.
  *
- * @throws {DfsError} `invalid-option`; and what `listen` of `node:net` does, as for a port that is taken.
+ * @throws {DfsError} `invalid-option`.
+ * @throws The errors of `net.Server.listen`, such as `EADDRINUSE`.
  */
 export async function serveWebHdfs(
   fs: DistributedFileSystem,
   options: WebHdfsOptions = {},
 ): Promise<WebHdfsServer> {
-  const { host = "127.0.0.1", insecure = false } = options;
+  validate.argument("fs", fs, is.object("a DistributedFileSystem", ["open", "status"]));
+  const checked = validate.options("serveWebHdfs", options, RULES);
+  const { host = "127.0.0.1", insecure = false, origin, redirectReads = true } = checked;
+  const { port: requestedPort = 9_870, drainTimeoutMs = 10_000 } = checked;
   if (!LOOPBACK.test(host) && !insecure) {
     throw new DfsError(
       "invalid-option",
-      `on ${host} anybody could read and remove all files: put a proxy that knows its users in front, or say insecure`,
+      `WebHDFS has no authentication, so listening on ${describeValue(host)} would expose all files; listen on loopback behind an authenticating proxy, or set insecure: true`,
     );
   }
-  const proxy = options.origin === undefined ? undefined : new URL(options.origin);
+  const proxy = origin === undefined ? undefined : new URL(origin);
+  const handlerOptions = { insecure, redirectReads, proxy };
+
+  // There is no request timeout, because a large upload can take arbitrarily long.
+  const server = createUtf8Server({
+    requestTimeout: 0,
+    highWaterMark: BUFFER_BYTES,
+    maxHeaderSize: MAX_HEADER_BYTES,
+  });
+  let inFlight = 0;
+  let closed: Promise<void> | undefined;
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
-    const { host: named = "", origin: page } = request.headers;
-    // Pages in a browser on this machine reach loopback, too: from their own sites, or under a name that leads here.
-    const isKnown = insecure || LOOPBACK.test(named) || named === proxy?.host;
-    const answered =
-      isKnown && page === undefined
-        ? respond(fs, request, response, proxy?.origin ?? `http://${named}`)
-        : Promise.reject(
-            new RemoteException(
-              ...IO,
-              "it answers no page in a browser, and under another name than loopback's only if that is its origin",
-            ),
-          );
-    answered.catch((error: Error) => refuse(request, response, error));
+    inFlight++;
+    response.once("close", () => {
+      if (--inFlight === 0 && closed) server.closeAllConnections();
+    });
+    void handleRequest(fs, handlerOptions, request, response);
   };
-  // A large file takes its time.
-  const server = createServer({ requestTimeout: 0, highWaterMark: BUFFERED_BYTES }, handle)
-    .on("checkContinue", handle)
-    .setTimeout(IDLE_MS);
+  server.on("request", handle).on("checkContinue", handle).setTimeout(IDLE_TIMEOUT_MS);
   server.maxConnections = MAX_CONNECTIONS;
-  await once(server.listen(options.port ?? 9_870, host), "listening");
-  const { port } = server.address() as AddressInfo;
-  const close = (): Promise<void> =>
-    new Promise((resolve) => server.close(() => resolve()).closeAllConnections());
-  return {
-    url: `http://${isIPv6(host) ? `[${host}]` : host}:${port}`,
-    port,
-    close,
-    [Symbol.asyncDispose]: close,
+  await once(server.listen(requestedPort, host), "listening");
+
+  const stopListening = (): Promise<void> =>
+    (closed ??= new Promise((resolve) => server.close(() => resolve())));
+  const close = async (): Promise<void> => {
+    const done = stopListening();
+    server.closeAllConnections();
+    await done;
   };
-}
-
-async function respond(
-  fs: DistributedFileSystem,
-  request: IncomingMessage,
-  response: ServerResponse,
-  origin: string,
-): Promise<void> {
-  const [isOurs, path = "/", search] = TARGET.exec(request.url!) ?? [];
-  if (!isOurs) throw new RemoteException(...NOT_FOUND, "files are under /webhdfs/v1/");
-  const query = new URLSearchParams(search);
-  const call = new Call(fs, decodeURIComponent(path), query, bodyOf(request, response));
-  const name = call.text("op")?.toUpperCase();
-  const operation = OPERATIONS[request.method!]?.[name ?? ""];
-  if (!operation)
-    throw new RemoteException(
-      ...ILLEGAL,
-      `${request.method} with op=${name ?? ""} is not supported`,
-    );
-  const { status = 200, json, bytes, redirects } = await operation(call);
-  if (bytes) return sendBytes(response, bytes);
-  if (!redirects) return send(response, status, json);
-  for (const each of [...query.keys()]) if (/^(noredirect|data)$/i.test(each)) query.delete(each);
-  const location = `${origin}/webhdfs/v1${path}?${query.toString()}&data=true`;
-  if (call.flag("noredirect")) return send(response, 200, { Location: location });
-  send(response.setHeader("location", location), 307);
-}
-
-/** A client that has asked is told to go on once it is known that the body is wanted. */
-async function* bodyOf(
-  request: IncomingMessage,
-  response: ServerResponse,
-): AsyncGenerator<Uint8Array> {
-  if (request.headers.expect !== undefined) response.writeContinue();
-  yield* request.iterator({ destroyOnReturn: false });
-}
-
-function send(response: ServerResponse, status: number, json?: object): void {
-  response.statusCode = status;
-  response
-    .setHeader("content-type", json ? "application/json" : "application/octet-stream")
-    .end(json && JSON.stringify(json));
-}
-
-/** What fails before the first byte is an error in words; later, the connection breaks. */
-async function sendBytes(
-  response: ServerResponse,
-  { length, type, parts }: NonNullable<Answer["bytes"]>,
-): Promise<void> {
-  const first = (await parts.next()).value ?? "";
-  response.writeHead(200, {
-    "content-type": type,
-    "x-content-type-options": "nosniff",
-    ...(length !== undefined && { "content-length": length }),
-  });
-  if (first.length === length) return void response.end(first);
-  response.write(first);
-  await pipeline(parts, response);
-}
-
-function refuse(request: IncomingMessage, response: ServerResponse, error: Error): void {
-  if (response.headersSent) return void response.destroy();
-  const known =
-    error instanceof DfsError
-      ? EXCEPTIONS[error.code]
-      : error instanceof URIError
-        ? ILLEGAL
-        : undefined;
-  const [status, javaClassName] =
-    error instanceof RemoteException ? [error.status, error.javaClassName] : (known ?? IO);
-  // Some clients read no answer before they have sent everything.
-  request.resume();
-  send(response, status, {
-    RemoteException: {
-      exception: javaClassName.split(".").at(-1),
-      javaClassName,
-      message: error.message,
-    },
-  });
+  const stop = async (): Promise<void> => {
+    if (inFlight > 0) await pause(systemClock, drainTimeoutMs, [], stopListening());
+    await close();
+  };
+  const { port } = server.address() as AddressInfo;
+  const url = `http://${isIPv6(host) ? `[${host}]` : host}:${port}`;
+  return { url, port, stop, close, [Symbol.asyncDispose]: stop };
 }
