@@ -8,22 +8,22 @@ import { noHadoop, startHdfs, startMachines } from "../test/machines.ts";
 const CALLERS = 16;
 const SMALL = randomBytes(4_096);
 const DEAD_AFTER_MS = 3_000;
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
-/** Three copies, by WebHDFS, beside HDFS as it comes: that syncs its names and not its blocks. */
+/** Compares with HDFS over WebHDFS, with three replicas. By default HDFS syncs only metadata. */
 export default defineBench(async (options) => {
   if (noHadoop) {
     reportMissingPeer("HDFS", noHadoop);
     return [];
   }
   const megabytes = options.quick ? 1 : 256;
-  const busyMs = options.quick ? 50 : 4_000;
+  const durationMs = options.quick ? 50 : 4_000;
   const large = randomBytes(megabytes * 1e6);
   const servers = await startMachines(3);
   try {
     servers.unshift(await startHdfs());
     const [hdfs, ours] = servers as [StartedServer, StartedServer];
-    /** `work` says how much it has done. */
+    /** `work` returns the amount that it processed. The goal is `times` the rate of HDFS. */
     const row = (
       name: string,
       unit: string,
@@ -31,8 +31,8 @@ export default defineBench(async (options) => {
       work: (server: StartedServer) => Promise<number>,
     ): Promise<Row | undefined> => {
       const rate = (server: StartedServer) => async () => {
-        const beganMs = performance.now();
-        return { value: (1_000 * (await work(server))) / (performance.now() - beganMs) };
+        const startMs = performance.now();
+        return { value: (1_000 * (await work(server))) / (performance.now() - startMs) };
       };
       return measured(options, {
         case: name,
@@ -56,19 +56,19 @@ export default defineBench(async (options) => {
         `read ${megabytes} MB`,
         "MB/s",
         1.5,
-        async (server) => (await ask(server, "GET", "/large?op=OPEN")) / 1e6,
+        async (server) => (await callWebHdfs(server, "GET", "/large?op=OPEN")) / 1e6,
       ),
       await row(`create 4 KB, ${CALLERS} callers`, "files/s", 10, (server) =>
-        busy(busyMs, () => create(server, `/small/${++files}`, SMALL)),
+        countCalls(durationMs, () => create(server, `/small/${++files}`, SMALL)),
       ),
       await row(`read 4 KB, ${CALLERS} callers`, "files/s", 5, (server) =>
-        busy(busyMs, () => ask(server, "GET", "/small/0?op=OPEN")),
+        countCalls(durationMs, () => callWebHdfs(server, "GET", "/small/0?op=OPEN")),
       ),
       await row(`status, ${CALLERS} callers`, "files/s", 3, (server) =>
-        busy(busyMs, () => ask(server, "GET", "/small/0?op=GETFILESTATUS")),
+        countCalls(durationMs, () => callWebHdfs(server, "GET", "/small/0?op=GETFILESTATUS")),
       ),
       await measured(options, {
-        case: `from a kill to three copies of ${megabytes} MB again; a node is dead after ${DEAD_AFTER_MS / 1_000} s`,
+        case: `re-replicate ${megabytes} MB after a kill, with deadAfterMs ${DEAD_AFTER_MS}`,
         unit: "s",
         ours: () => repair(large),
       }),
@@ -78,35 +78,35 @@ export default defineBench(async (options) => {
   }
 });
 
-/** Of four machines the one dies that has most blocks, unless that is the one that is asked. */
+/** Starts four machines and kills the one with the most blocks, other than the one it queries. */
 async function repair(content: Buffer): Promise<Sample> {
   const machines = await startMachines(4, DEAD_AFTER_MS);
   try {
-    const asked = machines[0]!;
+    const entry = machines[0]!;
     const holders = async (): Promise<string[][]> => {
-      const url = `http://127.0.0.1:${asked.port}/webhdfs/v1/large?op=GETFILEBLOCKLOCATIONS`;
+      const url = `http://127.0.0.1:${entry.port}/webhdfs/v1/large?op=GETFILEBLOCKLOCATIONS`;
       const { BlockLocations } = (await (await fetch(url)).json()) as {
         BlockLocations: { BlockLocation: { names: string[] }[] };
       };
       return BlockLocations.BlockLocation.map(({ names }) => names);
     };
-    await create(asked, "/large", content);
+    await create(entry, "/large", content);
     const before = (await holders()).flat();
     const blocksOf = (at: number): number => before.filter((name) => name === `n${at}`).length;
     const [victim = 1] = [1, 2, 3].toSorted((a, b) => blocksOf(b) - blocksOf(a));
-    const beganMs = performance.now();
+    const startMs = performance.now();
     await machines[victim]!.process.kill();
-    const isWhole = (names: string[]): boolean =>
+    const isReplicated = (names: string[]): boolean =>
       names.filter((name) => name !== `n${victim}`).length >= 3;
-    while (!(await holders()).every(isWhole)) await sleep(LOOK_EVERY_MS);
-    return { value: (performance.now() - beganMs) / 1_000 };
+    while (!(await holders()).every(isReplicated)) await sleep(POLL_INTERVAL_MS);
+    return { value: (performance.now() - startMs) / 1_000 };
   } finally {
     await Promise.all(machines.map((machine) => machine.stop()));
   }
 }
 
-async function busy(forMs: number, call: () => Promise<unknown>): Promise<number> {
-  const endMs = performance.now() + forMs;
+async function countCalls(durationMs: number, call: () => Promise<unknown>): Promise<number> {
+  const endMs = performance.now() + durationMs;
   let done = 0;
   const caller = async (): Promise<void> => {
     for (; performance.now() < endMs; done++) await call();
@@ -116,11 +116,14 @@ async function busy(forMs: number, call: () => Promise<unknown>): Promise<number
 }
 
 function create(server: StartedServer, path: string, body: Buffer): Promise<number> {
-  return ask(server, "PUT", `${path}?op=CREATE&overwrite=true`, body);
+  return callWebHdfs(server, "PUT", `${path}?op=CREATE&overwrite=true`, body);
 }
 
-/** Follows a redirect, and returns the length of the answer. Not by undici: HDFS says "100 Continue" unasked. */
-async function ask(
+/**
+ * Follows a redirect and returns the length of the response. It does not use undici, which rejects
+ * the unsolicited `100 Continue` that HDFS sends.
+ */
+async function callWebHdfs(
   { port }: StartedServer,
   method: string,
   target: string,
@@ -136,12 +139,12 @@ function send(
   body?: Buffer,
 ): Promise<{ length: number; location: string | undefined }> {
   return new Promise((resolve, reject) => {
-    const sent = request(url, { method }, (answer) => {
+    const sent = request(url, { method }, (response) => {
       let length = 0;
-      if (answer.statusCode! >= 400)
-        reject(new Error(`${url} is answered with ${answer.statusCode}`));
-      answer.on("data", (chunk: Buffer) => (length += chunk.length)).on("error", reject);
-      answer.on("end", () => resolve({ length, location: answer.headers.location }));
+      if (response.statusCode! >= 400)
+        reject(new Error(`${url} responded with ${response.statusCode}`));
+      response.on("data", (chunk: Buffer) => (length += chunk.length)).on("error", reject);
+      response.on("end", () => resolve({ length, location: response.headers.location }));
     });
     sent.on("error", reject).end(body);
   });

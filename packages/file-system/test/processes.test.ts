@@ -1,15 +1,14 @@
 /** @module-tag long */
 import { freePort } from "@quorate/servers";
 import { execFile } from "node:child_process";
-import { copyFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { createRequire } from "node:module";
+import { copyFile, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { bytesOf, until } from "./fixtures.ts";
-import { CLIENTS, hadoop, install, noHadoop, startHdfs, startMachines } from "./machines.ts";
+import { install, startMachines } from "./machines.ts";
 
 let machines, folder;
 beforeAll(async () => {
@@ -29,87 +28,10 @@ const peer = (name) => join(import.meta.dirname, "peers", name);
 async function run([program, ...args]) {
   const env = {
     ...process.env,
-    PYTHONPATH: join(CLIENTS, "python"),
     QUORATE_DFS: `http://127.0.0.1:${machines[0].port}`,
   };
   return (await promisify(execFile)(program, args, { cwd: folder, env, timeout: 280_000 })).stdout;
 }
-
-describe.skipIf(noHadoop)(`others' clients${noHadoop}`, { timeout: 300_000 }, () => {
-  it("Hadoop's contract tests pass, but for three that HDFS fails, too, and an append that is to follow a rename", async () => {
-    const said = await run(
-      hadoop(peer("Contract.java"), `webhdfs://127.0.0.1:${machines[0].port}`),
-    );
-    const known =
-      /^FAILED test(SeekReadClosedFile|SeekPastEndOfFileThenReseekAndRead|NegativeSeek|RenameFileBeingAppended)\(/;
-    expect(said.match(/^FAILED.*/gm).filter((line) => !known.test(line))).toEqual([]);
-    expect(said).toMatch(/^190 run, \d failed, 2 skipped/m);
-  });
-
-  it("hdfs dfs says and does what it does with HDFS", async () => {
-    const hdfs = await startHdfs();
-    onTestFinished(() => hdfs.stop());
-    await Promise.all(
-      [0, 700, 300_000].map((length) => writeFile(join(folder, `${length}.bin`), bytesOf(length))),
-    );
-    const commands = [
-      "-mkdir -p /s/d",
-      "-put 0.bin 700.bin 300000.bin /s",
-      "-put 700.bin /s",
-      "-put -f 700.bin /s",
-      "-appendToFile 700.bin /s/300000.bin",
-      "-checksum /s/*.bin",
-      "-cp /s/700.bin /s/copy",
-      "-mv /s/copy /s/d",
-      "-chmod 600 /s/0.bin",
-      "-chown ada:cooks /s/0.bin",
-      "-setrep 2 /s/700.bin",
-      "-touchz /s/e",
-      "-ls -R /s",
-      "-du /s",
-      "-count /s",
-      "-find /s -name c*",
-      "-getfacl /s/0.bin",
-      "-stat %b,%o,%r /s/700.bin",
-      "-cat /s/none",
-      "-tail /s/300000.bin",
-      "-get -f /s/300000.bin got",
-      "-rmdir /s",
-      "-rm -r /s",
-    ];
-    const session = async ({ port }) => {
-      const said = await run(
-        hadoop(peer("Shell.java"), `webhdfs://127.0.0.1:${port}`, ...commands),
-      );
-      expect(
-        (await readFile(join(folder, "got"))).equals(
-          Buffer.concat([bytesOf(300_000), bytesOf(700)]),
-        ),
-      ).toBe(true);
-      return said.replaceAll(/\d{4}-\d\d-\d\d \d\d:\d\d/g, "").split("\n");
-    };
-    expect(await session(machines[0])).toEqual(await session(hdfs));
-  });
-
-  it("Python's fsspec and hdfs work", async () => {
-    expect(await run(["python3", peer("clients.py"), `${machines[1].port}`])).toBe(
-      "all is as expected\n",
-    );
-  });
-
-  it("npm's webhdfs works", async () => {
-    const client = createRequire(`${CLIENTS}/`)("webhdfs").createClient({
-      host: "127.0.0.1",
-      port: machines[2].port,
-    });
-    const call = (name, ...args) => promisify(client[name]).call(client, ...args);
-    await call("writeFile", "/npm/a", "one ");
-    await call("appendFile", "/npm/a", "two");
-    await call("rename", "/npm/a", "/npm/b");
-    expect(await call("readdir", "/npm")).toMatchObject([{ pathSuffix: "b", length: 7 }]);
-    expect(String(await call("readFile", "/npm/b"))).toBe("one two");
-  });
-});
 
 describe("MapReduce", () => {
   const COUNTS = ["be\t600002", "not\t300001", "or\t300001", "to\t600002"];

@@ -9,8 +9,8 @@ import org.junit.runner.JUnitCore;
 
 /** Runs Hadoop's contract tests against the file system at a URI, and empties it. */
 public class Contract extends AbstractFSContract {
-  /** What HDFS promises; and that a file appears when it is closed. */
-  static final String PROMISED =
+  /** HDFS's contract options, plus one: a file becomes visible only when it is closed. */
+  static final String CONTRACT_OPTIONS =
       "test.root-tests-enabled is-case-sensitive supports-append supports-atomic-directory-delete "
           + "supports-atomic-rename supports-block-locality supports-concat supports-seek "
           + "rejects-seek-past-eof supports-strict-exceptions supports-unix-permissions "
@@ -32,7 +32,7 @@ public class Contract extends AbstractFSContract {
 
   Contract(Configuration settings) {
     super(settings);
-    for (var name : PROMISED.split(" ")) settings.setBoolean("fs.contract." + name, true);
+    for (var name : CONTRACT_OPTIONS.split(" ")) settings.setBoolean("fs.contract." + name, true);
   }
 
   public FileSystem getTestFileSystem() throws IOException {

@@ -3,7 +3,7 @@ import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.hdfs.MiniDFSCluster;
 import org.apache.hadoop.hdfs.server.namenode.EditLogFileOutputStream;
 
-/** Hadoop's own name node and three data nodes: in a folder, with WebHDFS at a port. */
+/** Runs an HDFS NameNode and three DataNodes. Takes a data directory and the WebHDFS port. */
 public class Hdfs {
   public static void main(String[] args) throws Exception {
     org.apache.log4j.Logger.getRootLogger().setLevel(org.apache.log4j.Level.OFF);
@@ -14,7 +14,7 @@ public class Hdfs {
         .numDataNodes(3)
         .nameNodeHttpPort(Integer.parseInt(args[1]))
         .build();
-    // As a name node that is no test's.
+    // Sync the edit log, as a production NameNode does.
     EditLogFileOutputStream.setShouldSkipFsyncForTesting(false);
     System.out.println("HDFS is up");
     Thread.currentThread().join();

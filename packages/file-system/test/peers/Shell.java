@@ -1,7 +1,7 @@
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.FsShell;
 
-/** `hdfs dfs` on the file system at a URI, for each further argument: what it says, and its exit code. */
+/** Takes a URI and `hdfs dfs` commands. Prints each command's output and exit code. */
 public class Shell {
   public static void main(String[] args) throws Exception {
     org.apache.log4j.Logger.getRootLogger().setLevel(org.apache.log4j.Level.OFF);

@@ -1,8 +1,9 @@
-"""What Python's clients of WebHDFS do, against the server at a port."""
+"""Tests Python's WebHDFS clients against the server whose port is the first argument."""
 import sys
 
 import fsspec
 import hdfs
+import pyhdfs
 
 port = int(sys.argv[1])
 data = bytes(range(256)) * 40_000
@@ -29,4 +30,16 @@ assert client.list("/python") == ["a.bin", "new.py"]
 assert client.content("/python")["fileCount"] == 2
 assert client.status("/none", strict=False) is None
 assert client.delete("/python", recursive=True)
-print("all is as expected")
+
+client = pyhdfs.HdfsClient(f"127.0.0.1:{port}", user_name="ada")
+client.create("/pyhdfs/文件", data)
+client.append("/pyhdfs/文件", b"end")
+assert client.open("/pyhdfs/文件").read() == data + b"end"
+assert client.open("/pyhdfs/文件", offset=len(data), length=2).read() == b"en"
+assert client.get_file_checksum("/pyhdfs/文件").length == 28
+assert client.get_content_summary("/pyhdfs").fileCount == 1
+assert client.rename("/pyhdfs/文件", "/pyhdfs/café")
+assert client.listdir("/pyhdfs") == ["café"]
+assert not client.exists("/pyhdfs/none")
+assert client.delete("/pyhdfs", recursive=True)
+print("ok")

@@ -1,4 +1,4 @@
-<!-- What `fetch` has Maven bring: HDFS, its shell, and Hadoop's contract tests. -->
+<!-- Dependencies that `fetch` downloads: HDFS, its shell, and Hadoop's contract tests. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>quorate</groupId>

@@ -1,4 +1,5 @@
-// Counts the words of dfs:/texts on a worker beside each machine, whose ports are the arguments, and kills one at its work.
+// Counts the words in dfs:/texts with one worker per machine, and kills one worker during a task.
+// Arguments: the node ID, the transport ports, and the WebHDFS port of each machine.
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { resolve } from "node:path";

@@ -100,6 +100,7 @@ function open(path: string): DiskReader {
           at === offset + ahead.length ? Math.min(MAX_READ_AHEAD_BYTES, 2 * ahead.length) : 0;
         ahead = get(path, "OPEN", {
           offset: at,
+          data: "true", // Skips the redirect on Quorate's server.
           length: Math.min(size - at, Math.max(MIN_READ_AHEAD_BYTES, more, end - at)),
         });
         offset = at;
@@ -186,7 +187,11 @@ function startRequestThread(): RequestThread {
   return { thread, port: port1, responded };
 }
 
-function get(path: string, op: string, parameters?: Readonly<Record<string, number>>): Buffer {
+function get(
+  path: string,
+  op: string,
+  parameters?: Readonly<Record<string, string | number>>,
+): Buffer {
   const { thread, port, responded } = (requestThread ??= startRequestThread());
   Atomics.store(responded, 0, 0);
   port.postMessage(dfsUrl(path, op, parameters), []);
