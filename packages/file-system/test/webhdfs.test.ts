@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import { request } from "undici";
 import { expect, it, onTestFinished } from "vitest";
 import { serveWebHdfs } from "../src/webhdfs/serve-webhdfs.ts";
-import { inMemory, namesIn } from "./fixtures.ts";
+import { bytesOf, inMemory, namesIn } from "./fixtures.ts";
 
 /** Files in these tests are small enough to need no storage node. */
 async function startServer(options = {}) {
@@ -101,6 +101,17 @@ it.each(["OPEN", "GETFILECHECKSUM"])("redirects %s once, as HDFS does", async (o
   const location = first.headers.get("location");
   expect(await getJson(`${target}&noredirect=true`)).toEqual({ Location: location });
   expect((await fetch(location, { redirect: "manual" })).status).toBe(200);
+});
+
+it("reports the checksums that HDFS 3.4.2 reports for the same contents", async () => {
+  const { fs, getJson } = await startServer();
+  for (const [length, bytes] of [
+    [0, "00000000000000000000000070bc8f4b72a86921468bf8e8441dce5100000000"],
+    [700, "00000200000000000000000092bdabaea67d8358a0036384a698a63700000000"],
+  ]) {
+    await fs.writeFile("/f", bytesOf(length));
+    expect((await getJson("/f?op=GETFILECHECKSUM")).FileChecksum.bytes).toBe(bytes);
+  }
 });
 
 it.each([{ redirectReads: false }, { origin: "https://files.example" }])(

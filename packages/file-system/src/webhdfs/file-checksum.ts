@@ -22,7 +22,8 @@ export async function fileChecksum(file: OpenFile): Promise<object> {
   }
   // Hadoop hashes its entire buffer, including the unused capacity, which doubles as it grows.
   const usedBytes = Math.max(MIN_DIGEST_BUFFER_BYTES, MD5_BYTES * digests.length);
-  const padded = Buffer.concat(digests, 2 ** Math.ceil(Math.log2(usedBytes)));
+  const padded = Buffer.alloc(2 ** Math.ceil(Math.log2(usedBytes)));
+  padded.set(Buffer.concat(digests));
   const bytesPerCrc = length > 0 ? BYTES_PER_CRC : 0;
   const crcsPerBlock = digests.length > 1 ? Math.ceil(blockBytes / BYTES_PER_CRC) : 0;
   return {
