@@ -1,37 +1,38 @@
 import { crc32 } from "node:zlib";
 
-// A block is sent and stored in chunks, each behind its checksum. The writer makes that and the reader checks it, and it
-// covers the block's id and the chunk's number: sound bytes in the wrong place are found, too.
+// A block is sent and stored as frames. A frame is a checksum followed by one chunk of data. The
+// writer computes the checksum and the reader verifies it. It also covers the block ID and the
+// chunk number, so intact bytes in the wrong place are detected too.
 
 export const CHUNK_BYTES: number = 64 * 1_024;
 export const CHECKSUM_BYTES = 4;
 export const FRAME_BYTES: number = CHECKSUM_BYTES + CHUNK_BYTES;
-/** Sent or asked for at once. */
+/** Maximum number of chunks in one read or write request. */
 export const PACKET_CHUNKS = 16;
 
 export function chunksIn(length: number): number {
   return Math.ceil(length / CHUNK_BYTES);
 }
 
-/** Of so many bytes with their checksums. */
+/** Returns the size of `length` bytes of data including their checksums. */
 export function framedLength(length: number): number {
   return length + CHECKSUM_BYTES * chunksIn(length);
 }
 
-/** Fills in the checksums of chunks that follow each other. */
-export function seal(block: string, first: number, packet: Buffer): void {
+/** Fills in the checksums of consecutive frames, starting with chunk number `first`. */
+export function writeChecksums(block: string, first: number, packet: Buffer): void {
   for (let at = 0, chunk = first; at < packet.length; at += FRAME_BYTES) {
     packet.writeUInt32BE(checksumOf(block, chunk++, packet.subarray(at, at + FRAME_BYTES)), at);
   }
 }
 
-/** As much of a packet's beginning as is as it was written. */
-export function soundPart(block: string, first: number, packet: Buffer): Buffer {
+/** Returns the frames of a packet that precede the first corrupt one. */
+export function intactPrefix(block: string, first: number, packet: Buffer): Buffer {
   for (let at = 0, chunk = first; at < packet.length; at += FRAME_BYTES) {
     const frame = packet.subarray(at, at + FRAME_BYTES);
-    const isSound =
+    const isIntact =
       frame.length > CHECKSUM_BYTES && frame.readUInt32BE() === checksumOf(block, chunk++, frame);
-    if (!isSound) return packet.subarray(0, at);
+    if (!isIntact) return packet.subarray(0, at);
   }
   return packet;
 }

@@ -2,13 +2,15 @@ import { brandError, QuorateError } from "@quorate/runtime/errors";
 import { Validator } from "@quorate/runtime/options";
 
 /**
- * - `not-found`, `already-exists`, `not-a-folder`, `is-a-folder`, `not-empty`: what is at a path does not allow it.
- * - `invalid-path`, `invalid-option`: an argument is not as it must be.
- * - `too-large`: a file has been appended to too often.
- * - `unavailable`: too few nodes answer, or the store of the names does not. Nothing has changed.
- * - `unknown`: the store did not answer in time. The change may be made, now or a little later, whole.
- * - `damaged`: no copy has these bytes as they were written.
- * - `wrong-folder`: a node's folder has the blocks of another node, or of another file system.
+ * - `not-found`, `already-exists`, `not-a-folder`, `is-a-folder`, `not-empty`: the entry at a path,
+ *   or its absence, does not allow the operation.
+ * - `invalid-path`, `invalid-option`: an argument has the wrong type or value.
+ * - `too-large`: a file consists of too many appends.
+ * - `unavailable`: too few storage nodes respond, or the metadata store does not. No file changed.
+ * - `unknown`: the metadata store did not confirm the change in time. The change may have been
+ *   applied or may still be, but never in part.
+ * - `damaged`: no replica has an intact version of some bytes, or a metadata record is invalid.
+ * - `wrong-folder`: a node's directory belongs to another node or another file system.
  */
 export type DfsErrorCode =
   | "not-found"
@@ -24,7 +26,7 @@ export type DfsErrorCode =
   | "damaged"
   | "wrong-folder";
 
-/** What this package throws. */
+/** The error class of this package. Check `code` to tell the cases apart. */
 export class DfsError extends QuorateError<DfsErrorCode> {
   static {
     brandError(this, "DfsError");

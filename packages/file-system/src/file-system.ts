@@ -1,31 +1,32 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { type Attributes, cut, extentsOf, lengthOf, pathOf } from "./core/entries.ts";
 import { holdersOf } from "./core/placement.ts";
-import { DfsError, requireWhole } from "./dfs-error.ts";
+import { DfsError, validate } from "./dfs-error.ts";
 import {
-  complete,
-  type Content,
-  FileWriter,
-  type Layout,
-  validatedLayout,
-  withAttributes,
-  type WriteOptions,
-} from "./file-writer.ts";
-import { drain, type Health, healthOf } from "./health.ts";
-import { alreadyExists, entryAt, fileAt, Names, requireWay } from "./names.ts";
-import { NodeCalls } from "./node-calls.ts";
-import {
+  ATTRIBUTE_RULES,
   type ByteRange,
-  type FileStatus,
-  type OpenFile,
-  readPieces,
-  statusOf,
-} from "./open-file.ts";
-import { type Dependencies, type SharedOptions, Store } from "./store.ts";
+  CONTENT,
+  type Content,
+  type Layout,
+  LAYOUT_RULES,
+  RENAME_RULES,
+  type RenameOptions,
+  withoutEncoding,
+  WRITE_RULES,
+  type WriteOptions,
+} from "./file-options.ts";
+import { complete, FileWriter, type Writing } from "./file-writer.ts";
+import { drain, type Health, healthOf, purgeOrphans } from "./health.ts";
+import { alreadyExists, entryAt, fileAt, Names, requireParent } from "./names.ts";
+import { NodeCalls } from "./node-calls.ts";
+import type { StorageNodeOptions } from "./node/storage-node.ts";
+import { type FileStatus, type OpenFile, readPieces, statusOf } from "./open-file.ts";
+import { type Dependencies, SHARED_RULES, type SharedOptions, Store } from "./store.ts";
 
-/** With the layout of files that say nothing else. */
+/** Options for `createFileSystem`. The layout is the default for new files. */
 export interface FileSystemOptions extends SharedOptions, Layout {}
 
-/** A part of a file, and who has it; nobody, where it is kept with the name. */
+/** A byte range of a file, and the nodes with an intact replica. Inline data has no nodes. */
 export interface BlockLocation {
   readonly from: number;
   readonly length: number;
@@ -33,29 +34,44 @@ export interface BlockLocation {
   readonly hosts: readonly string[];
 }
 
-export interface RenameOptions {
-  /** Whether it takes the place of a file, or a folder that of an empty folder. @default false */
-  readonly replace?: boolean;
-  /** With `replace`: also of a folder with all that is in it. @default false */
-  readonly recursive?: boolean;
-}
+type ClientOptions = FileSystemOptions & Partial<StorageNodeOptions>;
 
-/** They fit into one transaction of the store. */
-const MAX_JOINED = 60;
+/** A node's options are ignored without a warning, so that one object can configure both. */
+const RULES: OptionRules<ClientOptions> = {
+  ...SHARED_RULES,
+  ...LAYOUT_RULES,
+  directory: is.anything,
+  host: is.anything,
+  zone: is.anything,
+  deadAfterMs: is.anything,
+  scrubEveryMs: is.anything,
+};
+/** Maximum number of sources of `concat`, which must fit in one metadata transaction. */
+const MAX_SOURCES = 60;
+/** Maximum attempts of `setCopies` to update a block record that nodes are changing. */
+const MAX_ATTEMPTS = 200;
 
-/** A client. It keeps nothing and needs no closing; any number of them may work at once. */
+/**
+ * Creates a client. It holds no resources and needs no closing. Any number of clients may run
+ * concurrently.
+ *
+ * @throws {DfsError} `invalid-option`.
+ */
 export function createFileSystem(
   options: FileSystemOptions,
   dependencies: Dependencies,
 ): DistributedFileSystem {
-  return new DistributedFileSystem(new Store(options, dependencies), validatedLayout(options));
+  const checked = validate.options<ClientOptions>("createFileSystem", options, RULES);
+  const { copies = 3, blockBytes = 64 * 2 ** 20 } = checked;
+  return new DistributedFileSystem(new Store(checked, dependencies), { copies, blockBytes });
 }
 
 /**
- * Files and folders. Each call that changes something takes effect at one moment, whole or not at all, and is on the
- * disks of several nodes when it resolves. All throw a `DfsError`.
+ * A client of the file system. Each change to a file or directory is atomic, and is durable when
+ * its call resolves. All methods reject with a `DfsError`.
  */
 export class DistributedFileSystem {
+  /** The default layout of new files. */
   readonly layout: Required<Layout>;
   readonly #store: Store;
   readonly #names: Names;
@@ -70,19 +86,25 @@ export class DistributedFileSystem {
     this.#writer = new FileWriter(store, this.#names, this.#calls);
   }
 
-  /** The content is read as fast as the nodes take it. If it throws, nothing appears. */
+  /**
+   * Writes a file. A stream is read only as fast as the nodes accept data. If the stream fails, the
+   * path is left unchanged.
+   */
   async writeFile(path: string, content: Content, options: WriteOptions = {}): Promise<void> {
-    await reading(content, async () =>
-      complete(await this.#writer.create(path, { ...this.layout, ...options }), content),
+    await consuming(content, async () =>
+      complete(await this.#startWrite("writeFile", path, options), content),
     );
   }
 
-  /** The file appears when the stream is closed, and not if it is aborted. One of the two has to be done. */
+  /**
+   * Returns a stream that writes a file. The file appears when the stream is closed, and not if it
+   * is aborted. The caller must do one of the two.
+   */
   async create(
     path: string,
     options: WriteOptions = {},
   ): Promise<WritableStream<Uint8Array | string>> {
-    const writing = await this.#writer.create(path, { ...this.layout, ...options });
+    const writing = await this.#startWrite("create", path, options);
     const { upload } = writing;
     return new WritableStream({
       write: (part) =>
@@ -95,16 +117,16 @@ export class DistributedFileSystem {
     });
   }
 
-  /** Adds to a file that exists, and says where it has landed. */
+  /** Appends to an existing file, and returns the offset at which the data starts. */
   async append(path: string, content: Content): Promise<{ readonly offset: number }> {
-    return { offset: await reading(content, () => this.#writer.append(path, content)) };
+    return { offset: await consuming(content, () => this.#writer.append(path, content)) };
   }
 
-  /** Makes a file shorter. */
+  /** Shortens a file to `length` bytes, which must not exceed its size. */
   truncate(path: string, length: number): Promise<void> {
     return this.#names.change([path], ([found]) => {
       const file = fileAt(found);
-      requireWhole("length", length, 0, lengthOf(file.pieces));
+      validate.argument("length", length, is.integer({ min: 0, max: lengthOf(file.pieces) }));
       const { kept, unused } = cut(file.pieces, length);
       return {
         writes: [
@@ -115,15 +137,19 @@ export class DistributedFileSystem {
     });
   }
 
-  /** Moves up to 60 other files to the end of one, without copying a byte. */
+  /** Appends up to 60 files to the file at `path` and removes them, without copying data. */
   async concat(path: string, sources: readonly string[]): Promise<void> {
-    requireWhole("the number of sources", sources.length, 1, MAX_JOINED);
+    validate.argument("sources", sources, is.arrayOf(is.anything));
+    validate.argument("sources.length", sources.length, is.integer({ min: 1, max: MAX_SOURCES }));
     await this.#names.change([path, ...sources], ([target, ...others]) => {
       const files = [target, ...others].map(fileAt);
       if (new Set(files.map(({ id }) => id)).size < files.length)
-        throw new DfsError("invalid-option", "a file is named twice");
+        throw new DfsError(
+          "invalid-option",
+          "the target and sources of concat must all be different files",
+        );
       const joined = this.#writer.modified(
-        files[0]!,
+        fileAt(target),
         files.flatMap(({ pieces }) => pieces),
       );
       return {
@@ -135,6 +161,7 @@ export class DistributedFileSystem {
     });
   }
 
+  /** Returns a snapshot of a file, for reading several ranges of the same version. */
   async open(path: string): Promise<OpenFile> {
     const found = await this.#names.find(path);
     const file = fileAt(found);
@@ -144,66 +171,69 @@ export class DistributedFileSystem {
     };
   }
 
-  /** The file as it is when the loop begins. No damaged byte is given: it is read from another copy. */
+  /** Streams the version of a file that is current when iteration starts. Verifies every chunk. */
   async *read(path: string, range?: ByteRange): AsyncGenerator<Buffer, void> {
     yield* (await this.open(path)).read(range);
   }
 
-  /** Into memory. */
+  /** Reads a file, or a range of it, into one buffer. */
   async readFile(path: string, range?: ByteRange): Promise<Buffer> {
     const parts: Buffer[] = [];
     for await (const part of this.read(path, range)) parts.push(part);
     return Buffer.concat(parts);
   }
 
-  /** Undefined where there is nothing. */
+  /** Returns the metadata of a file or directory, or `undefined` if the path does not exist. */
   async status(path: string): Promise<FileStatus | undefined> {
     const { entry, names } = await this.#names.find(path);
     return entry && statusOf(names.at(-1) ?? "", entry);
   }
 
-  /** What is in a folder, by the bytes of the names; each thousand as they are when they are read. */
+  /**
+   * Lists a directory in the byte order of its names, starting after the name `after`. Each page of
+   * 1,000 entries is a separate snapshot.
+   */
   async *list(
     path: string,
-    { after = "" }: { readonly after?: string } = {},
+    options: { readonly after?: string } = {},
   ): AsyncGenerator<FileStatus, void> {
+    const { after = "" } = validate.options("list", options, { after: is.string });
     const prefix = await this.#prefixOf(path);
     for await (const { name, value } of this.#store.entries.all(prefix, `${prefix}${after}\0`)) {
       yield statusOf(name.slice(prefix.length), value);
     }
   }
 
-  /** How many names a folder has; with `after`, behind that one. */
-  async count(path: string, { after = "" }: { readonly after?: string } = {}): Promise<number> {
+  /** Counts a directory's entries. With `after`, counts only those that sort after that name. */
+  async count(path: string, options: { readonly after?: string } = {}): Promise<number> {
+    const { after = "" } = validate.options("count", options, { after: is.string });
     const prefix = await this.#prefixOf(path);
     return this.#store.entries.count(prefix, `${prefix}${after}\0`);
   }
 
-  /** With those above it. One that exists stays as it is. */
-  makeFolder(path: string, attributes: Partial<Attributes> = {}): Promise<void> {
-    return this.#names.change([path], ([found]) => {
+  /** Creates a directory and any missing parents. An existing directory is left unchanged. */
+  async makeFolder(path: string, attributes: Partial<Attributes> = {}): Promise<void> {
+    const checked = validate.options("makeFolder", attributes, ATTRIBUTE_RULES);
+    await this.#names.change([path], ([found]) => {
       if (found.entry?.kind === "file") throw alreadyExists(found);
-      return {
-        writes: found.entry
-          ? []
-          : this.#names.put(found, withAttributes(this.#names.newFolder({}), attributes)),
-      };
+      if (found.entry) return { writes: [] };
+      return { writes: this.#names.put(found, { ...this.#names.newDirectory({}), ...checked }) };
     });
   }
 
-  /** Of a file, or of a folder however much is in it. The folder above `to` must exist. */
-  rename(
-    from: string,
-    to: string,
-    { replace = false, recursive = false }: RenameOptions = {},
-  ): Promise<void> {
+  /** Moves a file, or a directory of any size. The parent directory of `to` must exist. */
+  async rename(from: string, to: string, options: RenameOptions = {}): Promise<void> {
+    const { replace, recursive = false } = validate.options("rename", options, RENAME_RULES);
     const names = this.#names;
-    return names.change([from, to], async ([source, target]) => {
+    await names.change([from, to], async ([source, target]) => {
       const entry = entryAt(source);
       if (target.entry?.id === entry.id) return { writes: [] };
-      requireWay(target, false);
+      requireParent(target, false);
       if (target.entries.some(({ id }) => id === entry.id) || target.names.length === 0) {
-        throw new DfsError("invalid-path", `${from} cannot be moved to ${to}`);
+        throw new DfsError(
+          "invalid-path",
+          `cannot move ${from} to ${to}, which is inside it or is the root`,
+        );
       }
       if (target.entry && (!replace || target.entry.kind !== entry.kind))
         throw alreadyExists(target);
@@ -212,47 +242,47 @@ export class DistributedFileSystem {
     });
   }
 
-  /** Resolves with whether there was something. Its room is freed after `graceMs`. */
-  async remove(
-    path: string,
-    { recursive = false }: { readonly recursive?: boolean } = {},
-  ): Promise<boolean> {
-    let wasThere = false;
+  /**
+   * Removes a file or directory, and resolves to whether it existed. A non-empty directory requires
+   * `recursive`. Disk space is freed after the grace period.
+   */
+  async remove(path: string, options: { readonly recursive?: boolean } = {}): Promise<boolean> {
+    const { recursive = false } = validate.options("remove", options, { recursive: is.boolean });
+    let existed = false;
     await this.#names.change([path], async ([found]) => {
-      wasThere = found.entry !== undefined;
+      existed = found.entry !== undefined;
       const { compares, writes } = await this.#names.free(found, recursive);
-      return { compares, writes: wasThere ? [...writes, this.#names.detach(found)] : [] };
+      return { compares, writes: existed ? [...writes, this.#names.detach(found)] : [] };
     });
-    return wasThere;
+    return existed;
   }
 
-  setAttributes(path: string, attributes: Partial<Attributes>): Promise<void> {
-    return this.#names.change([path], ([found]) => ({
-      writes: this.#names.put(found, withAttributes(entryAt(found), attributes)),
+  /** Changes the given attributes of a file or directory, and leaves the others unchanged. */
+  async setAttributes(path: string, attributes: Partial<Attributes>): Promise<void> {
+    const checked = validate.options("setAttributes", attributes, ATTRIBUTE_RULES);
+    await this.#names.change([path], ([found]) => ({
+      writes: this.#names.put(found, { ...entryAt(found), ...checked }),
     }));
   }
 
-  /** The nodes then make or remove copies. It goes block by block: if it fails, call it again. */
+  /**
+   * Changes a file's number of replicas. The nodes add or drop replicas in the background. This
+   * call updates one block at a time and is not atomic, so repeat it if it fails.
+   */
   async setCopies(path: string, copies: number): Promise<void> {
-    const store = this.#store;
-    validatedLayout({ copies });
+    validate.argument("copies", copies, LAYOUT_RULES.copies);
     await this.#names.change([path], ([found]) => ({
       writes: this.#names.put(found, { ...fileAt(found), copies }),
     }));
-    const nodes = (await store.members()).map(({ name }) => name);
+    const nodes = (await this.#store.members()).map(({ name }) => name);
     for (const { block } of extentsOf(fileAt(await this.#names.find(path)).pieces)) {
       if (block === undefined) continue;
-      for (let isDone = false; !isDone;) {
-        const { value, isSame } = await store.blocks.get(block);
-        isDone =
-          !value ||
-          (await store.commit([isSame], [store.blocks.put(block, { ...value, wanted: copies })]));
-      }
+      await this.#setWanted(block, copies);
       this.#calls.hint(nodes, [block]);
     }
   }
 
-  /** Where the parts of a file are, so that work can go there. */
+  /** Returns the locations of a file's blocks, so that work can be scheduled near the data. */
   async blocks(path: string): Promise<BlockLocation[]> {
     const members = await this.#store.members();
     const locations: BlockLocation[] = [];
@@ -271,32 +301,76 @@ export class DistributedFileSystem {
     return locations;
   }
 
-  /** Asks every node whether it lives, and reads the records of all blocks. */
+  /** Reports the state of blocks and nodes. Probes every node and scans all block records. */
   health(): Promise<Health> {
     return healthOf(this.#store, this.#calls);
   }
 
-  /** Resolves when no block needs the node any more, dead or alive. It gets none again until it is admitted. */
-  drain(node: string, { signal }: { readonly signal?: AbortSignal } = {}): Promise<void> {
-    return drain(this.#store, this.#calls, node, signal);
+  /**
+   * Moves all replicas off a node, whether it is alive or dead, and then unregisters it. The node
+   * receives no new replicas until `admit` is called.
+   *
+   * @throws {DfsError} `not-found` for an unknown node, and `unavailable` if a block cannot be moved
+   * within `graceMs`.
+   */
+  async drain(node: string, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
+    validate.argument("node", node, is.string);
+    const { signal } = validate.options("drain", options, { signal: is.abortSignal });
+    await drain(this.#store, this.#calls, node, signal);
   }
 
-  /** Takes `drain` back. */
+  /** Reverses `drain`, so that the node receives replicas again. */
   async admit(node: string): Promise<void> {
+    validate.argument("node", node, is.string);
     await this.#store.commit([], [this.#store.draining.remove(node)]);
+  }
+
+  /**
+   * Permanently deletes the orphans that `health` reports: replicas of blocks that the metadata does
+   * not list. After a restore, these hold the files written since the backup, so call this only
+   * when no newer metadata will be restored.
+   *
+   * @returns The number of orphans deleted, summed over all nodes.
+   * @throws {DfsError} `unavailable` if a node does not respond. The other nodes are still purged.
+   */
+  purgeOrphans(): Promise<number> {
+    return purgeOrphans(this.#store, this.#calls);
+  }
+
+  #startWrite(method: string, path: string, options: WriteOptions): Promise<Writing> {
+    const checked = validate.options<WriteOptions & Partial<Attributes>>(
+      method,
+      withoutEncoding(options),
+      WRITE_RULES,
+    );
+    return this.#writer.create(path, { ...this.layout, ...checked });
+  }
+
+  async #setWanted(id: string, wanted: number): Promise<void> {
+    const store = this.#store;
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const { value, isSame } = await store.blocks.get(id);
+      if (!value) return;
+      if (await store.commit([isSame], [store.blocks.put(id, { ...value, wanted })])) return;
+    }
+    throw new DfsError("unavailable", `nodes keep changing block ${id}; call setCopies again`);
   }
 
   async #prefixOf(path: string): Promise<string> {
     const found = await this.#names.find(path);
     const { id, kind } = entryAt(found);
     if (kind === "file")
-      throw new DfsError("not-a-folder", `${pathOf(found.names)} is not a folder`);
+      throw new DfsError("not-a-folder", `${pathOf(found.names)} is not a directory`);
     return `${id}/`;
   }
 }
 
-/** A stream of Node ends the process if it fails while nobody listens, and stays open if nobody reads it. */
-async function reading<T>(content: Content, work: () => Promise<T>): Promise<T> {
+/**
+ * Runs `work`, which reads `content`. A Node.js stream needs an error listener in the meantime, or
+ * its failure would crash the process, and must be destroyed if `work` fails before reading it.
+ */
+async function consuming<T>(content: Content, work: () => Promise<T>): Promise<T> {
+  validate.argument("content", content, CONTENT);
   const stream = content as Partial<Pick<NodeJS.ReadStream, "on" | "destroy">> | undefined;
   stream?.on?.("error", () => {});
   try {

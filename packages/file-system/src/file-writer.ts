@@ -1,85 +1,24 @@
 import { isDeepStrictEqual } from "node:util";
-import {
-  type Attributes,
-  cut,
-  type Entry,
-  lengthOf,
-  type Piece,
-  worthMerging,
-} from "./core/entries.ts";
-import { DfsError, requireWhole } from "./dfs-error.ts";
-import { alreadyExists, fileAt, type Found, type Names, requireWay } from "./names.ts";
+import { is } from "@quorate/runtime/options";
+import { cut, type Entry, lengthOf, type Piece, piecesToMerge } from "./core/enattempt.ts";
+import type { Content, Layout, WriteOptions } from "./file-options.ts";
+import { alreadyExists, fileAt, type Found, type Names, requireParent } from "./names.ts";
 import type { NodeCalls } from "./node-calls.ts";
 import { readPieces } from "./open-file.ts";
 import type { Store } from "./store.ts";
 import { Upload } from "./upload.ts";
 
-/** Text is written as UTF-8. Streams of Node and of the web are iterables. */
-export type Content =
-  | string
-  | Uint8Array
-  | Iterable<string | Uint8Array>
-  | AsyncIterable<string | Uint8Array>;
-
-export interface Layout {
-  /** Of each block, on different nodes; 1 to 16. @default 3 */
-  readonly copies?: number;
-  /** 1 KiB to 1 GiB. @default 64 MiB */
-  readonly blockBytes?: number;
-}
-
-export interface WriteOptions
-  extends Layout, Partial<Pick<Attributes, "owner" | "group" | "mode">> {
-  /** Whether it takes the place of a file that is there. If not, one of several who write at once succeeds. @default true */
-  readonly overwrite?: boolean;
-  /** Whether the folders above it are made. @default true */
-  readonly makeFolders?: boolean;
-}
-
-/** A write that has begun. */
+/** A write in progress. */
 export interface Writing {
   readonly upload: Upload;
-  /** Has what was uploaded appear. */
+  /** Makes the uploaded data visible in the file. */
   readonly publish: () => Promise<void>;
 }
 
-const MAX_OWNER_LENGTH = 255;
-
-export function validatedLayout({
-  copies = 3,
-  blockBytes = 64 * 2 ** 20,
-}: Layout): Required<Layout> {
-  requireWhole("copies", copies, 1, 16);
-  requireWhole("blockBytes", blockBytes, 2 ** 10, 2 ** 30);
-  return { copies, blockBytes };
-}
-
-/** The entry with those that are given. */
-export function withAttributes(entry: Entry, given: Partial<Attributes>): Entry {
-  const {
-    owner = entry.owner,
-    group = entry.group,
-    mode = entry.mode,
-    modifiedAtMs = entry.modifiedAtMs,
-    accessedAtMs = entry.accessedAtMs,
-  } = given;
-  requireWhole("mode", mode, 0, 0o1777);
-  requireWhole("modifiedAtMs", given.modifiedAtMs ?? 0, 0);
-  requireWhole("accessedAtMs", given.accessedAtMs ?? 0, 0);
-  if (
-    ![owner, group].every((name) => typeof name === "string" && name.length <= MAX_OWNER_LENGTH)
-  ) {
-    throw new DfsError(
-      "invalid-option",
-      `an owner or group is a name of up to ${MAX_OWNER_LENGTH} characters`,
-    );
-  }
-  return { ...entry, owner, group, mode, modifiedAtMs, accessedAtMs };
-}
-
-/** If the content throws, nothing appears. */
+/** Uploads `content` and publishes it. If reading the content throws, nothing is published. */
 export async function complete({ upload, publish }: Writing, content: Content): Promise<void> {
-  const parts = typeof content === "string" || content instanceof Uint8Array ? [content] : content;
+  const isOnePart = typeof content === "string" || is.bytes.accepts(content);
+  const parts = (isOnePart ? [content] : content) as AsyncIterable<string | Uint8Array>;
   try {
     for await (const part of parts) await upload.write(part);
     await publish();
@@ -88,7 +27,7 @@ export async function complete({ upload, publish }: Writing, content: Content): 
   }
 }
 
-/** All that changes what a file has. */
+/** Creates files and appends to them. */
 export class FileWriter {
   readonly #store: Store;
   readonly #names: Names;
@@ -100,20 +39,17 @@ export class FileWriter {
     this.#calls = calls;
   }
 
-  /** Refuses at once what it would refuse at the end. */
-  async create(path: string, options: WriteOptions): Promise<Writing> {
+  /** Starts a write. The path is checked now, to fail early, and again when publishing. */
+  async create(path: string, options: WriteOptions & Required<Layout>): Promise<Writing> {
     const names = this.#names;
-    const { overwrite = true, makeFolders = true } = options;
-    const empty = withAttributes(
-      { ...names.newFolder({ mode: 0o644 }), kind: "file", ...validatedLayout(options) },
-      options,
-    );
-    const requireRoom = (found: Found): void => {
-      requireWay(found, makeFolders);
+    const { overwrite = true, makeFolders = true, ...attributes } = options;
+    const empty: Entry = { ...names.newDirectory({ mode: 0o644 }), kind: "file", ...attributes };
+    const requireWritable = (found: Found): void => {
+      requireParent(found, makeFolders);
       if (found.entry && fileAt(found) && !overwrite) throw alreadyExists(found);
     };
     const before = await names.find(path);
-    requireRoom(before);
+    requireWritable(before);
     const upload = new Upload(this.#store, this.#calls, empty);
     const publish = async (): Promise<void> => {
       const file = this.modified(
@@ -122,10 +58,10 @@ export class FileWriter {
       );
       await names.change(
         [path],
-        async ([found], tries) => {
-          requireRoom(found);
+        async ([found], attempt) => {
+          requireWritable(found);
           const { writes } = await names.free(found, false);
-          return upload.endedBy({ writes: [...writes, ...names.put(found, file)] }, tries);
+          return upload.publishWith({ writes: [...writes, ...names.put(found, file)] }, attempt);
         },
         [before],
       );
@@ -133,30 +69,31 @@ export class FileWriter {
     return { upload, publish };
   }
 
-  /** Returns where it has landed. Of several who append at once, each lands whole behind another. */
+  /** Returns the offset of the appended data. Concurrent appends are never interleaved. */
   async append(path: string, content: Content): Promise<number> {
     let file = fileAt(await this.#names.find(path));
     let offset = 0;
     await this.#change(path, file, content, (before, added) => {
       offset = lengthOf(before.pieces);
-      return { file: (file = this.modified(before, [...before.pieces, ...added])) };
+      file = this.modified(before, [...before.pieces, ...added]);
+      return { file };
     });
-    // The append is done, whatever becomes of this; the next one tries again.
+    // The append has already succeeded. If the merge fails, the next append retries it.
     await this.#merge(path, file).catch(() => {});
     return offset;
   }
 
   modified(file: Entry, pieces: readonly Piece[]): Entry {
-    return { ...file, pieces, modifiedAtMs: Math.floor(this.#store.world.clock.wallTime()) };
+    return { ...file, pieces, modifiedAtMs: Math.floor(this.#store.dependencies.clock.wallTime()) };
   }
 
   async #merge(path: string, file: Entry): Promise<void> {
-    const replaced = worthMerging(file);
+    const replaced = piecesToMerge(file);
     if (replaced.length === 0) return;
     const first = file.pieces.length - replaced.length;
     await this.#change(path, file, readPieces(this.#calls, replaced), (now, merged) => {
       if (!isDeepStrictEqual(now.pieces.slice(first, file.pieces.length), replaced))
-        throw new Error("somebody else was faster");
+        throw new Error("another client changed the pieces during the merge");
       return {
         file: { ...now, pieces: now.pieces.toSpliced(first, replaced.length, ...merged) },
         replaced,
@@ -164,7 +101,7 @@ export class FileWriter {
     });
   }
 
-  /** Uploads the content, and has `place` put it into the file as that is then. */
+  /** Uploads `content`, then calls `place` to insert it into the latest version of the file. */
   #change(
     path: string,
     layout: Entry,
@@ -177,10 +114,10 @@ export class FileWriter {
     const upload = new Upload(this.#store, this.#calls, layout);
     const publish = async (): Promise<void> => {
       const added = await upload.finish();
-      await this.#names.change([path], ([found], tries) => {
+      await this.#names.change([path], ([found], attempt) => {
         const { file, replaced = [] } = place(fileAt(found), added);
         const freed = this.#store.discard({ unused: cut(replaced, 0).unused });
-        return upload.endedBy({ writes: [...this.#names.put(found, file), ...freed] }, tries);
+        return upload.publishWith({ writes: [...this.#names.put(found, file), ...freed] }, attempt);
       });
     };
     return complete({ upload, publish }, content);

@@ -1,79 +1,104 @@
 import { pause } from "@quorate/runtime";
-import { holdersOf, type Member } from "./core/placement.ts";
+import { type Block, holdersOf, type Member } from "./core/placement.ts";
 import { DfsError } from "./dfs-error.ts";
 import type { NodeCalls } from "./node-calls.ts";
-import type { Store } from "./store.ts";
+import { type Store, tombstonePrefix } from "./store.ts";
 
+/** The state of one storage node. */
 export interface NodeHealth extends Member {
-  /** Whether it has not answered just now. */
+  /** Whether the node failed to respond to this call's probe. */
   readonly isDead: boolean;
-  /** Of the copies that it has. */
+  /** Total size of the replicas that the metadata lists on this node. */
   readonly bytes: number;
+  /**
+   * Number of blocks that the node retains although the metadata does not list them, typically
+   * after a restore. Absent if there are none. See `purgeOrphans`.
+   */
+  readonly orphans?: number;
 }
 
-/** Numbers of blocks, with those of removed files that are not freed yet. */
+/** Block counts, which include removed files until their blocks are freed, and the nodes. */
 export interface Health {
   readonly blocks: number;
-  /** Without a sound copy on a node that answers. */
+  /** Blocks with no intact replica on a responding node. */
   readonly missing: number;
-  /** With fewer than their files ask for. */
+  /** Blocks with at least one intact replica, but fewer than their file specifies. */
   readonly tooFew: number;
-  /** With a copy that was found damaged, and is not replaced yet. */
+  /** Blocks with a replica that was found corrupt or unreadable and has not been replaced yet. */
   readonly corrupt: number;
   readonly nodes: readonly NodeHealth[];
 }
 
-const LOOK_EVERY_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
 export async function healthOf(store: Store, calls: NodeCalls): Promise<Health> {
-  const asked = (await store.members()).map(async (member) => {
+  const probes = (await store.members()).map(async (member) => {
     const status = await calls.statusOf(member.name);
-    return { ...member, isDead: !status, isFull: status?.isFull ?? false, bytes: 0 };
+    const node = { ...member, isDead: !status, isFull: status?.isFull ?? false, bytes: 0 };
+    return status?.orphans ? { ...node, orphans: status.orphans } : node;
   });
-  const health = { blocks: 0, missing: 0, tooFew: 0, corrupt: 0, nodes: await Promise.all(asked) };
+  const health = { blocks: 0, missing: 0, tooFew: 0, corrupt: 0, nodes: await Promise.all(probes) };
   for await (const { value: block } of store.blocks.all()) {
-    const { length: sound } = holdersOf(block, health.nodes);
+    const intact = holdersOf(block, health.nodes).length;
     health.blocks++;
-    if (sound === 0) health.missing++;
-    else if (sound < block.wanted) health.tooFew++;
+    if (intact === 0) health.missing++;
+    else if (intact < block.wanted) health.tooFew++;
     if (block.copies.some(({ isDamaged }) => isDamaged)) health.corrupt++;
-    for (const each of health.nodes)
-      if (block.copies.some(({ node }) => node === each.name)) each.bytes += block.length;
+    for (const node of health.nodes) if (isOn(block, node.name)) node.bytes += block.length;
   }
   return health;
 }
 
-/** The other nodes do the work, and go on if this call does not. */
+/** Marks a node as draining and waits. The other nodes move the replicas, even if this call fails. */
 export async function drain(
   store: Store,
   calls: NodeCalls,
   name: string,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const { clock } = store.world;
-  await store.commit([store.nodes.has(name)], [store.draining.put(name, true)]);
+  const { clock } = store.dependencies;
+  await store.commit([store.nodes.exists(name)], [store.draining.put(name, true)]);
   if (!(await store.draining.get(name)).value)
-    throw new DfsError("not-found", `there is no storage node ${name}`);
+    throw new DfsError("not-found", `unknown storage node ${name}`);
   for await (const { name: id, value } of store.blocks.all()) {
-    const endMs = clock.now() + store.options.graceMs;
-    for (let block = value; block.copies.some(({ node }) => node === name);) {
+    const deadlineMs = clock.now() + store.options.graceMs;
+    for (let block: Block | undefined = value; isOn(block, name);) {
       signal?.throwIfAborted();
-      const others = (await store.members()).filter(({ isDraining }) => !isDraining);
-      if (others.length === 0 || clock.now() > endMs) {
+      const members = await store.members();
+      const others = members.filter(({ isDraining }) => !isDraining).map((each) => each.name);
+      if (others.length === 0 || clock.now() > deadlineMs) {
         throw new DfsError(
           "unavailable",
-          `${name} is not drained: too few other nodes have taken block ${id}`,
+          `${name} is not drained, because too few other nodes have a replica of block ${id}; add or restart nodes and retry`,
         );
       }
-      calls.hint(
-        others.map((each) => each.name),
-        [id],
-      );
-      block = (await store.blocks.get(id)).value ?? { ...block, copies: [] };
-      if (block.copies.some(({ node }) => node === name))
-        await pause(clock, LOOK_EVERY_MS, [signal]);
+      calls.hint(others, [id]);
+      block = (await store.blocks.get(id)).value;
+      if (isOn(block, name)) await pause(clock, POLL_INTERVAL_MS, [signal]);
     }
   }
-  if (await store.commit([store.draining.has(name)], [store.nodes.remove(name)])) return;
-  throw new DfsError("unavailable", `${name} is not drained: it was admitted again meanwhile`);
+  // Evidence for removing the node: no record lists it, and while it is draining none can add it.
+  const removals = [store.nodes.remove(name), store.tombstones.removeAll(tombstonePrefix(name))];
+  if (await store.commit([store.draining.exists(name)], removals)) return;
+  throw new DfsError("unavailable", `${name} is not drained, because it was admitted concurrently`);
+}
+
+/** Purges on all nodes concurrently, so that one unreachable node does not block the others. */
+export async function purgeOrphans(store: Store, calls: NodeCalls): Promise<number> {
+  let purged = 0;
+  const purges = (await store.members()).map(async ({ name }) => {
+    for (;;) {
+      // A node of an earlier version retains no orphans, and sends an empty response.
+      const count = Number(String(await calls.call(name, { kind: "purge" })));
+      if (!(count > 0)) return;
+      purged += count;
+    }
+  });
+  for (const result of await Promise.allSettled(purges))
+    if (result.status === "rejected") throw result.reason;
+  return purged;
+}
+
+function isOn(block: Block | undefined, name: string): boolean {
+  return block?.copies.some(({ node }) => node === name) ?? false;
 }

@@ -1,6 +1,6 @@
 /**
- * A distributed file system: names in a replicated store, blocks that never change on storage nodes, and checksums from
- * the writer to the reader. Files appear whole or not at all.
+ * A distributed file system. Metadata is in a replicated key-value store, and immutable blocks are
+ * replicated on storage nodes. Writes are atomic, and checksums protect data from writer to reader.
  *
  * @packageDocumentation
  */
@@ -12,9 +12,8 @@ export {
   createFileSystem,
   type DistributedFileSystem,
   type FileSystemOptions,
-  type RenameOptions,
 } from "./file-system.ts";
-export type { Content, Layout, WriteOptions } from "./file-writer.ts";
+export type { ByteRange, Content, Layout, RenameOptions, WriteOptions } from "./file-options.ts";
 export type { Health, NodeHealth } from "./health.ts";
 export {
   createStorageNode,
@@ -22,5 +21,5 @@ export {
   type StorageNodeDependencies,
   type StorageNodeOptions,
 } from "./node/storage-node.ts";
-export type { ByteRange, FileStatus, OpenFile } from "./open-file.ts";
+export type { FileStatus, OpenFile } from "./open-file.ts";
 export type { Dependencies, SharedOptions } from "./store.ts";

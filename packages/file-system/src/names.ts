@@ -4,14 +4,14 @@ import { type Attributes, cut, type Entry, namesOf, pathOf } from "./core/entrie
 import { DfsError } from "./dfs-error.ts";
 import type { Store } from "./store.ts";
 
-/** A path as it was at one moment. */
+/** The result of resolving a path atomically. */
 export interface Found {
   readonly names: readonly string[];
-  /** Of the root, and of the names as far as they exist. */
+  /** Enattempt of the root and of each component, as far as they exist. */
   readonly entries: readonly Entry[];
-  /** At the path itself. */
+  /** Entry at the full path, if it exists. */
   readonly entry: Entry | undefined;
-  /** Hold as long as it is so. */
+  /** Comparisons that hold until the path resolves differently. */
   readonly compares: readonly Compare[];
 }
 
@@ -33,21 +33,21 @@ const ROOT: Entry = {
   blockBytes: 0,
   pieces: [],
 };
-const MAX_KNOWN_FOLDERS = 10_000;
-/** Of a change that others get ahead of, and of the pause in between. */
-const MAX_TRIES = 200;
+const MAX_CACHED_DIRECTORIES = 10_000;
+/** Maximum attempts of an operation that conflicts with concurrent changes. */
+const MAX_ATTEMPTS = 200;
 const RETRY_BACKOFF = { minBackoffMs: 1, maxBackoffMs: 500 };
-/** As JSON; some 12,000 appends that could not be merged. */
+/** Maximum size of an entry as JSON, which is about 12,000 appends that could not be merged. */
 const MAX_ENTRY_BYTES = 1_000_000;
 
 /**
- * The tree of folders and files. Each change is one transaction that compares all entries on its paths: so nothing is
- * added to a folder that has been removed, and no two renames make a cycle.
+ * The directory tree. Each change is one transaction that compares every entry on its paths. So
+ * nothing can be added to a removed directory, and concurrent renames cannot create a cycle.
  */
 export class Names {
   readonly #store: Store;
-  /** By their paths. Guesses, by which a whole path is read at once; what is read says whether they were right. */
-  readonly #folderIds = new Map<string, string>();
+  /** Cached IDs by path, which let one request resolve a whole path. Each response verifies them. */
+  readonly #directoryIds = new Map<string, string>();
 
   constructor(store: Store) {
     this.#store = store;
@@ -58,70 +58,73 @@ export class Names {
   }
 
   /**
-   * Commits what `plan` makes of the paths, unless they have changed meanwhile: then it asks `plan` again.
+   * Resolves the paths and commits the change that `plan` returns. Retries both on a conflict.
    *
-   * @param known what was found of them earlier, for the first try
+   * @param known An earlier resolution of the paths, which saves the first attempt a read.
    */
   async change<Paths extends readonly string[]>(
     paths: readonly [...Paths],
     plan: (
       found: { readonly [At in keyof Paths]: Found },
-      tries: number,
+      attempt: number,
     ) => Change | Promise<Change>,
     known?: readonly Found[],
   ): Promise<void> {
-    const { clock, random } = this.#store.world;
+    const { clock, random } = this.#store.dependencies;
     const names = paths.map(namesOf);
     const backoff = new Backoff(RETRY_BACKOFF, random);
-    for (let tries = 0; tries < MAX_TRIES; tries++) {
-      const found = (tries === 0 && known) || (await this.#findAll(names));
-      const { compares = [], writes } = await plan(found as never, tries);
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const found = (attempt === 0 && known) || (await this.#findAll(names));
+      const { compares = [], writes } = await plan(found as never, attempt);
       const all = new Set([...found.flatMap((each) => each.compares), ...compares]);
       if (writes.length === 0 || (await this.#store.commit([...all], writes))) return;
       await pause(clock, backoff.next(), []);
     }
-    throw new DfsError("unavailable", `others keep changing ${paths.join(" and ")}`);
+    throw new DfsError(
+      "unavailable",
+      `other clients keep changing ${paths.join(" and ")}; retry later`,
+    );
   }
 
-  newFolder({
+  newDirectory({
     owner = ROOT.owner,
     group = ROOT.group,
     mode = ROOT.mode,
   }: Partial<Attributes>): Entry {
-    const modifiedAtMs = Math.floor(this.#store.world.clock.wallTime());
-    return { ...ROOT, id: this.#store.drawId(), owner, group, mode, modifiedAtMs };
+    const modifiedAtMs = Math.floor(this.#store.dependencies.clock.wallTime());
+    return { ...ROOT, id: this.#store.randomId(), owner, group, mode, modifiedAtMs };
   }
 
-  /** Puts an entry at a path, with the folders that are missing above it. What was there is not freed. */
+  /** Writes an entry and its missing parents. The caller must free any entry that it replaces. */
   put(found: Found, entry: Entry): Operation[] {
     const { names, entries } = found;
     if (entry.pieces.length > 1 && JSON.stringify(entry).length > MAX_ENTRY_BYTES) {
       throw new DfsError(
         "too-large",
-        `${pathOf(names)} is made of too many appends: copy it, or begin another`,
+        `${pathOf(names)} consists of too many appends; copy it or start a new file`,
       );
     }
     if (found.entry) return [this.#store.entries.put(keyOf(found), entry)];
-    requireWay(found);
-    let folder = entries.at(-1)!;
+    requireParent(found);
+    let parent = entries.at(-1)!;
     return names.slice(entries.length - 1).map((name, at, missing) => {
-      const key = `${folder.id}/${name}`;
-      folder =
+      const key = `${parent.id}/${name}`;
+      parent =
         at === missing.length - 1
           ? entry
-          : this.newFolder({ owner: entry.owner, group: entry.group });
-      return this.#store.entries.put(key, folder);
+          : this.newDirectory({ owner: entry.owner, group: entry.group });
+      return this.#store.entries.put(key, parent);
     });
   }
 
-  /** Takes an entry out of its folder. It is not freed. */
+  /** Removes an entry from its directory without freeing its contents. */
   detach(found: Found): Operation {
     if (found.names.length === 0)
-      throw new DfsError("invalid-path", "/ can be neither removed nor moved");
+      throw new DfsError("invalid-path", "the root directory cannot be removed or moved");
     return this.#store.entries.remove(keyOf(found));
   }
 
-  /** Has what is at a path freed later, once it is detached or replaced. */
+  /** Schedules an entry's contents for collection. Commit it with the removal of the entry. */
   async free({ entry, names }: Found, recursive: boolean): Promise<Required<Change>> {
     const store = this.#store;
     if (entry?.kind !== "folder")
@@ -131,19 +134,20 @@ export class Names {
       };
     if (recursive) return { compares: [], writes: store.discard({ folder: entry.id, unused: [] }) };
     if ((await store.entries.count(`${entry.id}/`)) > 0)
-      throw new DfsError("not-empty", `the folder ${pathOf(names)} is not empty`);
-    return { compares: [store.entries.lacksAll(`${entry.id}/`)], writes: [] };
+      throw new DfsError("not-empty", `the directory ${pathOf(names)} is not empty`);
+    return { compares: [store.entries.isEmpty(`${entry.id}/`)], writes: [] };
   }
 
   async #findAll(paths: readonly (readonly string[])[]): Promise<Found[]> {
-    for (let tries = 0; tries < MAX_TRIES; tries++) {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const keys = new Set(paths.flatMap((names) => this.#guessedKeys(names)));
       const rows = new Map(
         (await this.#store.entries.getAll([...keys])).map((row) => [row.name, row]),
       );
       const found = paths.map((names): Found | undefined => {
         const root = rows.get(ROOT_KEY);
-        const [entries, compares] = [[root?.value ?? ROOT], root ? [root.isSame] : []];
+        const entries = [root?.value ?? ROOT];
+        const compares = root ? [root.isSame] : [];
         let path = "";
         for (const name of names) {
           const row = rows.get(`${entries.at(-1)!.id}/${name}`);
@@ -151,23 +155,27 @@ export class Names {
           compares.push(row.isSame);
           if (row.value) entries.push(row.value);
           if (row.value?.kind !== "folder") break;
-          if (this.#folderIds.size >= MAX_KNOWN_FOLDERS) this.#folderIds.clear();
-          this.#folderIds.set((path += `/${name}`), row.value.id);
+          if (this.#directoryIds.size >= MAX_CACHED_DIRECTORIES) this.#directoryIds.clear();
+          this.#directoryIds.set((path += `/${name}`), row.value.id);
         }
         return { names, entries, compares, entry: entries[names.length] };
       });
       if (found.every((each) => each !== undefined)) return found;
     }
-    throw new DfsError("unavailable", "others keep changing the folders on the way");
+    throw new DfsError(
+      "unavailable",
+      "other clients keep changing the parent directories; retry later",
+    );
   }
 
   #guessedKeys(names: readonly string[]): string[] {
     const keys = names.length === 0 ? [ROOT_KEY] : [];
-    let [path, folder]: [string, string | undefined] = ["", ROOT.id];
+    let path = "";
+    let parent: string | undefined = ROOT.id;
     for (const name of names) {
-      if (folder === undefined) break;
-      keys.push(`${folder}/${name}`);
-      folder = this.#folderIds.get((path += `/${name}`));
+      if (parent === undefined) break;
+      keys.push(`${parent}/${name}`);
+      parent = this.#directoryIds.get((path += `/${name}`));
     }
     return keys;
   }
@@ -177,15 +185,18 @@ function keyOf({ names, entries }: Found): string {
   return names.length === 0 ? ROOT_KEY : `${entries[names.length - 1]!.id}/${names.at(-1)}`;
 }
 
-/** That something can be put at a path. @param makesFolders whether those above it may be missing */
-export function requireWay({ names, entries, entry }: Found, makesFolders: boolean = true): void {
+/** Throws if an ancestor of the path is a file, or is missing and will not be created. */
+export function requireParent(
+  { names, entries, entry }: Found,
+  createsParents: boolean = true,
+): void {
   if (entry) return;
   if (entries.at(-1)!.kind === "file")
     throw new DfsError(
       "not-a-folder",
-      `${pathOf(names.slice(0, entries.length - 1))} is not a folder`,
+      `${pathOf(names.slice(0, entries.length - 1))} is not a directory`,
     );
-  if (!makesFolders && entries.length < names.length) throw notFound(names.slice(0, -1));
+  if (!createsParents && entries.length < names.length) throw notFound(names.slice(0, -1));
 }
 
 export function entryAt({ entry, names }: Found): Entry {
@@ -196,7 +207,7 @@ export function entryAt({ entry, names }: Found): Entry {
 export function fileAt(found: Found): Entry {
   const entry = entryAt(found);
   if (entry.kind === "file") return entry;
-  throw new DfsError("is-a-folder", `${pathOf(found.names)} is a folder`);
+  throw new DfsError("is-a-folder", `${pathOf(found.names)} is a directory`);
 }
 
 export function alreadyExists({ names }: Found): DfsError {

@@ -1,114 +1,79 @@
-import { chunksIn, FRAME_BYTES, PACKET_CHUNKS, soundPart } from "./chunks.ts";
-import type { Block, Copy } from "./core/placement.ts";
+import { messageOf } from "@quorate/runtime/options";
+import { chunksIn, FRAME_BYTES, intactPrefix, PACKET_CHUNKS } from "./chunks.ts";
+import type { Block, Replica } from "./core/placement.ts";
 import { DfsError } from "./dfs-error.ts";
+import {
+  asBuffer,
+  decodeStatus,
+  encodeRequest,
+  type NodeStatus,
+  type Packet,
+  protocolOf,
+  type Request,
+} from "./node-protocol.ts";
 import type { Store } from "./store.ts";
 
-/** One copy on the node that is asked. */
-export interface Place {
-  readonly block: string;
-  readonly token: string;
-}
-
-/** What is asked of a storage node: as JSON behind its length, and then the chunks of a write. */
-export type Request =
-  | { readonly kind: "status" }
-  /** Something has changed about these. A hint: the node decides by the store. */
-  | { readonly kind: "look"; readonly blocks: readonly string[]; readonly isSuspect?: boolean }
-  | (Place & { readonly kind: "write"; readonly chunk: number; readonly isLast: boolean })
-  | (Place & { readonly kind: "read"; readonly chunk: number; readonly chunks: number })
-  /** Fails unless all of it is sound. */
-  | (Place & { readonly kind: "verify"; readonly length: number })
-  /** Makes it from other copies. */
-  | (Place & { readonly kind: "fetch"; readonly from: Block });
-
-export interface NodeStatus {
-  readonly isFull: boolean;
-}
-
-/** Chunks with their checksums, and the number of the first. */
-export interface Packet {
-  readonly chunk: number;
-  readonly bytes: Buffer;
-}
-
-/** Before the chunks of a write, for the request. */
-export const REQUEST_ROOM = 256;
-/** A node that has failed comes last for so long. */
-const SHUNNED_MS = 30_000;
-const STATUS_MS = 2_000;
-/** What reads or writes a whole block gets time for a disk of 10 MB/s. */
+/** After a failed request, a node is tried last for this long. */
+const AVOID_MS = 30_000;
+const STATUS_TIMEOUT_MS = 2_000;
+/** The timeout of a request that reads or writes a whole block allows for a disk of 10 MB/s. */
 const BYTES_PER_MS = 10_000;
+/** Maximum number of times that one read follows a block to new replicas. */
+const MAX_RELOCATIONS = 16;
 
-export function protocolOf({ options }: Store): string {
-  return `quorate/files/1/${options.prefix}`;
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-}
-
-/** @param into has chunks behind `REQUEST_ROOM` */
-export function encodeRequest(request: Request, into?: Buffer): Buffer {
-  const text = Buffer.from(`    ${JSON.stringify(request)}`);
-  text.writeUInt32BE(text.length);
-  into?.set(text, REQUEST_ROOM - text.length);
-  return into?.subarray(REQUEST_ROOM - text.length) ?? text;
-}
-
-export function decodeRequest(message: Uint8Array): readonly [Request, chunks: Buffer] {
-  const bytes = asBuffer(message);
-  const end = bytes.readUInt32BE();
-  return [JSON.parse(bytes.toString("utf8", 4, end)) as Request, bytes.subarray(end)];
-}
-
-/** Talks to storage nodes, for clients and for each other. */
+/** Sends requests to storage nodes. Used by clients and by the nodes themselves. */
 export class NodeCalls {
   readonly #store: Store;
-  readonly #shunnedUntilMs = new Map<string, number>();
+  readonly #protocol: string;
+  readonly #avoidUntilMs = new Map<string, number>();
 
   constructor(store: Store) {
     this.#store = store;
+    this.#protocol = protocolOf(store.options.prefix);
   }
 
-  /** @param workBytes how much the node has to read or write for it */
+  /** @param workBytes Bytes that the node must read or write, which extend the timeout. */
   async call(node: string, request: Request | Buffer, workBytes: number = 0): Promise<Buffer> {
-    const { transport, clock } = this.#store.world;
+    const { transport, clock } = this.#store.dependencies;
     const message = Buffer.isBuffer(request) ? request : encodeRequest(request);
     const timeoutMs = this.#store.options.timeoutMs + workBytes / BYTES_PER_MS;
     try {
-      const answer = await transport.request(node, protocolOf(this.#store), message, { timeoutMs });
-      this.#shunnedUntilMs.delete(node);
-      return asBuffer(answer);
+      const response = await transport.request(node, this.#protocol, message, { timeoutMs });
+      this.#avoidUntilMs.delete(node);
+      return asBuffer(response);
     } catch (cause) {
-      this.#shunnedUntilMs.set(node, clock.now() + SHUNNED_MS);
-      throw new DfsError("unavailable", `${node}: ${(cause as Error).message}`, { cause });
+      this.#avoidUntilMs.set(node, clock.now() + AVOID_MS);
+      throw new DfsError("unavailable", `${node}: ${messageOf(cause)}`, { cause });
     }
   }
 
-  /** Undefined when it does not answer soon. */
+  /** Probes a node. Resolves to `undefined` if no valid response arrives in time. */
   statusOf(node: string): Promise<NodeStatus | undefined> {
-    return this.#store.world.transport
-      .request(node, protocolOf(this.#store), encodeRequest({ kind: "status" }), {
-        timeoutMs: STATUS_MS,
-      })
-      .then(
-        (answer) => JSON.parse(asBuffer(answer).toString()) as NodeStatus,
-        () => undefined,
-      );
+    const message = encodeRequest({ kind: "status" });
+    return this.#store.dependencies.transport
+      .request(node, this.#protocol, message, { timeoutMs: STATUS_TIMEOUT_MS })
+      .then(decodeStatus)
+      .catch(() => undefined);
   }
 
-  isShunned(node: string): boolean {
-    return this.#store.world.clock.now() < (this.#shunnedUntilMs.get(node) ?? -Infinity);
+  hasFailedRecently(node: string): boolean {
+    return this.#store.dependencies.clock.now() < (this.#avoidUntilMs.get(node) ?? -Infinity);
   }
 
-  /** One that is lost costs time only: nodes look at all blocks now and then. */
+  /**
+   * Prompts nodes to check these blocks and their tombstones. A lost hint only causes a delay,
+   * because nodes also scan all blocks periodically.
+   *
+   * @param isSuspect Whether the nodes should also verify their replicas' checksums.
+   */
   hint(nodes: Iterable<string>, blocks: readonly string[], isSuspect: boolean = false): void {
     for (const node of new Set(nodes))
       this.call(node, { kind: "look", blocks, isSuspect }).catch(() => {});
   }
 
   /**
-   * The chunks of a block from `first` and before `end`, each from any copy in which it is sound. One packet is asked for ahead.
+   * Reads the chunks of a block from `first` up to but excluding `end`. Each chunk comes from any
+   * replica in which it is intact. One packet is read ahead.
    *
    * @throws {DfsError} `damaged`, `unavailable`, `not-found`.
    */
@@ -118,23 +83,24 @@ export class NodeCalls {
     first: number = 0,
     end: number = chunksIn(block.length),
   ): AsyncGenerator<Packet> {
-    let { copies } = block;
-    const ask = async (chunk: number): Promise<Buffer> => {
+    let replicas = block.copies;
+    const read = async (chunk: number): Promise<Buffer> => {
       const chunks = Math.min(PACKET_CHUNKS, end - chunk);
-      for (;;) {
+      for (let relocations = 0; ; relocations++) {
         try {
-          return await this.#fromAny(id, copies, chunk, chunks);
+          return await this.#readFromAny(id, replicas, chunk, chunks);
         } catch (error) {
-          const moved = (await this.blockOf(id)).copies;
-          if (JSON.stringify(moved) === JSON.stringify(copies)) throw error;
-          copies = moved;
+          const current = (await this.blockOf(id)).copies;
+          const hasMoved = JSON.stringify(current) !== JSON.stringify(replicas);
+          if (!hasMoved || relocations === MAX_RELOCATIONS) throw error;
+          replicas = current;
         }
       }
     };
-    for (let chunk = first, next = ask(chunk); chunk < end;) {
+    for (let chunk = first, next = read(chunk); chunk < end;) {
       const packet = { chunk, bytes: await next };
       chunk += Math.ceil(packet.bytes.length / FRAME_BYTES);
-      if (chunk < end) (next = ask(chunk)).catch(() => {}); // it is told when its turn comes
+      if (chunk < end) (next = read(chunk)).catch(() => {}); // The next iteration throws the error.
       yield packet;
     }
   }
@@ -142,40 +108,37 @@ export class NodeCalls {
   async blockOf(id: string): Promise<Block> {
     const { value } = await this.#store.blocks.get(id);
     if (value) return value;
-    throw new DfsError("not-found", "the file was removed or replaced while it was read");
+    throw new DfsError(
+      "not-found",
+      `block ${id} was freed, because its file was removed or replaced more than graceMs ago`,
+    );
   }
 
-  async #fromAny(
+  async #readFromAny(
     block: string,
-    copies: readonly Copy[],
+    replicas: readonly Replica[],
     chunk: number,
     chunks: number,
   ): Promise<Buffer> {
-    const { nodeId } = this.#store.world.transport;
-    const costOf = ({ node, isDamaged }: Copy): number =>
-      this.isShunned(node) ? 3 : isDamaged ? 2 : Number(node !== nodeId);
+    const { nodeId } = this.#store.dependencies.transport;
+    const costOf = ({ node, isDamaged }: Replica): number =>
+      this.hasFailedRecently(node) ? 3 : isDamaged ? 2 : Number(node !== nodeId);
     const failures: string[] = [];
-    for (const { node, token, isDamaged } of copies.toSorted((a, b) => costOf(a) - costOf(b))) {
+    for (const { node, token, isDamaged } of replicas.toSorted((a, b) => costOf(a) - costOf(b))) {
       try {
-        const sound = soundPart(
-          block,
-          chunk,
-          await this.call(node, { kind: "read", block, token, chunk, chunks }),
-        );
-        if (sound.length > 0) return sound;
+        const frames = await this.call(node, { kind: "read", block, token, chunk, chunks });
+        const intact = intactPrefix(block, chunk, frames);
+        if (intact.length > 0) return intact;
         if (!isDamaged) this.hint([node], [block], true);
       } catch (error) {
-        failures.push((error as Error).message);
+        failures.push(messageOf(error));
       }
     }
-    if (failures.length > 0)
-      throw new DfsError(
-        "unavailable",
-        `no copy of block ${block} can be read: ${failures.join("; ")}`,
-      );
-    throw new DfsError(
-      "damaged",
-      `every copy of block ${block} is damaged or missing in chunk ${chunk}`,
-    );
+    if (failures.length > 0) {
+      const message = `no replica of block ${block} can be read: ${failures.join("; ")}`;
+      throw new DfsError("unavailable", message);
+    }
+    const message = `chunk ${chunk} of block ${block} is corrupt or missing in every replica`;
+    throw new DfsError("damaged", message);
   }
 }

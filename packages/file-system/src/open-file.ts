@@ -1,25 +1,20 @@
 import { CHECKSUM_BYTES, CHUNK_BYTES, chunksIn, FRAME_BYTES } from "./chunks.ts";
 import { type Entry, extentsOf, lengthOf, type Piece } from "./core/entries.ts";
-import { requireWhole } from "./dfs-error.ts";
+import { type ByteRange, validateRange } from "./file-options.ts";
 import type { NodeCalls } from "./node-calls.ts";
 
-/** What is known of a file or folder. */
+/** The metadata of a file or directory. */
 export interface FileStatus extends Omit<Entry, "pieces"> {
-  /** The last part of its path. */
+  /** Last component of the path. */
   readonly name: string;
-  /** Bytes; 0 for a folder. */
+  /** Size in bytes, or 0 for a directory. */
   readonly length: number;
 }
 
-/** What is beyond the file's end is left out. */
-export interface ByteRange {
-  /** @default 0 */
-  readonly from?: number | undefined;
-  /** @default up to the end */
-  readonly length?: number | undefined;
-}
-
-/** A file as it was when it was opened, whatever becomes of it for `graceMs`. It holds nothing, and needs no closing. */
+/**
+ * A snapshot of a file. It stays readable for at least `graceMs` after the file is removed, replaced
+ * or truncated. It holds no resources and needs no closing.
+ */
 export interface OpenFile extends FileStatus {
   read(range?: ByteRange): AsyncGenerator<Buffer, void>;
 }
@@ -28,15 +23,13 @@ export function statusOf(name: string, { pieces, ...entry }: Entry): FileStatus 
   return { ...entry, name, length: lengthOf(pieces) };
 }
 
-/** In parts of up to 64 KiB, each checked against the checksum that its writer made. */
+/** Yields parts of up to 64 KiB, each verified against the writer's checksum. */
 export async function* readPieces(
   calls: NodeCalls,
   pieces: readonly Piece[],
-  range: ByteRange = {},
+  range?: ByteRange,
 ): AsyncGenerator<Buffer, void> {
-  const { from: first = 0, length = lengthOf(pieces) } = range;
-  requireWhole("from", first, 0);
-  requireWhole("length", length, 0);
+  const { from: first = 0, length = lengthOf(pieces) } = validateRange(range);
   for (const { block, data, from, to } of extentsOf(pieces, first, first + length)) {
     if (block === undefined) {
       yield Buffer.from(data, "base64").subarray(from, to);

@@ -15,25 +15,38 @@ import {
   withPrefix,
 } from "@quorate/kv";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
-import type { Entry, Unused } from "./core/entries.ts";
-import type { Block, Member } from "./core/placement.ts";
-import { DfsError, requireWhole } from "./dfs-error.ts";
+import { type Entry, isEntry, type Unused } from "./core/entries.ts";
+import { type Block, isBlock, type Member } from "./core/placement.ts";
+import { DfsError, validate } from "./dfs-error.ts";
 
-/** The same for all nodes and clients of a file system. */
+/** Options that must be the same for all nodes and clients of a file system. */
 export interface SharedOptions {
-  /** What its keys in the store begin with. @default "fs/" */
+  /** Prefix of the file system's keys in the metadata store. @default "fs/" */
   readonly prefix?: string;
-  /** For so long a storage node may take to answer. @default 10_000 */
+  /** Timeout for one request to a storage node, in ms. @default 10_000 */
   readonly timeoutMs?: number;
-  /** For so long the blocks of a removed file stay for its readers, and those of a silent writer for him. @default 600_000 */
+  /**
+   * Grace period, in ms. The contents of a removed, replaced or truncated file stay readable for at
+   * least this long, and a writer may be unreachable for about this long before it is aborted.
+   *
+   * @default 600_000
+   */
   readonly graceMs?: number;
 }
 
+export const SHARED_RULES: OptionRules<SharedOptions> = {
+  prefix: critical(is.string),
+  timeoutMs: is.integer({ min: 1 }),
+  graceMs: critical(is.integer({ min: 1 })),
+};
+
+/** Dependencies of clients and storage nodes. */
 export interface Dependencies {
-  /** Where the names are. */
+  /** Client of the metadata store, which holds the directory tree and the block locations. */
   readonly kv: Pick<KvClient, "range" | "read" | "transaction">;
-  /** Reaches all storage nodes by their names. The caller starts and stops it. */
+  /** Transport that reaches every storage node by its name. The caller starts and stops it. */
   readonly transport: Transport;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -41,30 +54,34 @@ export interface Dependencies {
   readonly random?: Random;
 }
 
-/** What is to be freed: all in a folder, and blocks. */
+/** Data that is no longer reachable, and that the collector frees after the grace period. */
 export interface Trash {
+  /** ID of a directory that was removed with all its contents. */
   readonly folder?: string | undefined;
   readonly unused: readonly Unused[];
 }
 
-/** A record as it was read. */
+/** A record as it was read from the metadata store. */
 export interface Row<T> {
   readonly name: string;
   readonly value: T;
-  /** Of its last change; 0 where there is none. */
+  /** Revision of the record's last change, or 0 if it does not exist. */
   readonly revision: number;
-  /** Holds as long as it is unchanged. */
+  /** A comparison that holds until the record changes. */
   readonly isSame: Compare;
 }
 
-/** Records of one kind, as JSON. */
+/** JSON records of one kind, stored under a common key prefix. */
 export class Table<T> {
   readonly #kv: Dependencies["kv"];
   readonly #prefix: string;
+  readonly #isValid: (value: T) => boolean;
 
-  constructor(kv: Dependencies["kv"], prefix: string) {
+  /** @param isValid Checks the shape of a parsed record. It may throw on a wrong shape. */
+  constructor(kv: Dependencies["kv"], prefix: string, isValid: (value: T) => boolean) {
     this.#kv = kv;
     this.#prefix = prefix;
+    this.#isValid = isValid;
   }
 
   put(name: string, value: T): Operation {
@@ -75,47 +92,52 @@ export class Table<T> {
     return remove(this.#prefix + name);
   }
 
-  has(name: string): Compare {
+  removeAll(prefix: string): Operation {
+    return remove(this.#keys(prefix));
+  }
+
+  exists(name: string): Compare {
     return version(this.#prefix + name, ">", 0);
   }
 
-  lacks(name: string): Compare {
+  isAbsent(name: string): Compare {
     return version(this.#prefix + name, "=", 0);
   }
 
-  lacksAll(prefix: string): Compare {
-    return version(this.#keys(prefix), "=", 0);
+  /** A comparison that holds if no name from `from` onward starts with `prefix`. */
+  isEmpty(prefix: string, from: string = prefix): Compare {
+    return version(this.#keys(prefix, from), "=", 0);
   }
 
   async get(name: string): Promise<Row<T | undefined>> {
     return (await this.getAll([name]))[0]!;
   }
 
-  /** As they all were at one moment. */
+  /** Reads several records atomically. */
   async getAll(names: readonly string[]): Promise<Row<T | undefined>[]> {
     const success = names.map((name) => range(this.#prefix + name));
     const { results } = await this.#kv
       .read({ compares: [], success, failure: [] })
-      .catch(unavailable);
+      .catch(throwUnavailable);
     return results.map((result, at) =>
       this.#rowOf(names[at]!, result.kind === "range" ? result.kvs[0] : undefined),
     );
   }
 
-  /** Those whose names begin so, from one on, page by page. */
+  /** Scans the records whose names start with `prefix`, from `from` onward, page by page. */
   async *all(prefix: string = "", from: string = prefix): AsyncGenerator<Row<T>> {
     try {
       for await (const found of scan(this.#kv, this.#keys(prefix, from))) {
         yield this.#rowOf(utf8(found.key).slice(this.#prefix.length), found) as Row<T>;
       }
     } catch (error) {
-      unavailable(error);
+      throwUnavailable(error);
     }
   }
 
   async count(prefix: string = "", from: string = prefix): Promise<number> {
-    return (await this.#kv.range(this.#keys(prefix, from), { countOnly: true }).catch(unavailable))
-      .count;
+    const keys = this.#keys(prefix, from);
+    return (await this.#kv.range(keys, { countOnly: true }).catch(throwUnavailable)).count;
   }
 
   #keys(prefix: string, from = prefix): KeyRange {
@@ -124,82 +146,113 @@ export class Table<T> {
 
   #rowOf(name: string, found: KeyValue | undefined): Row<T | undefined> {
     const revision = found?.modRevision ?? 0;
-    const value = found && (JSON.parse(utf8(found.value)) as T);
+    const value = found && this.#parse(name, found.value);
     return { name, value, revision, isSame: modRevision(this.#prefix + name, "=", revision) };
+  }
+
+  #parse(name: string, bytes: Uint8Array): T {
+    try {
+      const value = JSON.parse(utf8(bytes)) as T;
+      if (this.#isValid(value)) return value;
+    } catch {
+      // Reported below, together with the key.
+    }
+    const key = JSON.stringify(this.#prefix + name);
+    throw new DfsError(
+      "damaged",
+      `the metadata record ${key} is invalid; check that no other program writes under this prefix`,
+    );
   }
 }
 
-/** All that is known of a file system but the bytes of its blocks, and the world of who uses it. */
+/** The metadata of a file system, with the options and dependencies that all its parts share. */
 export class Store {
-  /** By the id of their folder, a slash, and their name. */
+  /** Files and directories, by `PARENT_ID/NAME`. */
   readonly entries: Table<Entry>;
   readonly blocks: Table<Block>;
-  /** Those that are under way; their writers renew them. */
+  /** Uploads in progress. Each writer renews its record periodically. */
   readonly uploads: Table<true>;
   readonly trash: Table<Trash>;
+  /** Freed blocks whose replicas a node must delete, by `tombstonePrefix(node)` and a random ID. */
+  readonly tombstones: Table<readonly Unused[]>;
   readonly nodes: Table<Pick<Member, "host" | "zone">>;
   readonly draining: Table<true>;
-  /** One record, whose name was drawn by the first node. */
+  /** A single record. Its name is the file system's random ID, which the first node generates. */
   readonly identity: Table<{ readonly format: number }>;
   readonly options: Required<SharedOptions>;
-  readonly world: Required<Dependencies>;
+  readonly dependencies: Required<Dependencies>;
 
-  constructor(
-    { prefix = "fs/", timeoutMs = 10_000, graceMs = 600_000 }: SharedOptions,
-    { kv, transport, clock = systemClock, random = systemRandom }: Dependencies,
-  ) {
-    requireWhole("timeoutMs", timeoutMs, 1);
-    requireWhole("graceMs", graceMs, 1);
+  /** @param options Already validated against `SHARED_RULES`. */
+  constructor(options: SharedOptions, dependencies: Dependencies) {
+    validate.argument("dependencies", dependencies, is.object("an object with kv and transport"));
+    const { prefix = "fs/", timeoutMs = 10_000, graceMs = 600_000 } = options;
+    const { kv, transport, clock = systemClock, random = systemRandom } = dependencies;
+    validate.argument("kv", kv, is.object("a KvClient", ["read"]));
+    validate.argument("clock", clock, is.object("a Clock", ["now", "setTimer"]));
+    validate.argument("random", random, is.object("a Random", ["next"]));
     this.options = { prefix, timeoutMs, graceMs };
-    this.world = { kv, transport, clock, random };
-    this.entries = new Table(kv, `${prefix}entries/`);
-    this.blocks = new Table(kv, `${prefix}blocks/`);
-    this.uploads = new Table(kv, `${prefix}uploads/`);
-    this.trash = new Table(kv, `${prefix}trash/`);
-    this.nodes = new Table(kv, `${prefix}nodes/`);
-    this.draining = new Table(kv, `${prefix}draining/`);
-    this.identity = new Table(kv, `${prefix}identity/`);
+    this.dependencies = { kv, transport, clock, random };
+    this.entries = new Table(kv, `${prefix}entries/`, isEntry);
+    this.blocks = new Table(kv, `${prefix}blocks/`, isBlock);
+    this.uploads = new Table(kv, `${prefix}uploads/`, Boolean);
+    this.trash = new Table(kv, `${prefix}trash/`, ({ unused }) => isUnusedList(unused));
+    this.tombstones = new Table(kv, `${prefix}tombstones/`, isUnusedList);
+    this.nodes = new Table(kv, `${prefix}nodes/`, ({ zone }) => zone !== undefined);
+    this.draining = new Table(kv, `${prefix}draining/`, Boolean);
+    this.identity = new Table(kv, `${prefix}identity/`, ({ format }) => Number.isInteger(format));
   }
 
-  /** 96 bits. */
-  drawId(): string {
+  /** Returns 96 random bits in hexadecimal. */
+  randomId(): string {
     const half = (): string =>
-      Math.floor(this.world.random.next() * 2 ** 48)
+      Math.floor(this.dependencies.random.next() * 2 ** 48)
         .toString(16)
         .padStart(12, "0");
     return half() + half();
   }
 
-  /** Nothing, where there is nothing to free. */
+  /** Returns the write that schedules `trash` for collection, or none if it is empty. */
   discard(trash: Trash): Operation[] {
-    return trash.folder || trash.unused.length > 0 ? [this.trash.put(this.drawId(), trash)] : [];
+    return trash.folder || trash.unused.length > 0 ? [this.trash.put(this.randomId(), trash)] : [];
   }
 
-  /** False when one of the compares does not hold. @throws {DfsError} `unknown`, `unavailable`. */
+  /**
+   * Runs a transaction. Resolves to false if a comparison does not hold.
+   *
+   * @throws {DfsError} `unknown`, `unavailable`.
+   */
   async commit(compares: readonly Compare[], success: readonly Operation[]): Promise<boolean> {
-    const outcome = await this.world.kv.transaction({ compares, success, failure: [] });
+    const outcome = await this.dependencies.kv.transaction({ compares, success, failure: [] });
     if (outcome.kind === "committed") return outcome.result.succeeded;
     const { kind, reason } = outcome;
-    const told =
-      kind === "unknown" ? "it is unknown whether the change was made" : "nothing was changed";
-    throw new DfsError(
-      kind === "unknown" ? kind : "unavailable",
-      `${told}: the store of the names says ${reason}`,
-    );
+    if (kind === "unknown") {
+      const message = `the metadata store did not confirm the change (${reason}), so it may or may not have been applied`;
+      throw new DfsError("unknown", message);
+    }
+    const message = `the metadata store did not apply the change (${reason}); nothing was changed`;
+    throw new DfsError("unavailable", message);
   }
 
+  /** Lists the registered storage nodes, by name. */
   async members(): Promise<Member[]> {
-    const [draining, members] = [new Set<string>(), [] as Member[]];
+    const draining = new Set<string>();
     for await (const { name } of this.draining.all()) draining.add(name);
+    const members: Member[] = [];
     for await (const { name, value } of this.nodes.all())
       members.push({ name, ...value, isDraining: draining.has(name) });
     return members;
   }
 }
 
-function unavailable(cause: unknown): never {
+export function tombstonePrefix(node: string): string {
+  return `${encodeURIComponent(node)}/`;
+}
+
+function isUnusedList(list: readonly Unused[]): boolean {
+  return list.every(([upload, first]) => typeof upload === "string" && Number.isInteger(first));
+}
+
+function throwUnavailable(cause: unknown): never {
   if (!(cause instanceof KvError)) throw cause;
-  throw new DfsError("unavailable", `the store of the names does not answer: ${cause.message}`, {
-    cause,
-  });
+  throw new DfsError("unavailable", `cannot read the metadata store: ${cause.message}`, { cause });
 }

@@ -1,81 +1,84 @@
 import type { Timer } from "@quorate/runtime";
+import { is, messageOf } from "@quorate/runtime/options";
 import {
   CHECKSUM_BYTES,
   CHUNK_BYTES,
   chunksIn,
   framedLength,
   PACKET_CHUNKS,
-  seal,
+  writeChecksums,
 } from "./chunks.ts";
-import { blockId, type Entry, type Piece } from "./core/entries.ts";
+import { blockId, type Entry, type Piece } from "./core/enattempt.ts";
 import { type Block, ranked } from "./core/placement.ts";
-import { DfsError, hasCode } from "./dfs-error.ts";
+import { DfsError, hasCode, validate } from "./dfs-error.ts";
 import type { Change } from "./names.ts";
-import { encodeRequest, type NodeCalls, REQUEST_ROOM } from "./node-calls.ts";
+import type { NodeCalls } from "./node-calls.ts";
+import { encodeRequest, HEADER_BYTES } from "./node-protocol.ts";
 import type { Store } from "./store.ts";
 
-/** Up to so many are kept with the name, in the store. */
+/** Writes up to this size are stored inline, in the file's metadata entry. */
 const INLINE_BYTES = 4_096;
-/** On disks, before a block counts as written. */
-const LEAST_COPIES = 2;
+/** Number of durable replicas that a block needs before it is acknowledged. */
+const WRITE_QUORUM = 2;
+const PART = is.either(is.string, is.bytes);
 
 type Layout = Pick<Entry, "copies" | "blockBytes">;
 
-/** Bytes on their way into blocks, which belong to no file yet. It holds two packets in memory. */
+/** Writes data into blocks that belong to no file yet. Holds at most two packets in memory. */
 export class Upload {
   readonly #store: Store;
   readonly #calls: NodeCalls;
   readonly #layout: Layout;
   readonly #id: string;
-  /** Of all bytes, and of those that have not been sent. */
+  /** Total number of bytes written. */
   #length = 0;
-  #held = 0;
-  #packet = Buffer.allocUnsafe(REQUEST_ROOM + framedLength(INLINE_BYTES));
+  /** Number of bytes in `#packet` that have not been sent. */
+  #buffered = 0;
+  #packet = Buffer.allocUnsafe(HEADER_BYTES + framedLength(INLINE_BYTES));
   #block: BlockWriter | undefined;
   #sending: Promise<void> = Promise.resolve();
   #renewal: Timer | undefined;
-  #isOver = false;
+  #isReleased = false;
 
   constructor(store: Store, calls: NodeCalls, layout: Layout) {
     this.#store = store;
     this.#calls = calls;
     this.#layout = layout;
-    this.#id = store.drawId();
+    this.#id = store.randomId();
   }
 
-  /** Resolves when it has copied them. */
+  /** Resolves once the content has been copied, so that the caller may reuse its buffer. */
   async write(content: Uint8Array | string): Promise<void> {
+    validate.argument("each part of the content", content, PART);
     const bytes = typeof content === "string" ? Buffer.from(content) : content;
-    if (!(bytes instanceof Uint8Array))
-      throw new DfsError("invalid-option", "a file is written from text or bytes");
     const { blockBytes } = this.#layout;
     for (let at = 0; at < bytes.length;) {
       const inBlock = this.#length % blockBytes;
-      if (this.#held > 0 && (inBlock === 0 || this.#held === PACKET_CHUNKS * CHUNK_BYTES))
+      if (this.#buffered > 0 && (inBlock === 0 || this.#buffered === PACKET_CHUNKS * CHUNK_BYTES))
         await this.#send(inBlock === 0);
-      const inChunk = this.#held % CHUNK_BYTES;
+      const inChunk = this.#buffered % CHUNK_BYTES;
       const part = bytes.subarray(at, at + Math.min(CHUNK_BYTES - inChunk, blockBytes - inBlock));
-      const end = REQUEST_ROOM + framedLength(this.#held + part.length);
+      const end = HEADER_BYTES + framedLength(this.#buffered + part.length);
       if (end > this.#packet.length) {
         const small = this.#packet;
         this.#packet = Buffer.allocUnsafe(
-          REQUEST_ROOM + framedLength(Math.min(blockBytes, PACKET_CHUNKS * CHUNK_BYTES)),
+          HEADER_BYTES + framedLength(Math.min(blockBytes, PACKET_CHUNKS * CHUNK_BYTES)),
         );
         this.#packet.set(small);
       }
       this.#packet.set(part, end - part.length);
       at += part.length;
-      this.#held += part.length;
+      this.#buffered += part.length;
       this.#length += part.length;
     }
   }
 
-  /** Resolves when all is on disks, with what a file has to name: one piece, or none. */
+  /** Waits until all blocks are durable. Returns one piece, or none for an empty upload. */
   async finish(): Promise<Piece[]> {
     const length = this.#length;
     if (length === 0) return [];
-    if (length === this.#held && length <= INLINE_BYTES) {
-      const from = REQUEST_ROOM + CHECKSUM_BYTES;
+    if (length === this.#buffered && length <= INLINE_BYTES) {
+      const from = HEADER_BYTES + CHECKSUM_BYTES;
       return [{ length, data: this.#packet.toString("base64", from, from + length) }];
     }
     await this.#send(true);
@@ -83,31 +86,32 @@ export class Upload {
     return [{ length, upload: this.#id, blockBytes: this.#layout.blockBytes }];
   }
 
-  /** The change that gives its blocks to a file, so that either that is made or they are freed, and never both. */
-  async endedBy({ compares = [], writes }: Change, tries: number): Promise<Change> {
+  /** Extends a change so that it ends the upload. It then fails if the collector has aborted it. */
+  async publishWith({ compares = [], writes }: Change, attempt: number): Promise<Change> {
     if (!this.#renewal) return { compares, writes };
     const { uploads } = this.#store;
-    if (tries > 0) await requireUpload(this.#store, this.#id);
+    if (attempt > 0) await requireUpload(this.#store, this.#id);
     return {
-      compares: [...compares, uploads.has(this.#id)],
+      compares: [...compares, uploads.exists(this.#id)],
       writes: [...writes, uploads.remove(this.#id)],
     };
   }
 
-  /** Unless a file has its blocks by then, they are freed after the time of grace. */
+  /** Stops renewing the upload. Unless it was published, the collector will free its blocks. */
   release(): void {
-    this.#isOver = true;
+    this.#isReleased = true;
     this.#renewal?.cancel();
   }
 
   async #send(isLast: boolean): Promise<void> {
     const { blockBytes, copies } = this.#layout;
-    const [packet, held] = [this.#packet, this.#held];
-    const from = this.#length - held;
+    const packet = this.#packet;
+    const length = this.#buffered;
+    const from = this.#length - length;
     this.#packet = Buffer.alloc(0);
-    this.#held = 0;
+    this.#buffered = 0;
     const send = async (): Promise<void> => {
-      if (from === 0) await this.#begin();
+      if (from === 0) await this.#start();
       if (from % blockBytes === 0)
         this.#block = new BlockWriter(
           this.#store,
@@ -116,26 +120,32 @@ export class Upload {
           from / blockBytes,
           copies,
         );
-      await this.#block!.send(packet.subarray(0, REQUEST_ROOM + framedLength(held)), held, isLast);
+      await this.#block!.send(
+        packet.subarray(0, HEADER_BYTES + framedLength(length)),
+        length,
+        isLast,
+      );
     };
     await this.#sending;
     this.#sending = send().catch((cause: unknown) => {
-      // Whatever became of a block, no file has changed.
+      // Whether or not the block was recorded, no file has changed.
       throw hasCode(cause, "unknown")
-        ? new DfsError("unavailable", "the store of the names does not answer", { cause })
+        ? new DfsError("unavailable", "the metadata store did not respond; no file was changed", {
+            cause,
+          })
         : cause;
     });
-    this.#sending.catch(() => {}); // the next packet is told
+    this.#sending.catch(() => {}); // The next `#send` or `finish` throws the error.
   }
 
-  async #begin(): Promise<void> {
+  async #start(): Promise<void> {
     const store = this.#store;
     const { uploads } = store;
     const renewLater = (): void => {
-      if (this.#isOver) return;
-      this.#renewal = store.world.clock.setTimer(store.options.graceMs / 4, () => {
+      if (this.#isReleased) return;
+      this.#renewal = store.dependencies.clock.setTimer(store.options.graceMs / 4, () => {
         store
-          .commit([uploads.has(this.#id)], [uploads.put(this.#id, true)])
+          .commit([uploads.exists(this.#id)], [uploads.put(this.#id, true)])
           .then(renewLater, renewLater);
       });
     };
@@ -144,15 +154,19 @@ export class Upload {
   }
 }
 
+/** Throws if the collector has aborted the upload. Call it only before the upload is published. */
 async function requireUpload(store: Store, id: string): Promise<void> {
   if ((await store.uploads.get(id)).value) return;
+  // Evidence: the writer knows that it has not published the upload, and now it never can. Replicas
+  // that it sent after the collector's tombstones would otherwise remain as orphans.
+  await store.commit([], store.discard({ unused: [[id, 0]] })).catch(() => {});
   throw new DfsError(
     "unavailable",
-    "the write was given up: its writer was not heard of for too long",
+    "the write was aborted, because the writer did not reach the metadata store within graceMs",
   );
 }
 
-/** Sends a block to all its nodes at once, and goes on without those that fail. */
+/** Sends a block to all its nodes concurrently, and continues without those that fail. */
 class BlockWriter {
   readonly #store: Store;
   readonly #calls: NodeCalls;
@@ -161,9 +175,11 @@ class BlockWriter {
   readonly #wanted: number;
   readonly #token: string;
   readonly #failures: string[] = [];
-  /** All that may have it, the best first; those that have all so far; and those that were not tried. */
+  /** All eligible nodes, in order of preference. */
   #nodes: readonly string[] = [];
+  /** Nodes that have accepted every packet so far. */
   #holders: string[] = [];
+  /** Nodes that have not been tried yet. */
   #spares: string[] = [];
   #length = 0;
 
@@ -173,11 +189,11 @@ class BlockWriter {
     this.#upload = upload;
     this.#id = blockId(upload, number);
     this.#wanted = wanted;
-    this.#token = store.drawId();
+    this.#token = store.randomId();
   }
 
-  get #least(): number {
-    return Math.min(LEAST_COPIES, this.#wanted);
+  get #quorum(): number {
+    return Math.min(WRITE_QUORUM, this.#wanted);
   }
 
   get #block(): Block {
@@ -191,40 +207,40 @@ class BlockWriter {
   async send(packet: Buffer, length: number, isLast: boolean): Promise<void> {
     const chunk = chunksIn(this.#length);
     this.#length += length;
-    seal(this.#id, chunk, packet.subarray(REQUEST_ROOM));
+    writeChecksums(this.#id, chunk, packet.subarray(HEADER_BYTES));
     const message = encodeRequest(
       { kind: "write", block: this.#id, token: this.#token, chunk, isLast },
       packet,
     );
-    if (chunk === 0) await this.#begin(message);
-    else this.#holders = await this.#taking(this.#holders, message);
-    if (this.#holders.length === 0) throw this.#tooFew();
+    if (chunk === 0) await this.#start(message);
+    else this.#holders = await this.#sendTo(this.#holders, message);
+    if (this.#holders.length === 0) throw this.#quorumError();
     if (isLast) await this.#record();
   }
 
-  /** A node that has failed lately is waited for only if there are too few without it. */
-  async #begin(message: Buffer): Promise<void> {
+  /** Sends the first packet. Nodes that failed recently are tried only to reach the quorum. */
+  async #start(message: Buffer): Promise<void> {
     const members = (await this.#store.members()).filter(({ isDraining }) => !isDraining);
     this.#nodes = ranked(this.#id, members).map(({ name }) => name);
-    const shunned = this.#nodes.filter((node) => this.#calls.isShunned(node));
-    this.#spares = this.#nodes.filter((node) => !shunned.includes(node));
-    await this.#fillUp(this.#wanted, message);
-    this.#spares.push(...shunned);
-    await this.#fillUp(this.#least, message);
+    const failing = this.#nodes.filter((node) => this.#calls.hasFailedRecently(node));
+    this.#spares = this.#nodes.filter((node) => !failing.includes(node));
+    await this.#addHolders(this.#wanted, message);
+    this.#spares.push(...failing);
+    await this.#addHolders(this.#quorum, message);
   }
 
   async #record(): Promise<void> {
     const store = this.#store;
     for (let from = this.#block; ;) {
-      await this.#fillUp(
-        this.#least,
+      await this.#addHolders(
+        this.#quorum,
         encodeRequest({ kind: "fetch", block: this.#id, token: this.#token, from }),
       );
-      if (this.#holders.length < this.#least) throw this.#tooFew();
-      // Whoever drains a node relies on that it gets nothing more.
+      if (this.#holders.length < this.#quorum) throw this.#quorumError();
+      // `drain` relies on no new replica being recorded on a draining node.
       const compares = [
-        store.uploads.has(this.#upload),
-        ...this.#holders.map((node) => store.draining.lacks(node)),
+        store.uploads.exists(this.#upload),
+        ...this.#holders.map((node) => store.draining.isAbsent(node)),
       ];
       if (await store.commit(compares, [store.blocks.put(this.#id, this.#block)])) break;
       await requireUpload(store, this.#upload);
@@ -236,28 +252,29 @@ class BlockWriter {
     if (this.#holders.length < this.#wanted) this.#calls.hint(this.#nodes, [this.#id]);
   }
 
-  async #fillUp(count: number, message: Buffer): Promise<void> {
+  async #addHolders(count: number, message: Buffer): Promise<void> {
     while (this.#holders.length < count && this.#spares.length > 0) {
       this.#holders.push(
-        ...(await this.#taking(this.#spares.splice(0, count - this.#holders.length), message)),
+        ...(await this.#sendTo(this.#spares.splice(0, count - this.#holders.length), message)),
       );
     }
   }
 
-  async #taking(nodes: readonly string[], message: Buffer): Promise<string[]> {
-    const answers = await Promise.allSettled(
+  /** Returns the nodes that accepted the message. */
+  async #sendTo(nodes: readonly string[], message: Buffer): Promise<string[]> {
+    const results = await Promise.allSettled(
       nodes.map((node) => this.#calls.call(node, message, this.#length)),
     );
-    for (const answer of answers)
-      if (answer.status === "rejected") this.#failures.push((answer.reason as Error).message);
-    return nodes.filter((_, at) => answers[at]!.status === "fulfilled");
+    for (const result of results)
+      if (result.status === "rejected") this.#failures.push(messageOf(result.reason));
+    return nodes.filter((_, at) => results[at]!.status === "fulfilled");
   }
 
-  #tooFew(): DfsError {
-    const why = this.#failures.join("; ") || "start more of them, or ask for one copy";
+  #quorumError(): DfsError {
+    const reason = this.#failures.join("; ") || "start more nodes, or set copies to 1";
     return new DfsError(
       "unavailable",
-      `a block needs ${this.#least} storage nodes, and ${this.#holders.length} of ${this.#nodes.length} took it: ${why}`,
+      `a block needs ${this.#quorum} storage nodes, but ${this.#holders.length} of ${this.#nodes.length} accepted it: ${reason}`,
     );
   }
 }

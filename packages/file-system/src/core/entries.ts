@@ -1,60 +1,84 @@
+import { describeValue } from "@quorate/runtime/options";
 import { DfsError } from "../dfs-error.ts";
 
-/** Kept and shown. Nothing is allowed or refused by them. */
+/** Attributes of a file or directory. They are stored and reported, but never enforced. */
 export interface Attributes {
   readonly owner: string;
   readonly group: string;
-  /** As of `chmod`. */
+  /** Permission bits, as for `chmod`. */
   readonly mode: number;
-  /** Milliseconds since 1970. A folder's does not change with what is in it. */
+  /** Modification time, in ms since 1970. Changing a directory's contents does not update it. */
   readonly modifiedAtMs: number;
-  /** Reading does not change it. */
+  /** Access time, in ms since 1970. Reading does not update it. */
   readonly accessedAtMs: number;
 }
 
-/** A file or folder, as the store has it under its folder's id and its name. */
+/** The metadata of a file or directory, stored under its parent's ID and its name. */
 export interface Entry extends Attributes {
-  /** Stays through a rename. */
+  /** Unique ID, which a rename preserves. */
   readonly id: string;
   readonly kind: "file" | "folder";
-  /** 0 for a folder, as is `blockBytes`. */
+  /** Number of replicas of each block, or 0 for a directory. */
   readonly copies: number;
+  /** Maximum size of a block, or 0 for a directory. */
   readonly blockBytes: number;
   readonly pieces: readonly Piece[];
 }
 
-/** What one write or append has brought: a few bytes as base64, or blocks that are numbered from 0. */
+/** The data of one write or append: inline in base64, or in the blocks of an upload, from 0 on. */
 export type Piece =
   | { readonly length: number; readonly data: string; readonly upload?: undefined }
   | { readonly length: number; readonly upload: string; readonly blockBytes: number };
 
-/** Bytes of a block, or of an entry itself. */
+/** A byte range within one block or within an inline piece. */
 export type Extent = { readonly from: number; readonly to: number } & (
   | { readonly block: string; readonly data?: undefined }
   | { readonly block?: undefined; readonly data: string }
 );
 
-/** The blocks of an upload from one on, which no file has any more. */
+/** The blocks of an upload, from `firstBlock` onward, that no file refers to any more. */
 export type Unused = readonly [upload: string, firstBlock: number];
 
-/** Two paths fit into one transaction of the store. */
+/** Maximum path depth. The comparisons for two paths must fit in one metadata transaction. */
 const MAX_DEPTH = 60;
 const MAX_NAME_BYTES = 255;
-const LEAST_TO_MERGE = 16;
+const MIN_PIECES_TO_MERGE = 16;
+/**
+ * A merge rewrites data, and the old blocks stay on disk for the grace period. So a file with at
+ * most `MANY_PIECES` pieces merges only into pieces of up to `SMALL_MERGE_BYTES`.
+ */
+const MANY_PIECES = 512;
+const SMALL_MERGE_BYTES = 256 * 1_024;
 
-/** @throws {DfsError} `invalid-path`. */
+/** Checks the shape of a stored entry. */
+export function isEntry({ id, kind, pieces }: Entry): boolean {
+  return typeof id === "string" && (kind === "file" || kind === "folder") && pieces.every(isPiece);
+}
+
+function isPiece(piece: Piece): boolean {
+  if (!Number.isSafeInteger(piece.length)) return false;
+  return piece.upload === undefined ? typeof piece.data === "string" : piece.blockBytes > 0;
+}
+
+/**
+ * Splits an absolute path into its components.
+ *
+ * @throws {DfsError} `invalid-path`.
+ */
 export function namesOf(path: string): string[] {
-  const refuse = (why: string): never => {
-    throw new DfsError("invalid-path", `the path ${JSON.stringify(path)} ${why}`);
+  const reject = (problem: string): never => {
+    throw new DfsError("invalid-path", `the path ${describeValue(path)} ${problem}`);
   };
-  if (typeof path !== "string" || !path.startsWith("/")) refuse("does not begin with /");
+  if (typeof path !== "string") reject("must be a string");
+  if (!path.startsWith("/")) reject("must start with /");
   const names = path.split("/").filter((name) => name !== "");
-  if (names.length > MAX_DEPTH) refuse(`has more than ${MAX_DEPTH} names`);
-  if (path.includes("\0") || /\p{Surrogate}/u.test(path)) refuse("has a NUL, or half a character");
+  if (names.length > MAX_DEPTH) reject(`has more than ${MAX_DEPTH} components`);
+  if (path.includes("\0") || /\p{Surrogate}/u.test(path))
+    reject("contains a NUL character or an unpaired surrogate");
   for (const name of names) {
-    if (name === "." || name === "..") refuse(`has ${name} in it`);
+    if (name === "." || name === "..") reject(`must not have the component "${name}"`);
     if (Buffer.byteLength(name) > MAX_NAME_BYTES)
-      refuse(`has a name of more than ${MAX_NAME_BYTES} bytes`);
+      reject(`has a component of more than ${MAX_NAME_BYTES} bytes`);
   }
   return names;
 }
@@ -63,7 +87,7 @@ export function pathOf(names: readonly string[]): string {
   return `/${names.join("/")}`;
 }
 
-/** They sort by their numbers. */
+/** The number is padded so that the IDs of an upload sort in numeric order. */
 export function blockId(upload: string, number: number): string {
   return `${upload}-${String(number).padStart(10, "0")}`;
 }
@@ -76,7 +100,7 @@ export function lengthOf(pieces: readonly Piece[]): number {
   return pieces.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** Where the bytes of a file from `from` and before `to` are. */
+/** Locates a file's bytes from `from` up to but excluding `to`. */
 export function* extentsOf(
   pieces: readonly Piece[],
   from: number = 0,
@@ -104,7 +128,7 @@ export function* extentsOf(
   }
 }
 
-/** What stays of a file that is cut to a length, and what does not. */
+/** Truncates a file to `length`. Returns the remaining pieces and the blocks no longer needed. */
 export function cut(
   pieces: readonly Piece[],
   length: number,
@@ -113,24 +137,29 @@ export function cut(
   const unused: Unused[] = [];
   let left = length;
   for (const piece of pieces) {
-    const stays = Math.min(left, piece.length);
-    left -= stays;
-    if (stays > 0) kept.push({ ...piece, length: stays });
-    if (piece.upload !== undefined && stays < piece.length)
-      unused.push([piece.upload, Math.ceil(stays / piece.blockBytes)]);
+    const remaining = Math.min(left, piece.length);
+    left -= remaining;
+    if (remaining > 0) kept.push({ ...piece, length: remaining });
+    if (piece.upload !== undefined && remaining < piece.length)
+      unused.push([piece.upload, Math.ceil(remaining / piece.blockBytes)]);
   }
   return { kept, unused };
 }
 
 /**
- * The last pieces, when it pays to write them anew as one; else none. A piece is among them only if it is to grow by
- * half, so that each byte is written a few times at most, however small the appends are.
+ * Returns the trailing pieces that should be rewritten as one, if any. A piece is included only if
+ * the merge grows it by at least half, so each byte is rewritten a logarithmic number of times.
  */
-export function worthMerging({ pieces, blockBytes }: Entry): readonly Piece[] {
-  let [first, behind] = [pieces.length, 0];
-  for (let at = pieces.length - 1; at >= 0 && behind + pieces[at]!.length <= blockBytes; at--) {
-    if (pieces[at]!.length <= 2 * behind) first = at;
-    behind += pieces[at]!.length;
+export function piecesToMerge({ pieces, blockBytes }: Entry): readonly Piece[] {
+  const maxBytes =
+    pieces.length > MANY_PIECES ? blockBytes : Math.min(blockBytes, SMALL_MERGE_BYTES);
+  let first = pieces.length;
+  let bytesAfter = 0;
+  for (let at = pieces.length - 1; at >= 0; at--) {
+    const { length } = pieces[at]!;
+    if (bytesAfter + length > maxBytes) break;
+    if (length <= 2 * bytesAfter) first = at;
+    bytesAfter += length;
   }
-  return pieces.length - first >= LEAST_TO_MERGE ? pieces.slice(first) : [];
+  return pieces.length - first >= MIN_PIECES_TO_MERGE ? pieces.slice(first) : [];
 }

@@ -1,44 +1,56 @@
 import { crc32c } from "@quorate/runtime/crc32c";
 
-/** A block as the store has it. A copy is named here once it is on its disk, and is removed from that only when it no longer is. */
+/** The record of a block. A replica is listed only once it is durable. */
 export interface Block {
   readonly length: number;
-  /** How many copies there shall be. */
+  /** Number of replicas that the block should have. */
   readonly wanted: number;
-  readonly copies: readonly Copy[];
+  readonly copies: readonly Replica[];
 }
 
-export interface Copy {
+export interface Replica {
   readonly node: string;
-  /** Drawn for each, and in its file's name: a copy that was given up never counts again. */
+  /** Random part of the file name. A replica that was dropped is never listed again. */
   readonly token: string;
-  /** Its node has found it so, or not at all. What is sound of it can still be read. */
+  /** Its node found the file corrupt, missing or unreadable. Its intact chunks are still used. */
   readonly isDamaged?: true;
 }
 
-/** A storage node, as somebody sees it. */
+/** A storage node, as seen by a client or a peer. */
 export interface Member {
   readonly name: string;
   readonly host: string;
   readonly zone: string;
   readonly isDraining: boolean;
   readonly isDead?: boolean;
-  /** Its disk has refused a block lately. */
+  /** Whether a write to the node's disk has failed recently. */
   readonly isFull?: boolean;
 }
 
 /**
- * - `copy`: these nodes are to get one.
- * - `trim`: these are enough; once they are found sound, all others are given up.
+ * The next change to a block's replicas:
+ *
+ * - `copy`: each of `nodes` should create a replica.
+ * - `trim`: once the replicas in `keep` are verified, all others are dropped.
  */
 export type Plan =
   | { readonly kind: "fine" }
   | { readonly kind: "copy"; readonly nodes: readonly string[] }
-  | { readonly kind: "trim"; readonly keep: readonly Copy[] };
+  | { readonly kind: "trim"; readonly keep: readonly Replica[] };
+
+/** Checks the shape of a block record from the store or the network. */
+export function isBlock({ length, wanted, copies }: Block): boolean {
+  return (
+    Number.isSafeInteger(length) &&
+    length > 0 &&
+    wanted >= 1 &&
+    copies.every(({ node, token }) => typeof node === "string" && typeof token === "string")
+  );
+}
 
 /**
- * Nodes in the order in which a block goes to them: by rendezvous hashing, so that all come to the same without a
- * word, and the zones that have fewest of it first.
+ * Orders nodes by preference for a block. Zones with the fewest replicas come first. Ties are broken
+ * by rendezvous hashing, so all nodes compute the same order without communicating.
  */
 export function ranked(
   block: string,
@@ -57,13 +69,13 @@ export function ranked(
     .map(({ member }) => member);
 }
 
-/** A CRC alone is linear: nodes would stand in the same few orders. */
+/** The CRC is mixed because it is linear, and alone would produce only a few distinct orders. */
 function scoreOf(block: string, node: string): number {
   const mixed = Math.imul(crc32c(Buffer.from(`${block} ${node}`)), 0x9e_37_79_b1);
   return Math.imul(mixed ^ (mixed >>> 15), 0x85_eb_ca_6b) >>> 0;
 }
 
-/** The nodes that live and have a sound copy. */
+/** Returns the live nodes that have an intact replica, according to the record. */
 export function holdersOf({ copies }: Block, members: readonly Member[]): Member[] {
   return members.filter(
     ({ name, isDead }) =>
@@ -71,9 +83,14 @@ export function holdersOf({ copies }: Block, members: readonly Member[]): Member
   );
 }
 
+/** Returns the number of replicas to maintain, limited by the nodes that are not draining. */
+export function targetCount({ wanted }: Block, members: readonly Member[]): number {
+  return Math.max(1, Math.min(wanted, members.filter(({ isDraining }) => !isDraining).length));
+}
+
 export function planFor(id: string, block: Block, members: readonly Member[]): Plan {
   const staying = members.filter(({ isDraining }) => !isDraining);
-  const wanted = Math.max(1, Math.min(block.wanted, staying.length));
+  const wanted = targetCount(block, members);
   const holders = holdersOf(block, staying);
   if (holders.length < wanted) {
     const free = staying.filter((each) => !each.isDead && !each.isFull && !holders.includes(each));

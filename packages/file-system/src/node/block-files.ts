@@ -1,42 +1,52 @@
 import { type Clock, type File, type FileSystem, FileSystemError } from "@quorate/runtime";
-import { FRAME_BYTES, framedLength, PACKET_CHUNKS, soundPart } from "../chunks.ts";
-import type { Packet, Place } from "../node-calls.ts";
+import { FRAME_BYTES, framedLength, intactPrefix, PACKET_CHUNKS } from "../chunks.ts";
+import { uploadOf } from "../core/entries.ts";
+import type { Packet, ReplicaId } from "../node-protocol.ts";
 
+/** A replica that is being written. */
 interface Receiving {
   readonly file: File;
   position: number;
-  heardAtMs: number;
-  /** When all packets so far are written; and when the syncs that were due have ended, too. */
+  lastPacketAtMs: number;
+  /** Settles when all packets received so far are written. */
   written: Promise<void>;
+  /** Settles when those writes and all syncs requested so far have finished. */
   synced: Promise<void>;
 }
 
-const NAME = /^([\da-f]+-\d+)\.([\da-f]+)$/;
-/** Blocks that are being written at once; each has a file open. */
+/**
+ * The result of verifying a replica. `corrupt` includes missing and incomplete files. `unreadable`
+ * means that the file cannot be opened, for example without its encryption key, so it may be intact.
+ */
+export type Condition = "intact" | "corrupt" | "unreadable";
+
+const FILE_NAME = /^([\da-f]+-\d+)\.([\da-f]+)$/;
+/** Maximum number of replicas written concurrently. At the limit, the idlest one is closed. */
 const MAX_RECEIVING = 1_000;
-/** After a write that has failed, repairs go elsewhere for so long. */
+/** After a failed write, the node reports itself as full for this long, so repairs go elsewhere. */
 const FULL_MS = 10_000;
+/** A large replica is synced at this interval, so that its final sync is short. */
 const SYNC_BYTES = 8 * 1_024 * 1_024;
 
-/** The copies on a node's disk, a file each. Whether one counts, the store says. */
+/** The replica files on a node's disk. The metadata decides which of them are in use. */
 export class BlockFiles {
-  /** The tokens of each block's files, whole or not. */
-  readonly tokens: Map<string, Set<string>> = new Map();
   readonly #directory: string;
   readonly #fileSystem: FileSystem;
   readonly #clock: Clock;
-  /** By path. Only here: after a restart, what was not synced may be gone, so its writer must not go on. */
+  /** The tokens of all files, including incomplete ones, by upload ID and block ID. */
+  readonly #byUpload = new Map<string, Map<string, Set<string>>>();
+  /** By path. Not persisted: a restart may lose unsynced data, so its writers must not resume. */
   readonly #receiving = new Map<string, Receiving>();
   #failedAtMs = -Infinity;
 
-  /** @param names of what is in the directory */
+  /** @param names The directory's entries. */
   constructor(directory: string, names: readonly string[], fileSystem: FileSystem, clock: Clock) {
     this.#directory = directory;
     this.#fileSystem = fileSystem;
     this.#clock = clock;
     for (const name of names) {
-      const [, block, token] = NAME.exec(name) ?? [];
-      if (block && token) this.#note({ block, token });
+      const [, block, token] = FILE_NAME.exec(name) ?? [];
+      if (block && token) this.#index({ block, token });
     }
   }
 
@@ -44,29 +54,46 @@ export class BlockFiles {
     return this.#clock.now() < this.#failedAtMs + FULL_MS;
   }
 
-  /** Packets come one after the other. When the last has resolved, the file and its name are on the disk. */
-  async write(place: Place, { chunk, bytes }: Packet, isLast: boolean): Promise<void> {
-    const path = this.#pathOf(place);
+  /** Lists the blocks that have a file here. */
+  blocks(): string[] {
+    return [...this.#byUpload.values()].flatMap((blocks) => [...blocks.keys()]);
+  }
+
+  blocksOf(upload: string): string[] {
+    return [...(this.#byUpload.get(upload)?.keys() ?? [])];
+  }
+
+  tokensOf(block: string): string[] {
+    return [...(this.#byUpload.get(uploadOf(block))?.get(block) ?? [])];
+  }
+
+  /**
+   * Writes the next packet of a replica. Once the call for the last packet has resolved, the file
+   * and its directory entry are durable.
+   */
+  async write(replica: ReplicaId, { chunk, bytes }: Packet, isLast: boolean): Promise<void> {
+    const path = this.#pathOf(replica);
     try {
-      if (soundPart(place.block, chunk, bytes).length < bytes.length)
-        throw new Error("a packet was damaged on its way");
-      const receiving = chunk === 0 ? await this.#create(place) : this.#receiving.get(path);
+      if (intactPrefix(replica.block, chunk, bytes).length < bytes.length)
+        throw new Error(`a packet of block ${replica.block} was corrupted in transit`);
+      const receiving = chunk === 0 ? await this.#create(replica) : this.#receiving.get(path);
       if (receiving?.position !== chunk * FRAME_BYTES)
-        throw new Error("it no longer has the beginning of the block");
-      receiving.heardAtMs = this.#clock.now();
+        throw new Error(`the node no longer has the earlier packets of block ${replica.block}`);
+      receiving.lastPacketAtMs = this.#clock.now();
       const { file, position, written, synced } = receiving;
-      // The disk works while the next packet travels, so that the last has little to wait for. It tells what has failed.
+      // A packet is acknowledged once the previous one is written, so the disk works while the
+      // next one is in transit. The last packet waits for everything and reports any failure.
       receiving.position += bytes.length;
       receiving.written = written.then(() => file.write(bytes, position));
       const syncs = isLast || position % SYNC_BYTES > receiving.position % SYNC_BYTES;
-      const before = [receiving.written, synced];
-      receiving.synced = Promise.allSettled(before)
-        .then(() => Promise.all(before))
+      const pending = [receiving.written, synced];
+      receiving.synced = Promise.allSettled(pending)
+        .then(() => Promise.all(pending))
         .then(() => (syncs ? file.sync() : undefined));
       receiving.synced.catch(() => {});
       if (!isLast) return await written;
       await receiving.synced;
-      await this.#fileSystem.syncDirectory(this.#directory);
+      await this.syncDirectory();
       await this.#close(path);
     } catch (error) {
       if (error instanceof FileSystemError) this.#failedAtMs = this.#clock.now();
@@ -75,64 +102,86 @@ export class BlockFiles {
     }
   }
 
-  /** Unchecked; nothing of a file that is not there, or that the disk cannot read. */
-  async read(place: Place, chunk: number, chunks: number): Promise<Buffer> {
-    const bytes = Buffer.allocUnsafe(Math.min(chunks, PACKET_CHUNKS) * FRAME_BYTES);
-    let file: File | undefined;
+  /**
+   * Reads frames without verifying their checksums. The result stops before the first frame that
+   * the disk cannot deliver, and is empty if the file is missing or its header is corrupt.
+   *
+   * @throws {FileSystemError} If the file cannot be opened for another reason.
+   */
+  async read(replica: ReplicaId, chunk: number, chunks: number): Promise<Buffer> {
+    let file: File;
     try {
-      file = await this.#fileSystem.open(this.#pathOf(place));
-      return bytes.subarray(0, await file.read(bytes, chunk * FRAME_BYTES));
+      file = await this.#fileSystem.open(this.#pathOf(replica));
     } catch (error) {
-      if (error instanceof FileSystemError && (file || error.code === "not-found"))
-        return Buffer.alloc(0);
+      if (hasFileCode(error, "not-found", "damaged")) return Buffer.alloc(0);
       throw error;
+    }
+    try {
+      const bytes = Buffer.allocUnsafe(Math.min(chunks, PACKET_CHUNKS) * FRAME_BYTES);
+      return bytes.subarray(0, await readAvailable(file, bytes, chunk * FRAME_BYTES));
     } finally {
-      await file?.close();
+      await file.close();
     }
   }
 
-  async isSound(place: Place, length: number): Promise<boolean> {
-    for (let chunk = 0, left = framedLength(length); left > 0; chunk += PACKET_CHUNKS) {
-      const expected = Math.min(left, PACKET_CHUNKS * FRAME_BYTES);
-      const bytes = await this.read(place, chunk, Math.ceil(expected / FRAME_BYTES));
-      if (soundPart(place.block, chunk, bytes).length !== expected) return false;
-      left -= expected;
+  /** Reads a whole replica and verifies its checksums. */
+  async verify(replica: ReplicaId, length: number): Promise<Condition> {
+    try {
+      for (let chunk = 0, left = framedLength(length); left > 0; chunk += PACKET_CHUNKS) {
+        const expected = Math.min(left, PACKET_CHUNKS * FRAME_BYTES);
+        const bytes = await this.read(replica, chunk, Math.ceil(expected / FRAME_BYTES));
+        if (intactPrefix(replica.block, chunk, bytes).length !== expected) return "corrupt";
+        left -= expected;
+      }
+      return "intact";
+    } catch (error) {
+      if (hasFileCode(error, "io-error", "not-permitted")) return "unreadable";
+      throw error;
     }
-    return true;
   }
 
-  async remove(place: Place): Promise<void> {
-    const path = this.#pathOf(place);
+  /** Deletes a replica. Each caller documents the evidence that makes this safe. */
+  async remove(replica: ReplicaId): Promise<void> {
+    const path = this.#pathOf(replica);
     await this.#close(path);
-    await this.#fileSystem.remove(path).catch((error: FileSystemError) => {
-      if (error.code !== "not-found") throw error;
+    await this.#fileSystem.remove(path).catch((error: unknown) => {
+      if (!hasFileCode(error, "not-found")) throw error;
     });
-    const tokens = this.tokens.get(place.block);
-    if (tokens?.delete(place.token) && tokens.size === 0) this.tokens.delete(place.block);
+    const upload = uploadOf(replica.block);
+    const blocks = this.#byUpload.get(upload);
+    const tokens = blocks?.get(replica.block);
+    tokens?.delete(replica.token);
+    if (tokens?.size === 0) blocks?.delete(replica.block);
+    if (blocks?.size === 0) this.#byUpload.delete(upload);
   }
 
-  /** Of writers that will not go on. */
+  syncDirectory(): Promise<void> {
+    return this.#fileSystem.syncDirectory(this.#directory);
+  }
+
+  /** Closes the replicas that are still being written. Their writers cannot resume them. */
   async closeAll(): Promise<void> {
     for (const path of this.#receiving.keys()) await this.#close(path);
   }
 
-  async #create(place: Place): Promise<Receiving> {
+  async #create(replica: ReplicaId): Promise<Receiving> {
     if (this.#receiving.size >= MAX_RECEIVING) {
-      // Its writer has most likely gone; if not, he goes on with his other nodes, or is told.
-      const [silent] = [...this.#receiving].reduce((a, b) =>
-        a[1].heardAtMs <= b[1].heardAtMs ? a : b,
+      // Its writer has probably died. If not, it continues with its other nodes or gets an error.
+      const [idlest] = [...this.#receiving].reduce((a, b) =>
+        a[1].lastPacketAtMs <= b[1].lastPacketAtMs ? a : b,
       );
-      await this.#close(silent);
+      await this.#close(idlest);
     }
-    const path = this.#pathOf(place);
+    const path = this.#pathOf(replica);
+    // Even a failed open can leave a file, for example when writing an encryption header fails.
+    const opening = this.#fileSystem.open(path, { create: "new" });
     const receiving = {
-      file: await this.#fileSystem.open(path, { create: "new" }),
+      file: await opening.finally(() => this.#index(replica)),
       position: 0,
-      heardAtMs: 0,
+      lastPacketAtMs: 0,
       written: Promise.resolve(),
       synced: Promise.resolve(),
     };
-    this.#note(place);
     this.#receiving.set(path, receiving);
     return receiving;
   }
@@ -140,16 +189,45 @@ export class BlockFiles {
   async #close(path: string): Promise<void> {
     const receiving = this.#receiving.get(path);
     this.#receiving.delete(path);
-    await receiving?.synced.catch(() => {}); // its writer is told
+    await receiving?.synced.catch(() => {}); // `write` reports the error to the writer.
     await receiving?.file.close();
   }
 
-  #note({ block, token }: Place): void {
-    this.tokens.set(block, (this.tokens.get(block) ?? new Set<string>()).add(token));
+  #index({ block, token }: ReplicaId): void {
+    const upload = uploadOf(block);
+    const blocks = this.#byUpload.get(upload) ?? new Map<string, Set<string>>();
+    blocks.set(block, (blocks.get(block) ?? new Set<string>()).add(token));
+    this.#byUpload.set(upload, blocks);
   }
 
-  #pathOf({ block, token }: Place): string {
-    if (!NAME.test(`${block}.${token}`)) throw new Error("that is no name of a block");
-    return `${this.#directory}/${block}.${token}`;
+  #pathOf({ block, token }: ReplicaId): string {
+    const name = `${block}.${token}`;
+    if (!FILE_NAME.test(name)) throw new Error("the request has an invalid block ID or token");
+    return `${this.#directory}/${name}`;
   }
+}
+
+/**
+ * Returns the number of bytes read. One bad sector or encrypted frame fails a whole read, so the
+ * fallback reads frame by frame: the frames before the bad one may be the last intact ones.
+ */
+async function readAvailable(file: File, into: Buffer, position: number): Promise<number> {
+  const tryRead = (start: number, end: number): Promise<number | undefined> =>
+    file.read(into.subarray(start, end), position + start).catch((error: unknown) => {
+      if (error instanceof FileSystemError) return undefined;
+      throw error;
+    });
+  const whole = await tryRead(0, into.length);
+  if (whole !== undefined) return whole;
+  let length = 0;
+  while (length < into.length) {
+    const count = (await tryRead(length, length + FRAME_BYTES)) ?? 0;
+    length += count;
+    if (count < FRAME_BYTES) break;
+  }
+  return length;
+}
+
+function hasFileCode(error: unknown, ...codes: readonly FileSystemError["code"][]): boolean {
+  return error instanceof FileSystemError && codes.includes(error.code);
 }

@@ -1,90 +1,147 @@
+import type { Operation } from "@quorate/kv";
 import { blockId, cut, type Unused } from "../core/entries.ts";
+import { DfsError } from "../dfs-error.ts";
 import type { NodeCalls } from "../node-calls.ts";
-import type { Row, Store } from "../store.ts";
+import { type Row, type Store, tombstonePrefix, type Trash } from "../store.ts";
 
-/** Records that are removed by one transaction. */
-const AT_ONCE = 100;
+/** Maximum number of records that one transaction writes or removes. */
+const BATCH_RECORDS = 100;
 
 /**
- * Frees what was removed, and what silent writers have left. It goes by how long it has seen a record unchanged, so no
- * two clocks are compared. Each step can be repeated, and several may do them at once.
+ * The garbage collector of the metadata. It aborts uploads whose writers have stopped renewing
+ * them, frees the records that trash refers to, and writes the tombstones that let nodes delete the
+ * replicas.
+ *
+ * It runs in passes at least `graceMs` apart, and acts only on records that the previous pass saw
+ * unchanged, so it never compares the clocks of two machines. Every step is idempotent, and several
+ * nodes may collect concurrently.
  */
 export class Collector {
   readonly #store: Store;
   readonly #calls: NodeCalls;
-  /** The records up to a revision were there at that time. */
-  #seen = { revision: 0, atMs: -Infinity };
+  #lastPassAtMs = -Infinity;
+  /** The revision of each upload record in the previous pass. */
+  #uploads = new Map<string, number>();
+  /** The newest trash record that the previous pass left. */
+  #newestTrash: Row<Trash> | undefined;
 
   constructor(store: Store, calls: NodeCalls) {
     this.#store = store;
     this.#calls = calls;
   }
 
-  /** Does nothing until the time of grace has passed since it last did something. */
+  /** Runs a pass, unless the previous one finished less than `graceMs` ago. */
   async collect(signal: AbortSignal): Promise<void> {
-    const store = this.#store;
-    const { clock } = store.world;
-    if (clock.now() < this.#seen.atMs + store.options.graceMs) return;
-    let { revision } = this.#seen;
-    const isDue = (row: Row<unknown>): boolean => {
-      signal.throwIfAborted();
-      revision = Math.max(revision, row.revision);
-      return row.revision <= this.#seen.revision;
-    };
-    for await (const row of store.uploads.all()) {
-      if (isDue(row))
-        await store.commit(
-          [row.isSame],
-          [store.uploads.remove(row.name), ...store.discard({ unused: [[row.name, 0]] })],
-        );
-    }
-    for await (const row of store.trash.all()) {
-      if (!isDue(row)) continue;
-      await this.#free(row.value.folder, row.value.unused, signal);
-      await store.commit([], [store.trash.remove(row.name)]);
-    }
-    this.#seen = { revision, atMs: clock.now() };
+    const { clock } = this.#store.dependencies;
+    if (clock.now() < this.#lastPassAtMs + this.#store.options.graceMs) return;
+    const uploads = await this.#abortStaleUploads(signal);
+    this.#newestTrash = await this.#emptyTrash(signal);
+    this.#uploads = uploads;
+    this.#lastPassAtMs = clock.now();
   }
 
-  /** From the leaves up: whoever goes on after a crash finds all that is left. */
-  async #free(
-    folder: string | undefined,
-    unused: readonly Unused[],
-    signal: AbortSignal,
-  ): Promise<void> {
+  /** Returns the revisions of the remaining uploads. */
+  async #abortStaleUploads(signal: AbortSignal): Promise<Map<string, number>> {
     const store = this.#store;
-    signal.throwIfAborted();
-    for (const [upload, first] of unused) {
-      for await (const rows of inBatches(store.blocks.all(`${upload}-`, blockId(upload, first)))) {
-        await store.commit(
-          [],
-          rows.map(({ name }) => store.blocks.remove(name)),
+    const remaining = new Map<string, number>();
+    for await (const { name, revision, isSame } of store.uploads.all()) {
+      signal.throwIfAborted();
+      if (this.#uploads.get(name) !== revision) {
+        remaining.set(name, revision);
+        continue;
+      }
+      // Evidence: the record was not renewed for a grace period. Publishing requires the record,
+      // so after this transaction no file can ever refer to the upload.
+      const trash = store.discard({ unused: [[name, 0]] });
+      await store.commit([isSame], [store.uploads.remove(name), ...trash]);
+    }
+    return remaining;
+  }
+
+  /** Frees the trash that has outlasted the grace period, and returns the newest record left. */
+  async #emptyTrash(signal: AbortSignal): Promise<Row<Trash> | undefined> {
+    const store = this.#store;
+    const dueRevision = await this.#dueRevision();
+    let newest: Row<Trash> | undefined;
+    for await (const row of store.trash.all()) {
+      signal.throwIfAborted();
+      if (row.revision > dueRevision) {
+        if (row.revision > (newest?.revision ?? 0)) newest = row;
+        continue;
+      }
+      await this.#freeBlocks(row, row.value.unused, signal);
+      if (row.value.folder) await this.#freeDirectory(row, row.value.folder, signal);
+      await store.commit([], [store.trash.remove(row.name)]);
+    }
+    if (dueRevision > 0) this.#calls.hint(await this.#nodeNames(), []);
+    return newest;
+  }
+
+  /**
+   * Returns the revision up to which trash is at least a grace period old. Revisions can restart
+   * lower when the metadata is restored, so the record that defines the limit must still exist.
+   */
+  async #dueRevision(): Promise<number> {
+    const seen = this.#newestTrash;
+    if (!seen) return 0;
+    const { revision } = await this.#store.trash.get(seen.name);
+    return revision === seen.revision ? revision : 0;
+  }
+
+  /** Works from the leaves up, so that a pass after a crash can still reach everything left. */
+  async #freeDirectory(trash: Row<Trash>, id: string, signal: AbortSignal): Promise<void> {
+    const { entries } = this.#store;
+    for await (const rows of inBatches(entries.all(`${id}/`))) {
+      signal.throwIfAborted();
+      for (const { value } of rows)
+        if (value.kind === "folder") await this.#freeDirectory(trash, value.id, signal);
+      const unused = rows.flatMap(({ value }) => cut(value.pieces, 0).unused);
+      await this.#freeBlocks(trash, unused, signal);
+      const removals = rows.map(({ name }) => entries.remove(name));
+      await this.#commit(trash, removals);
+    }
+  }
+
+  async #freeBlocks(trash: Row<Trash>, all: readonly Unused[], signal: AbortSignal): Promise<void> {
+    const store = this.#store;
+    for await (const unused of inBatches(all)) {
+      for (const [upload, first] of unused) {
+        signal.throwIfAborted();
+        const records = store.blocks.all(`${upload}-`, blockId(upload, first));
+        for await (const rows of inBatches(records)) {
+          const removals = rows.map(({ name }) => store.blocks.remove(name));
+          await this.#commit(trash, removals);
+        }
+      }
+      // Every node gets a tombstone, because any node may have a replica that was never recorded.
+      for await (const nodes of inBatches(await this.#nodeNames())) {
+        const id = store.randomId();
+        const writes = nodes.map((node) =>
+          store.tombstones.put(tombstonePrefix(node) + id, unused),
         );
-        const holders = rows.flatMap(({ value }) => value.copies.map(({ node }) => node));
-        this.#calls.hint(
-          holders,
-          rows.map(({ name }) => name),
-        );
+        await this.#commit(trash, writes);
       }
     }
-    if (folder === undefined) return;
-    for await (const rows of inBatches(store.entries.all(`${folder}/`))) {
-      for (const { value } of rows)
-        await this.#free(
-          value.kind === "folder" ? value.id : undefined,
-          cut(value.pieces, 0).unused,
-          signal,
-        );
-      await store.commit(
-        [],
-        rows.map(({ name }) => store.entries.remove(name)),
-      );
-    }
+  }
+
+  /**
+   * Evidence for everything that a pass frees: the trash record, which was written by the
+   * transaction that made the data unreachable. Each write asserts that the record still exists.
+   */
+  async #commit(trash: Row<Trash>, writes: readonly Operation[]): Promise<void> {
+    if (await this.#store.commit([trash.isSame], writes)) return;
+    throw new DfsError("unavailable", `another node has collected the trash record ${trash.name}`);
+  }
+
+  async #nodeNames(): Promise<string[]> {
+    const names: string[] = [];
+    for await (const { name } of this.#store.nodes.all()) names.push(name);
+    return names;
   }
 }
 
-async function* inBatches<T>(items: AsyncIterable<T>): AsyncGenerator<T[]> {
+async function* inBatches<T>(items: AsyncIterable<T> | Iterable<T>): AsyncGenerator<T[]> {
   const batch: T[] = [];
-  for await (const item of items) if (batch.push(item) === AT_ONCE) yield batch.splice(0);
+  for await (const item of items) if (batch.push(item) === BATCH_RECORDS) yield batch.splice(0);
   if (batch.length > 0) yield batch;
 }

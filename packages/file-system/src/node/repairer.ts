@@ -1,131 +1,221 @@
 import type { Compare } from "@quorate/kv";
 import { FRAME_BYTES, framedLength } from "../chunks.ts";
-import { uploadOf } from "../core/entries.ts";
-import { type Block, type Copy, holdersOf, type Member, planFor } from "../core/placement.ts";
-import type { NodeCalls, Place } from "../node-calls.ts";
+import {
+  type Block,
+  holdersOf,
+  type Member,
+  planFor,
+  type Replica,
+  targetCount,
+} from "../core/placement.ts";
+import { DfsError } from "../dfs-error.ts";
+import type { NodeCalls } from "../node-calls.ts";
+import type { ReplicaId } from "../node-protocol.ts";
 import type { Store } from "../store.ts";
 import type { BlockFiles } from "./block-files.ts";
+import type { Reclaimer } from "./reclaimer.ts";
+
+export interface RepairerDependencies {
+  readonly store: Store;
+  readonly calls: NodeCalls;
+  readonly files: BlockFiles;
+  readonly reclaimer: Reclaimer;
+  /** Holds while the store has the identity that the node's directory belongs to. */
+  readonly isSameFileSystem: Compare;
+  /** Aborted when the node stops. */
+  readonly signal: AbortSignal;
+}
 
 /**
- * A node's share of keeping copies: it fetches those that fall to it, gives up what is too much, and removes files that
- * count no more. Nobody leads. Each step compares the block's record, so nodes that disagree about who lives waste
- * work and lose nothing. One step at a time.
+ * One node's share of replica maintenance. It reports its corrupt replicas, creates the replicas
+ * that placement assigns to it, drops surplus ones, and reconciles its files with the block records.
+ *
+ * There is no leader. Every change compares the block's record, so nodes that disagree about which
+ * peers are alive can waste work but cannot lose data. Calls of `step` must not overlap.
  */
 export class Repairer {
-  /** As this node sees them. */
+  /** The storage nodes as this node last saw them. */
   members: readonly Member[] = [];
-  readonly #store: Store;
-  readonly #calls: NodeCalls;
-  readonly #files: BlockFiles;
+  readonly #dependencies: RepairerDependencies;
   readonly #name: string;
 
-  constructor(store: Store, calls: NodeCalls, files: BlockFiles) {
-    this.#store = store;
-    this.#calls = calls;
-    this.#files = files;
-    this.#name = store.world.transport.nodeId;
+  constructor(dependencies: RepairerDependencies) {
+    this.#dependencies = dependencies;
+    this.#name = dependencies.store.dependencies.transport.nodeId;
   }
 
-  /** The blocks for which it has something to do; those with fewest copies first. */
-  async survey(): Promise<string[]> {
-    const unnamed = new Set(this.#files.tokens.keys());
-    const due: { readonly id: string; readonly sound: number }[] = [];
-    for await (const { name: id, value: block } of this.#store.blocks.all()) {
-      unnamed.delete(id);
-      const own = this.#ownOf(block);
-      const isAsNamed = [...(this.#files.tokens.get(id) ?? [])].join() === (own?.token ?? "");
-      if (isAsNamed && !own?.isDamaged && !this.#stepFor(id, block)) continue;
-      due.push({ id, sound: holdersOf(block, this.members).length });
+  /** Lists the blocks that need a step from this node, those with the fewest replicas first. */
+  async scan(): Promise<string[]> {
+    const { store, files } = this.#dependencies;
+    const withoutRecord = new Set(files.blocks());
+    const due: { readonly id: string; readonly holders: number }[] = [];
+    for await (const { name: id, value: block } of store.blocks.all()) {
+      withoutRecord.delete(id);
+      this.#dependencies.reclaimer.orphans.delete(id);
+      const own = this.#ownReplica(block);
+      const matchesRecord = files.tokensOf(id).join() === (own?.token ?? "");
+      if (matchesRecord && !own?.isDamaged && !this.#plannedChange(id, block)) continue;
+      due.push({ id, holders: holdersOf(block, this.members).length });
     }
-    return [...due.toSorted((a, b) => a.sound - b.sound).map(({ id }) => id), ...unnamed];
+    const urgentFirst = due.toSorted((a, b) => a.holders - b.holders);
+    return [...urgentFirst.map(({ id }) => id), ...withoutRecord];
   }
 
   /**
-   * Does the next step for a block. Returns whether there may be another.
+   * Performs the next step for a block. Resolves to true if another step may be needed.
    *
-   * @param isOurs holds while the store is that of these blocks: by an empty one, all of them would be waste
+   * @param isSuspect Whether to verify this node's replica first.
    */
-  async tend(id: string, isSuspect: boolean, isOurs: Compare): Promise<boolean> {
-    const store = this.#store;
+  async step(id: string, isSuspect: boolean): Promise<boolean> {
+    const { store, calls, files, reclaimer, isSameFileSystem } = this.#dependencies;
     const { value: block, isSame } = await store.blocks.get(id);
-    const own = block && this.#ownOf(block);
-    const waste = [...(this.#files.tokens.get(id) ?? [])].filter((token) => token !== own?.token);
-    if (waste.length > 0) {
-      // Nobody can name them afterwards: not their writer, and not a change of this node's that is still on its way.
-      const isFenced = block
-        ? await store.commit([isOurs, isSame], [store.blocks.put(id, block)])
-        : await store.commit([isOurs, isSame, store.uploads.lacks(uploadOf(id))], []);
-      if (isFenced) for (const token of waste) await this.#files.remove({ block: id, token });
-      return block !== undefined;
+    if (!block) {
+      await reclaimer.inspect(id);
+      return false;
     }
-    if (!block) return false;
-    const copies =
-      (await this.#checked(id, block, isSuspect)) ?? (await this.#stepFor(id, block)?.());
+    const own = this.#ownReplica(block);
+    const unrecorded = files.tokensOf(id).filter((token) => token !== own?.token);
+    let copies = await this.#correctRecord(id, block, isSuspect);
+    if (!copies && unrecorded.length > 0) {
+      if (!this.#knowsAllHolders(block)) return false;
+      const redundant = await this.#redundantAmong(id, block, unrecorded);
+      if (redundant.length > 0) {
+        // Evidence: recorded replicas were just verified, and the record is unchanged. Rewriting
+        // it also defeats any delayed transaction of this node that would record these files.
+        if (await store.commit([isSameFileSystem, isSame], [store.blocks.put(id, block)]))
+          for (const token of redundant) await files.remove({ block: id, token });
+        return true;
+      }
+      copies = await this.#reregister(id, block, unrecorded);
+    }
+    copies ??= await this.#plannedChange(id, block)?.();
     if (!copies) return false;
     const isNew = copies.some(({ node, token }) => node === this.#name && token !== own?.token);
-    const compares = isNew ? [isSame, store.draining.lacks(this.#name)] : [isSame];
+    const compares = isNew ? [isSame, store.draining.isAbsent(this.#name)] : [isSame];
     if (await store.commit(compares, [store.blocks.put(id, { ...block, copies })])) {
-      // The dead, too: one may be back already, and have the next step.
-      this.#calls.hint(
-        this.members.map(({ name }) => name),
-        [id],
-      );
+      // Dead nodes are included, because one may have returned and be responsible for the next step.
+      const everyone = this.members.map(({ name }) => name);
+      calls.hint(everyone, [id]);
     }
     return true;
   }
 
-  /** Makes a copy of the sound chunks of others. */
-  async fetch(place: Place, from: Block): Promise<void> {
-    for await (const packet of this.#calls.packets(place.block, from)) {
+  /** Creates a durable replica from the intact chunks of the replicas in `from`. */
+  async fetch(replica: ReplicaId, from: Block): Promise<void> {
+    const { calls, files, signal } = this.#dependencies;
+    for await (const packet of calls.packets(replica.block, from)) {
+      signal.throwIfAborted();
       const isLast = packet.chunk * FRAME_BYTES + packet.bytes.length === framedLength(from.length);
-      await this.#files.write(place, packet, isLast);
+      await files.write(replica, packet, isLast);
     }
   }
 
-  /** The copies as they are, if the record is wrong about this node's. */
-  async #checked(
+  /** Returns new replicas for the record if it is wrong about the condition of this node's. */
+  async #correctRecord(
     id: string,
     block: Block,
     isSuspect: boolean,
-  ): Promise<readonly Copy[] | undefined> {
-    const own = this.#ownOf(block);
-    if (!own || (!isSuspect && !own.isDamaged && this.#files.tokens.has(id))) return undefined;
+  ): Promise<readonly Replica[] | undefined> {
+    const { files } = this.#dependencies;
+    const own = this.#ownReplica(block);
+    if (!own) return undefined;
     const { node, token, isDamaged = false } = own;
-    const isSound = await this.#files.isSound({ block: id, token }, block.length);
-    if (isSound !== isDamaged) return undefined;
-    return this.#withOwn(block, isSound ? { node, token } : { node, token, isDamaged: true });
+    if (!isSuspect && !isDamaged && files.tokensOf(id).includes(token)) return undefined;
+    // An unreadable replica is marked too. The mark deletes nothing, and a later check can clear it.
+    const isIntact = (await files.verify({ block: id, token }, block.length)) === "intact";
+    if (isIntact !== isDamaged) return undefined;
+    return this.#withOwn(block, isIntact ? { node, token } : { node, token, isDamaged: true });
   }
 
-  /** What falls to this node; it resolves with the copies that there are then. */
-  #stepFor(id: string, block: Block): (() => Promise<readonly Copy[]>) | undefined {
-    // Of a node that has just joined it knows nothing yet.
-    if (!block.copies.every(({ node }) => this.members.some(({ name }) => name === node)))
-      return undefined;
-    const plan = planFor(id, block, this.members);
-    if (plan.kind === "copy" && plan.nodes.includes(this.#name)) {
-      return async () => {
-        const token = this.#store.drawId();
-        await this.fetch({ block: id, token }, block);
-        return this.#withOwn(block, { node: this.#name, token });
-      };
+  /**
+   * Returns the tokens of the unrecorded files that are proven redundant. The record alone is no
+   * proof: after a restore, it can list replicas that were replaced by these very files.
+   */
+  async #redundantAmong(
+    id: string,
+    block: Block,
+    unrecorded: readonly string[],
+  ): Promise<readonly string[]> {
+    const { files } = this.#dependencies;
+    const { length } = block;
+    const own = this.#ownReplica(block);
+    if (own && !own.isDamaged) {
+      const condition = await files.verify({ block: id, token: own.token }, length);
+      if (condition === "intact") return unrecorded;
     }
-    if (plan.kind !== "trim" || plan.keep[0]!.node !== this.#name) return undefined;
-    return async () => {
-      const { length } = block;
-      await Promise.all(
-        plan.keep.map(({ node, token }) =>
-          this.#calls.call(node, { kind: "verify", block: id, token, length }, length),
-        ),
+    const holders = holdersOf(block, this.members).map(({ name }) => name);
+    const others = block.copies.filter(({ node }) => node !== this.#name && holders.includes(node));
+    const results = await Promise.allSettled(others.map((each) => this.#verify(id, block, each)));
+    const verified = results.filter(({ status }) => status === "fulfilled").length;
+    if (verified >= targetCount(block, this.members)) return unrecorded;
+    // A corrupt file may hold the last intact version of some chunks, unless one replica is whole.
+    if (verified === 0) return [];
+    const corrupt: string[] = [];
+    for (const token of unrecorded)
+      if ((await files.verify({ block: id, token }, length)) === "corrupt") corrupt.push(token);
+    return corrupt;
+  }
+
+  /**
+   * Turns unrecorded files into a recorded replica. They are copied instead of recorded as they
+   * are, because they may be incomplete or may never have been synced.
+   */
+  async #reregister(id: string, block: Block, tokens: readonly string[]): Promise<Replica[]> {
+    const node = this.#name;
+    if (!this.members.some(({ name, isDraining }) => name === node && !isDraining)) {
+      throw new DfsError(
+        "unavailable",
+        `the drained node ${node} retains a replica of block ${id}, because too few other replicas could be verified; if this persists, admit the node`,
       );
+    }
+    const unverified = tokens.map((token): Replica => ({ node, token, isDamaged: true }));
+    return this.#replicate(id, block, [...unverified, ...block.copies]);
+  }
+
+  /** Returns this node's part of the placement plan, which resolves to the record's new replicas. */
+  #plannedChange(id: string, block: Block): (() => Promise<readonly Replica[]>) | undefined {
+    if (!this.#knowsAllHolders(block)) return undefined;
+    const plan = planFor(id, block, this.members);
+    if (plan.kind === "copy" && plan.nodes.includes(this.#name))
+      return () => this.#replicate(id, block, block.copies);
+    if (plan.kind !== "trim" || plan.keep[0]?.node !== this.#name) return undefined;
+    return async () => {
+      // Evidence for dropping replicas from the record: every remaining one was just verified.
+      await Promise.all(plan.keep.map((replica) => this.#verify(id, block, replica)));
       return plan.keep;
     };
   }
 
-  #ownOf({ copies }: Block): Copy | undefined {
+  /** Creates a replica on this node, and returns the record's replicas including the new one. */
+  async #replicate(id: string, block: Block, sources: readonly Replica[]): Promise<Replica[]> {
+    const { store, files } = this.#dependencies;
+    const token = store.randomId();
+    try {
+      await this.fetch({ block: id, token }, { ...block, copies: sources });
+    } catch (error) {
+      // Evidence: this call created the file from other replicas, and no record can list its token.
+      await files.remove({ block: id, token });
+      throw error;
+    }
+    return this.#withOwn(block, { node: this.#name, token });
+  }
+
+  /** Rejects unless the replica's node confirms that it is intact. */
+  #verify(id: string, { length }: Block, { node, token }: Replica): Promise<unknown> {
+    const request = { kind: "verify", block: id, token, length } as const;
+    return this.#dependencies.calls.call(node, request, length);
+  }
+
+  /** False until this node has seen every node in the record, such as one that has just joined. */
+  #knowsAllHolders({ copies }: Block): boolean {
+    return copies.every(({ node }) => this.members.some(({ name }) => name === node));
+  }
+
+  #ownReplica({ copies }: Block): Replica | undefined {
     return copies.find(({ node }) => node === this.#name);
   }
 
-  #withOwn({ copies }: Block, own: Copy): Copy[] {
+  #withOwn({ copies }: Block, own: Replica): Replica[] {
     return [...copies.filter(({ node }) => node !== this.#name), own];
   }
 }

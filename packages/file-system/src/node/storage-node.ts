@@ -7,41 +7,79 @@ import {
   systemFileSystem,
 } from "@quorate/runtime";
 import { lockFolder } from "@quorate/runtime/folder-lock";
-import { DfsError, hasCode, requireWhole } from "../dfs-error.ts";
-import { decodeRequest, NodeCalls, type NodeStatus, protocolOf } from "../node-calls.ts";
-import { type Dependencies, type SharedOptions, Store } from "../store.ts";
+import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { hasCode, validate } from "../dfs-error.ts";
+import type { Layout } from "../file-options.ts";
+import { NodeCalls } from "../node-calls.ts";
+import { decodeRequest, type NodeStatus, protocolOf } from "../node-protocol.ts";
+import { type Dependencies, SHARED_RULES, type SharedOptions, Store } from "../store.ts";
 import { BlockFiles } from "./block-files.ts";
+import { claimDirectory } from "./claim-directory.ts";
 import { Collector } from "./collector.ts";
+import { Reclaimer } from "./reclaimer.ts";
 import { Repairer } from "./repairer.ts";
 
+/** Options for `createStorageNode`. */
 export interface StorageNodeOptions extends SharedOptions {
-  /** Where it keeps blocks; made when it does not exist. */
+  /** Directory for the replicas. Each node needs its own; it is created if missing. */
   readonly directory: string;
-  /** Of its machine, for whoever brings work to the data. @default its name on the transport */
+  /** Name of the machine, for schedulers that run work near its data. @default the node's name */
   readonly host?: string;
-  /** What fails together, as a rack does. Copies go to different ones where they can. @default its host */
+  /**
+   * Failure domain, such as a rack. Replicas are placed in different zones where possible.
+   *
+   * @default the host
+   */
   readonly zone?: string;
-  /** The copies of a node that is silent for so long are made anew. @default 60_000 */
+  /** A peer's replicas are re-created once it is unreachable this long, in ms. @default 60_000 */
   readonly deadAfterMs?: number;
-  /** How often each copy is read and checked, on average. @default a week */
+  /** Average interval at which each replica is read and verified, in ms. @default one week */
   readonly scrubEveryMs?: number;
 }
 
+/** Dependencies of `createStorageNode`. */
 export interface StorageNodeDependencies extends Dependencies {
-  /** @default systemFileSystem, on which the folder is locked */
+  /** The directory is locked only on the default file system. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
 }
 
-const FORMAT = 1;
-const MARK = "blocks-of-";
-/** So often a node is asked in vain before it is dead. Who is held up himself asks less often, and takes nobody for dead by that. */
-const UNANSWERED = 6;
-const JOIN_AGAIN_MS = 200;
-/** For one block at a time; it is looked at again later. */
-const MAX_STEPS = 8;
-const NOTHING = new Uint8Array(0);
+/** The parts of a node that exist once it has claimed its directory. */
+interface Parts {
+  readonly files: BlockFiles;
+  readonly reclaimer: Reclaimer;
+  readonly repairer: Repairer;
+  readonly isSameFileSystem: Compare;
+}
 
-/** Makes a node that keeps blocks, under the name of its transport. `start` lets it join. */
+/** The client's options are ignored without a warning, so that one object can configure both. */
+const RULES: OptionRules<StorageNodeOptions & Layout> = {
+  ...SHARED_RULES,
+  directory: required(critical(is.nonEmptyString, ["dir", "folder", "path"])),
+  host: is.string,
+  zone: critical(is.string, ["rack"]),
+  deadAfterMs: is.integer({ min: 1 }),
+  scrubEveryMs: is.integer({ min: 1 }),
+  copies: is.anything,
+  blockBytes: is.anything,
+};
+/**
+ * A peer is declared dead after more than this many failed probes in a row. Counting probes instead
+ * of time keeps a stalled node from declaring healthy peers dead.
+ */
+const MAX_MISSED_PROBES = 6;
+const JOIN_RETRY_MS = 200;
+/** Maximum number of consecutive repair steps for one block. At the limit, it is queued again. */
+const MAX_STEPS = 8;
+/** Hints are dropped while this many blocks are queued. The periodic scan covers them. */
+const MAX_QUEUED_BLOCKS = 100_000;
+const EMPTY = new Uint8Array(0);
+
+/**
+ * Creates a storage node, named after its transport's `nodeId`. Call `start` to join the file
+ * system.
+ *
+ * @throws {DfsError} `invalid-option`.
+ */
 export function createStorageNode(
   options: StorageNodeOptions,
   dependencies: StorageNodeDependencies,
@@ -49,6 +87,7 @@ export function createStorageNode(
   return new StorageNode(options, dependencies);
 }
 
+/** Stores and serves replicas of blocks, and repairs them together with the other nodes. */
 export class StorageNode implements AsyncDisposable {
   readonly #options: Required<Omit<StorageNodeOptions, keyof SharedOptions>>;
   readonly #name: string;
@@ -57,38 +96,48 @@ export class StorageNode implements AsyncDisposable {
   readonly #fileSystem: FileSystem;
   readonly #stopping = new AbortController();
   readonly #cleanup = new CleanupStack();
-  /** By node: how often in a row it has not answered. */
-  #silences = new Map<string, number>();
-  /** Blocks to look at, and whether this node's copy is to be checked. */
-  #due = new Map<string, boolean>();
-  #surveyAtMs = -Infinity;
-  #hurry = new AbortController();
-  /** By what it was doing. */
-  readonly #troubles = new Map<string, string>();
+  readonly #inFlight = new Set<Promise<unknown>>();
+  /** The last error of each background task that is failing. */
+  readonly #failures = new Map<string, string>();
+  /** Consecutive failed probes, by node. */
+  #missedProbes = new Map<string, number>();
+  /** Blocks queued for repair, each with whether this node's replica must be verified. */
+  #queue = new Map<string, boolean>();
+  #nextScanAtMs = -Infinity;
+  /** Aborted to wake the repair loop. */
+  #wake = new AbortController();
+  #orphans: ReadonlySet<string> = new Set();
   #starting: Promise<void> | undefined;
 
   constructor(options: StorageNodeOptions, dependencies: StorageNodeDependencies) {
-    this.#name = dependencies.transport.nodeId;
+    const checked = validate.options<StorageNodeOptions & Layout>(
+      "createStorageNode",
+      options,
+      RULES,
+    );
+    this.#store = new Store(checked, dependencies);
+    const { transport, fileSystem = systemFileSystem } = dependencies;
+    validate.argument("transport", transport, is.object("a Transport", ["request", "onRequest"]));
+    validate.argument("fileSystem", fileSystem, is.object("a FileSystem", ["open", "list"]));
+    this.#name = transport.nodeId;
     const {
       directory,
       host = this.#name,
       zone = host,
       deadAfterMs = 60_000,
       scrubEveryMs = 604_800_000,
-    } = options;
-    if (!directory) throw new DfsError("invalid-option", "a storage node needs a directory");
-    requireWhole("deadAfterMs", deadAfterMs, 1);
-    requireWhole("scrubEveryMs", scrubEveryMs, 1);
+    } = checked;
     this.#options = { directory, host, zone, deadAfterMs, scrubEveryMs };
-    this.#store = new Store(options, dependencies);
     this.#calls = new NodeCalls(this.#store);
-    this.#fileSystem = dependencies.fileSystem ?? systemFileSystem;
+    this.#fileSystem = fileSystem;
   }
 
   /**
-   * Resolves when it takes blocks. It waits for the store of the names until it is stopped.
+   * Resolves when the node accepts blocks. While the metadata store is unavailable, it retries
+   * until `stop` is called, and `explain` reports the reason.
    *
-   * @throws {DfsError} `wrong-folder`; {FileSystemError} `in-use`.
+   * @throws {DfsError} `wrong-folder`.
+   * @throws {FileSystemError} `in-use` if another node has locked the directory.
    */
   start(): Promise<void> {
     return (this.#starting ??= this.#start().catch(async (error: unknown) => {
@@ -97,17 +146,25 @@ export class StorageNode implements AsyncDisposable {
     }));
   }
 
-  /** In words: what it cannot do at the moment. Empty when all is well. */
+  /** Describes the node's current problems for an operator. Empty if there are none. */
   explain(): string[] {
-    const silent = [...this.#silences]
-      .filter(([, count]) => count > 0)
-      .map(([name]) => `${name} does not answer`);
-    return [...[...this.#troubles].map(([what, why]) => `it cannot ${what}: ${why}`), ...silent];
+    const problems = [...this.#failures].map(
+      ([task, reason]) => `${this.#name} cannot ${task}: ${reason}`,
+    );
+    for (const [name, missed] of this.#missedProbes)
+      if (missed > 0) problems.push(`${name} does not respond`);
+    if (this.#orphans.size > 0) {
+      problems.push(
+        `${this.#name} retains ${this.#orphans.size} block(s) that the metadata does not list; restore newer metadata, or delete them with purgeOrphans()`,
+      );
+    }
+    return problems;
   }
 
+  /** Stops accepting requests, waits for those in flight, and releases the directory. */
   async stop(): Promise<void> {
     this.#stopping.abort();
-    await this.#starting?.catch(() => {}); // it was told to whoever started it
+    await this.#starting?.catch(() => {}); // The caller of `start` receives the error.
     await this.#cleanup.run();
   }
 
@@ -116,189 +173,218 @@ export class StorageNode implements AsyncDisposable {
   }
 
   async #start(): Promise<void> {
-    const [store, fileSystem, { directory }, { signal }] = [
-      this.#store,
-      this.#fileSystem,
-      this.#options,
-      this.#stopping,
-    ];
-    const { clock, transport } = store.world;
-    await makeDurableDirectory(fileSystem, directory);
-    const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
-    this.#cleanup.add(() => lock?.[Symbol.asyncDispose]());
-    const files = new BlockFiles(directory, await fileSystem.list(directory), fileSystem, clock);
-    this.#cleanup.add(() => files.closeAll());
-    const repairer = new Repairer(store, this.#calls, files);
-    const collector = new Collector(store, this.#calls);
-
-    const isOurs = await this.#insist(() => this.#identify(files));
-    this.#cleanup.add(
-      transport.onRequest(protocolOf(store), (_, message) =>
-        this.#answer(message, files, repairer),
-      ),
-    );
-    await this.#insist(() => this.#register(isOurs));
-    const isFirst = (): boolean =>
-      repairer.members.find(({ isDead }) => !isDead)?.name === this.#name;
+    const { signal } = this.#stopping;
+    const parts = await this.#openDirectory();
+    this.#orphans = parts.reclaimer.orphans;
+    this.#serve(parts);
+    await this.#retryJoin(() => this.#register(parts));
+    const collector = new Collector(this.#store, this.#calls);
+    const isCollector = (): boolean =>
+      parts.repairer.members.find(({ isDead }) => !isDead)?.name === this.#name;
     const loops = Promise.all([
-      this.#repeat("see the other nodes", () => this.#watch(repairer, isOurs)),
-      this.#repeat("free what was removed", async () => isFirst() && collector.collect(signal)),
+      this.#repeat("probe the other nodes", () => this.#probe(parts)),
+      this.#repeat("collect garbage", async () => isCollector() && collector.collect(signal)),
       this.#repeat(
         "repair all blocks",
-        () => this.#repair(repairer, files, isOurs),
-        () => this.#hurry.signal,
+        () => this.#maintain(parts),
+        () => this.#wake.signal,
       ),
     ]);
     this.#cleanup.add(() => loops);
   }
 
-  /** Marks the folder as this node's in this file system, and refuses any other. */
-  async #identify(files: BlockFiles): Promise<Compare> {
-    const [store, { directory }] = [this.#store, this.#options];
-    const found = (await this.#fileSystem.list(directory)).find((name) => name.startsWith(MARK));
-    const isEmpty = found === undefined && files.tokens.size === 0;
-    if (isEmpty)
-      await store.commit(
-        [store.identity.lacksAll("")],
-        [store.identity.put(store.drawId(), { format: FORMAT })],
-      );
-    for await (const { name, value } of store.identity.all()) {
-      const mark = `${MARK}${encodeURIComponent(this.#name)}-in-${name}`;
-      if (value.format !== FORMAT)
-        throw new DfsError(
-          "wrong-folder",
-          `the names are of a later version, in format ${value.format}`,
-        );
-      if (isEmpty)
-        await (await this.#fileSystem.open(`${directory}/${mark}`, { create: "new" })).close();
-      else if (found !== mark) break;
-      await this.#fileSystem.syncDirectory(directory);
-      return store.identity.has(name);
-    }
-    throw new DfsError(
-      "wrong-folder",
-      `${directory} is not of the node ${this.#name} in this file system, or the store has lost the names`,
+  async #openDirectory(): Promise<Parts> {
+    const store = this.#store;
+    const fileSystem = this.#fileSystem;
+    const { directory } = this.#options;
+    await makeDurableDirectory(fileSystem, directory);
+    const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
+    this.#cleanup.add(() => lock?.[Symbol.asyncDispose]());
+    const names = await fileSystem.list(directory);
+    const files = new BlockFiles(directory, names, fileSystem, store.dependencies.clock);
+    this.#cleanup.add(() => files.closeAll());
+    const isSameFileSystem = await this.#retryJoin(() =>
+      claimDirectory(store, fileSystem, directory, files.blocks().length > 0),
     );
+    const reclaimer = new Reclaimer(store, files, isSameFileSystem);
+    const repairer = new Repairer({
+      store,
+      calls: this.#calls,
+      files,
+      reclaimer,
+      isSameFileSystem,
+      signal: this.#stopping.signal,
+    });
+    return { files, reclaimer, repairer, isSameFileSystem };
   }
 
-  async #register(isOurs: Compare): Promise<void> {
+  async #register({ isSameFileSystem }: Parts): Promise<void> {
     const { host, zone } = this.#options;
     const store = this.#store;
     await store.commit(
-      [isOurs, store.draining.lacks(this.#name)],
+      [isSameFileSystem, store.draining.isAbsent(this.#name)],
       [store.nodes.put(this.#name, { host, zone })],
     );
   }
 
-  async #answer(message: Uint8Array, files: BlockFiles, repairer: Repairer): Promise<Uint8Array> {
+  #serve(parts: Parts): void {
+    const { options, dependencies } = this.#store;
+    // Cleanups run in reverse order: stop accepting requests, then wait for those in flight.
+    this.#cleanup.add(() => Promise.allSettled(this.#inFlight));
+    this.#cleanup.add(
+      dependencies.transport.onRequest(protocolOf(options.prefix), async (_, message) => {
+        const response = this.#handle(message, parts);
+        this.#inFlight.add(response);
+        try {
+          return await response;
+        } finally {
+          this.#inFlight.delete(response);
+        }
+      }),
+    );
+  }
+
+  async #handle(message: Uint8Array, { files, reclaimer, repairer }: Parts): Promise<Uint8Array> {
     const [request, bytes] = decodeRequest(message);
     switch (request.kind) {
-      case "status":
-        return Buffer.from(JSON.stringify({ isFull: files.isFull } satisfies NodeStatus));
+      case "status": {
+        const status: NodeStatus = { isFull: files.isFull, orphans: reclaimer.orphans.size };
+        return Buffer.from(JSON.stringify(status));
+      }
       case "read":
-        return files.read(request, request.chunk, request.chunks);
+        return files.read(request, request.chunk, request.chunks).catch((error: unknown) => {
+          this.#enqueue([request.block], true);
+          throw error;
+        });
       case "write":
         await files.write(request, { chunk: request.chunk, bytes }, request.isLast);
-        break;
+        return EMPTY;
       case "fetch":
         await repairer.fetch(request, request.from);
-        break;
-      case "verify":
-        if (await files.isSound(request, request.length)) break;
-        this.#lookAt([request.block], true);
-        throw new Error("its copy is damaged");
+        return EMPTY;
+      case "verify": {
+        const condition = await files.verify(request, request.length);
+        if (condition === "intact") return EMPTY;
+        this.#enqueue([request.block], true);
+        throw new Error(`the replica of block ${request.block} is ${condition}`);
+      }
+      case "purge":
+        return Buffer.from(String(await reclaimer.purgeOrphans()));
       case "look":
-        this.#lookAt(request.blocks, request.isSuspect);
-        this.#hurry.abort();
+        if (this.#queue.size < MAX_QUEUED_BLOCKS) this.#enqueue(request.blocks, request.isSuspect);
+        this.#wake.abort();
+        return EMPTY;
     }
-    return NOTHING;
   }
 
-  #lookAt(blocks: Iterable<string>, isSuspect = false): void {
+  #enqueue(blocks: Iterable<string>, isSuspect = false): void {
     for (const block of blocks)
-      if (isSuspect || !this.#due.has(block)) this.#due.set(block, isSuspect);
+      if (isSuspect || !this.#queue.has(block)) this.#queue.set(block, isSuspect);
   }
 
-  async #watch(repairer: Repairer, isOurs: Compare): Promise<void> {
-    const silences = new Map<string, number>();
-    const asked = (await this.#store.members()).map(async (member) => {
+  /** Probes every node, and triggers a scan of all blocks if the membership has changed. */
+  async #probe(parts: Parts): Promise<void> {
+    const missedProbes = new Map<string, number>();
+    const probes = (await this.#store.members()).map(async (member) => {
       const status = await this.#calls.statusOf(member.name);
-      const silence = status ? 0 : (this.#silences.get(member.name) ?? 0) + 1;
-      silences.set(member.name, silence);
-      return { ...member, ...status, isDead: silence > UNANSWERED };
+      const missed = status ? 0 : (this.#missedProbes.get(member.name) ?? 0) + 1;
+      missedProbes.set(member.name, missed);
+      return { ...member, isFull: status?.isFull ?? false, isDead: missed > MAX_MISSED_PROBES };
     });
-    const members = await Promise.all(asked);
-    this.#silences = silences;
-    // It was drained, and may have been admitted since.
-    if (!silences.has(this.#name)) await this.#register(isOurs);
-    if (JSON.stringify(members) === JSON.stringify(repairer.members)) return;
-    repairer.members = members;
-    this.#surveyAtMs = -Infinity;
-    this.#hurry.abort();
+    const members = await Promise.all(probes);
+    this.#missedProbes = missedProbes;
+    // This node was drained and may have been admitted since, or the metadata was restored.
+    if (!missedProbes.has(this.#name)) await this.#register(parts);
+    if (JSON.stringify(members) === JSON.stringify(parts.repairer.members)) return;
+    parts.repairer.members = members;
+    this.#nextScanAtMs = -Infinity;
+    this.#wake.abort();
   }
 
-  async #repair(repairer: Repairer, files: BlockFiles, isOurs: Compare): Promise<void> {
-    const { clock, random } = this.#store.world;
+  /** Tombstones and repairs take turns, so that no repair writes a block that was just deleted. */
+  async #maintain(parts: Parts): Promise<void> {
+    this.#wake = new AbortController();
+    await this.#attempt("delete freed blocks", () =>
+      parts.reclaimer.applyTombstones(this.#stopping.signal),
+    );
+    if (this.#store.dependencies.clock.now() >= this.#nextScanAtMs) await this.#scan(parts);
+    await this.#repairQueued(parts);
+  }
+
+  /** Queues the blocks that need work, and a random sample of replicas for scrubbing. */
+  async #scan({ files, repairer }: Parts): Promise<void> {
+    const { clock, random } = this.#store.dependencies;
     const { graceMs } = this.#store.options;
-    this.#hurry = new AbortController();
-    if (clock.now() >= this.#surveyAtMs) {
-      const { members } = repairer;
-      const urgent = (await repairer.survey()).map((block) => [block, false] as const);
-      this.#due = new Map([...urgent, ...this.#due]);
-      this.#lookAt(
-        [...files.tokens.keys()].filter(() => random.next() < graceMs / this.#options.scrubEveryMs),
-        true,
-      );
-      if (members === repairer.members) this.#surveyAtMs = clock.now() + graceMs;
-    }
+    const { members } = repairer;
+    const urgent = (await repairer.scan()).map((block) => [block, false] as const);
+    this.#queue = new Map([...urgent, ...this.#queue]);
+    const sample = files
+      .blocks()
+      .filter(() => random.next() < graceMs / this.#options.scrubEveryMs);
+    this.#enqueue(sample, true);
+    if (members === repairer.members) this.#nextScanAtMs = clock.now() + graceMs;
+  }
+
+  /** A block that fails does not delay the others. The last failure is thrown at the end. */
+  async #repairQueued({ repairer }: Parts): Promise<void> {
     const { members } = repairer;
     let failure: unknown;
-    for (const block of [...this.#due.keys()]) {
-      // When another node has died, other blocks may be more urgent.
+    for (const block of [...this.#queue.keys()]) {
+      // After a membership change, other blocks may be more urgent.
       if (this.#stopping.signal.aborted || members !== repairer.members) break;
-      const isSuspect = this.#due.get(block)!;
-      this.#due.delete(block);
+      const isSuspect = this.#queue.get(block) === true;
+      this.#queue.delete(block);
       try {
-        for (let steps = 0; await repairer.tend(block, isSuspect, isOurs); steps++) {
-          if (steps === MAX_STEPS) throw new Error(`others keep changing block ${block}`);
+        for (let steps = 0; await repairer.step(block, isSuspect); steps++) {
+          if (steps === MAX_STEPS) throw new Error(`other nodes keep changing block ${block}`);
         }
       } catch (error) {
         failure = error;
-        if (!hasCode(error, "damaged")) this.#lookAt([block], isSuspect);
+        if (!hasCode(error, "damaged")) this.#enqueue([block], isSuspect);
       }
     }
     if (failure) throw failure;
   }
 
-  /** Until the node stops. @param hurry ends a pause, but for one after a failure */
+  /**
+   * Runs a task periodically until the node stops.
+   *
+   * @param wake Returns a signal that ends the pause early. It is ignored after a failure.
+   */
   async #repeat(
-    what: string,
+    task: string,
     work: () => Promise<unknown>,
-    hurry?: () => AbortSignal,
+    wake?: () => AbortSignal,
   ): Promise<void> {
     const { signal } = this.#stopping;
+    const intervalMs = this.#options.deadAfterMs / MAX_MISSED_PROBES;
     while (!signal.aborted) {
-      await work().then(
-        () => this.#troubles.delete(what),
-        ({ message }: Error) => this.#troubles.set(what, message),
-      );
-      const sooner = this.#troubles.has(what) ? undefined : hurry?.();
-      await pause(this.#store.world.clock, this.#options.deadAfterMs / UNANSWERED, [
-        signal,
-        sooner,
-      ]);
+      await this.#attempt(task, work);
+      const early = this.#failures.has(task) ? undefined : wake?.();
+      await pause(this.#store.dependencies.clock, intervalMs, [signal, early]);
     }
   }
 
-  async #insist<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs a task once, and records its outcome for `explain`. */
+  async #attempt(task: string, work: () => Promise<unknown>): Promise<void> {
+    try {
+      await work();
+      this.#failures.delete(task);
+    } catch (error) {
+      this.#failures.set(task, messageOf(error));
+    }
+  }
+
+  /** Retries a step of joining while the metadata store is unavailable, until the node stops. */
+  async #retryJoin<T>(work: () => Promise<T>): Promise<T> {
     const { signal } = this.#stopping;
     for (;;) {
       try {
-        return await work().finally(() => this.#troubles.delete("join"));
+        return await work().finally(() => this.#failures.delete("join"));
       } catch (error) {
         if (signal.aborted || !hasCode(error, "unavailable", "unknown")) throw error;
-        this.#troubles.set("join", (error as Error).message);
-        await pause(this.#store.world.clock, JOIN_AGAIN_MS, [signal]);
+        this.#failures.set("join", messageOf(error));
+        await pause(this.#store.dependencies.clock, JOIN_RETRY_MS, [signal]);
       }
     }
   }

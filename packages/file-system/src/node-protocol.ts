@@ -1,0 +1,98 @@
+import { type Block, isBlock } from "./core/placement.ts";
+import { DfsError } from "./dfs-error.ts";
+
+// A request to a storage node is a 4-byte length and JSON. A write is followed by its frames.
+
+/** Identifies one replica file on a node. */
+export interface ReplicaId {
+  readonly block: string;
+  readonly token: string;
+}
+
+export type Request =
+  | { readonly kind: "status" }
+  /** A hint to check these blocks. The node decides what to do from the metadata. */
+  | { readonly kind: "look"; readonly blocks: readonly string[]; readonly isSuspect?: boolean }
+  /** Deletes a batch of orphaned replicas, and responds with the number of blocks. */
+  | { readonly kind: "purge" }
+  | (ReplicaId & { readonly kind: "write"; readonly chunk: number; readonly isLast: boolean })
+  | (ReplicaId & { readonly kind: "read"; readonly chunk: number; readonly chunks: number })
+  /** Fails unless the whole replica is intact. */
+  | (ReplicaId & { readonly kind: "verify"; readonly length: number })
+  /** Creates the replica by reading other replicas. */
+  | (ReplicaId & { readonly kind: "fetch"; readonly from: Block });
+
+export interface NodeStatus {
+  readonly isFull: boolean;
+  readonly orphans: number;
+}
+
+/** Consecutive frames of a block, starting with chunk number `chunk`. */
+export interface Packet {
+  readonly chunk: number;
+  readonly bytes: Buffer;
+}
+
+/** Space reserved for the request before the frames of a write, so that they are not copied. */
+export const HEADER_BYTES = 256;
+
+export function protocolOf(prefix: string): string {
+  return `quorate/files/1/${prefix}`;
+}
+
+export function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** @param into A buffer whose frames start at `HEADER_BYTES`. The result shares its memory. */
+export function encodeRequest(request: Request, into?: Buffer): Buffer {
+  const header = Buffer.from(`    ${JSON.stringify(request)}`);
+  header.writeUInt32BE(header.length);
+  into?.set(header, HEADER_BYTES - header.length);
+  return into?.subarray(HEADER_BYTES - header.length) ?? header;
+}
+
+/** @throws {DfsError} `invalid-option` if the request is malformed or of an unknown kind. */
+export function decodeRequest(message: Uint8Array): readonly [Request, frames: Buffer] {
+  const bytes = asBuffer(message);
+  try {
+    const end = bytes.readUInt32BE();
+    const request = JSON.parse(bytes.toString("utf8", 4, end)) as Request;
+    if (isValid(request)) return [request, bytes.subarray(end)];
+  } catch {
+    // Reported below.
+  }
+  throw new DfsError("invalid-option", "the request is malformed or of an unknown kind");
+}
+
+/** @throws {SyntaxError} If the response is not JSON. */
+export function decodeStatus(response: Uint8Array): NodeStatus {
+  // Nodes of earlier versions do not report orphans.
+  const { isFull, orphans } = JSON.parse(asBuffer(response).toString()) as Partial<NodeStatus>;
+  return { isFull: isFull === true, orphans: isCount(orphans) ? orphans : 0 };
+}
+
+/** `BlockFiles` validates block IDs and tokens, when it turns them into a path. */
+function isValid(request: Request): boolean {
+  switch (request.kind) {
+    case "status":
+    case "purge":
+      return true;
+    case "look":
+      return request.blocks.every((block) => typeof block === "string");
+    case "write":
+      return isCount(request.chunk) && typeof request.isLast === "boolean";
+    case "read":
+      return isCount(request.chunk) && isCount(request.chunks);
+    case "verify":
+      return isCount(request.length) && request.length > 0;
+    case "fetch":
+      return isBlock(request.from);
+    default:
+      return false;
+  }
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
