@@ -620,6 +620,9 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/encryption':
+        specifier: workspace:^
+        version: link:../encryption
       '@quorate/mapreduce':
         specifier: workspace:^
         version: link:../mapreduce

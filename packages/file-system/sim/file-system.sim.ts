@@ -1,7 +1,9 @@
+import { EncryptedFileSystem, secretKey } from "@quorate/encryption";
 import { createKvClient, KvStateMachine, serveKv } from "@quorate/kv";
 import { LocalLog } from "@quorate/replication";
-import { type FileSystem, integerBetween, pause, pick, type Random } from "@quorate/runtime";
+import { integerBetween, pause, pick, type Random } from "@quorate/runtime";
 import {
+  isDiskError,
   type NodeEnvironment,
   type SimulatedNode,
   type SimulationTarget,
@@ -10,46 +12,44 @@ import {
   swarmTarget,
 } from "@quorate/simulation";
 import assert from "node:assert/strict";
+import { uploadOf } from "../src/core/entries.ts";
 import { hasCode } from "../src/dfs-error.ts";
-import {
-  createFileSystem,
-  createStorageNode,
-  type DistributedFileSystem,
-  type StorageNode,
-} from "../src/index.ts";
+import { createFileSystem, createStorageNode, type DistributedFileSystem } from "../src/index.ts";
 import { type Dependencies, Store } from "../src/store.ts";
+import { type Machine, OPTIONS, pendingMaintenance, replicasOn } from "./machine.ts";
+import { type Backup, restoreAndCheck, takeBackup } from "./restore.ts";
 
-/** Shorter than many faults last: writers are given up, and nodes taken for dead, that come back. */
-const OPTIONS = {
-  timeoutMs: 2_000,
-  graceMs: 3_000,
-  deadAfterMs: 3_000,
-  scrubEveryMs: 6_000,
-  blockBytes: 4_096,
-  directory: "/blocks",
-};
+const DURATION_MS = 15_000;
 const MAX_BYTES = 20_000;
-const FOLDERS = ["a", "b", "c"];
+const DIRECTORIES = ["a", "b", "c"];
+const DRAINED_NODE = "n4";
+const KEYS = secretKey("simulated", Buffer.alloc(32, 1));
+/** One position in each of the two key slots of an encrypted file. */
+const KEY_SLOT_POSITIONS = [100, 2_148];
 
-interface Machine {
-  readonly node: StorageNode;
-  readonly fs: DistributedFileSystem;
-  readonly store: Store;
-  readonly disk: FileSystem;
-}
-
-/** What a path may have: more than one after a change whose outcome is unknown. Undefined: no file. */
+/** The contents that a path may have: several after an unknown outcome. `undefined` is no file. */
 type Possible = readonly (string | undefined)[];
 
 /**
- * Storage nodes, each with a client that writes, appends, cuts, removes and reads its files, and moves folders that all
- * share. The store of the names is one node that does not fail, over the same network: its own target has the rest.
+ * Storage nodes, each with a client that writes, appends to, truncates, removes and reads its own
+ * files, and moves shared directories. Some runs encrypt the disks, and some end by restoring older
+ * metadata. The metadata store is one node that never fails, because `kv` has its own target.
  */
 const target: SimulationTarget = swarmTarget<Machine>({
   name: "file-system",
-  coverage: ["read", "refused", "in doubt", "moved", "drained"],
+  coverage: [
+    "read",
+    "read after removal",
+    "rejected",
+    "in doubt",
+    "moved",
+    "drained",
+    "key slots corrupted",
+    "re-registered",
+    "orphan retained",
+  ],
   clusterSizes: [3, 4, 5],
-  durationMs: 15_000,
+  durationMs: DURATION_MS,
   faults: [
     "crash",
     "kill",
@@ -72,44 +72,75 @@ export default target;
 class FilesRun implements SwarmRun<Machine> {
   readonly #context: SwarmContext<Machine>;
   readonly #files = new Map<string, Possible>();
-  readonly #names: SimulatedNode;
-  #founded: Promise<unknown> | undefined;
+  /** Uploads that were seen in a file. Their replicas must be collected without a purge. */
+  readonly #published = new Set<string>();
+  readonly #metadata: SimulatedNode<Dependencies>;
+  readonly #isEncrypted: boolean;
+  readonly #restores: boolean;
+  #backup: Backup | undefined;
+  #metadataStarted: Promise<unknown> | undefined;
+  #isHealed = false;
   #isChecking = false;
-  #waitsFor: string | undefined = "the end";
+  #waitsFor: string | undefined = "all nodes";
 
   constructor(context: SwarmContext<Machine>) {
     this.#context = context;
-    this.#names = context.world.node("names", async (environment) => {
-      const { transport, clock } = environment;
+    this.#isEncrypted = context.random.next() < 0.3;
+    this.#restores = context.random.next() < 0.4;
+    this.#metadata = context.world.node("metadata", async (environment) => {
+      const { transport, clock, random } = environment;
       await transport.start();
-      serveKv(
-        new LocalLog(new KvStateMachine(), { nodeId: "names" }, { clock }),
-        transport,
-        {},
-        { clock },
-      );
-      const fs = createFileSystem(OPTIONS, worldOf(environment));
-      for (const name of FOLDERS) await fs.makeFolder(`/tree/${name}`);
+      const log = new LocalLog(new KvStateMachine(), { nodeId: "metadata" }, { clock });
+      serveKv(log, transport, {}, { clock });
+      const dependencies = dependenciesOf(environment);
+      const fs = createFileSystem(OPTIONS, dependencies);
+      for (const name of DIRECTORIES) await fs.makeFolder(`/tree/${name}`);
+      clock.setTimer(integerBetween(random, 3_000, DURATION_MS), () => {
+        takeBackup(dependencies).then(
+          (backup) => (this.#backup = backup),
+          () => {}, // The run then ends without a restore.
+        );
+      });
+      return dependencies;
     });
   }
 
   async boot(environment: NodeEnvironment): Promise<Machine> {
-    await (this.#founded ??= this.#names.start());
+    await (this.#metadataStarted ??= this.#metadata.start());
     await environment.transport.start();
-    const world = worldOf(environment);
-    const node = createStorageNode(OPTIONS, world);
+    const dependencies = dependenciesOf(environment);
+    const disk = this.#isEncrypted
+      ? new EncryptedFileSystem({ keys: KEYS, fileSystem: environment.fileSystem })
+      : environment.fileSystem;
+    const node = createStorageNode(OPTIONS, { ...dependencies, fileSystem: disk });
     await node.start();
-    const fs = createFileSystem(OPTIONS, world);
-    this.#use(
-      createFileSystem(OPTIONS, { ...world, kv: this.#stalling(world) }),
-      environment,
-    ).catch((error: unknown) => this.#context.world.fail(error));
-    return { node, fs, store: new Store(OPTIONS, world), disk: environment.fileSystem };
+    const client = createFileSystem(OPTIONS, { ...dependencies, kv: this.#stalling(dependencies) });
+    const store = new Store(OPTIONS, dependencies);
+    this.#runClient(client, environment).catch((error: unknown) => this.#context.world.fail(error));
+    return {
+      name: environment.name,
+      node,
+      fs: createFileSystem(OPTIONS, dependencies),
+      store,
+      disk,
+    };
   }
 
   startUsers(): void {}
-  check(): void {}
-  checkEnd(): void {}
+
+  check(): void {
+    const store = new Store(OPTIONS, this.#metadata.instance!);
+    const recordPublished = async (): Promise<void> => {
+      for await (const { value } of store.entries.all())
+        for (const { upload } of value.pieces) if (upload) this.#published.add(upload);
+    };
+    if (!this.#context.core) recordPublished().catch(() => {}); // The next check reads them again.
+  }
+
+  async checkEnd(): Promise<void> {
+    if (this.#restores && this.#backup)
+      await restoreAndCheck(this.#context, this.#metadata.instance!, this.#backup);
+  }
 
   onStartFailed(_node: SimulatedNode, error: unknown): "retry" {
     if (hasCode(error, "wrong-folder")) throw error;
@@ -122,16 +153,16 @@ class FilesRun implements SwarmRun<Machine> {
 
   isSettled(): boolean {
     const { nodes, nemesis, world } = this.#context;
-    if (this.#waitsFor === "the end") {
-      // A majority is no measure here: two nodes may have all copies of a block.
+    if (!this.#isHealed) {
+      // Healing a majority is not enough here, because two nodes may hold all replicas of a block.
       world.network.heal();
       nemesis.heal(nodes);
-      this.#waitsFor = "all nodes";
+      this.#isHealed = true;
     }
     const machines = nodes.flatMap(({ instance }) => instance ?? []);
     if (this.#waitsFor && !this.#isChecking && machines.length === nodes.length) {
       this.#isChecking = true;
-      this.#lookAtAll(machines)
+      this.#checkFinalState(machines)
         .then(
           (waitsFor) => (this.#waitsFor = waitsFor),
           (error: unknown) => hasCode(error, "unavailable", "unknown") || world.fail(error),
@@ -141,30 +172,32 @@ class FilesRun implements SwarmRun<Machine> {
     return this.#waitsFor === undefined;
   }
 
-  async #use(fs: DistributedFileSystem, { clock, random }: NodeEnvironment): Promise<void> {
+  async #runClient(fs: DistributedFileSystem, environment: NodeEnvironment): Promise<void> {
+    const { clock, random } = environment;
     const context = this.#context;
     let path = this.#newPath();
     while (!context.core) {
-      const draw = random.next();
+      const roll = random.next();
       try {
-        if (draw < 0.15) path = this.#newPath();
-        else if (draw < 0.7)
-          await this.#change(fs, path, random, () => pause(clock, 500 * random.next(), []));
-        else if (draw < 0.85) await this.#read(fs, path);
-        else if (draw < 0.99) await this.#move(fs, random);
-        else await fs.drain("n4").then(() => context.cover("drained"));
+        if (roll < 0.15) path = this.#newPath();
+        else if (roll < 0.7) await this.#change(fs, path, environment);
+        else if (roll < 0.8) await this.#read(fs, path);
+        else if (roll < 0.83) await fs.purgeOrphans();
+        else if (roll < 0.85) await this.#corruptKeySlots(environment);
+        else if (roll < 0.99) await this.#move(fs, random);
+        else await fs.drain(DRAINED_NODE).then(() => context.cover("drained"));
         context.operations++;
       } catch (error) {
         if (!hasCode(error, "unavailable", "unknown", "not-found", "invalid-path")) throw error;
-        context.cover("refused");
+        context.cover("rejected");
         if (this.#files.get(path)!.length > 1) path = this.#newPath();
       }
-      // All at the same moments, so that they meet.
+      // All clients act at the same instants, so that their changes conflict.
       await pause(clock, 400 - (context.world.clock.now() % 400), []);
     }
   }
 
-  /** A client whose changes are held up now and then, at any of its steps, until it is given up. */
+  /** Occasionally delays a client's transactions, at any step, until its upload is aborted. */
   #stalling({ kv, clock, random }: NodeEnvironment & Dependencies): Dependencies["kv"] {
     let untilMs = -Infinity;
     return {
@@ -188,14 +221,14 @@ class FilesRun implements SwarmRun<Machine> {
   async #change(
     fs: DistributedFileSystem,
     path: string,
-    random: Random,
-    dawdle: () => Promise<void>,
+    environment: NodeEnvironment,
   ): Promise<void> {
+    const { clock, random } = environment;
     const [before] = this.#files.get(path)!;
     const added = "".padEnd(integerBetween(random, 0, MAX_BYTES), `${random.next()}`);
     const content = async function* (): AsyncGenerator<string> {
       yield added;
-      await dawdle();
+      await pause(clock, 500 * random.next(), []);
     };
     const length = integerBetween(random, 0, before?.length ?? 0);
     const changes: readonly (readonly [string | undefined, () => Promise<unknown>])[] = [
@@ -206,6 +239,8 @@ class FilesRun implements SwarmRun<Machine> {
       [undefined, () => fs.remove(path.slice(0, path.lastIndexOf("/")), { recursive: true })],
     ];
     const [after, change] = before === undefined ? changes[0]! : pick(random, changes);
+    if (before !== undefined && random.next() < 0.3)
+      await this.#readLater(fs, path, before, environment);
     this.#files.set(path, [before, after]);
     await change().catch((error: unknown) => {
       if (!hasCode(error, "unknown")) this.#files.set(path, [before]);
@@ -214,15 +249,40 @@ class FilesRun implements SwarmRun<Machine> {
     this.#files.set(path, [after]);
   }
 
+  /** Opens a file now, and checks late in the grace period that this version is still readable. */
+  async #readLater(
+    fs: DistributedFileSystem,
+    path: string,
+    expected: string,
+    { clock }: NodeEnvironment,
+  ): Promise<void> {
+    const { world } = this.#context;
+    // The collector's clock may run up to 20% fast.
+    const deadlineMs = world.clock.now() + 0.8 * OPTIONS.graceMs;
+    const file = await fs.open(path);
+    const read = async (): Promise<void> => {
+      let found = "";
+      for await (const part of file.read()) found += String(part);
+      assert(found === expected, `an open version of ${path} has changed`);
+      if (this.#files.get(path)![0] === undefined) this.#context.cover("read after removal");
+    };
+    clock.setTimer(0.6 * OPTIONS.graceMs, () => {
+      read().catch((error: unknown) => {
+        if (hasCode(error, "not-found") && world.clock.now() > deadlineMs) return;
+        if (!hasCode(error, "unavailable", "damaged")) world.fail(error);
+      });
+    });
+  }
+
   async #read(fs: DistributedFileSystem, path: string): Promise<void> {
     const possible = this.#files.get(path)!;
     const found = await fs.readFile(path).then(String, (error: unknown) => {
       if (hasCode(error, "not-found")) return undefined;
-      // While faults last, a disk may fail a read and do the next.
+      // During the fault period, a disk may fail one read and succeed at the next.
       if (hasCode(error, "damaged") && !this.#isChecking) return possible[0];
       throw error;
     });
-    assert(possible.includes(found), `${path} is not as it was written`);
+    assert(possible.includes(found), `${path} differs from what was written`);
     this.#context.cover(possible.length > 1 ? "in doubt" : "read");
   }
 
@@ -233,36 +293,58 @@ class FilesRun implements SwarmRun<Machine> {
     this.#context.cover("moved");
   }
 
-  /** Says what is not yet as it has to become. */
-  async #lookAtAll(machines: readonly Machine[]): Promise<string | undefined> {
+  /** Makes an encrypted replica impossible to open, which one randomly flipped bit rarely does. */
+  async #corruptKeySlots({ name, fileSystem, random }: NodeEnvironment): Promise<void> {
+    if (!this.#isEncrypted) return;
+    try {
+      const replicas = await replicasOn(fileSystem);
+      if (replicas.length === 0 || !this.#context.world.faultAtlas.mayDamage(name)) return;
+      const { block, token } = pick(random, replicas);
+      const file = await fileSystem.open(`${OPTIONS.directory}/${block}.${token}`);
+      try {
+        for (const position of KEY_SLOT_POSITIONS)
+          await file.writeDurably(Buffer.from("rot"), position);
+      } finally {
+        await file.close();
+      }
+      this.#context.cover("key slots corrupted");
+    } catch (error) {
+      if (!isDiskError(error)) throw error;
+    }
+  }
+
+  /** Returns what the run is still waiting for, or `undefined` if the final state is correct. */
+  async #checkFinalState(machines: readonly Machine[]): Promise<string | undefined> {
     const [{ fs, store }] = machines as [Machine];
-    if ((await store.uploads.count()) + (await store.trash.count()) > 0)
-      return "what was removed to be freed";
+    const pending = await pendingMaintenance(machines);
+    if (pending) return pending;
     const { blocks, missing, tooFew, corrupt } = await fs.health();
     if (missing + tooFew + corrupt > 0)
       return `repairs: ${missing} missing, ${tooFew} too few, ${corrupt} corrupt`;
-    let surplus = 0;
-    for await (const { value } of store.blocks.all()) surplus -= value.wanted;
-    for (const { disk } of machines) surplus += (await disk.list(OPTIONS.directory)).length - 1;
-    if (surplus !== 0) return `${surplus} files to go`;
     const used = [...this.#files.keys()].map(async (path) => {
       await this.#read(fs, path);
-      return (await fs.status(path))
-        ? (await fs.blocks(path)).filter(({ nodes }) => nodes.length > 0)
-        : [];
+      if (!(await fs.status(path))) return [];
+      return (await fs.blocks(path)).filter(({ nodes }) => nodes.length > 0);
     });
-    if ((await Promise.all(used)).flat().length !== blocks) return "blocks of no file to go";
-    return (await treeOf(fs, "/tree")).length === 1 + FOLDERS.length
-      ? undefined
-      : "each folder to be there once";
+    if ((await Promise.all(used)).flat().length !== blocks) return "unused blocks to be freed";
+    for (const { name, disk } of machines) {
+      // A drained node gets no tombstones. A writer that dies after an abort leaves orphans too.
+      if (name === DRAINED_NODE && (await store.draining.get(name)).value) continue;
+      for (const { block } of await replicasOn(disk)) {
+        if ((await store.blocks.get(block)).value) continue;
+        if (this.#published.has(uploadOf(block))) return `${name} to delete the block ${block}`;
+        await fs.purgeOrphans();
+        return `${name} to purge the orphan ${block}`;
+      }
+    }
+    const isTreeWhole = (await treeOf(fs, "/tree")).length === 1 + DIRECTORIES.length;
+    return isTreeWhole ? undefined : "each directory to exist exactly once";
   }
 }
 
-function worldOf(environment: NodeEnvironment): NodeEnvironment & Dependencies {
-  return {
-    ...environment,
-    kv: createKvClient({ nodes: ["names"], timeoutMs: 2_000 }, environment),
-  };
+function dependenciesOf(environment: NodeEnvironment): NodeEnvironment & Dependencies {
+  const kv = createKvClient({ nodes: ["metadata"], timeoutMs: 2_000 }, environment);
+  return { ...environment, kv };
 }
 
 async function treeOf(fs: DistributedFileSystem, path: string): Promise<string[]> {

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { is } from "@quorate/runtime/options";
-import { cut, type Entry, lengthOf, type Piece, piecesToMerge } from "./core/enattempt.ts";
+import { cut, type Entry, lengthOf, type Piece, piecesToMerge } from "./core/entries.ts";
 import type { Content, Layout, WriteOptions } from "./file-options.ts";
 import { alreadyExists, fileAt, type Found, type Names, requireParent } from "./names.ts";
 import type { NodeCalls } from "./node-calls.ts";

@@ -194,11 +194,11 @@ export class Store {
     this.dependencies = { kv, transport, clock, random };
     this.entries = new Table(kv, `${prefix}entries/`, isEntry);
     this.blocks = new Table(kv, `${prefix}blocks/`, isBlock);
-    this.uploads = new Table(kv, `${prefix}uploads/`, Boolean);
+    this.uploads = new Table<true>(kv, `${prefix}uploads/`, Boolean);
     this.trash = new Table(kv, `${prefix}trash/`, ({ unused }) => isUnusedList(unused));
     this.tombstones = new Table(kv, `${prefix}tombstones/`, isUnusedList);
     this.nodes = new Table(kv, `${prefix}nodes/`, ({ zone }) => zone !== undefined);
-    this.draining = new Table(kv, `${prefix}draining/`, Boolean);
+    this.draining = new Table<true>(kv, `${prefix}draining/`, Boolean);
     this.identity = new Table(kv, `${prefix}identity/`, ({ format }) => Number.isInteger(format));
   }
 

@@ -8,7 +8,7 @@ import {
   PACKET_CHUNKS,
   writeChecksums,
 } from "./chunks.ts";
-import { blockId, type Entry, type Piece } from "./core/enattempt.ts";
+import { blockId, type Entry, type Piece } from "./core/entries.ts";
 import { type Block, ranked } from "./core/placement.ts";
 import { DfsError, hasCode, validate } from "./dfs-error.ts";
 import type { Change } from "./names.ts";

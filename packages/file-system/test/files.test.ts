@@ -2,12 +2,12 @@ import { withPrefix } from "@quorate/kv";
 import fc from "fast-check";
 import { createReadStream } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { lengthOf, worthMerging } from "../src/core/entries.ts";
+import { lengthOf, piecesToMerge } from "../src/core/entries.ts";
 import { createFileSystem } from "../src/index.ts";
 import { bytesOf, inMemory, namesIn } from "./fixtures.ts";
 
 describe("a file", () => {
-  it("has in every range what a buffer has after the same appends, cuts and joins", async () => {
+  it("matches a buffer in every range after the same appends, truncations and concatenations", async () => {
     const { fs } = await inMemory();
     const length = fc.oneof(
       fc.nat(150_000),
@@ -45,12 +45,10 @@ describe("a file", () => {
     await fc.assert(property, { numRuns: 30 });
   });
 
-  it("appears when its stream is closed, and not when that is aborted or its source fails", async () => {
+  it("appears when its stream is closed, and not when the stream is aborted or its source fails", async () => {
     const { fs } = await inMemory();
-    const [kept, aborted] = [
-      (await fs.create("/kept")).getWriter(),
-      (await fs.create("/aborted")).getWriter(),
-    ];
+    const kept = (await fs.create("/kept")).getWriter();
+    const aborted = (await fs.create("/aborted")).getWriter();
     for (const writer of [kept, aborted]) await writer.write(bytesOf(3e6));
     expect(await namesIn(fs, "/")).toEqual([]);
     await Promise.all([kept.close(), aborted.abort()]);
@@ -59,7 +57,7 @@ describe("a file", () => {
     expect((await fs.readFile("/kept")).equals(bytesOf(3e6))).toBe(true);
   });
 
-  it("is taken from its source no faster than the nodes take it", async () => {
+  it("is read from its source no faster than the nodes accept it", async () => {
     const { world } = await inMemory();
     let taken = 0;
     const request = (...args) =>
@@ -73,7 +71,7 @@ describe("a file", () => {
     await createFileSystem({}, { ...world, transport: { request } }).writeFile("/f", source());
   });
 
-  it("stays for who has opened it, when it is replaced", async () => {
+  it("stays readable through an open snapshot after it is replaced", async () => {
     const { fs } = await inMemory();
     await fs.writeFile("/f", "old".repeat(5_000));
     const file = await fs.open("/f");
@@ -81,49 +79,69 @@ describe("a file", () => {
     expect(String((await file.read({ length: 3 }).next()).value)).toBe("old");
   });
 
-  it("is made by one of several who must not overwrite", async () => {
+  it("is created by exactly one of several concurrent writers with overwrite: false", async () => {
     const { fs } = await inMemory();
-    const ended = await Promise.allSettled(
+    const results = await Promise.allSettled(
       [0, 1, 2].map((at) => fs.writeFile("/a/lock", `${at}`, { overwrite: false })),
     );
     const winner = Number(await fs.readFile("/a/lock"));
-    expect(ended.map(({ reason }) => reason?.code)).toEqual(
+    expect(results.map(({ reason }) => reason?.code)).toEqual(
       [0, 1, 2].map((at) => (at === winner ? undefined : "already-exists")),
     );
   });
 
-  it("has each of many appends at once whole, where it was told, in few pieces", async () => {
+  it("stores each concurrent append whole at its reported offset, in few pieces", async () => {
     const { fs } = await inMemory();
     await fs.writeFile("/log", "");
-    const landed = new Map();
+    const appended = new Map();
     const append = async (name) => {
       for (let at = 0; at < 25; at++) {
         const line = `${name}${at};`.repeat(100);
-        landed.set((await fs.append("/log", line)).offset, line);
+        appended.set((await fs.append("/log", line)).offset, line);
       }
     };
     await Promise.all(["a", "b", "c", "d"].map(append));
     const text = String(await fs.readFile("/log"));
-    for (const [offset, line] of landed)
+    for (const [offset, line] of appended)
       expect(text.slice(offset, offset + line.length)).toBe(line);
-    expect(landed.size).toBe(100);
+    expect(appended.size).toBe(100);
     expect((await fs.blocks("/log")).length).toBeLessThan(50);
   });
 
-  it("of 100,000 small appends has had each byte written a few times only", () => {
+  it("rewrites each byte only a few times during 100,000 small appends", () => {
     const pieces = [];
-    let [written, most] = [0, 0];
+    let written = 0;
+    let most = 0;
     for (let at = 0; at < 1e5; at++) {
       most = Math.max(most, pieces.push({ length: 1 }));
-      const merged = worthMerging({ pieces, blockBytes: 1e6 });
+      const merged = piecesToMerge({ pieces, blockBytes: 1e6 });
       if (merged.length > 0) pieces.splice(-merged.length, Infinity, { length: lengthOf(merged) });
       written += lengthOf(merged);
     }
-    expect([written < 20e5, most < 40]).toEqual([true, true]);
+    expect(written).toBeLessThan(20e5);
+    expect(most).toBeLessThan(40);
+  });
+
+  it("rewrites large appends only once it has hundreds of pieces", () => {
+    const pieces = [];
+    for (let count = 1; count <= 10_000; count++) {
+      pieces.push({ length: 2 ** 22 });
+      const merged = piecesToMerge({ pieces, blockBytes: 2 ** 26 });
+      if (merged.length === 0) continue;
+      expect(count).toBeGreaterThan(512);
+      pieces.splice(-merged.length, Infinity, { length: lengthOf(merged) });
+    }
+    expect(pieces.length).toBeLessThan(1_200);
+  });
+
+  it("uses the client's layout for options that are undefined", async () => {
+    const { fs } = await inMemory(1, { copies: 1 });
+    await fs.writeFile("/f", bytesOf(5_000), { copies: undefined });
+    expect(await fs.status("/f")).toMatchObject({ copies: 1 });
   });
 });
 
-describe("the tree", () => {
+describe("the directory tree", () => {
   it.each([
     ["not-found", (fs) => fs.readFile("/none")],
     ["not-found", (fs) => fs.append("/none", "")],
@@ -141,8 +159,16 @@ describe("the tree", () => {
     ["invalid-option", (fs) => fs.concat("/d/f", ["/d//f"])],
     ["invalid-option", (fs) => fs.truncate("/d/f", 2)],
     ["invalid-option", (fs) => fs.writeFile("/g", [1])],
+    ["invalid-option", (fs) => fs.writeFile("/g", 1)],
+    ["invalid-option", (fs) => fs.writeFile("/d/f", "2", { overWrite: false })],
+    ["invalid-option", (fs) => fs.writeFile("/g", "", { replicas: 5 })],
+    ["invalid-option", (fs) => fs.remove("/d", { recursive: "false" })],
+    ["invalid-option", (fs) => fs.rename("/e", "/d", true)],
+    ["invalid-option", (fs) => fs.readFile("/d/f", { start: 1 })],
+    ["invalid-option", (fs) => fs.setCopies("/d/f")],
+    ["invalid-option", (fs) => fs.concat("/d/f", "/g")],
     ["unavailable", (fs) => fs.writeFile("/g", bytesOf(5_000))],
-  ])("names what it refuses, and stays as it is: %s (%#)", async (code, call) => {
+  ])("rejects an invalid operation with %s and changes nothing (%#)", async (code, call) => {
     const { fs, world } = await inMemory(1);
     await Promise.all([fs.writeFile("/d/f", "1"), fs.makeFolder("/e")]);
     const entries = async () => (await world.kv.range(withPrefix("fs/entries/"))).kvs;
@@ -151,7 +177,7 @@ describe("the tree", () => {
     expect(await entries()).toEqual(before);
   });
 
-  it("shows every client a folder that has taken another's place", async () => {
+  it("shows a replaced directory to a client that has cached the old one", async () => {
     const { fs, world } = await inMemory(0);
     for (const name of ["old", "new"]) await fs.writeFile(`/${name}/deep/part`, name);
     await fs.status("/old/deep/part");
@@ -162,7 +188,16 @@ describe("the tree", () => {
     ]);
   });
 
-  it("lets only one of two folders move into the other", async () => {
+  it("reports an invalid metadata record by its key", async () => {
+    const { fs, world } = await inMemory(0);
+    await world.kv.put("fs/entries/0/f", "{}");
+    await expect(fs.status("/f")).rejects.toMatchObject({
+      code: "damaged",
+      message: expect.stringContaining("fs/entries/0/f"),
+    });
+  });
+
+  it("lets only one of two directories move into the other", async () => {
     const { fs } = await inMemory(0);
     await Promise.all([fs.makeFolder("/a"), fs.makeFolder("/b")]);
     await Promise.allSettled([fs.rename("/a", "/b/a"), fs.rename("/b", "/a/b")]);

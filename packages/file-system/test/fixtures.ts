@@ -4,9 +4,9 @@ import { createMemoryNetwork } from "@quorate/transport";
 import { expect, onTestFinished, vi } from "vitest";
 import { createFileSystem, createStorageNode } from "../src/index.ts";
 
-export const until = (look) => vi.waitFor(look, { timeout: 60_000, interval: 20 });
+export const until = (check) => vi.waitFor(check, { timeout: 60_000, interval: 20 });
 
-/** The same for a length each time, and no two chunks alike. */
+/** Returns deterministic bytes in which no two chunks are equal. */
 export function bytesOf(length) {
   return Buffer.from(
     Uint32Array.from({ length: length / 4 + 1 }, (_, at) => Math.imul(at + length, 0x9e_37_79_b1))
@@ -22,16 +22,16 @@ export async function namesIn(fs, path) {
   return names;
 }
 
-/** Storage nodes n0 and so on, in two zones, and a client. */
-export async function inMemory(count = 3, options = {}) {
-  const names = await startLocalKv();
-  onTestFinished(() => names[Symbol.asyncDispose]());
+/** Starts the storage nodes n0, n1, ... in two zones, and a client. `wrap` wraps each disk. */
+export async function inMemory(count = 3, options = {}, wrap = (disk) => disk) {
+  const metadata = await startLocalKv();
+  onTestFinished(() => metadata[Symbol.asyncDispose]());
   const network = createMemoryNetwork();
   const worldOf = async (name) => {
     const transport = network.transport(name);
     await transport.start();
     onTestFinished(() => transport.stop());
-    return { transport, kv: await names.client(), fileSystem: new MemoryFileSystem() };
+    return { transport, kv: await metadata.client(), fileSystem: new MemoryFileSystem() };
   };
   const nodes = {};
   for (let at = 0; at < count; at++) {
@@ -39,7 +39,7 @@ export async function inMemory(count = 3, options = {}) {
     const start = async (other = {}) => {
       const node = createStorageNode(
         { directory: "/b", zone: `z${at % 2}`, deadAfterMs: 300, ...options },
-        { ...world, ...other },
+        { ...world, fileSystem: wrap(world.fileSystem), ...other },
       );
       onTestFinished(() => node.stop());
       await node.start();
