@@ -1,4 +1,3 @@
-import { EncryptedFileSystem, secretKey } from "@quorate/encryption";
 import { createKvClient, KvStateMachine, serveKv } from "@quorate/kv";
 import { LocalLog } from "@quorate/replication";
 import { integerBetween, pause, pick, type Random } from "@quorate/runtime";
@@ -16,6 +15,7 @@ import { uploadOf } from "../src/core/entries.ts";
 import { hasCode } from "../src/dfs-error.ts";
 import { createFileSystem, createStorageNode, type DistributedFileSystem } from "../src/index.ts";
 import { type Dependencies, Store } from "../src/store.ts";
+import { encryptedDisk } from "./encrypted-disk.ts";
 import { type Machine, OPTIONS, pendingMaintenance, replicasOn } from "./machine.ts";
 import { type Backup, restoreAndCheck, takeBackup } from "./restore.ts";
 
@@ -23,16 +23,13 @@ const DURATION_MS = 15_000;
 const MAX_BYTES = 20_000;
 const DIRECTORIES = ["a", "b", "c"];
 const DRAINED_NODE = "n4";
-const KEYS = secretKey("simulated", Buffer.alloc(32, 1));
-/** One position in each of the two key slots of an encrypted file. */
-const KEY_SLOT_POSITIONS = [100, 2_148];
 
 /** The contents that a path may have: several after an unknown outcome. `undefined` is no file. */
 type Possible = readonly (string | undefined)[];
 
 /**
  * Storage nodes, each with a client that writes, appends to, truncates, removes and reads its own
- * files, and moves shared directories. Some runs encrypt the disks, and some end by restoring older
+ * files, and moves shared directories. Some runs have encrypted disks, and some end by restoring older
  * metadata. The metadata store is one node that never fails, because `kv` has its own target.
  */
 const target: SimulationTarget = swarmTarget<Machine>({
@@ -79,6 +76,7 @@ class FilesRun implements SwarmRun<Machine> {
   readonly #restores: boolean;
   #backup: Backup | undefined;
   #metadataStarted: Promise<unknown> | undefined;
+  #checks = 0;
   #isHealed = false;
   #isChecking = false;
   #waitsFor: string | undefined = "all nodes";
@@ -109,9 +107,8 @@ class FilesRun implements SwarmRun<Machine> {
     await (this.#metadataStarted ??= this.#metadata.start());
     await environment.transport.start();
     const dependencies = dependenciesOf(environment);
-    const disk = this.#isEncrypted
-      ? new EncryptedFileSystem({ keys: KEYS, fileSystem: environment.fileSystem })
-      : environment.fileSystem;
+    const { fileSystem } = environment;
+    const disk = this.#isEncrypted ? encryptedDisk(fileSystem) : fileSystem;
     const node = createStorageNode(OPTIONS, { ...dependencies, fileSystem: disk });
     await node.start();
     const client = createFileSystem(OPTIONS, { ...dependencies, kv: this.#stalling(dependencies) });
@@ -129,12 +126,13 @@ class FilesRun implements SwarmRun<Machine> {
   startUsers(): void {}
 
   check(): void {
+    if (this.#context.core || ++this.#checks % 8 !== 0) return;
     const store = new Store(OPTIONS, this.#metadata.instance!);
     const recordPublished = async (): Promise<void> => {
       for await (const { value } of store.entries.all())
         for (const { upload } of value.pieces) if (upload) this.#published.add(upload);
     };
-    if (!this.#context.core) recordPublished().catch(() => {}); // The next check reads them again.
+    recordPublished().catch(() => {}); // The next check reads them again.
   }
 
   async checkEnd(): Promise<void> {
@@ -293,7 +291,7 @@ class FilesRun implements SwarmRun<Machine> {
     this.#context.cover("moved");
   }
 
-  /** Makes an encrypted replica impossible to open, which one randomly flipped bit rarely does. */
+  /** Makes an encrypted replica impossible to open, more often than `bit-rot` alone would. */
   async #corruptKeySlots({ name, fileSystem, random }: NodeEnvironment): Promise<void> {
     if (!this.#isEncrypted) return;
     try {
@@ -302,8 +300,7 @@ class FilesRun implements SwarmRun<Machine> {
       const { block, token } = pick(random, replicas);
       const file = await fileSystem.open(`${OPTIONS.directory}/${block}.${token}`);
       try {
-        for (const position of KEY_SLOT_POSITIONS)
-          await file.writeDurably(Buffer.from("rot"), position);
+        await file.writeDurably(Buffer.from("rot"), 0);
       } finally {
         await file.close();
       }

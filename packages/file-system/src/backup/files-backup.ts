@@ -142,7 +142,7 @@ export function filesBackup(
       await requireEmpty(fs);
       const plan = await planRestore(parts);
       await waitForNodes(plan);
-      const staging = `/.restore-${store.drawId()}`;
+      const staging = `/.restore-${store.randomId()}`;
       await new FilesImport({ fs, staging, maxCopies }, plan).run(parts);
       let bytes = 0;
       for (const { pieces } of plan.files.values())

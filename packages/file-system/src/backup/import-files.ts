@@ -7,7 +7,7 @@
  */
 import type { Attributes, Piece } from "../core/entries.ts";
 import type { DistributedFileSystem } from "../file-system.ts";
-import type { Content } from "../file-writer.ts";
+import type { Content } from "../file-options.ts";
 import { type PartRecord, readPart, ROOT_ID } from "./part-format.ts";
 import { type PartOpener, type PlannedEntry, type RestorePlan, unusable } from "./restore-plan.ts";
 
