@@ -1,5 +1,4 @@
 import { EncryptedFileSystem, secretKey } from "@quorate/encryption";
-import { withPrefix } from "@quorate/kv";
 import { expect, it } from "vitest";
 import { FRAME_BYTES } from "../src/chunks.ts";
 import { ranked } from "../src/core/placement.ts";
