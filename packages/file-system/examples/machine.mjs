@@ -1,6 +1,6 @@
-// One machine of a file system: a replica of the names, a storage node, and WebHDFS.
+// One machine of a file system: a metadata replica, a storage node and a WebHDFS server.
 //   node machine.mjs n1 n1=127.0.0.1:7001,n2=127.0.0.1:7002,n3=127.0.0.1:7003 9870
-// Between real machines, give the transport `tls`.
+// Across real machines, set the transport's `tls` option.
 import { createFileSystem, createStorageNode } from "quorate/file-system";
 import { serveWebHdfs } from "quorate/file-system/webhdfs";
 import { createKvClient, KvStateMachine, serveKv } from "quorate/kv";
@@ -26,10 +26,10 @@ const raft = createRaftNode(
 serveKv(raft, transport);
 await raft.start();
 
-const world = { kv: createKvClient({ nodes }, { transport }), transport };
+const dependencies = { kv: createKvClient({ nodes }, { transport }), transport };
 await createStorageNode(
   { directory: `${nodeId}/blocks`, deadAfterMs: Number(deadAfterMs) },
-  world,
+  dependencies,
 ).start();
-const { url } = await serveWebHdfs(createFileSystem({}, world), { port: Number(port) });
+const { url } = await serveWebHdfs(createFileSystem({}, dependencies), { port: Number(port) });
 console.log(`files are at ${url}`);

@@ -6,13 +6,13 @@ import { join } from "node:path";
 const PACKAGE = join(import.meta.dirname, "..");
 export const CLIENTS: string = join(PEERS, "webhdfs");
 
-/** A part of a title: why Hadoop cannot run here; empty when it can. */
+/** Suffix for a test title that explains why Hadoop cannot run here. Empty if it can. */
 export const noHadoop: string =
   existsSync(join(CLIENTS, "fetched")) && hasProgram("javac")
     ? ""
-    : " (left out: it needs a JDK, and packages/file-system/test/peers/fetch)";
+    : " (skipped: requires a JDK and packages/file-system/test/peers/fetch)";
 
-/** The command of a program in Java, with Hadoop and without its log. */
+/** Returns the command that runs a Java program with Hadoop's libraries and without logging. */
 export function hadoop(...args: readonly string[]): string[] {
   return [
     "java",
@@ -34,7 +34,7 @@ export async function install(folder: string): Promise<void> {
   }
 }
 
-/** Processes of the example, n0 and so on, each with WebHDFS at its port. */
+/** Starts the example as the processes n0, n1, ..., each serving WebHDFS on its port. */
 export async function startMachines(
   count: number,
   deadAfterMs: number = 60_000,
@@ -62,7 +62,7 @@ export async function startMachines(
   return Promise.all(list.map(start));
 }
 
-/** A name node and three data nodes, in one process. */
+/** Starts HDFS with a name node and three data nodes in one process. */
 export function startHdfs(): Promise<StartedServer> {
   return startServer("hdfs", (folder, port) => ({
     command: hadoop(join(import.meta.dirname, "peers/Hdfs.java"), folder, `${port}`),

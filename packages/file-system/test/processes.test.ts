@@ -20,9 +20,9 @@ afterAll(() =>
   Promise.all([rm(folder, { recursive: true }), ...machines.map((machine) => machine.stop())]),
 );
 
-const ask = ({ port }, method, target, body?) =>
+const request = ({ port }, method, target, body?) =>
   fetch(`http://127.0.0.1:${port}/webhdfs/v1${target}`, { method, body, duplex: "half" });
-const json = async (target) => (await ask(machines[0], "GET", target)).json();
+const json = async (target) => (await request(machines[0], "GET", target)).json();
 const peer = (name) => join(import.meta.dirname, "peers", name);
 
 async function run([program, ...args]) {
@@ -37,13 +37,13 @@ describe("MapReduce", () => {
   const COUNTS = ["be\t600002", "not\t300001", "or\t300001", "to\t600002"];
   beforeAll(async () => {
     const line = "to be or not to be\r\n";
-    await ask(
+    await request(
       machines[0],
       "PUT",
       "/texts/long%20one.txt?op=CREATE&blocksize=100001&replication=2",
       line.repeat(300_000),
     );
-    await ask(machines[0], "PUT", "/texts/short.gz?op=CREATE", new Blob([gzipSync(line)]));
+    await request(machines[0], "PUT", "/texts/short.gz?op=CREATE", new Blob([gzipSync(line)]));
     const job = `import { textLines } from "@quorate/mapreduce";
       import { wordCount } from "@quorate/mapreduce/jobs";
       export default wordCount({ input: textLines("dfs:/texts") });`;
@@ -56,13 +56,13 @@ describe("MapReduce", () => {
     );
     const texts = await Promise.all(
       parts.map(async ({ pathSuffix }) =>
-        (await ask(machines[1], "GET", `${path}/${pathSuffix}?op=OPEN`)).text(),
+        (await request(machines[1], "GET", `${path}/${pathSuffix}?op=OPEN`)).text(),
       ),
     );
     return texts.join("").trim().split("\n").toSorted();
   }
 
-  it("reads and writes dfs: from the command line, and replaces only a result, if it may", async () => {
+  it("reads and writes dfs: from the command line, and overwrites only job output, on request", async () => {
     const command = [
       process.execPath,
       "node_modules/@quorate/mapreduce/bin/quorate-mapreduce.js",
@@ -79,7 +79,7 @@ describe("MapReduce", () => {
     expect((await json("/out?op=GETFILESTATUS")).FileStatus.childrenNum).toBe(1);
   });
 
-  it("counts right on three workers of which one is killed, mostly where the blocks are", async () => {
+  it("counts correctly when one of three workers is killed, and runs most tasks near their blocks", async () => {
     await copyFile(peer("word-count.mjs"), join(folder, "word-count.mjs"));
     const ports = await Promise.all([0, 1, 2, 3].map(() => freePort()));
     const { local, remote } = JSON.parse(
@@ -91,7 +91,7 @@ describe("MapReduce", () => {
         ...machines.map(({ port }) => `${port}`),
       ]),
     );
-    console.log(`${local} of ${local + remote} map tasks ran beside their blocks`);
+    console.log(`${local} of ${local + remote} map tasks ran near their blocks`);
     expect(await linesIn("/counted")).toEqual(COUNTS);
     expect(local).toBeGreaterThan(remote);
   });
@@ -104,11 +104,11 @@ describe.each(["another machine", "the writer"])("kill -9 of %s", (who) => {
     "before the first block": 0,
     "within a block": 3,
     "at the end of the body": PARTS,
-    "after the answer": -1,
+    "after the response": -1,
   };
 
   it.each(Object.entries(phases))(
-    "%s leaves the file whole, or unacknowledged and not there",
+    "%s leaves the file either complete, or absent and unacknowledged",
     async (_, after) => {
       const [writer, other, reader] = machines;
       const victim = (who === "the writer" ? writer : other).process;
@@ -119,7 +119,7 @@ describe.each(["another machine", "the writer"])("kill -9 of %s", (who) => {
           if (at < PARTS) yield part;
         }
       }
-      const answer = await ask(
+      const response = await request(
         writer,
         "PUT",
         `${path}?op=CREATE&blocksize=4000000&data=true`,
@@ -127,10 +127,10 @@ describe.each(["another machine", "the writer"])("kill -9 of %s", (who) => {
       ).catch(() => undefined);
       await victim.kill();
       onTestFinished(() => victim.start());
-      const isAcknowledged = answer?.status === 201;
-      expect(isAcknowledged, await answer?.text()).toBe(victim !== writer.process || after < 0);
+      const isAcknowledged = response?.status === 201;
+      expect(isAcknowledged, await response?.text()).toBe(victim !== writer.process || after < 0);
       await until(async () => {
-        const found = await ask(reader, "GET", `${path}?op=OPEN`);
+        const found = await request(reader, "GET", `${path}?op=OPEN`);
         expect(found.status).toBe(isAcknowledged ? 200 : 404);
         expect(
           Buffer.from(await found.arrayBuffer()).equals(Buffer.concat(Array(PARTS).fill(part))),
