@@ -200,8 +200,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "stop() does not wait for runs in flight",
       file: `${SRC}/transactions.ts`,
-      original: "[...this.#inFlight, ",
-      planted: "[",
+      original: "this.#inFlight.settled(),",
+      planted: "",
     },
     {
       bug: "stop() waits without a deadline",

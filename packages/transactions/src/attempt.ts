@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { Timer } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
-import { type BegunBranch, commit, type CommitOptions, type Ending } from "./commit.ts";
+import { type BegunBranch, Commit, type CommitOptions, type Ending } from "./commit.ts";
 import type { Branch, Participant, Participants, Use } from "./participant.ts";
 import { TransactionsError } from "./transactions-error.ts";
 
@@ -75,7 +75,7 @@ export class Attempt {
       return { kind: "rejected", reason, cause };
     }
     const last = branches.find(({ branch }) => branch === this.#last);
-    const ending = await commit(branches, last, () => this.#lateUse, this.#options);
+    const ending = await new Commit(branches, last, () => this.#lateUse, this.#options).run();
     return ending.kind === "committed" ? { kind: "committed", value } : ending;
   }
 
@@ -87,7 +87,11 @@ export class Attempt {
     return result;
   }
 
-  /** Rejects at the timeout, or when `#interrupt` is called. */
+  /**
+   * Rejects at the timeout, or when `#interrupt` is called. `inTime` would need a second abort
+   * controller per transaction, which is slow on Node 20. It cannot use `#lifetime`, because the
+   * branches need their connections to roll back.
+   */
   #interruptibly<T>(work: Promise<T>): Promise<T> {
     const { clock, timeoutMs } = this.#options;
     const timer = clock.setTimer(timeoutMs, () => {

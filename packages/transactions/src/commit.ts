@@ -2,6 +2,7 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { commitOf, verdictOf } from "./branch-name.ts";
+import { CallBranch } from "./calls.ts";
 import { Coordinator, type Step, type Verdict } from "./core/coordinator.ts";
 import type { Deadline } from "./deadline.ts";
 import type { Decisions } from "./decisions.ts";
@@ -37,22 +38,7 @@ export interface CommitOptions {
 
 const RETRY_MS = 100;
 
-/**
- * Never rejects: every failure is in the result.
- *
- * @param last The branch that commits together with the decision.
- * @param veto Called just before the decision is written. An error that it returns aborts.
- */
-export function commit(
-  branches: readonly BegunBranch[],
-  last: BegunBranch | undefined,
-  veto: () => Error | undefined,
-  options: CommitOptions,
-): Promise<Ending> {
-  return new Commit(branches, last, veto, options).run();
-}
-
-class Commit {
+export class Commit {
   readonly #branches: ReadonlyMap<string, BegunBranch>;
   readonly #last: BegunBranch | undefined;
   readonly #veto: () => Error | undefined;
@@ -65,6 +51,10 @@ class Commit {
   #firstFailure: { readonly cause: unknown } | undefined;
   #isRepeated = false;
 
+  /**
+   * @param last The branch that commits together with the decision.
+   * @param veto Called just before the decision is written. An error that it returns aborts.
+   */
   constructor(
     branches: readonly BegunBranch[],
     last: BegunBranch | undefined,
@@ -78,6 +68,7 @@ class Commit {
     this.#coordinator = new Coordinator([...this.#branches.keys()], last?.name);
   }
 
+  /** Never rejects: every failure is in the result. */
   async run(): Promise<Ending> {
     await this.#executeAll(this.#coordinator.commit());
     const { verdict } = this.#coordinator;
@@ -175,9 +166,11 @@ class Commit {
     const { name, participantName, participant, branch } = begun;
     // A rollback must not overtake the `prepare` that is in flight on the same connection.
     if (as === "abort") await this.#votes.get(name);
+    // The rollback of an action is its cancel, which `finish` performs too.
+    const needsRollback = as === "abort" && !(branch instanceof CallBranch);
     await this.#options
       .deadline(participantName, async () => {
-        if (as === "abort") await branch.rollback(this.#preparing.has(name));
+        if (needsRollback) await branch.rollback(this.#preparing.has(name));
         await participant.finish(name, as, true);
       })
       .catch(this.#options.report);

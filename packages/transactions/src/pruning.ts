@@ -1,9 +1,8 @@
 /**
- * Deletes expired decisions. A pass reads all retained keys, so it runs only ten times per
- * `keepMs`: the cost per decision is then constant. A marker in the store records the pass, so
- * other processes, and this one after a restart, skip it.
+ * Schedules the deletion of expired decisions and tombstones. A pass reads all retained keys, so it
+ * runs only ten times per retention period: the cost per key is then constant.
  */
-import { type Clock, pause } from "@quorate/runtime";
+import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { Decisions } from "./decisions.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Sagas } from "./saga/sagas.ts";
@@ -25,7 +24,30 @@ const CHECK_MS = 600_000;
 /** With more old branches and sagas than this, nothing is pruned. */
 const MAX_RETAINED_PREFIXES = 10_000;
 
-/** Runs until `signal` aborts. */
+/** A cancel that finds no record leaves a tombstone, which rejects a late `try` for this long. */
+export const TOMBSTONE_MS: number = 7 * 24 * 3_600_000;
+
+/** The start of each pool's last pass over its tombstones. */
+const tombstonePassMs = new WeakMap<object, number>();
+
+/**
+ * Starts `pass` if it is due, in the background so that it cannot delay recovery. Participants call
+ * this from `inDoubt`, because one behind `serveActions` has no coordinator in its process.
+ *
+ * @param pass Deletes the pool's tombstones that are older than `TOMBSTONE_MS`.
+ */
+export function pruneTombstonesIfDue(pool: object, pass: () => Promise<void>): void {
+  const nowMs = systemClock.now();
+  if (nowMs - (tombstonePassMs.get(pool) ?? -Infinity) < TOMBSTONE_MS / PASSES_PER_KEEP) return;
+  tombstonePassMs.set(pool, nowMs);
+  // Tombstones that remain after a failure are harmless, and the next pass deletes them.
+  void pass().catch(() => {});
+}
+
+/**
+ * Prunes decisions until `signal` aborts. A marker in the store records each pass, so other
+ * processes, and this one after a restart, skip it.
+ */
 export async function prunePeriodically(
   options: PruningOptions,
   signal: AbortSignal,

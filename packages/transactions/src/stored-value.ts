@@ -8,16 +8,14 @@
  * depend on the order of keys, so it survives a `jsonb` or MySQL `JSON` column.
  */
 import { createHash } from "node:crypto";
-import { emitWarning } from "@quorate/runtime";
 import { describeValue, messageOf } from "@quorate/runtime/options";
 import { TransactionsError } from "./transactions-error.ts";
+import { createWarnOnce } from "./warn-once.ts";
 
 /** Maximum size of one value in its stored form. A larger value is rejected. */
 export const MAX_VALUE_BYTES: number = 16 * 1024 * 1024;
 /** Maximum nesting of objects and arrays. A deeper value is rejected. */
 const MAX_DEPTH = 500;
-/** Distinct warnings about class instances that one process emits. */
-const MAX_WARNINGS = 100;
 /** Segments of a path that a message shows. */
 const MAX_PRINTED_SEGMENTS = 12;
 /** Length of a hash. A shorter text serves as its own hash. */
@@ -37,7 +35,7 @@ type TypedPart = readonly [path: Path, type: string, exact?: string];
 /** The stored form of `undefined`, which most steps return. */
 const UNDEFINED_TEXT = JSON.stringify({ [VALUE]: null, [TYPES]: [[[], "undefined"]] });
 
-const warned = new Set<string>();
+const warnOnce = createWarnOnce();
 
 /**
  * Returns the JSON text from which `decodeValue` restores `value`. Besides JSON values, it supports
@@ -233,11 +231,9 @@ class Encoder {
   }
 
   #warn(className: string, how: string): void {
-    const key = `${className} ${this.#name}`;
-    if (warned.has(key) || warned.size >= MAX_WARNINGS) return;
-    warned.add(key);
-    emitWarning(
+    warnOnce(
       "QUORATE_LOSSY_VALUE",
+      `${className} ${this.#name}`,
       `in ${this.#name}, ${formatPath(this.#path)} is an instance of ${className}. It is stored ` +
         `and passed on as ${how}, without its class and methods; use plain data instead`,
     );

@@ -6,6 +6,7 @@ import type { Verdict } from "./core/coordinator.ts";
 import { type Deadline, deadlineOf } from "./deadline.ts";
 import { type Decisions, decisionsOf } from "./decisions.ts";
 import { failureReporter } from "./failure-reporter.ts";
+import { InFlight } from "./in-flight.ts";
 import { isConflict, type Participant, type Participants } from "./participant.ts";
 import { prunePeriodically } from "./pruning.ts";
 import { queuedDecisions } from "./queued-decisions.ts";
@@ -78,7 +79,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   readonly #recovery: Recovery;
   readonly #sagas: Sagas;
   /** Runs and background loops, which `stop` waits for. */
-  readonly #inFlight = new Set<Promise<unknown>>();
+  readonly #inFlight = new InFlight();
   /** Present between `start` and `stop`. Aborting it stops the background loops. */
   #running: AbortController | undefined;
   #stops = 0;
@@ -133,9 +134,9 @@ export class Transactions<P extends Participants = Participants> implements Asyn
       sagas: this.#sagas,
       report: this.#report,
     };
-    void this.#track(this.#recovery.run(signal));
-    void this.#track(this.#recoverSagas(signal));
-    void this.#track(prunePeriodically(pruning, signal));
+    void this.#inFlight.track(this.#recovery.run(signal));
+    void this.#inFlight.track(this.#recoverSagas(signal));
+    void this.#inFlight.track(prunePeriodically(pruning, signal));
   }
 
   /**
@@ -148,7 +149,10 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     this.#running?.abort();
     this.#running = undefined;
     const deadline = new AbortController();
-    const drained = Promise.allSettled([...this.#inFlight, this.#sagas.drain(deadline.signal)]);
+    const drained = Promise.allSettled([
+      this.#inFlight.settled(),
+      this.#sagas.drain(deadline.signal),
+    ]);
     await pause(clock, callTimeoutMs, [], drained);
     deadline.abort();
   }
@@ -170,7 +174,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   ): Promise<Outcome<T>> {
     validate.argument("work", work, is.function);
     const { id, timeoutMs, retries } = runSettingsOf(options, this.#settings);
-    return this.#track(this.#runWithRetries(work, id, timeoutMs, retries));
+    return this.#inFlight.track(this.#runWithRetries(work, id, timeoutMs, retries));
   }
 
   /**
@@ -320,15 +324,6 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     while (!signal.aborted) {
       await this.#sagas.recover(signal).catch(this.#report);
       await pause(clock, resolveEveryMs, [signal]);
-    }
-  }
-
-  async #track<T>(pending: Promise<T>): Promise<T> {
-    this.#inFlight.add(pending);
-    try {
-      return await pending;
-    } finally {
-      this.#inFlight.delete(pending);
     }
   }
 

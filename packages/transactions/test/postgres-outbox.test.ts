@@ -178,11 +178,19 @@ describe.skipIf(noPostgres)("the outbox", () => {
   it("keeps its lock through a delivery that outlasts idle_in_transaction_session_timeout", async () => {
     await insert(1, 2);
     const seen: unknown[] = [];
+    const config = { idle_in_transaction_session_timeout: 200 };
+    const witnesses = connect(config);
+    onTestFinished(() => witnesses.end());
     const deliver = async ({ body }: OutboxMessage) => {
-      await pool.query("select pg_sleep(0.4)");
+      // When the server closes this idle session, the outbox's session has been idle for longer.
+      const witness = await witnesses.connect();
+      const closed = new Promise((resolve) => witness.on("error", resolve));
+      await witness.query("begin");
+      await closed;
+      witness.release(true);
       seen.push([body, (await pool.query(TRY_LOCK)).rows[0].won]);
     };
-    await start({ deliver, onFailure: () => {} }, { idle_in_transaction_session_timeout: 200 });
+    await start({ deliver, onFailure: () => {} }, config);
     await drained();
     expect(seen).toEqual([
       [1, false],

@@ -306,9 +306,10 @@ describe.skipIf(noPostgres)("PostgreSQL sessions and tables", { tags: "long" }, 
       run: { try: nothing, confirm: nothing, cancel: nothing },
     });
     await participant.check();
-    for (let round = 0; round < 2; round++) await participant.inDoubt("quorate/t/");
+    await participant.inDoubt("quorate/t/");
     const count = "select count(*)::int from quorate_actions where branch ^@ 'quorate/t/'";
-    expect(await server.column(`analyze quorate_actions; ${count}`)).toEqual([6_000]);
+    await vi.waitFor(async () => expect(await server.column(count)).toEqual([6_000]), 60_000);
+    await server.column("analyze quorate_actions");
     expect(await rowsRead(pool, () => participant.inDoubt("quorate/t/"))).toBeLessThan(50);
   });
 });

@@ -2,6 +2,7 @@ import { setImmediate } from "node:timers/promises";
 import { pause, seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, test } from "vitest";
+import { actionsIn, CallBranch } from "../src/calls.ts";
 import { createTransactions, type Participant, type TransactionsOptions } from "../src/index.ts";
 import { memoryDecisions } from "./memory-decisions.ts";
 
@@ -120,6 +121,29 @@ describe("options", () => {
 });
 
 describe("run", () => {
+  test("cancels an action once when another branch cannot prepare", async () => {
+    const { decisions, north } = setUp();
+    north.begin = async () => ({
+      prepare: () => Promise.reject(conflict()),
+      rollback: async () => {},
+    });
+    let cancels = 0;
+    const cancel = async () => void cancels++;
+    const service: Participant<{ try(name: string, input: unknown): Promise<unknown> }> = {
+      check: async () => {},
+      begin: async () => new CallBranch(async () => {}, cancel),
+      handle: actionsIn,
+      finish: cancel,
+      inDoubt: async () => [],
+    };
+    const tx = createTransactions({ name: "bank", decisions, participants: { north, service } });
+    const outcome = await tx.run((t) => Promise.all([t.north(), t.service.try("hold", 1)]), {
+      retries: 0,
+    });
+    expect(outcome.kind).toBe("rejected");
+    expect(cancels).toBe(1);
+  });
+
   test.each([[undefined], [null], ["declined"], [Object.create(null)]])(
     "rolls back when the callback throws %o",
     async (thrown) => {

@@ -1,7 +1,7 @@
 /** Actions on MySQL and MariaDB, and the table `quorate_actions` that records them. */
-import { systemClock } from "@quorate/runtime";
 import type { Action, TriedStore } from "../calls.ts";
 import type { PreparedBranch } from "../participant.ts";
+import { pruneTombstonesIfDue, TOMBSTONE_MS } from "../pruning.ts";
 import { inTransaction } from "./mysql-branch.ts";
 import {
   type MysqlConnection,
@@ -48,11 +48,8 @@ export const MYSQL_ACTIONS_TABLE = `create table if not exists quorate_actions (
 ) engine = InnoDB`;
 
 const TABLE = "quorate_actions";
-/** A cancel leaves a tombstone, a row without an action, which rejects a late `try` this long. */
-const TOMBSTONE_MS = 7 * 24 * 3_600_000;
-const PRUNE_EVERY_MS = TOMBSTONE_MS / 10;
-
-const prunedAtMs = new WeakMap<MysqlPool, number>();
+/** A tombstone is a row without an action. */
+const IS_OLD_TOMBSTONE = `(action is null and tried_ms < ${NOW_MS} - ${TOMBSTONE_MS})`;
 
 /** Creates `quorate_actions` if it is missing, and verifies the privileges on it. */
 export async function startActions(connection: MysqlConnection): Promise<void> {
@@ -101,16 +98,8 @@ export async function actionsInDoubt(
       rangeOf(prefix),
     ),
   );
-  pruneTombstones(pool);
+  pruneTombstonesIfDue(pool, () =>
+    deleteOld(pool, { table: TABLE, key: "branch", prefix: "", isOld: IS_OLD_TOMBSTONE }),
+  );
   return rows.map(({ branch, age }) => ({ name: String(branch), ageMs: Number(age) }));
-}
-
-/** Runs in the background, so that it cannot delay recovery. */
-function pruneTombstones(pool: MysqlPool): void {
-  const nowMs = systemClock.now();
-  if (nowMs < (prunedAtMs.get(pool) ?? -Infinity) + PRUNE_EVERY_MS) return;
-  prunedAtMs.set(pool, nowMs);
-  const isOld = `(action is null and tried_ms < ${NOW_MS} - ${TOMBSTONE_MS})`;
-  // Tombstones that remain after a failure are harmless, and the next pass deletes them.
-  void deleteOld(pool, { table: TABLE, key: "branch", prefix: "", isOld }).catch(() => {});
 }

@@ -13,8 +13,9 @@ import { isOwnName, type WriteKind } from "./guard-sql.ts";
 import { triedIn } from "./mysql-actions.ts";
 import { type MysqlPool, rowsOf } from "./mysql-client.ts";
 import { connectionsOf, withConnection } from "./mysql-connections.ts";
+import { blocked, lockDefinition } from "./undo-definition.ts";
 import { ENTER_SESSION, LEAVE_SESSION } from "./undo-schema.ts";
-import { blocked, TableUndo } from "./undo-table.ts";
+import { TableUndo } from "./undo-table.ts";
 
 /** Undo records that are read at a time. */
 const BATCH_WRITES = 1_000;
@@ -100,7 +101,8 @@ async function undoWrites(
     for (const record of records) {
       const name = String(record["relation"]);
       const write = { number: Number(record["number"]), kind: String(record["kind"]) as WriteKind };
-      const table = tables.get(name) ?? (await TableUndo.open(db, catalog, name, write));
+      const table =
+        tables.get(name) ?? new TableUndo(db, await lockDefinition(db, catalog, name, write));
       tables.set(name, table);
       await table.undo(write);
       before = write.number;

@@ -3,13 +3,10 @@
  * server, so no driver or time zone converts them.
  */
 import { messageOf } from "@quorate/runtime/options";
-import { TransactionsError } from "../transactions-error.ts";
 import {
-  type Catalog,
   type Column,
   columnNamed,
   type Db,
-  describeTable,
   type ForeignKey,
   isTable,
   primaryKeyOf,
@@ -17,30 +14,18 @@ import {
   quoted,
   type Table,
   type TableName,
-  tablesStartingWith,
-  type Trigger,
   writableColumns,
 } from "./catalog.ts";
 import {
-  archivePrefixOf,
-  detachedPrefixOf,
-  hasAnyTrigger,
   hasSameLocks,
   hasSameType,
   imageColumnsOf,
-  imageTableOf,
   inCollationOf,
   isOwnName,
   type Side,
-  type WriteKind,
 } from "./guard-sql.ts";
 import { errorNumberOf, isConflict, rowsOf } from "./mysql-client.ts";
-
-/** One write to one row, as recorded in `quorate_undo`. */
-export interface Write {
-  readonly number: number;
-  readonly kind: WriteKind;
-}
+import { blocked, type Definition, type Write } from "./undo-definition.ts";
 
 /** A column of the table, and the column of the image table with the same name. */
 interface Pair {
@@ -48,30 +33,11 @@ interface Pair {
   readonly image: Column;
 }
 
-/** The definitions of a table and its image table, which stay locked during one undo. */
-interface Definition {
-  readonly table: Table;
-  readonly images: Table;
-  readonly triggers: readonly Trigger[];
-  readonly foreignKeys: readonly ForeignKey[];
-}
-
 const INVERSE = { insert: "delete", update: "update", delete: "insert" } as const;
 /** The errors for a row that is still referenced, and for a missing parent row. */
 const FOREIGN_KEY_ERRORS: readonly unknown[] = [1451, 1452];
-const NO_SUCH_TABLE = 1146;
 /** Bytes or characters of each key column in a message. */
 const MAX_PRINTED_LENGTH = 100;
-
-/** Returns the error for an undo that cannot proceed until the data or the schema is changed. */
-export function blocked(subject: string, problem: string, cause?: unknown): TransactionsError {
-  return new TransactionsError(
-    "unsuitable",
-    `cannot undo ${subject}: ${problem}. The undo has changed nothing and will be retried. To ` +
-      'keep the branch\'s writes instead, commit it with "quorate-transactions force"',
-    { cause },
-  );
-}
 
 /** Undoes one branch's writes to one table, inside the caller's transaction. */
 export class TableUndo {
@@ -87,7 +53,7 @@ export class TableUndo {
   /** Writes that were undone without the server's foreign key checks. */
   readonly #unchecked: Write[] = [];
 
-  private constructor(db: Db, definition: Definition) {
+  constructor(db: Db, definition: Definition) {
     const { table, images, foreignKeys } = definition;
     const stored = imageColumnsOf(images);
     this.name = table.name;
@@ -102,48 +68,6 @@ export class TableUndo {
     });
     this.#added = writableColumns(table).filter(({ name }) => !columnNamed(stored, name));
     this.#removed = stored.filter(({ name }) => !columnNamed(table.columns, name));
-  }
-
-  /** Reads the table's definition, and locks it against changes until the transaction ends. */
-  static async open(
-    db: Db,
-    catalog: Pick<Catalog, "triggers" | "foreignKeys">,
-    name: string,
-    write: Write,
-  ): Promise<TableUndo> {
-    const subject = `the writes to ${printed(name)}`;
-    await selectIfExists(db, `select 1 from ${quoted(name)} where false for update`);
-    const table = await describeTable(db, name);
-    if (!table) throw blocked(subject, "the table was dropped or renamed; restore its name");
-    if (table.engine !== "InnoDB") {
-      throw blocked(subject, `its engine is now ${table.engine}; convert it to InnoDB`);
-    }
-    const images = await findImages(db, table.name, write);
-    if (!images) {
-      const problem = `their saved rows are missing from ${printed(imageTableOf(table.name))}`;
-      throw blocked(subject, `${problem}; restore that table from a backup`);
-    }
-    if (images.name.startsWith(detachedPrefixOf(table.name))) {
-      const attached = images.name.replace(
-        detachedPrefixOf(table.name),
-        archivePrefixOf(table.name),
-      );
-      throw blocked(
-        subject,
-        "the table was replaced or lost its triggers; if it holds the branch's rows and no one " +
-          `else has written them, rename the table ${printed(images.name)} to ${printed(attached)}`,
-      );
-    }
-    const triggers = await catalog.triggers(db, table.name);
-    if (!hasAnyTrigger(table, triggers)) {
-      throw blocked(
-        subject,
-        "the table was replaced or lost its triggers, or this user cannot see them; give the " +
-          `original table its name back, or call guard(${printed(name)}) and see the next report`,
-      );
-    }
-    const foreignKeys = await catalog.foreignKeys(db, table.name);
-    return new TableUndo(db, { table, images, triggers, foreignKeys });
   }
 
   /**
@@ -375,30 +299,6 @@ export class TableUndo {
     const key = columns.map(({ name }, at) => `${name}=${String(row[`v${at}`])}`).join(", ");
     const which = key ? printed(key) : `saved in ${printed(images.name)} as number ${number}`;
     return blocked(`the ${kind} of the row ${which} in ${printed(this.name)}`, problem, cause);
-  }
-}
-
-/** A branch's metadata locks ensure that all its writes to a table are in the same image table. */
-async function findImages(db: Db, table: string, { number }: Write): Promise<Table | undefined> {
-  const holdsWrite = (name: string): Promise<boolean> =>
-    selectIfExists(
-      db,
-      `select 1 from ${quoted(name)} where quorate_number = ${number} limit 1 lock in share mode`,
-    );
-  if (await holdsWrite(imageTableOf(table))) return describeTable(db, imageTableOf(table));
-  for (const archive of await tablesStartingWith(db, archivePrefixOf(table))) {
-    if (await holdsWrite(archive)) return describeTable(db, archive);
-  }
-  return undefined;
-}
-
-/** Returns whether the query's table exists and the query has a result. */
-async function selectIfExists(db: Db, sql: string): Promise<boolean> {
-  try {
-    return (await rowsOf(db, sql)).length > 0;
-  } catch (error) {
-    if (errorNumberOf(error) === NO_SUCH_TABLE) return false;
-    throw error;
   }
 }
 

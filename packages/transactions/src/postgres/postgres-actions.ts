@@ -1,13 +1,12 @@
 /** Actions (try, confirm, cancel) on PostgreSQL, and their records in `quorate_actions`. */
-import { systemClock } from "@quorate/runtime";
 import type { Action, Tried, TriedStore } from "../calls.ts";
 import type { Verdict } from "../core/coordinator.ts";
 import type { PreparedBranch } from "../participant.ts";
+import { pruneTombstonesIfDue, TOMBSTONE_MS } from "../pruning.ts";
 import { inTransaction, type PostgresBranch } from "./postgres-branch.ts";
 import {
   isServerError,
   literal,
-  type PostgresClient,
   type PostgresHandle,
   type PostgresPool,
 } from "./postgres-client.ts";
@@ -48,10 +47,8 @@ export const ACTIONS_TABLE = `create table if not exists quorate_actions (
 export const ACTIONS_INDEX = `create index if not exists quorate_actions_open
   on quorate_actions (tried_at) where action is not null`;
 
-/** A tombstone is the record of a cancelled action. It rejects a `try` that arrives late. */
-const IS_OLD_TOMBSTONE = "action is null and tried_at < now() - interval '7 days'";
-/** Time between two passes that prune tombstones. */
-const PRUNE_INTERVAL_MS = 3_600_000;
+/** A tombstone is a row without an action. */
+const IS_OLD_TOMBSTONE = `action is null and tried_at < now() - interval '${TOMBSTONE_MS} ms'`;
 /** Creating the index blocks writes, so it is postponed to the next start if it has to wait. */
 const INDEX_LOCK_TIMEOUT_MS = 200;
 
@@ -60,10 +57,7 @@ const CAN_ADD_INDEX = `select from pg_catalog.pg_class
     and has_schema_privilege(relnamespace, 'create')
     and to_regclass(relnamespace::regnamespace || '.quorate_actions_open') is null`;
 
-/** The progress of pruning: the last key that was read, and the time of the next batch. */
-const pruning = new WeakMap<PostgresPool, { after: string | undefined; dueMs: number }>();
-
-/** Creates the table and its index if they are missing, and prunes a first batch of tombstones. */
+/** Creates the table and its index if they are missing. */
 export async function startActions(pool: PostgresPool): Promise<void> {
   const sql = `${ACTIONS_TABLE}; ${ACTIONS_INDEX}`;
   // Locking a row needs `update`.
@@ -73,8 +67,6 @@ export async function startActions(pool: PostgresPool): Promise<void> {
     const { rows } = await client.query(CAN_ADD_INDEX, [tableOf(pool)]);
     const addIndex = `set local lock_timeout = ${INDEX_LOCK_TIMEOUT_MS}; ${ACTIONS_INDEX}`;
     if (rows.length > 0) await client.query(addIndex).catch(ignoreServerError);
-    pruning.delete(pool);
-    await pruneTombstones(pool, client);
   });
 }
 
@@ -133,31 +125,28 @@ export async function lockAction(
   return { action, input: typeof input === "string" ? JSON.parse(input) : null };
 }
 
-/** Lists the prepared branches in `quorate_actions`, and prunes a batch of tombstones when due. */
-export function actionsInDoubt(
+/** Lists the prepared branches in `quorate_actions`, and starts pruning tombstones when due. */
+export async function actionsInDoubt(
   pool: PostgresPool,
   prefix: string,
 ): Promise<readonly PreparedBranch[]> {
-  return withClient(pool, "control", async (client) => {
-    await pruneTombstones(pool, client);
-    const { rows } = await client.query(
+  const { rows } = await withClient(pool, "control", (client) =>
+    client.query(
       `select branch, extract(epoch from clock_timestamp() - tried_at) * 1000 as age
        from ${tableOf(pool)} where action is not null and starts_with(branch, $1)`,
       [prefix],
-    );
-    return rows.map(({ branch, age }) => ({ name: String(branch), ageMs: Number(age) }));
-  });
+    ),
+  );
+  pruneTombstonesIfDue(pool, () => deleteOldTombstones(pool));
+  return rows.map(({ branch, age }) => ({ name: String(branch), ageMs: Number(age) }));
 }
 
-async function pruneTombstones(pool: PostgresPool, client: PostgresClient): Promise<void> {
-  const progress = pruning.get(pool) ?? { after: undefined, dueMs: -Infinity };
-  if (systemClock.now() < progress.dueMs) return;
-  progress.dueMs = systemClock.now() + PRUNE_INTERVAL_MS;
-  pruning.set(pool, progress);
+async function deleteOldTombstones(pool: PostgresPool): Promise<void> {
   const key = { table: tableOf(pool), column: "branch" };
-  const batch = deleteBatch(client, key, "", IS_OLD_TOMBSTONE, progress.after);
-  progress.after = await batch.catch(ignoreServerError);
-  if (progress.after !== undefined) progress.dueMs = -Infinity;
+  const deleteAfter = (after?: string): Promise<string | undefined> =>
+    withClient(pool, "control", (client) => deleteBatch(client, key, "", IS_OLD_TOMBSTONE, after));
+  let last = await deleteAfter();
+  while (last !== undefined) last = await deleteAfter(last);
 }
 
 /** Maintenance is optional: a role without the right to perform it must still work. */

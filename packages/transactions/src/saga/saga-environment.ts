@@ -1,15 +1,10 @@
 import { setMaxListeners } from "node:events";
-import {
-  Backoff,
-  type Clock,
-  emitWarning,
-  pause,
-  type Random,
-  systemRandom,
-} from "@quorate/runtime";
+import { Backoff, type Clock, pause, type Random, systemRandom } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
 import type { Decisions } from "../decisions.ts";
+import { InFlight } from "../in-flight.ts";
 import { TransactionsError } from "../transactions-error.ts";
+import { createWarnOnce, type WarnOnce } from "../warn-once.ts";
 import { keyOf, type SagaRef } from "./saga-journal.ts";
 
 /** The coordinator's settings and dependencies that sagas use. */
@@ -33,8 +28,6 @@ export type LazySignal<Signal = AbortSignal> = () => Signal;
 const BACKOFF = { minBackoffMs: 100, maxBackoffMs: 30_000 };
 /** Time for which one failing call to the store is retried. The saga then stays open. */
 const STORE_RETRY_MS = 15 * 60_000;
-/** Distinct warnings that one coordinator emits. */
-const MAX_WARNINGS = 100;
 /** SQLSTATE classes for invalid data, missing tables or rights, and exceeded limits. */
 const PERMANENT_SQL_STATE = /^(22|42|54)[0-9A-Z]{3}$/;
 
@@ -44,9 +37,9 @@ export class SagaEnvironment {
   readonly clock: Clock;
   readonly overdueMs: number;
   readonly report: (thrown: unknown) => void;
+  readonly warn: WarnOnce = createWarnOnce();
   readonly #random: Random;
-  readonly #warnings = new Set<string>();
-  readonly #inFlight = new Set<Promise<unknown>>();
+  readonly #inFlight = new InFlight();
   /** By `keyOf`, the newest holder in this process of each saga's claim. */
   readonly #holders = new Map<string, object>();
   #stopped = sharedController();
@@ -138,25 +131,15 @@ export class SagaEnvironment {
     }
   }
 
-  /** Emits a process warning, once per `topic`. */
-  warn(code: string, topic: string, message: string): void {
-    if (this.#warnings.has(topic) || this.#warnings.size >= MAX_WARNINGS) return;
-    this.#warnings.add(topic);
-    emitWarning(code, message);
-  }
-
   /** Makes `drain` wait for `work`, and returns it. Its rejection counts as handled. */
   track<T>(work: Promise<T>): Promise<T> {
-    const untrack = (): void => void this.#inFlight.delete(settled);
-    const settled = work.then(untrack, untrack);
-    this.#inFlight.add(settled);
-    return work;
+    return this.#inFlight.track(work);
   }
 
   /** Waits for the tracked work until `deadline` aborts, and then aborts `stopped`. */
   async drain(deadline: AbortSignal): Promise<void> {
     while (this.#inFlight.size > 0 && !deadline.aborted) {
-      await settledOrAborted(Promise.all(this.#inFlight), deadline);
+      await settledOrAborted(this.#inFlight.settled(), deadline);
     }
     this.#stopped.abort(new TransactionsError("unavailable", "the coordinator has stopped"));
   }
