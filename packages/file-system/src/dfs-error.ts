@@ -39,21 +39,6 @@ export function hasCode(error: unknown, ...codes: readonly DfsErrorCode[]): bool
   return error instanceof DfsError && codes.includes(error.code);
 }
 
-/** @throws {DfsError} `invalid-option`. */
-export function requireWhole(
-  name: string,
-  value: number,
-  least: number,
-  most: number = Number.MAX_SAFE_INTEGER,
-): void {
-  if (Number.isInteger(value) && value >= least && value <= most) return;
-  const to = most < Number.MAX_SAFE_INTEGER ? ` to ${most}` : "";
-  throw new DfsError(
-    "invalid-option",
-    `${name} must be a whole number from ${least}${to}, not ${value}`,
-  );
-}
-
 export const validate: Validator = new Validator(
   (message) => new DfsError("invalid-option", message),
 );

@@ -122,18 +122,23 @@ it("exports nothing for other writes, and no contents again for a rename or appe
 
   await fs.rename("/moved", "/a/moved");
   await fs.append("/a/large", "more");
+  await fs.writeFile("/new", bytesOf(4_100));
+  await fs.rename("/new", "/a/new");
   await fs.rename("/a", "/c");
   const third = await capture();
+  await fs.remove("/c/moved");
   parts.push(await exportPart(third, second));
   expect(parts[1]).toMatchObject({ isFull: false, isEmpty: false });
-  expect(parts[1].bytes.length).toBeLessThan(2_000);
+  expect(parts[1].bytes.length).toBeLessThan(7_000);
+
+  expect(await restoredTree(parts)).toHaveProperty(["/c/moved"]);
 
   await fs.rename("/c", "/d");
   await fs.remove("/b/unchanged");
   const fourth = await capture();
   await kv.compact(fourth.revision);
   parts.push(await exportPart(fourth, third));
-  expect(parts[2].bytes.length).toBeLessThan(2_000);
+  expect(parts[2].bytes.length).toBeLessThan(3_000);
   expect(await restoredTree(parts)).toEqual(await treeOf(fs));
 });
 
@@ -147,7 +152,7 @@ it("omits garbage-collected contents only if the file had no path at the positio
   const afterRemoval = await capture();
   await kv.delete({ key: "fs/blocks/", rangeEnd: "fs/blocks0" });
   for (const since of [undefined, first]) {
-    await expect(exportPart(beforeRemoval, since)).rejects.toThrow('back up the file "photo"');
+    await expect(exportPart(beforeRemoval, since)).rejects.toThrow('cannot back up "/a/b/photo"');
   }
   for (const parts of [
     [await exportPart(afterRemoval)],
@@ -215,6 +220,14 @@ it(
     expect(String(await target.fs.readFile(`/top${deep}/file`))).toBe("soup");
   },
 );
+
+it("restores a file of more pieces than one concat accepts", { tags: "long" }, async () => {
+  const { fs, capture, exportPart } = await startFileSystem();
+  await fs.writeFile("/log", bytesOf(5_000), { blockBytes: 1_024 });
+  for (let index = 0; index < 65; index++) await fs.append("/log", bytesOf(1_000 + index));
+  await fs.truncate("/log", 70_000);
+  expect(await restoredTree([await exportPart(await capture())])).toEqual(await treeOf(fs));
+});
 
 it("stores all of its keys under FILES_KEY_PREFIX", async () => {
   const { fs, kv } = await startFileSystem();

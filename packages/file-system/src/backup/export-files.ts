@@ -1,8 +1,8 @@
-import { messageOf } from "@quorate/runtime/options";
-import type { Entry, Piece } from "../core/entries.ts";
+import { type Entry, pathOf, type Piece } from "../core/entries.ts";
 import { DfsError } from "../dfs-error.ts";
-import { DirectoryTree, type EntryChange, type NamespaceHistory } from "./namespace-history.ts";
-import { type FilesPosition, parseKey, type PartRecord } from "./part-format.ts";
+import { DirectoryTree } from "./directory-tree.ts";
+import type { EntryChange, NamespaceHistory } from "./namespace-history.ts";
+import type { FilesPosition, PartRecord } from "./part-format.ts";
 
 export interface ExportSource {
   readonly history: NamespaceHistory;
@@ -35,9 +35,8 @@ export async function* exportListing(
     tree.add(key, entry);
     if (revision > (since?.revision ?? 0)) pieces.push(...storedPieces(key, entry, revision));
   }
-  const liveIds = tree.liveIds();
-  const live = pieces.filter(({ key }) => liveIds.has(parseKey(key).parentId));
-  yield* exportContents(source, live, () => Promise.resolve(liveIds));
+  const live = pieces.filter(({ key }) => tree.namesOf(key) !== undefined);
+  yield* exportContents(source, live, () => Promise.resolve(tree));
 }
 
 /** Exports the changed entries, and the contents that no file had at `since`. */
@@ -64,31 +63,30 @@ export async function* exportChanges(
     for await (const { key, entry } of source.history.entriesAt(position.revision)) {
       tree.add(key, entry);
     }
-    return tree.liveIds();
+    return tree;
   });
 }
 
-/** @param findLiveIds Returns the directories that have a path. Called only if a read fails. */
+/** @param loadTree Returns the directories at the exported revision. Called if a read fails. */
 async function* exportContents(
   source: ExportSource,
   pieces: readonly StoredPiece[],
-  findLiveIds: () => Promise<ReadonlySet<string>>,
+  loadTree: () => Promise<DirectoryTree>,
 ): AsyncGenerator<PartRecord> {
-  let liveIds: ReadonlySet<string> | undefined;
+  let tree: DirectoryTree | undefined;
   // Recently changed files are the most likely to be replaced and garbage-collected soon.
   for (const { key, piece } of pieces.toSorted((a, b) => b.revision - a.revision)) {
-    const { parentId, name } = parseKey(key);
-    if (liveIds?.has(parentId) === false) continue;
     yield { type: "upload", upload: piece.upload };
     try {
       for await (const bytes of source.read(piece)) yield { type: "bytes", bytes };
     } catch (cause) {
       if (!(cause instanceof DfsError)) throw cause;
+      tree ??= await loadTree();
+      const names = tree.namesOf(key);
       // Contents may be omitted only if the file had no path at the exported revision.
-      liveIds ??= await findLiveIds();
-      if (!liveIds.has(parentId)) continue;
+      if (!names) continue;
       const advice = cause.code === "not-found" ? "; retry the backup, or raise graceMs" : "";
-      const message = `cannot back up the file ${JSON.stringify(name)}: ${messageOf(cause)}${advice}`;
+      const message = `cannot back up ${JSON.stringify(pathOf(names))}: ${cause.message}${advice}`;
       throw new DfsError(cause.code, message, { cause });
     }
   }

@@ -1,12 +1,12 @@
 import type { ExtendedKvClient, KvClient } from "@quorate/kv";
-import { pause, systemClock } from "@quorate/runtime";
+import { pause } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import type { Piece } from "../core/entries.ts";
 import { DfsError, validate } from "../dfs-error.ts";
 import { createFileSystem, type DistributedFileSystem } from "../file-system.ts";
 import { NodeCalls } from "../node-calls.ts";
 import { readPieces } from "../open-file.ts";
-import { type Dependencies, type SharedOptions, Store } from "../store.ts";
+import { type Dependencies, SHARED_RULES, type SharedOptions, Store } from "../store.ts";
 import { exportChanges, exportListing } from "./export-files.ts";
 import { FilesImport } from "./import-files.ts";
 import { NamespaceHistory } from "./namespace-history.ts";
@@ -70,11 +70,14 @@ export function filesBackup(
   options: FilesBackupOptions,
   dependencies: FilesBackupDependencies,
 ): FilesBackup {
-  const { maxCopies = Infinity, ...shared } = options;
-  validate.argument("maxCopies", maxCopies, is.integer({ min: 1, max: Infinity }));
-  const { kv, clock = systemClock } = dependencies;
+  const { maxCopies = Infinity, ...shared } = validate.options("filesBackup", options, {
+    ...SHARED_RULES,
+    maxCopies: is.integer({ min: 1, max: Infinity }),
+  });
   const fs = createFileSystem(shared, dependencies);
   const store = new Store(shared, dependencies);
+  const { kv } = dependencies;
+  const { clock } = store.dependencies;
   const calls = new NodeCalls(store);
   const history = new NamespaceHistory(kv, clock, store.options.prefix);
 

@@ -10,7 +10,7 @@ import {
 import type { Clock } from "@quorate/runtime";
 import type { Entry } from "../core/entries.ts";
 import { DfsError } from "../dfs-error.ts";
-import { parseEntry, parseKey, ROOT_ID } from "./part-format.ts";
+import { parseEntry } from "./part-format.ts";
 
 /** An entry, and the revision that last changed it. */
 export interface EntryVersion {
@@ -121,38 +121,6 @@ export class NamespaceHistory {
       if (revision > until || (revision === until && !isFragment)) return [...changes.values()];
     }
     throw new DfsError("unavailable", `the watch of the metadata ended before revision ${until}`);
-  }
-}
-
-/** Tracks the directory tree, to distinguish live entries from those below removed directories. */
-export class DirectoryTree {
-  readonly #subdirectories = new Map<string, string[]>();
-
-  add(key: string, { kind, id }: Pick<Entry, "kind" | "id">): void {
-    if (kind !== "folder") return;
-    const { parentId } = parseKey(key);
-    const siblings = this.#subdirectories.get(parentId);
-    if (siblings) siblings.push(id);
-    else this.#subdirectories.set(parentId, [id]);
-  }
-
-  /** Returns the IDs of the directories that have a path, one array per depth, the root first. */
-  levels(): string[][] {
-    const seen = new Set([ROOT_ID]);
-    const levels: string[][] = [];
-    for (let level = [ROOT_ID]; level.length > 0;) {
-      levels.push(level);
-      level = level.flatMap((id) => this.#subdirectories.get(id) ?? []);
-      for (const id of level) {
-        if (seen.has(id)) throw new DfsError("damaged", `directory ${id} has two parents`);
-        seen.add(id);
-      }
-    }
-    return levels;
-  }
-
-  liveIds(): Set<string> {
-    return new Set(this.levels().flat());
   }
 }
 

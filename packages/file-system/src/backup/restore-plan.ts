@@ -1,6 +1,6 @@
 import type { Entry } from "../core/entries.ts";
 import { DfsError } from "../dfs-error.ts";
-import { DirectoryTree } from "./namespace-history.ts";
+import { DirectoryTree } from "./directory-tree.ts";
 import { type Header, parseKey, type PartRecord, readPart, ROOT_KEY } from "./part-format.ts";
 
 /** Opens a part. It can be called more than once. */
@@ -97,18 +97,17 @@ class Replay {
   plan(): RestorePlan {
     const tree = new DirectoryTree();
     for (const [key, entry] of this.#entries) tree.add(key, entry);
-    const liveIds = tree.liveIds();
-    const directories = new Map<string, PlannedEntry>();
+    const levels: PlannedEntry[][] = [];
     const files = new Map<string, PlannedEntry>();
     for (const [key, entry] of this.#entries) {
-      if (!liveIds.has(entry.parentId)) continue;
+      const depth = tree.namesOf(key)?.length;
+      if (depth === undefined) continue;
       if (entry.kind === "file") files.set(key, entry);
-      else directories.set(entry.id, entry);
+      else (levels[depth - 1] ??= []).push(entry);
     }
-    const [, ...levels] = tree.levels();
     return {
       root: this.#entries.get(ROOT_KEY),
-      levels: levels.map((ids) => ids.flatMap((id) => directories.get(id) ?? [])),
+      levels,
       files,
       uploads: this.#locateContents(files.values()),
     };
