@@ -7,6 +7,7 @@ import { timeOrderedId } from "@quorate/runtime";
 import { createMemoryNetwork } from "@quorate/transport";
 import { encode } from "../src/codec.ts";
 import { Replica } from "../src/core/replica.ts";
+import { packChanges } from "../src/encoded-changes.ts";
 import { createLeaderlessClient, startLeaderlessNode } from "../src/index.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -67,11 +68,12 @@ function repairing(): Sample {
   const [ahead, behind] = NODES.map(() => new Replica(timeOrderedId().slice(-12)));
   let differing = 0;
   for (let at = 0; at < 10_000; at++) {
-    const change = ahead!.write(`key/${at}`, VALUE, {});
+    const change = ahead!.prepareWrite(`key/${at}`, VALUE, {});
+    ahead!.apply([change]);
     if (at % 10 === 0) differing += change.key.length + VALUE.length;
-    else behind!.take(change);
+    else behind!.apply([change]);
   }
-  const changes = ahead!.missing(behind!.seen, Infinity);
+  const changes = packChanges(ahead!.missing(behind!.seen, { maxBytes: Infinity })!.changes);
   return { value: encode({ seen: ahead!.seen, changes }, true).length / differing };
 }
 

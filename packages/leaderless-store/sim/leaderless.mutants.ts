@@ -1,48 +1,58 @@
 import type { MutantsOfTarget } from "@quorate/sim";
 
-const CORE = "packages/leaderless-store/src/core";
+const SOURCE = "packages/leaderless-store/src";
 
 const mutants: MutantsOfTarget = {
   target: "leaderless",
-  maxSeeds: 1_000,
+  maxSeeds: 100,
   mutants: [
     {
-      bug: "a deleted key comes back from a node that still has it",
-      file: `${CORE}/replica.ts`,
-      original: "return { siblings, context: joined(context, this.#seen.upTo) };",
-      planted: "return { siblings, context };",
+      bug: "a node acknowledges a write before it is on its own disk",
+      file: `${SOURCE}/request-handler.ts`,
+      original: "const local = this.#stored.apply([change]);",
+      planted: "const local = Promise.resolve(void this.#stored.apply([change]).catch(() => {}));",
     },
     {
-      bug: "the last write wins: what others wrote meanwhile is lost",
-      file: `${CORE}/replica.ts`,
-      original: "const left = before.siblings.filter((sibling) => !covers(context, sibling.dot));",
-      planted: "const left: Versions['siblings'] = [];",
+      bug: "a peer acknowledges a write before it is on its disk",
+      file: `${SOURCE}/request-handler.ts`,
+      original: "await Promise.all(changes.map(",
+      planted: "void Promise.allSettled(changes.map(",
     },
     {
-      bug: "a node that lacks what nobody knows by number is told that it has all",
-      file: `${CORE}/replica.ts`,
-      original: "if (lacks) return undefined;",
+      bug: "a key that is larger than a message is sent in one piece",
+      file: `${SOURCE}/request-handler.ts`,
+      original: "if (accepts.maxBytes === undefined) return false;",
+      planted: "if (accepts) return false;",
+    },
+    {
+      bug: "a node that lost its disk counts for majority reads",
+      file: `${SOURCE}/request-handler.ts`,
+      original: "recovering: this.#stored.isRecovering || undefined,",
       planted: "",
     },
     {
-      bug: "who has got a copy does not know what was deleted",
-      firstSeed: 16,
-      file: `${CORE}/replica.ts`,
-      original: "this.#set(key, merged(this.get(key), { siblings: [], context: upTo }));",
-      planted: "",
+      bug: "a node counts as caught up after a sync with one peer",
+      file: `${SOURCE}/core/recovery.ts`,
+      original: "return intact > nodes - majorityOf(nodes);",
+      planted: "return intact > 0;",
     },
     {
-      bug: "a change with a gap before it counts as all before it",
-      file: `${CORE}/seen.ts`,
-      original: "while (beyond.delete(upTo + 1)) upTo++;",
-      planted: "upTo = number;",
+      bug: "a full copy counts as complete after its first page",
+      file: `${SOURCE}/core/full-copy.ts`,
+      original: "this.#isComplete = isLast;",
+      planted: "this.#isComplete = true;",
     },
     {
-      bug: "of two values one is kept, though neither writer knew the other",
-      file: `${CORE}/versions.ts`,
-      original:
-        "...other.siblings.filter((each) => !has(one, each) && !covers(one.context, each.dot)),",
-      planted: "",
+      bug: "compaction drops the log after the first page of the snapshot",
+      file: `${SOURCE}/stored-replica.ts`,
+      original: "if (isLast) break;",
+      planted: "if (changes) break;",
+    },
+    {
+      bug: "a backup ignores a deletion that one node has missed",
+      file: `${SOURCE}/leaderless-backup.ts`,
+      original: "context: this.#page?.clock ?? NO_CONTEXT",
+      planted: "context: NO_CONTEXT",
     },
   ],
 };

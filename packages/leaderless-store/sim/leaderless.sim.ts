@@ -1,76 +1,68 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
+import { readRecords } from "@quorate/runtime/backup-records";
 import {
   sequenceDiagram,
   type SimulationTarget,
-  type TargetOptions,
   type TargetResult,
   Trace,
 } from "@quorate/simulation";
-import { type Change, Replica, type ReplicaState } from "../src/core/replica.ts";
-import { type Context, contextOf, merged, type Versions } from "../src/core/versions.ts";
+import { decode } from "../src/codec.ts";
+import { type Found, leaderlessBackup, UnavailableError } from "../src/index.ts";
+import { NODES, VirtualStore } from "./virtual-store.ts";
 
-const NODES = ["n1", "n2", "n3"] as const;
-const KEYS = ["a", "b", "c"];
+const KEYS = ["", "a", "b", "c", "d", "e", "f", "g"];
+/** Small enough that pages, compactions, fragments and oversized keys occur in every run. */
+const MAX_MESSAGE_BYTES = 12_000;
+const SIZES = { pageBytes: 2_500, minCompactionBytes: 1_000, fragmentBytes: 4_000 };
+const LARGE_VALUE_BYTES = 7_000;
+const SYNC_EVERY_MS = 300;
+const TIMEOUT_MS = 200;
+const MAX_CONVERGENCE_SECONDS = 12;
 const COVERAGE = [
-  ...["written", "deleted", "concurrent siblings", "copied whole", "forgotten"],
-  ...["restarted", "restored from a backup"],
+  "acknowledged",
+  "majority read",
+  "read while a node recovers",
+  "key larger than a message",
+  "backup",
 ] as const;
 
-/** A write, and which values its writer had seen. */
-interface Event {
-  readonly key: string;
-  readonly value: string | undefined;
-  readonly over: readonly string[];
-}
-
-interface Saved {
-  readonly state: ReplicaState;
-  readonly changes: readonly Change[];
-}
-
-type Node = (typeof NODES)[number];
-
 /**
- * Nodes are written to, alone or together; changes are lost, doubled and late; nodes start again, and some from an old
- * backup. In the end all have the same, and of each key exactly the values that no later writer has seen.
+ * Runs three whole nodes through partitions, power failures and lost disks. A majority read, a
+ * backup, and in the end each node must hold every value that a majority acknowledged and no writer
+ * replaced, and no value whose replacement a majority acknowledged.
  */
-class LeaderlessRun {
+class NodesRun {
   readonly #random: Random;
-  readonly #coverage = Object.fromEntries(COVERAGE.map((name) => [name, 0]));
-  readonly #replicas = new Map<Node, Replica>();
-  readonly #backups: (readonly [Node, Saved])[] = [];
-  readonly #events: Event[] = [];
-  readonly #network: (readonly [Node, Change])[] = [];
+  readonly #store: VirtualStore;
   readonly #trace: Trace;
+  readonly #coverage = Object.fromEntries(COVERAGE.map((name) => [name, 0]));
+  /** The key of each value that must be present. */
+  readonly #required = new Map<string, string>();
+  readonly #forbidden = new Set<string>();
   #step = 0;
-  #actors = 0;
 
   constructor(seed: string | number) {
     this.#random = seededRandom(seed).fork("leaderless");
-    this.#trace = new Trace(() => this.#step);
-    for (const name of NODES) this.#replicas.set(name, new Replica(this.#actor()));
+    this.#store = new VirtualStore({ seed, sizes: SIZES, maxMessageBytes: MAX_MESSAGE_BYTES });
+    this.#trace = new Trace(() => this.#store.clock.now());
   }
 
   async run(): Promise<TargetResult> {
     let failure: Error | undefined;
-    const steps = integerBetween(this.#random, 50, 300);
     try {
-      for (; this.#step < steps; this.#step++) this.#act();
-      for (let round = 0; round < 3; round++) {
-        for (const to of NODES) for (const from of NODES) this.#sync(from, to, Infinity);
-      }
-      // What was late comes now.
-      for (const [to, change] of this.#network) this.#of(to).take(change);
-      this.#check();
+      for (const node of NODES) await this.#start(node);
+      const steps = integerBetween(this.#random, 30, 70);
+      for (; this.#step < steps; this.#step++) await this.#act();
+      await this.#checkConvergence();
     } catch (error) {
       failure = error as Error;
     }
     const result = {
-      operations: this.#events.length,
+      operations: this.#step,
       faults: this.#trace.counts(),
       coverage: this.#coverage,
-      events: steps,
-      simulatedMs: steps,
+      events: this.#step,
+      simulatedMs: this.#store.clock.now(),
       traceHash: this.#trace.hash,
       plan: [],
     };
@@ -80,151 +72,156 @@ class LeaderlessRun {
     return { ...result, failure: { reason, details, diagram } };
   }
 
-  #act(): void {
+  async #act(): Promise<void> {
     const node = pick(this.#random, NODES);
     const dice = this.#random.next();
-    if (dice < 0.5) this.#write(node);
-    else if (dice < 0.75) this.#deliver();
-    else if (dice < 0.85) this.#sync(pick(this.#random, NODES), node, 1);
-    else if (dice < 0.9) this.#forget(node);
-    else if (dice < 0.94) this.#restart(node, this.#save(node));
-    else if (dice < 0.97) this.#backups.push([node, this.#save(node)]);
-    else this.#restore();
+    if (dice < 0.55) await this.#write(node);
+    else if (dice < 0.63) await this.#read(node, pick(this.#random, KEYS));
+    else if (dice < 0.72) await this.#store.clock.advance(integerBetween(this.#random, 0, 1_000));
+    else if (dice < 0.8) this.#isolate(node);
+    else if (dice < 0.85) this.#store.network.heal();
+    else if (dice < 0.89) await this.#crash([node]);
+    else if (dice < 0.92) await this.#crash(NODES);
+    else if (dice < 0.97) await this.#replaceDisk(node);
+    else await this.#backUp(node);
   }
 
-  /** Its writer has read from one node or two, maybe some time ago. */
-  #write(node: Node): void {
+  async #write(node: string): Promise<void> {
     const key = pick(this.#random, KEYS);
-    let seen: Versions = this.#of(node).get(key);
-    if (this.#random.next() < 0.3) {
-      seen = merged(seen, this.#of(pick(this.#random, NODES)).get(key));
-    }
-    const isBlind = this.#random.next() < 0.2;
-    const siblings = isBlind ? [] : seen.siblings;
-    const value = this.#random.next() < 0.3 ? undefined : `${this.#step}`;
-    const context: Context = contextOf(siblings);
-    const bytes = value === undefined ? undefined : Buffer.from(value);
-    const change = this.#of(node).write(key, bytes, context);
-    const over = siblings.map((each) => Buffer.from(each.value).toString());
-    this.#events.push({ key, value, over });
-    this.#trace.record(node, value === undefined ? "delete" : `write ${value}`, key);
-    this.#cover(value === undefined ? "deleted" : "written");
-    if (change.versions.siblings.length > 1) this.#cover("concurrent siblings");
-    for (const to of NODES) {
-      if (to === node) continue;
-      if (this.#random.next() < 0.3) this.#trace.count("lost change");
-      else this.#network.push([to, change]);
-    }
+    const found = this.#random.next() < 0.6 ? await this.#read(node, key) : undefined;
+    const options = { context: found?.context ?? "{}", copies: this.#random.next() < 0.8 ? 2 : 1 };
+    const value = found && this.#random.next() < 0.4 ? undefined : `v${this.#step}`;
+    const length = this.#random.next() < 0.3 ? LARGE_VALUE_BYTES : 0;
+    const client = this.#store.clientAt(node, { timeoutMs: TIMEOUT_MS });
+    const written = await this.#store.run(
+      value ? client.put(key, value.padEnd(length), options) : client.delete(key, options),
+    );
+    this.#trace.record(node, `${value ?? "delete"} ${written.kind}`, key);
+    if (written.kind === "rejected") return;
+    const replaced = found?.values.map(textOf) ?? [];
+    for (const each of replaced) this.#required.delete(each);
+    if (written.copies < 2) return;
+    this.#cover("acknowledged");
+    for (const each of replaced) this.#forbidden.add(each);
+    if (value) this.#required.set(value, key);
   }
 
-  #deliver(): void {
-    if (this.#network.length === 0) return;
-    const at = integerBetween(this.#random, 0, this.#network.length - 1);
-    const [to, change] = this.#network[at]!;
-    if (this.#random.next() < 0.2) this.#trace.count("doubled change");
-    else this.#network.splice(at, 1);
-    this.#of(to).take(change);
-  }
-
-  /** @param maxBytes of a message, which may be the last before the connection breaks */
-  #sync(from: Node, to: Node, maxBytes: number): void {
-    if (from === to) return;
-    const [source, target] = [this.#of(from), this.#of(to)];
-    const missing = source.missing(target.seen, maxBytes);
-    if (missing) {
-      for (const change of missing) target.take(change);
-      return;
-    }
-    this.#cover("copied whole");
-    const { upTo } = source.seen;
-    const taken = new Set<string>();
-    for (let after = ""; ;) {
-      const page = source.copy(after, 1);
-      if (page.length === 0) break;
-      for (const change of page) {
-        target.take(change);
-        taken.add(change.key);
-      }
-      after = page.at(-1)!.key;
-    }
-    target.copied(upTo, taken);
-  }
-
-  /** Each knows what the others have seen, since they told it when they asked. */
-  #forget(node: Node): void {
-    const all = NODES.map((name) => this.#of(name).seen.upTo);
-    const actors = new Set(all.flatMap((upTo) => Object.keys(upTo)));
-    const least = [...actors].map((actor) => {
-      return [actor, Math.min(...all.map((upTo) => upTo[actor] ?? 0))] as const;
+  async #read(node: string, key: string): Promise<Found | undefined> {
+    const client = this.#store.clientAt(node, { timeoutMs: TIMEOUT_MS });
+    if (this.#isAnyRecovering) this.#cover("read while a node recovers");
+    const found = await this.#store.run(client.get(key)).catch((error: unknown) => {
+      if (!(error instanceof UnavailableError)) throw error;
     });
-    this.#of(node).forget(Object.fromEntries(least));
-    this.#cover("forgotten");
+    if (!found) return undefined;
+    this.#cover("majority read");
+    this.#check(`a majority read at ${node}`, key, found.values);
+    return found;
   }
 
-  #save(node: Node): Saved {
-    const replica = this.#of(node);
-    return { state: replica.state, changes: [...replica.changes()] };
+  #isolate(node: string): void {
+    this.#trace.count("partition");
+    this.#store.network.heal();
+    for (const other of NODES) if (other !== node) this.#store.network.partition(node, other);
   }
 
-  #restart(node: Node, { state, changes }: Saved): void {
-    const replica = new Replica(this.#actor(), state);
-    for (const change of changes) replica.restore(change);
-    this.#replicas.set(node, replica);
-    this.#trace.count("restart");
-    this.#cover("restarted");
+  async #crash(nodes: readonly string[]): Promise<void> {
+    this.#trace.count(nodes.length === 1 ? "crash" : "power failure of all nodes");
+    await this.#store.crash(nodes);
+    for (const node of nodes) await this.#start(node);
   }
 
-  /** After the others have all that the node had. */
-  #restore(): void {
-    const [node, saved] = this.#backups.length > 0 ? pick(this.#random, this.#backups) : [];
-    if (!node) return;
-    for (const to of NODES) this.#sync(node, to, Infinity);
-    this.#restart(node, saved!);
-    this.#cover("restored from a backup");
+  /** Only one disk is lost at a time. A peer then fails while the node is catching up. */
+  async #replaceDisk(node: string): Promise<void> {
+    if (this.#isAnyRecovering) return;
+    // Lets the other nodes persist that they have recovered.
+    await this.#store.clock.advance(100);
+    this.#trace.count("lost disk");
+    this.#trace.record(node, "loses its disk", "");
+    await this.#store.crash([node]);
+    this.#store.disks.delete(node);
+    const others = NODES.filter((other) => other !== node);
+    const peer = pick(this.#random, others);
+    if (this.#random.next() < 0.5) this.#isolate(peer);
+    await this.#start(node);
+    await this.#store.clock.advance(integerBetween(this.#random, 0, 60));
+    if (this.#random.next() < 0.5) await this.#crash([peer]);
+    for (const key of KEYS.slice(0, 3)) await this.#read(node, key);
   }
 
-  #check(): void {
-    const gone = new Set(this.#events.flatMap(({ over }) => over));
+  async #backUp(node: string): Promise<void> {
+    const backup = leaderlessBackup(this.#store.clientAt(node, { timeoutMs: TIMEOUT_MS }));
+    const records: { readonly key?: string; readonly value: Uint8Array }[] = [];
+    const read = async (): Promise<void> => {
+      const { chunks } = await backup.export(await backup.capture());
+      for await (const record of readRecords("leaderless", chunks)) {
+        records.push(decode(new Uint8Array(record)) as (typeof records)[number]);
+      }
+    };
+    const [outcome] = await this.#store.run(Promise.allSettled([read()]));
+    if (outcome.status === "rejected") return;
+    this.#cover("backup");
     for (const key of KEYS) {
-      const live = this.#events.flatMap((event) =>
-        event.key === key && event.value !== undefined && !gone.has(event.value)
-          ? [event.value]
-          : [],
-      );
-      for (const name of NODES) {
-        const held = this.#of(name)
-          .get(key)
-          .siblings.map(({ value }) => Buffer.from(value).toString());
-        const [found, truth] = [held.toSorted().join(), live.toSorted().join()];
-        if (found !== truth) throw new Error(`${name} has ${key}: ${found}, not ${truth}`);
+      const values = records.flatMap((record) => (record.key === key ? [record.value] : []));
+      this.#check("a backup", key, values);
+    }
+  }
+
+  async #checkConvergence(): Promise<void> {
+    this.#store.network.heal();
+    for (let second = 1; ; second++) {
+      await this.#store.clock.advance(1_000);
+      try {
+        return await this.#checkEachNode();
+      } catch (error) {
+        if (second === MAX_CONVERGENCE_SECONDS) throw error;
       }
     }
-    for (const name of NODES) {
-      this.#forget(name);
-      const left = [...this.#of(name).changes()].filter(
-        ({ versions }) => versions.siblings.length === 0,
-      );
-      if (left.length > 0) throw new Error(`${name} keeps something of a deleted key`);
+  }
+
+  /** Reads each node alone, so that no read repair can hide a failure of anti-entropy. */
+  async #checkEachNode(): Promise<void> {
+    if (this.#isAnyRecovering) throw new Error("a node has not caught up");
+    for (const node of NODES) {
+      const client = this.#store.clientAt(node, { nodes: [node] });
+      for (const key of KEYS) {
+        this.#check(node, key, (await this.#store.run(client.get(key))).values);
+      }
     }
   }
 
-  #of(node: Node): Replica {
-    return this.#replicas.get(node)!;
+  #check(reader: string, key: string, values: readonly Uint8Array[]): void {
+    const held = values.map(textOf);
+    const bytes = values.reduce((sum, { length }) => sum + length, 0);
+    if (bytes > MAX_MESSAGE_BYTES) this.#cover("key larger than a message");
+    for (const [value, itsKey] of this.#required) {
+      if (itsKey !== key || held.includes(value)) continue;
+      throw new Error(`${reader} is missing the acknowledged value ${value} of "${key}"`);
+    }
+    const stale = held.find((value) => this.#forbidden.has(value));
+    if (stale) throw new Error(`${reader} has the replaced value ${stale} of "${key}"`);
   }
 
-  #actor(): string {
-    return `actor-${++this.#actors}`;
+  get #isAnyRecovering(): boolean {
+    return [...this.#store.running.values()].some(({ node }) => node.isRecovering);
   }
 
-  #cover(name: string): void {
+  #start(node: string): Promise<void> {
+    return this.#store.start(node, { syncEveryMs: SYNC_EVERY_MS });
+  }
+
+  #cover(name: (typeof COVERAGE)[number]): void {
     this.#coverage[name] = (this.#coverage[name] ?? 0) + 1;
   }
+}
+
+function textOf(value: Uint8Array): string {
+  return Buffer.from(value).toString().trimEnd();
 }
 
 const target: SimulationTarget = {
   name: "leaderless",
   coverage: COVERAGE,
-  run: async (seed: string | number, _options: TargetOptions) => new LeaderlessRun(seed).run(),
+  run: (seed: string | number) => new NodesRun(seed).run(),
 };
 
 export default target;

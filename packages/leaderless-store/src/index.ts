@@ -1,18 +1,20 @@
 /**
- * A replicated key-value store without a leader: every node takes every write, also while it reaches no other, and all
- * come to the same.
+ * A replicated key-value store without a leader. Every node holds every key and accepts writes,
+ * also during a partition, and the nodes converge afterwards.
  *
  * @packageDocumentation
  */
+/** @internal */
+export { type LeaderlessBackup, leaderlessBackup } from "./leaderless-backup.ts";
 export {
   type CallOptions,
   createLeaderlessClient,
   type Found,
   type LeaderlessClient,
   type LeaderlessClientOptions,
-  UnavailableError,
   type Written,
 } from "./leaderless-client.ts";
+export { LeaderlessError, type LeaderlessErrorCode, UnavailableError } from "./leaderless-error.ts";
 export {
   type LeaderlessNode,
   type LeaderlessNodeDependencies,

@@ -1,63 +1,139 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
-import { brandError, QuorateError } from "@quorate/runtime/errors";
+import {
+  critical,
+  describeValue,
+  is,
+  messageOf,
+  type OptionRules,
+  required,
+} from "@quorate/runtime/options";
 import { type Transport, TransportError } from "@quorate/transport";
-import { decode, encode } from "./codec.ts";
-import { contextOf, merged, NOTHING, type Sibling, type Versions } from "./core/versions.ts";
-import { type GetAnswer, protocolOf, type Request, type WriteAnswer } from "./protocol.ts";
+import { isReadQuorum, majorityOf } from "./core/recovery.ts";
+import { type Context, contextOf, find, merge, NO_VERSIONS } from "./core/versions.ts";
+import { CONTEXT } from "./encoded-changes.ts";
+import {
+  CLOCK,
+  LeaderlessError,
+  TRANSPORT,
+  UnavailableError,
+  validate,
+} from "./leaderless-error.ts";
+import type { WriteRequest } from "./protocol.ts";
+import { NODES, RemoteNodes } from "./remote-nodes.ts";
 
+/** Options for `createLeaderlessClient`. */
 export interface LeaderlessClientOptions {
-  /** The names of all nodes; the first ones are asked first. A function where nodes come and go. */
+  /**
+   * Names of all nodes. Writes go to the first one that is reachable. Pass a function if the
+   * membership changes.
+   */
   readonly nodes: readonly string[] | (() => readonly string[]);
-  /** As of the nodes. @default "store" */
+  /**
+   * Name of the store, as given to its nodes.
+   *
+   * @default "store"
+   */
   readonly name?: string;
-  /** How many nodes a read hears, and a write is on, unless a call says otherwise. @default a majority */
+  /**
+   * Default for `CallOptions.copies`.
+   *
+   * @default a majority
+   */
   readonly copies?: number;
-  /** Milliseconds that a call may take. @default 2_000 */
+  /**
+   * Time that a call waits for its `copies`, in ms. A write waits twice as long for a node that
+   * does not respond.
+   *
+   * @default 2_000
+   */
   readonly timeoutMs?: number;
-  /** Makes one value of several that were written without knowing of each other. @default all are given */
+  /**
+   * Merges concurrent values into one. The result must not depend on their order.
+   *
+   * @default `get` returns all values
+   */
   readonly resolve?: (values: readonly Uint8Array[]) => Uint8Array;
 }
 
+/** Options for one read or write. */
 export interface CallOptions {
-  /** How many nodes: with few it is quick and nearly always possible, with many few are missed. */
+  /**
+   * Number of nodes that must respond to a read, or persist a write. Fewer are faster and more
+   * available; more miss fewer writes.
+   */
   readonly copies?: number;
 }
 
-/** What a key holds. */
+/** The result of a read. */
 export interface Found {
-  /** Usually one; none when it is not there; several when some wrote without knowing of each other. */
+  /** No value if the key does not exist, and several (siblings) after concurrent writes. */
   readonly values: readonly Uint8Array[];
-  /** For the write that replaces them. */
+  /** Pass this to `put` or `delete` of the same key to replace these values. */
   readonly context: string;
 }
 
 /**
- * How a write ended.
+ * The outcome of a write.
  *
- * - `written`: it is on the disks of as many nodes as were asked for.
- * - `unknown`: on some, or none; those will tell the others, if they have it.
- * - `rejected`: on none, and it will not be.
+ * - `written`: the write is on the disks of the requested number of nodes.
+ * - `unknown`: fewer nodes confirmed it, perhaps none. A node that has it passes it to the others.
+ * - `rejected`: no node has the write, and none will.
  */
 export type Written =
   | { readonly kind: "written" | "unknown"; readonly copies: number }
   | { readonly kind: "rejected"; readonly reason: "full" | "too-large" | "unavailable" };
 
-/** No node, or too few, answered a read in time. */
-export class UnavailableError extends QuorateError<"unavailable"> {
-  static {
-    brandError(this, "UnavailableError");
-  }
-
-  override readonly name = "UnavailableError";
-
-  constructor(message = "", options?: ErrorOptions) {
-    super("unavailable", message, options);
-  }
+interface Dependencies {
+  readonly transport: Transport;
+  readonly clock?: Clock;
 }
 
-/** Surely, no node has got the request. */
-const NOT_SENT: readonly string[] = ["unreachable", "refused", "no-handler", "overloaded"];
+interface WriteOptions extends CallOptions {
+  readonly context?: string;
+}
 
+/** A response and the node that sent it. */
+type From<Response> = Response & { readonly node: string };
+
+/** With these transport errors, the node definitely did not receive the request. */
+const NOT_SENT = new Set([
+  "unreachable",
+  "refused",
+  "no-handler",
+  "overloaded",
+  "unknown-peer",
+  "not-started",
+]);
+/** Pause before a read is repeated because some of the responding nodes are recovering. */
+const RECOVERY_POLL_MS = 50;
+
+const COPIES = critical(is.number({ min: 0 }), ["quorum", "replicas"]);
+const OPTION_RULES: OptionRules<LeaderlessClientOptions> = {
+  nodes: required(critical(NODES, ["peers"])),
+  name: critical(is.string, ["store"]),
+  copies: COPIES,
+  timeoutMs: is.positiveNumber,
+  resolve: is.function,
+};
+// Callers pass a node's dependencies to a client, and the result of a read as write options.
+const DEPENDENCY_RULES: OptionRules<Dependencies & { random?: unknown; fileSystem?: unknown }> = {
+  transport: required(TRANSPORT),
+  clock: CLOCK,
+  random: is.anything,
+  fileSystem: is.anything,
+};
+const CALL_RULES: OptionRules<WriteOptions & { values?: unknown }> = {
+  copies: COPIES,
+  context: critical(is.string, ["ctx"]),
+  values: is.anything,
+};
+const VALUE = is.either(is.string, is.bytes);
+
+/**
+ * Creates a client. It holds no resources, so it needs no `stop`.
+ *
+ * @throws {LeaderlessError} `invalid-option`.
+ */
 export function createLeaderlessClient(
   options: LeaderlessClientOptions,
   dependencies: { readonly transport: Transport; readonly clock?: Clock },
@@ -65,123 +141,188 @@ export function createLeaderlessClient(
   return new LeaderlessClient(options, dependencies);
 }
 
+/** Reads and writes keys. Every method rejects with a `LeaderlessError` on an invalid argument. */
 export class LeaderlessClient {
+  /** @internal */
+  readonly remote: RemoteNodes;
   readonly #options: LeaderlessClientOptions & { readonly timeoutMs: number };
-  readonly #transport: Transport;
   readonly #clock: Clock;
-  /** Who did not answer when it was asked last: writes go to the others first. */
-  readonly #silent = new Set<string>();
+  /** Nodes whose last request failed. Writes try them last. */
+  readonly #unresponsive = new Set<string>();
 
   constructor(
     options: LeaderlessClientOptions,
-    { transport, clock = systemClock }: { readonly transport: Transport; readonly clock?: Clock },
+    dependencies: { readonly transport: Transport; readonly clock?: Clock },
   ) {
-    this.#options = { timeoutMs: 2_000, ...options };
-    this.#transport = transport;
-    this.#clock = clock;
+    const owner = "createLeaderlessClient";
+    this.#options = { timeoutMs: 2_000, ...validate.options(owner, options, OPTION_RULES) };
+    const { transport, clock } = validate.options<Dependencies>(
+      owner,
+      dependencies,
+      DEPENDENCY_RULES,
+    );
+    this.#clock = clock ?? systemClock;
+    this.remote = new RemoteNodes(this.#options, transport, { timeoutMs: this.#options.timeoutMs });
   }
 
   /**
-   * What the nodes that answer have together. Those that lack some of it are told.
+   * Reads a key from `copies` nodes, merges their values, and repairs the nodes that were behind.
    *
-   * @throws {UnavailableError}
+   * @throws {UnavailableError} Too few nodes responded in time.
    */
-  async get(key: string, { copies = this.#copies }: CallOptions = {}): Promise<Found> {
-    const { timeoutMs } = this.#options;
-    const answers: (readonly [node: string, versions: Versions])[] = [];
-    let enough = (): void => {};
-    const heard = new Promise<void>((resolve) => (enough = resolve));
-    const asked = this.#nodes.map(async (node) => {
-      const found = await this.#ask<GetAnswer>(node, { kind: "get", key }).catch(() => undefined);
-      if (found) answers.push([node, found]);
-      if (answers.length >= copies) enough();
-    });
-    await pause(this.#clock, timeoutMs, [], Promise.race([heard, Promise.all(asked)]));
-    if (answers.length < copies) {
-      throw new UnavailableError(`${answers.length} of ${copies} nodes answered in time`);
+  async get(key: string, options?: CallOptions): Promise<Found> {
+    key = checkedKey(key);
+    const { copies = this.#defaultCopies } = validate.options("get", options, CALL_RULES);
+    const responses = await this.readQuorum(copies, (node) => this.remote.get(node, key));
+    const versions = responses.reduce(merge, NO_VERSIONS);
+    const { siblings } = versions;
+    for (const response of responses) {
+      const dots = siblings.map(({ dot }) => dot).filter((dot) => !find(response, dot));
+      if (dots.length === 0 && response.siblings.length === siblings.length) continue;
+      this.remote.replicate(response.node, [{ key, dots, versions }]).catch(() => {});
     }
-    const all = answers.reduce((sum, [, each]) => merged(sum, each), NOTHING);
-    for (const [node, { siblings }] of answers) {
-      if (isSame(siblings, all.siblings)) continue;
-      const changes = [{ key, dots: [], versions: all }];
-      this.#ask(node, { kind: "take", changes }).catch(() => {});
-    }
-    const context = JSON.stringify(contextOf(all.siblings));
-    const values = all.siblings.map(({ value }) => value);
+    const context = JSON.stringify(contextOf(siblings));
+    const values = siblings.map(({ value }) => value);
     const { resolve } = this.#options;
     return { values: resolve && values.length > 1 ? [resolve(values)] : values, context };
   }
 
   /**
-   * Writes a value, in place of those whose `context` is given. Without one, what is there stays beside it.
+   * Writes a value.
    *
-   * @param options.context of `get`
+   * @param options.context The context of a `get` of this key. The write replaces the values that
+   * the read returned. Without a context, the value is added as a sibling.
    */
-  put(
+  async put(
     key: string,
     value: Uint8Array | string,
-    options: CallOptions & { readonly context?: string } = {},
+    options?: CallOptions & { readonly context?: string },
   ): Promise<Written> {
-    return this.#write(key, typeof value === "string" ? Buffer.from(value) : value, options);
+    validate.argument("value", value, VALUE);
+    const bytes =
+      typeof value === "string"
+        ? Buffer.from(value)
+        : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+    return this.#write(key, bytes, validate.options("put", options, CALL_RULES));
   }
 
-  /** Deletes the values whose `context` is given; what somebody writes meanwhile stays. */
-  delete(key: string, options: CallOptions & { readonly context: string }): Promise<Written> {
-    return this.#write(key, undefined, options);
+  /** Deletes the values that the read with this `context` returned. Concurrent writes survive. */
+  async delete(key: string, options: CallOptions & { readonly context: string }): Promise<Written> {
+    const checked = validate.options<WriteOptions>("delete", options, CALL_RULES);
+    validate.argument("context", checked.context, { ...is.string, expected: "that of a get" });
+    return this.#write(key, undefined, checked);
   }
 
-  get #nodes(): readonly string[] {
-    const { nodes } = this.#options;
-    return typeof nodes === "function" ? nodes() : nodes;
+  /**
+   * Sends a request to all nodes, and resolves when the responses form a read quorum.
+   *
+   * @internal
+   */
+  async readQuorum<Response extends { readonly recovering: boolean }>(
+    copies: number,
+    request: (node: string) => Promise<Response>,
+  ): Promise<readonly From<Response>[]> {
+    const deadline = this.#clock.now() + this.#options.timeoutMs;
+    for (;;) {
+      const nodes = this.remote.names;
+      const { responses, failure } = await this.#collect(nodes, copies, deadline, request);
+      if (isReadQuorum(responses, copies, nodes.length)) return responses;
+      if (responses.length < copies) {
+        const count = `${responses.length} of the required ${copies} nodes responded in time`;
+        throw new UnavailableError(failure ? `${count}; ${failure}` : count);
+      }
+      // A read from a minority prefers availability, so it accepts recovering nodes in the end.
+      if (copies < majorityOf(nodes.length)) return responses;
+      if (this.#clock.now() + RECOVERY_POLL_MS >= deadline) {
+        const names = responses.flatMap(({ node, recovering }) => (recovering ? [node] : []));
+        throw new UnavailableError(
+          `${responses.length - names.length} of the required ${copies} nodes can serve the read; ` +
+            `${names.join(", ")} started with an empty disk and must first reach the other nodes`,
+        );
+      }
+      await pause(this.#clock, RECOVERY_POLL_MS);
+    }
   }
 
-  get #copies(): number {
-    return this.#options.copies ?? Math.floor(this.#nodes.length / 2) + 1;
+  async #collect<Response extends { readonly recovering: boolean }>(
+    nodes: readonly string[],
+    copies: number,
+    deadline: number,
+    request: (node: string) => Promise<Response>,
+  ): Promise<{ readonly responses: From<Response>[]; readonly failure: string | undefined }> {
+    const responses: From<Response>[] = [];
+    let failure: string | undefined;
+    let onQuorum = (): void => {};
+    const quorum = new Promise<void>((resolve) => (onQuorum = resolve));
+    const requests = nodes.map(async (node) => {
+      try {
+        responses.push({ ...(await request(node)), node });
+        this.#unresponsive.delete(node);
+        if (isReadQuorum(responses, copies, nodes.length)) onQuorum();
+      } catch (error) {
+        this.#unresponsive.add(node);
+        failure = `${node} failed: ${messageOf(error)}`;
+      }
+    });
+    const finished = Promise.race([quorum, Promise.all(requests)]);
+    await pause(this.#clock, deadline - this.#clock.now(), [], finished);
+    return { responses: [...responses], failure };
+  }
+
+  get #defaultCopies(): number {
+    return this.#options.copies ?? majorityOf(this.remote.names.length);
   }
 
   async #write(
     key: string,
     value: Uint8Array | undefined,
-    { context = "{}", copies = this.#copies }: CallOptions & { readonly context?: string },
+    { context = "{}", copies = this.#defaultCopies }: WriteOptions,
   ): Promise<Written> {
-    const { timeoutMs } = this.#options;
-    const request: Request = {
-      ...{ kind: "write", key, context: JSON.parse(context), copies, timeoutMs },
-      ...(value && { value }),
+    const request: WriteRequest = {
+      kind: "write",
+      key: checkedKey(key),
+      value,
+      context: checkedContext(context),
+      copies,
+      timeoutMs: this.#options.timeoutMs,
     };
-    const isSilent = (node: string): number => Number(this.#silent.has(node));
-    for (const node of this.#nodes.toSorted((a, b) => isSilent(a) - isSilent(b))) {
+    if (value && value.length > this.remote.maxMessageBytes) {
+      return { kind: "rejected", reason: "too-large" };
+    }
+    const rank = (node: string): number => Number(this.#unresponsive.has(node));
+    for (const node of this.remote.names.toSorted((a, b) => rank(a) - rank(b))) {
       try {
-        const answer = await this.#ask<WriteAnswer>(node, request, 2 * timeoutMs);
-        if (answer.kind === "full") return { kind: "rejected", reason: "full" };
-        return { kind: answer.copies >= copies ? "written" : "unknown", copies: answer.copies };
+        const response = await this.remote.write(node, request);
+        this.#unresponsive.delete(node);
+        if (response.kind === "full") {
+          return { kind: "rejected", reason: response.isTooLarge ? "too-large" : "full" };
+        }
+        const isWritten = response.copies >= Math.max(1, copies);
+        return { kind: isWritten ? "written" : "unknown", copies: response.copies };
       } catch (error) {
-        const code = error instanceof TransportError ? error.code : undefined;
+        const code = error instanceof TransportError ? error.code : "";
         if (code === "too-large") return { kind: "rejected", reason: code };
-        if (!NOT_SENT.some((each) => each === code)) return { kind: "unknown", copies: 0 };
+        this.#unresponsive.add(node);
+        if (!NOT_SENT.has(code)) return { kind: "unknown", copies: 0 };
       }
     }
     return { kind: "rejected", reason: "unavailable" };
   }
-
-  async #ask<Answer>(
-    node: string,
-    request: Request,
-    timeoutMs: number = this.#options.timeoutMs,
-  ): Promise<Answer> {
-    const protocol = protocolOf(this.#options.name);
-    try {
-      const answer = await this.#transport.request(node, protocol, encode(request), { timeoutMs });
-      this.#silent.delete(node);
-      return decode(answer) as Answer;
-    } catch (error) {
-      this.#silent.add(node);
-      throw error;
-    }
-  }
 }
 
-function isSame(one: readonly Sibling[], other: readonly Sibling[]): boolean {
-  const text = (siblings: readonly Sibling[]) => siblings.map(({ dot }) => dot.join()).toSorted();
-  return text(one).join(" ") === text(other).join(" ");
+/** JavaScript programs use numeric IDs as keys, so a number stands for its decimal string. */
+function checkedKey(key: unknown): string {
+  if (!Number.isFinite(key)) validate.argument("key", key, is.string);
+  return String(key);
+}
+
+function checkedContext(text: string): Context {
+  try {
+    const context: unknown = JSON.parse(text);
+    if (CONTEXT.accepts(context)) return context as Context;
+  } catch {
+    // Reported below.
+  }
+  const message = `context must be the context that get returned, not ${describeValue(text)}`;
+  throw new LeaderlessError("invalid-option", message);
 }

@@ -1,100 +1,149 @@
-import { timeOrderedId } from "@quorate/runtime";
+import { systemClock, timeOrderedId } from "@quorate/runtime";
+import {
+  describeValue,
+  is,
+  isProgrammingError,
+  type OptionRules,
+  type Rule,
+} from "@quorate/runtime/options";
+import { mergeSets, type StoredSet, updateSet } from "./core/stored-set.ts";
 import type { LeaderlessClient, Written } from "./leaderless-client.ts";
+import { LeaderlessError, UnavailableError, validate } from "./leaderless-error.ts";
 
-/** What a set holds, by ids that are given once, in the order in which it was added. */
+/** The elements of a set by their unique IDs, in the order in which they were added. */
 export type Elements<T> = ReadonlyMap<string, T>;
 
+/** The elements to add to a set and to remove from it. */
 export interface SetChange<T> {
   readonly add?: readonly T[];
-  /** The ids of elements. */
+  /** IDs of the elements to remove. */
   readonly remove?: readonly string[];
 }
 
-/** How changing a set ended, and what it then holds. */
+/** The result of `LeaderlessSets.update`. */
 export interface UpdatedSet<T> {
-  /** With `copies` above 0 the change is on so many disks, and comes to all nodes. */
+  /** If `copies` is above 0, the change is on that many disks and will reach all nodes. */
   readonly written: Written;
+  /** The elements with the change applied, whatever the outcome of the write. */
   readonly elements: Elements<T>;
 }
 
-/** As it is stored, as JSON. */
-interface StoredSet<T> {
-  readonly elements: readonly (readonly [id: string, element: T])[];
-  /** The newest ids of those that are gone: whoever has not heard of it may still have them. */
-  readonly removed: readonly string[];
-}
+/** Attempts of an update that no node confirms. The client sends each to a different node. */
+const MAX_ATTEMPTS = 3;
 
-const MAX_REMOVED = 100;
-/** Each at another node, if one did not answer. */
-const ATTEMPTS = 3;
+const CLIENT = is.object("a LeaderlessClient", ["get", "put"]);
+const IDS = is.arrayOf({ ...is.string, expected: "the ID of an element" });
+const ITERABLE: Rule = {
+  expected: "an array",
+  accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
+};
+const CHANGE_RULES: OptionRules<SetChange<unknown>> = {
+  add: is.arrayOf(is.anything),
+  remove: ITERABLE,
+};
 
 /**
- * Sets under the keys of a store, which several may change at once, also in parts of a network that is cut: what one
- * adds is never lost to another, and what is removed are the elements that were seen, and no others.
+ * Stores a set of JSON elements under each key. Clients may update a set concurrently, also during
+ * a partition: no addition is lost, and a removal affects only the elements that its client read.
  *
- * Source: M. Shapiro et al., "A comprehensive study of convergent and commutative replicated data types", INRIA
- * RR-7506, 2011, section 3.3.5 (observed-remove set).
+ * Source: M. Shapiro et al., "A comprehensive study of convergent and commutative replicated data
+ * types", INRIA RR-7506, 2011, section 3.3.5 (observed-remove set).
  */
 export class LeaderlessSets<T> {
   readonly #client: Pick<LeaderlessClient, "get" | "put">;
 
-  /** @param client without `resolve`; what it writes elsewhere has other keys. `T` is JSON. */
+  /** @param client A client without `resolve`. Do not write other values to the keys of sets. */
   constructor(client: Pick<LeaderlessClient, "get" | "put">) {
+    validate.argument("client", client, CLIENT);
     this.#client = client;
   }
 
-  /** Asks fewer nodes than the client wants when not so many answer. @throws {UnavailableError} none does. */
+  /**
+   * Reads a set. Falls back to one node if fewer than the client's `copies` respond.
+   *
+   * @throws {UnavailableError} No node responded.
+   * @throws {LeaderlessError} `invalid-data` if the key holds a value that is not a set.
+   */
   async get(key: string): Promise<Elements<T>> {
-    return new Map((await this.#read(key)).elements);
+    return new Map((await this.#read(key)).set.elements);
   }
 
   /**
-   * Changes a set.
+   * Reads a set, calls `change` with its elements, and writes the result.
    *
-   * @param change is asked again when nobody knows what became of the last attempt; without `add` and `remove` nothing
-   *   is written
-   * @throws {UnavailableError} no node answers: nothing was written.
+   * @param change Called again if no node confirmed the previous attempt. Nothing is written if it
+   * adds and removes nothing.
+   * @throws Same as `get`. After an `UnavailableError`, nothing was written.
    */
   async update(
     key: string,
     change: (elements: Elements<T>) => SetChange<T>,
   ): Promise<UpdatedSet<T>> {
+    validate.argument("change", change, is.function);
     const ids: string[] = [];
-    for (let attempt = 1; ; attempt++) {
-      const { elements, removed, context } = await this.#read(key);
-      // An earlier attempt may have added some.
-      const before = new Map(elements.filter(([id]) => !ids.includes(id)));
-      const { add = [], remove = [] } = change(before);
-      for (let at = ids.length; at < add.length; at++) ids.push(timeOrderedId());
-      const gone = [...remove, ...ids.slice(add.length)];
-      if (add.length + gone.length === 0) {
-        return { written: { kind: "written", copies: 0 }, elements: before };
+    let result = await this.#attempt(key, change, ids);
+    for (let attempt = 1; attempt < MAX_ATTEMPTS && isUnconfirmed(result.written); attempt++) {
+      // The earlier attempt may have been applied, so a failed retry leaves the outcome unknown.
+      try {
+        const retried = await this.#attempt(key, change, ids);
+        if (retried.written.kind === "rejected") break;
+        result = retried;
+      } catch (error) {
+        if (error instanceof UnavailableError) break;
+        throw error;
       }
-      const own: StoredSet<T> = {
-        elements: [...before, ...add.map((element, at) => [ids[at]!, element] as const)],
-        removed: [...removed, ...gone],
-      };
-      const next = merged([own]);
-      const written = await this.#client.put(key, JSON.stringify(next), { context });
-      const isOver = written.kind !== "unknown" || written.copies > 0 || attempt === ATTEMPTS;
-      if (isOver) return { written, elements: new Map(next.elements) };
     }
+    return result;
   }
 
-  async #read(key: string): Promise<StoredSet<T> & { readonly context: string }> {
-    const found = await this.#client.get(key).catch(() => this.#client.get(key, { copies: 1 }));
-    const stored = found.values.map((value) => JSON.parse(Buffer.from(value).toString()));
-    return { ...merged(stored as StoredSet<T>[]), context: found.context };
+  /** @param ids IDs of the added elements. All attempts share them, so nothing is added twice. */
+  async #attempt(
+    key: string,
+    change: (elements: Elements<T>) => SetChange<T>,
+    ids: string[],
+  ): Promise<UpdatedSet<T>> {
+    const { set, context } = await this.#read(key);
+    const ownIds = new Set(ids);
+    const before = new Map(set.elements.filter(([id]) => !ownIds.has(id)));
+    const requested = change(before);
+    validate.argument("the result of change", requested, is.options(CHANGE_RULES));
+    const { add = [], remove = [] } = requested;
+    // Removing an ID that was looked up and not found has no effect.
+    const removed = [...remove, ...ids.slice(add.length)].filter((id) => id !== undefined);
+    validate.argument("remove", removed, IDS);
+    if (add.length + removed.length === 0) {
+      return { written: { kind: "written", copies: 0 }, elements: before };
+    }
+    const added = add.map((element, at) => [(ids[at] ??= timeOrderedId()), element] as const);
+    const next = updateSet(set, added, removed, systemClock.wallTime());
+    const written = await this.#client.put(key, JSON.stringify(next), { context });
+    return { written, elements: new Map(next.elements) };
+  }
+
+  async #read(key: string): Promise<{ readonly set: StoredSet<T>; readonly context: string }> {
+    const { values, context } = await this.#client.get(key).catch((error: unknown) => {
+      if (error instanceof LeaderlessError || isProgrammingError(error)) throw error;
+      return this.#client.get(key, { copies: 1 });
+    });
+    return { set: mergeSets(values.map((value) => parseSet<T>(key, value))), context };
   }
 }
 
-/** In any order, and however often, it comes to the same. */
-function merged<T>(sets: readonly StoredSet<T>[]): StoredSet<T> {
-  const removed = new Set(sets.flatMap((each) => each.removed));
-  const elements = new Map(sets.flatMap((each) => each.elements));
-  for (const id of removed) elements.delete(id);
-  return {
-    elements: [...elements].toSorted(([a], [b]) => (a < b ? -1 : 1)),
-    removed: [...removed].toSorted().slice(-MAX_REMOVED),
-  };
+function isUnconfirmed(written: Written): boolean {
+  return written.kind === "unknown" && written.copies === 0;
+}
+
+function parseSet<T>(key: string, value: Uint8Array): StoredSet<T> {
+  try {
+    const set = JSON.parse(Buffer.from(value).toString()) as StoredSet<T>;
+    const isValid =
+      set.elements.every((entry) => Array.isArray(entry) && typeof entry[0] === "string") &&
+      Array.isArray(set.removed) &&
+      (set.removedAt ?? []).every(Number.isFinite);
+    if (isValid) return set;
+  } catch {
+    // Reported below.
+  }
+  const message = `the key ${describeValue(key)} holds a value that is not a set`;
+  throw new LeaderlessError("invalid-data", message);
 }

@@ -1,46 +1,199 @@
-import type { Change } from "./core/replica.ts";
+/**
+ * The requests that a node handles, and their responses. Fields marked "version 2" are absent in
+ * messages from earlier versions, which ignore them.
+ */
+import { describeValue, is } from "@quorate/runtime/options";
+import type { Page } from "./core/page.ts";
 import type { SeenState } from "./core/seen.ts";
-import type { Context, Sibling } from "./core/versions.ts";
+import type { Change, Context, Dot, Versions } from "./core/versions.ts";
+import {
+  parseBytes,
+  parseNumber,
+  parseString,
+  parseChanges,
+  parseContext,
+  parseDot,
+  parseObject,
+  parseSeen,
+  parseSiblings,
+} from "./encoded-changes.ts";
+import { LeaderlessError, validateData } from "./leaderless-error.ts";
 
 export function protocolOf(store = "store"): string {
   return `quorate/leaderless/${store}`;
 }
 
-/** What a node is asked, by clients and other nodes. */
-export type Request =
-  | { readonly kind: "get"; readonly key: string }
-  | {
-      readonly kind: "write";
-      readonly key: string;
-      /** Absent: the key is deleted. */
-      readonly value?: Uint8Array;
-      readonly context: Context;
-      /** On how many nodes it is to be before the answer. */
-      readonly copies: number;
-      readonly timeoutMs: number;
-    }
-  | { readonly kind: "take"; readonly changes: readonly Change[] }
-  /** Of another node: what does it lack? With `deflate` it can read an answer that is deflated. */
-  | { readonly kind: "missing"; readonly seen: SeenState; readonly deflate?: true }
-  | { readonly kind: "copy"; readonly after: string; readonly deflate?: true };
+/** The encodings that a requester accepts in the response. */
+export interface Accepts {
+  readonly deflate?: boolean;
+  /** Version 2: the requester's message limit. It also accepts omitted contexts and values. */
+  readonly maxBytes?: number | undefined;
+}
 
-export interface GetAnswer {
-  readonly siblings: readonly Sibling[];
+export interface WriteRequest {
+  readonly kind: "write";
+  readonly key: string;
+  /** Undefined for a deletion. */
+  readonly value: Uint8Array | undefined;
   readonly context: Context;
+  /** Number of disks to wait for. */
+  readonly copies: number;
+  readonly timeoutMs: number;
 }
 
-export type WriteAnswer =
+/** Requests a page of all keys. `after` is empty on the first page. */
+export interface CopyRequest extends Accepts {
+  readonly kind: "copy";
+  readonly after: string;
+  /** Version 2: continues after `after` even if that is the empty key. */
+  readonly resume?: boolean;
+}
+
+export type Request =
+  | ({ readonly kind: "get"; readonly key: string } & Accepts)
+  | WriteRequest
+  /** Replicates changes. The node responds when they are on its disk. */
+  | { readonly kind: "take"; readonly changes: readonly Change[] }
+  /** Requests the changes that `seen` does not include. */
+  | ({ readonly kind: "missing"; readonly seen: SeenState } & Accepts)
+  | CopyRequest
+  /** Version 2: requests a value that a response omitted. */
+  | { readonly kind: "value"; readonly key: string; readonly dot: Dot }
+  /** Version 2. A recovering node passes its own incarnation. */
+  | { readonly kind: "status"; readonly recoveringAs?: string | undefined };
+
+export interface GetResponse extends Versions {
+  /** Version 2. */
+  readonly recovering: boolean;
+}
+
+export type WriteResponse =
   | { readonly kind: "written"; readonly copies: number }
-  /** Nothing was written. */
-  | { readonly kind: "full" };
+  /** Nothing was written. `isTooLarge` (version 2): the value alone exceeds the limit for a key. */
+  | { readonly kind: "full"; readonly isTooLarge?: boolean };
 
-export interface MissingAnswer {
-  /** Of the node that answers. */
+export interface MissingResponse {
+  /** The writes that the responding node has seen. */
   readonly seen: SeenState;
-  /** Absent: the other one needs a copy of all. */
-  readonly changes?: readonly Change[];
+  /** Undefined if the requester needs a full copy. */
+  readonly changes: readonly Change[] | undefined;
+  /** Version 2, like the remaining fields. */
+  readonly isLast: boolean;
+  readonly incarnation: string | undefined;
+  readonly recovering: boolean;
 }
 
-export interface CopyAnswer {
-  readonly changes: readonly Change[];
+export interface CopyResponse extends Page {
+  /** Version 2, like `isLast` and `clock`. */
+  readonly incarnation: string | undefined;
+  /** The source's clock when it read the page. */
+  readonly clock: Context;
+}
+
+export interface StatusResponse {
+  readonly incarnation: string;
+  readonly recovering: boolean;
+  /** Whether the requester was part of the empty majority that created the store. */
+  readonly isInitialMember: boolean;
+  readonly seen: SeenState;
+  /** Number of keys. */
+  readonly size: number;
+}
+
+const WRITTEN = is.oneOf("written");
+
+/** @throws {LeaderlessError} `invalid-data`, like the other parsers. */
+export function parseRequest(message: unknown): Request {
+  const fields = parseObject("a request", message);
+  const { kind, deflate, maxBytes, value } = fields;
+  const accepts: Accepts = {
+    deflate: deflate === true,
+    maxBytes: maxBytes === undefined ? undefined : parseNumber("maxBytes", maxBytes),
+  };
+  switch (kind) {
+    case "get":
+      return { kind, key: parseKey(fields["key"]), ...accepts };
+    case "write":
+      return {
+        kind,
+        key: parseKey(fields["key"]),
+        value: value === undefined ? undefined : parseBytes("value", value),
+        context: parseContext(fields["context"]),
+        copies: parseNumber("copies", fields["copies"]),
+        timeoutMs: parseNumber("timeoutMs", fields["timeoutMs"]),
+      };
+    case "take":
+      return { kind, changes: parseChanges(fields["changes"]) };
+    case "missing":
+      return { kind, seen: parseSeen(fields["seen"]), ...accepts };
+    case "copy":
+      return {
+        kind,
+        after: parseKey(fields["after"]),
+        resume: fields["resume"] === true,
+        ...accepts,
+      };
+    case "value":
+      return { kind, key: parseKey(fields["key"]), dot: parseDot(fields["dot"]) };
+    case "status":
+      return { kind, recoveringAs: parseIncarnation(fields["recoveringAs"]) };
+    default:
+      throw new LeaderlessError("invalid-data", `unknown request kind ${describeValue(kind)}`);
+  }
+}
+
+export function parseGetResponse(message: unknown): GetResponse {
+  const { siblings, context, recovering } = parseObject("a response", message);
+  return {
+    siblings: parseSiblings(siblings, true),
+    context: parseContext(context),
+    recovering: recovering === true,
+  };
+}
+
+export function parseWriteResponse(message: unknown): WriteResponse {
+  const { kind, copies, isTooLarge } = parseObject("a response", message);
+  if (kind === "full") return { kind, isTooLarge: isTooLarge === true };
+  validateData.argument("kind", kind, WRITTEN);
+  return { kind: "written", copies: parseNumber("copies", copies) };
+}
+
+export function parseMissingResponse(message: unknown): MissingResponse {
+  const { seen, changes, isLast, incarnation, recovering } = parseObject("a response", message);
+  return {
+    seen: parseSeen(seen),
+    changes: changes === undefined ? undefined : parseChanges(changes, true),
+    isLast: isLast === true,
+    incarnation: parseIncarnation(incarnation),
+    recovering: recovering === true,
+  };
+}
+
+export function parseCopyResponse(message: unknown): CopyResponse {
+  const { changes, isLast, incarnation, clock = {} } = parseObject("a response", message);
+  return {
+    changes: parseChanges(changes, true),
+    isLast: isLast === true,
+    incarnation: parseIncarnation(incarnation),
+    clock: parseContext(clock),
+  };
+}
+
+export function parseStatusResponse(message: unknown): StatusResponse {
+  const fields = parseObject("a response", message);
+  return {
+    incarnation: parseString("incarnation", fields["incarnation"]),
+    recovering: fields["recovering"] === true,
+    isInitialMember: fields["isInitialMember"] === true,
+    seen: parseSeen(fields["seen"]),
+    size: parseNumber("size", fields["size"]),
+  };
+}
+
+function parseKey(key: unknown): string {
+  return typeof key === "number" ? String(key) : parseString("key", key);
+}
+
+function parseIncarnation(value: unknown): string | undefined {
+  return value === undefined ? undefined : parseString("incarnation", value);
 }

@@ -1,86 +1,241 @@
-import { type FileSystem, type Random, timeOrderedId } from "@quorate/runtime";
+import { type Clock, type FileSystem, type Random, timeOrderedId } from "@quorate/runtime";
 import { openWal, type Wal } from "@quorate/wal";
-import { decode, encode } from "./codec.ts";
-import { type Change, Replica, type ReplicaState } from "./core/replica.ts";
+import { encode } from "./codec.ts";
+import { fillPage, PAGE_BYTES } from "./core/page.ts";
+import type { RecentWrite } from "./core/recent-writes.ts";
+import { Replica } from "./core/replica.ts";
+import type { Change } from "./core/versions.ts";
+import { packChanges } from "./encoded-changes.ts";
+import { replay } from "./replay.ts";
 
-/** A log begins with a state and the keys that belong to it; what came since are changes. */
-type LogRecord =
-  | { readonly state: ReplicaState }
-  | { readonly keys: readonly Change[] }
-  | { readonly changes: readonly Change[] };
+const MIB = 2 ** 20;
+/** Estimated size of a value in the log, in addition to its own bytes. */
+const VALUE_OVERHEAD_BYTES = 120;
+/** Writers wait while this many bytes are queued for the disk. */
+const MAX_QUEUED_BYTES = 32 * MIB;
 
-/** Cleaned once it is larger than this, and than twice what it was then. */
-const LEAST_LOG_BYTES = 16_777_216;
-const CHANGES_A_RECORD = 100;
+/** Sizes in bytes. Only tests and the simulator change them. */
+export interface Sizes {
+  readonly pageBytes: number;
+  /** A smaller log is never compacted. */
+  readonly minCompactionBytes: number;
+  /** A larger record is split into fragments. */
+  readonly fragmentBytes: number;
+}
 
-/** A replica whose changes are on the disk. */
+export const DEFAULT_SIZES: Sizes = {
+  pageBytes: PAGE_BYTES,
+  minCompactionBytes: 16 * MIB,
+  fragmentBytes: 32 * MIB,
+};
+
+interface Dependencies {
+  readonly clock: Clock;
+  readonly fileSystem: FileSystem;
+  readonly random: Random;
+  readonly sizes: Sizes;
+}
+
+/**
+ * A replica and its log; `replay.ts` describes the records. Every change is appended in the same
+ * turn in which it is applied, so any prefix of the log is a state that the replica had.
+ */
 export class StoredReplica {
   readonly replica: Replica;
+  /** Called once, when a disk write fails. */
+  onFailure: (error: Error) => void = () => {};
   readonly #wal: Wal;
-  #logBytes = 0;
-  #cleanAtBytes = LEAST_LOG_BYTES;
-  #cleaning: Promise<void> | undefined;
+  readonly #sizes: Sizes;
+  #isRecovering: boolean;
+  #logBytes: number;
+  #queuedBytes = 0;
+  #lastAppend: Promise<unknown> = Promise.resolve();
+  /** Bytes written by the running compaction, or by the last one. */
+  #snapshotBytes = 0;
+  /** While a compaction writes pages: the size of the log when it started. */
+  #compactionStart: number | undefined;
+  #compacting: Promise<void> | undefined;
+  #isClosed = false;
 
-  private constructor(replica: Replica, wal: Wal) {
+  private constructor(
+    replica: Replica,
+    wal: Wal,
+    sizes: Sizes,
+    { logBytes, isRecovering }: { readonly logBytes: number; readonly isRecovering: boolean },
+  ) {
     this.replica = replica;
     this.#wal = wal;
+    this.#sizes = sizes;
+    this.#logBytes = logBytes;
+    this.#isRecovering = isRecovering;
   }
 
-  /** Under an actor of its own each time: what a disk has lost, or a backup never had, is so never written twice. */
+  /** Each start gets a random actor, so a lost or restored disk never causes a dot to be reused. */
   static async open(
     directory: string,
-    dependencies: { readonly fileSystem: FileSystem; readonly random: Random },
+    { clock, fileSystem, random, sizes }: Dependencies,
   ): Promise<StoredReplica> {
-    const wal = await openWal({ directory }, dependencies);
-    const actor = timeOrderedId().slice(-12);
-    let replica = new Replica(actor);
-    // Another state, further on, is of a cleaning that a crash has cut short: what it was made of is still there.
-    let isOfState = false;
-    for await (const { index, record } of wal.read(wal.firstIndex)) {
-      const found = decode(Uint8Array.from(record)) as LogRecord;
-      if ("state" in found) {
-        isOfState = index === wal.firstIndex;
-        if (isOfState) replica = new Replica(actor, found.state);
-      } else if ("keys" in found) {
-        for (const key of isOfState ? found.keys : []) replica.restore(key);
-      } else {
-        for (const change of found.changes) replica.take(change);
-      }
+    // The replica changes before the append, so the log must not reject one. See `whenWritable`.
+    const options = { directory, maxQueuedBytes: Number.MAX_SAFE_INTEGER };
+    const wal = await openWal(options, { fileSystem, random });
+    try {
+      const replica = new Replica(timeOrderedId().slice(-12));
+      const replayed = await replay(wal, replica, directory, clock);
+      const stored = new StoredReplica(replica, wal, sizes, replayed);
+      if (replayed.logBytes === 0) await stored.saveClock();
+      return stored;
+    } catch (error) {
+      await wal.close().catch(() => {});
+      throw error;
     }
-    const stored = new StoredReplica(replica, wal);
-    await stored.clean();
-    return stored;
   }
 
-  /** Resolves when these changes, which the replica has, are on the disk. */
-  async keep(changes: readonly Change[]): Promise<void> {
-    const record = encode({ changes } satisfies LogRecord);
-    this.#logBytes += record.length;
-    await this.#wal.append([record]);
-    if (this.#logBytes < this.#cleanAtBytes) return;
-    this.#cleaning ??= this.clean().finally(() => (this.#cleaning = undefined));
+  /** Whether the node started with an empty disk and has not caught up yet. */
+  get isRecovering(): boolean {
+    return this.#isRecovering;
   }
 
+  /** Resolves when the running compaction, if any, has finished. */
+  get compaction(): Promise<void> {
+    return this.#compacting ?? Promise.resolve();
+  }
+
+  /** Calls `write` when the disk has capacity. Writers may not outrun a compaction either. */
+  async whenWritable<T>(write: () => Promise<T>): Promise<T> {
+    while (this.#queuedBytes > MAX_QUEUED_BYTES || this.#isOutrunningCompaction) {
+      await this.#lastAppend;
+    }
+    return write();
+  }
+
+  /** Merges changes, each for a different key. Resolves when the result is on disk. */
+  apply(changes: readonly Change[]): Promise<void> {
+    this.replica.apply(changes);
+    return this.save(changes.map(({ key, dots }) => this.replica.toLogged(key, dots)));
+  }
+
+  /** Persists results of `Replica.toLogged`. */
+  async save(entries: readonly Change[]): Promise<void> {
+    if (entries.length === 0) return;
+    const written = this.#append(encode({ entries: packChanges(entries) }));
+    this.#compactIfDue();
+    await written;
+  }
+
+  async saveClock(): Promise<void> {
+    await this.#append(this.#clockRecord());
+  }
+
+  finishRecovery(): Promise<void> {
+    this.#isRecovering = false;
+    return this.saveClock();
+  }
+
+  /** Resolves when everything that the replica holds now is on disk. */
+  async flush(): Promise<void> {
+    await this.#lastAppend;
+  }
+
+  /** Finishes pending writes. A running compaction is abandoned, which loses nothing. */
   async close(): Promise<void> {
-    await this.#cleaning?.catch(() => {});
+    this.#isClosed = true;
+    await this.#compacting;
     await this.#wal.close();
   }
 
-  /** Writes down all as it is, and drops what was before. */
-  async clean(): Promise<void> {
-    const records = [encode({ state: this.replica.state } satisfies LogRecord)];
-    let part: Change[] = [];
-    for (const change of this.replica.changes()) {
-      part.push(change);
-      if (part.length < CHANGES_A_RECORD) continue;
-      records.push(encode({ keys: part } satisfies LogRecord));
-      part = [];
-    }
-    records.push(encode({ keys: part } satisfies LogRecord));
-    const first = this.#wal.lastIndex + 1;
-    this.#logBytes = records.reduce((sum, { length }) => sum + length, 0);
-    this.#cleanAtBytes = Math.max(LEAST_LOG_BYTES, 2 * this.#logBytes);
-    await this.#wal.append(records);
-    await this.#wal.dropBefore(first);
+  get #isOutrunningCompaction(): boolean {
+    if (this.#compactionStart === undefined) return false;
+    const growth = this.#logBytes - this.#compactionStart;
+    return growth > this.#sizes.minCompactionBytes + 2 * this.#snapshotBytes;
   }
+
+  #compactIfDue(): void {
+    const { bytes, valueCount } = this.replica;
+    const liveBytes = Math.max(bytes + VALUE_OVERHEAD_BYTES * valueCount, this.#snapshotBytes);
+    if (this.#logBytes < Math.max(this.#sizes.minCompactionBytes, 2 * liveBytes)) return;
+    this.#compacting ??= this.#compact()
+      .catch((error: Error) => this.#fail(error))
+      .finally(() => (this.#compacting = undefined));
+  }
+
+  /** Appends the whole state again, one page at a time while writes continue. */
+  async #compact(): Promise<void> {
+    const firstIndex = this.#wal.lastIndex + 1;
+    const obsoleteBytes = this.#logBytes;
+    let lastIndex = Infinity;
+    this.#compactionStart = obsoleteBytes;
+    this.#snapshotBytes = 0;
+    try {
+      for (const record of this.#snapshot()) {
+        if (this.#isClosed) return;
+        this.#snapshotBytes += record.length;
+        lastIndex = await this.#append(record);
+      }
+    } finally {
+      this.#compactionStart = undefined;
+    }
+    // Evidence for dropping the old records: the whole snapshot, to its last record, is durable.
+    if (this.#wal.durableIndex < lastIndex) {
+      throw new Error("invariant violated: the snapshot is not durable");
+    }
+    await this.#wal.dropBefore(firstIndex);
+    this.#logBytes -= obsoleteBytes;
+  }
+
+  /** Each record holds the state at the moment it is generated, so append it in the same turn. */
+  *#snapshot(): Generator<Uint8Array> {
+    const maxBytes = this.#sizes.pageBytes;
+    yield this.#clockRecord();
+    let recent: RecentWrite[] = [];
+    let bytes = 0;
+    for (const write of this.replica.recentWrites()) {
+      recent.push(write);
+      bytes += write[0].length + 2 * VALUE_OVERHEAD_BYTES;
+      if (bytes < maxBytes) continue;
+      yield encode({ recent });
+      recent = [];
+      bytes = 0;
+    }
+    yield encode({ recent });
+    for (let after: string | undefined; ;) {
+      const { changes, isLast } = fillPage(this.replica.scanLogged(after), { maxBytes });
+      yield encode({ entries: packChanges(changes) });
+      if (isLast) break;
+      after = changes.at(-1)?.key;
+    }
+    // Records the writes that were forgotten before their page was written.
+    yield this.#clockRecord();
+  }
+
+  #clockRecord(): Uint8Array {
+    return encode({ clock: this.replica.clockState, recovering: this.#isRecovering });
+  }
+
+  #append(record: Uint8Array): Promise<number> {
+    const { length } = record;
+    this.#logBytes += length;
+    this.#queuedBytes += length;
+    const written = this.#wal.append(toFragments(record, this.#sizes.fragmentBytes));
+    written.then(
+      () => (this.#queuedBytes -= length),
+      (error: Error) => this.#fail(error),
+    );
+    this.#lastAppend = written;
+    return written;
+  }
+
+  #fail(error: Error): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.onFailure(error);
+  }
+}
+
+function toFragments(record: Uint8Array, maxBytes: number): readonly Uint8Array[] {
+  const count = Math.ceil(record.length / maxBytes);
+  if (count === 1) return [record];
+  return Array.from({ length: count }, (_, index) => {
+    const fragment = record.subarray(index * maxBytes, (index + 1) * maxBytes);
+    return encode({ fragment, index, count });
+  });
 }

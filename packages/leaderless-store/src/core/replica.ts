@@ -1,221 +1,287 @@
+import { type Entry, fromEntry, toEntry } from "./entry.ts";
+import type { FullCopy } from "./full-copy.ts";
+import { bucketOf, KeyTable } from "./key-table.ts";
+import { fillPage, type Page, type PageLimit } from "./page.ts";
+import { type RecentWrite, RecentWrites } from "./recent-writes.ts";
 import { Seen, type SeenState } from "./seen.ts";
 import {
+  type Change,
   type Context,
   covers,
+  coversAll,
   type Dot,
-  joined,
-  merged,
-  NOTHING,
+  join,
+  mergeSiblings,
+  NO_CONTEXT,
+  type Sibling,
+  subtract,
+  valueBytes,
   type Versions,
 } from "./versions.ts";
 
-/** What a key holds after some writes, for those who lack them. To take it again does no harm. */
-export interface Change {
-  readonly key: string;
-  /** The writes that it brings. */
-  readonly dots: readonly Dot[];
-  readonly versions: Versions;
-}
-
-/** What a replica knows beside its keys, as it is stored. */
-export interface ReplicaState {
+/** The state of a replica that belongs to no single key. */
+export interface ClockState {
   readonly seen: SeenState;
-  /** The writes that some node may lack, each with its key. */
-  readonly recent: readonly (readonly [key: string, ...dot: Dot])[];
-  /** Writes up to these are not known by number any more. */
+  /** Same as `RecentWrites.forgotten`. */
   readonly forgotten: Context;
 }
 
-/** Most writes that are known by number. A node that lacks more gets all keys again. */
-const MAX_RECENT = 1_000_000;
+/** Size of the index of recent writes. A peer that is further behind gets a full copy. */
+const MAX_RECENT_WRITES = 1_000_000;
+/** Keys or writes that one step of a long operation visits. */
+const STEP_SIZE = 2_000;
+/** Characters of a key that do not count as bytes, because the limit on values bounds them. */
+const FREE_KEY_LENGTH = 256;
 
 /**
- * One copy of all keys, as a state machine without I/O. What it has seen is one clock for all of them: so a key that was
- * deleted leaves nothing behind, and does not come back either.
+ * One node's copy of all keys, as a state machine without I/O. One clock records the writes seen
+ * for all keys, so a deleted key needs no tombstone and still cannot come back.
  *
- * Source: R. Gonçalves et al., "DottedDB: anti-entropy without Merkle trees, deletes without tombstones", SRDS 2017.
+ * Source: R. Gonçalves et al., "DottedDB: anti-entropy without Merkle trees, deletes without
+ * tombstones", SRDS 2017.
  */
 export class Replica {
-  readonly #actor: string;
-  readonly #seen: Seen;
-  readonly #keys = new Map<string, Versions>();
-  /** For `copy`: those that there were when one began. */
-  #sorted: readonly string[] = [];
-  /** Keys that keep a context of their own, since some of it is beyond what this has seen without gaps. */
-  readonly #apart = new Set<string>();
-  /** By the text of a dot: the writes that some node may lack. */
-  readonly #recent = new Map<string, { readonly dot: Dot; readonly key: string }>();
-  #forgotten: Context = {};
+  /** Names this run of the node in the dots of its writes. */
+  readonly actor: string;
+  readonly #seen = new Seen();
+  /** Each entry holds only the part of its context that the clock did not cover. */
+  readonly #entries = new KeyTable<Entry>();
+  readonly #recent = new RecentWrites();
+  readonly #bucketsWithContexts = new Set<number>();
+  // The keys of a page share one context object. These caches preserve that sharing.
+  readonly #withClock = cacheLast(join);
+  readonly #withIncoming = cacheLast(join);
+  readonly #withoutClock = cacheLast(subtract);
+  #finishingCopy: FullCopy | undefined;
+  #prunedAt = NO_CONTEXT;
+  #keyCount = 0;
+  #valueCount = 0;
   #bytes = 0;
 
-  /**
-   * @param actor that no other start of any node has had
-   * @param state of an earlier start; then `restore` its keys
-   */
-  constructor(actor: string, state?: ReplicaState) {
-    this.#actor = actor;
-    this.#seen = new Seen(state?.seen);
-    this.#forgotten = state?.forgotten ?? {};
-    for (const [key, ...dot] of state?.recent ?? []) this.#recent.set(dot.join(), { dot, key });
+  /** @param actor Must differ from the actor of every other run of any node. */
+  constructor(actor: string) {
+    this.actor = actor;
+  }
+
+  /** The writes seen without a gap. */
+  get clock(): Context {
+    return this.#seen.upTo;
   }
 
   get seen(): SeenState {
     return this.#seen.state;
   }
 
-  get state(): ReplicaState {
-    const recent = [...this.#recent.values()].map(({ dot, key }) => [key, ...dot] as const);
-    return { seen: this.seen, recent, forgotten: this.#forgotten };
+  get clockState(): ClockState {
+    return { seen: this.seen, forgotten: this.#recent.forgotten };
   }
 
-  /** Of values. */
+  /** Number of keys that have a value. */
+  get size(): number {
+    return this.#keyCount;
+  }
+
+  /** Number of values, counting each sibling. */
+  get valueCount(): number {
+    return this.#valueCount;
+  }
+
+  /** Sum of `countedBytes` over all keys. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  get size(): number {
-    return this.#keys.size;
-  }
-
   get(key: string): Versions {
-    const { siblings, context } = this.#keys.get(key) ?? NOTHING;
-    // What this clock says anyway is not kept with each key.
-    return { siblings, context: joined(context, this.#seen.upTo) };
-  }
-
-  /** @param value undefined to delete; in both cases what `context` covers is replaced */
-  write(key: string, value: Uint8Array | undefined, context: Context): Change {
-    const dot: Dot = [this.#actor, (this.#seen.upTo[this.#actor] ?? 0) + 1];
-    const before = this.get(key);
-    const left = before.siblings.filter((sibling) => !covers(context, sibling.dot));
-    const change: Change = {
-      key,
-      dots: [dot],
-      versions: {
-        siblings: value ? [...left, { dot, value }] : left,
-        context: joined(joined(before.context, context), { [dot[0]]: dot[1] }),
-      },
-    };
-    this.#saw(change);
-    this.#set(key, change.versions);
-    return change;
-  }
-
-  /** Has a key as it was stored, beside the state that this began with. */
-  restore({ key, versions }: Change): void {
-    this.#set(key, versions);
-  }
-
-  take(change: Change): void {
-    const versions = merged(this.get(change.key), change.versions);
-    this.#saw(change);
-    this.#set(change.key, versions);
-  }
-
-  /** What another lacks, some of it; undefined when it lacks more than is known by number: it needs a copy. */
-  missing(seen: SeenState, maxBytes: number): readonly Change[] | undefined {
-    const theirs = new Seen(seen);
-    const lacks = Object.entries(this.#forgotten).some((dot) => !covers(theirs.upTo, dot));
-    if (lacks) return undefined;
-    const dots = new Map<string, Dot[]>();
-    let bytes = 0;
-    for (const { dot, key } of this.#recent.values()) {
-      if (theirs.has(dot)) continue;
-      const known = dots.get(key);
-      if (known) known.push(dot);
-      else if (bytes < maxBytes) {
-        dots.set(key, [dot]);
-        bytes += key.length + sizeOf(this.#keys.get(key) ?? NOTHING) + 100;
-      }
-    }
-    return [...dots].map(([key, all]) => ({ key, dots: all, versions: this.get(key) }));
-  }
-
-  /** All other nodes have seen at least this: nobody has to be told of it any more. */
-  forget(upTo: Context): void {
-    for (const [text, { dot }] of this.#recent) {
-      if (covers(upTo, dot)) this.#forgetOne(text, dot);
-    }
-    for (const key of [...this.#apart]) this.#set(key, this.#keys.get(key)!);
-  }
-
-  /** The keys from one on, in their order, for a node that needs a copy of all. */
-  copy(after: string, maxBytes: number): readonly Change[] {
-    const changes: Change[] = [];
-    let bytes = 0;
-    if (after === "") this.#sorted = [...this.#keys.keys()].toSorted();
-    for (let at = firstAfter(this.#sorted, after); at < this.#sorted.length; at++) {
-      const key = this.#sorted[at]!;
-      const versions = this.get(key);
-      changes.push({ key, dots: [], versions });
-      bytes += key.length + sizeOf(versions) + 100;
-      if (bytes >= maxBytes) break;
-    }
-    return changes;
+    const { siblings, context } = this.#stored(key);
+    return { siblings, context: this.#withClock(context, this.clock) };
   }
 
   /**
-   * All keys of another were taken, which had seen this before the first of them.
-   *
-   * @param taken those that it had: it knows that all others were deleted
+   * Prepares a write, or a deletion if `value` is undefined. Pass the result to `apply` before the
+   * next call. Only siblings that the writer's `context` covers are replaced.
    */
-  copied(upTo: Context, taken: ReadonlySet<string>): void {
-    for (const key of [...this.#keys.keys()]) {
-      if (taken.has(key)) continue;
-      this.#set(key, merged(this.get(key), { siblings: [], context: upTo }));
+  prepareWrite(key: string, value: Uint8Array | undefined, context: Context): Change {
+    const counter = (this.clock[this.actor] ?? 0) + 1;
+    const dot: Dot = [this.actor, counter];
+    const before = this.get(key);
+    const concurrent = before.siblings.filter((sibling) => !covers(context, sibling.dot));
+    const siblings = value ? [...concurrent, { dot, value }] : concurrent;
+    const after = { ...join(before.context, context), [this.actor]: counter };
+    return { key, dots: [dot], versions: { siblings, context: after } };
+  }
+
+  /** Merges changes, each for a different key, into the replica. */
+  apply(changes: readonly Change[]): void {
+    const clockBefore = this.clock;
+    for (const change of changes) this.#recordDots(change);
+    for (const { key, versions } of changes) {
+      const stored = this.#stored(key);
+      const context = this.#withClock(stored.context, clockBefore);
+      const siblings = mergeSiblings({ siblings: stored.siblings, context }, versions);
+      this.#set(key, siblings, this.#withIncoming(stored.context, versions.context));
+      if (this.#finishingCopy) this.#dropIfDeleted(key, this.#finishingCopy);
     }
-    this.#seen.addAll(upTo);
-    // Whoever lacks them has to get a copy, too.
-    this.#forgotten = joined(this.#forgotten, upTo);
-    for (const [key, versions] of [...this.#keys]) this.#set(key, versions);
   }
 
-  /** All keys, as they are stored. */
-  *changes(): Generator<Change> {
-    for (const key of this.#keys.keys()) yield { key, dots: [], versions: this.get(key) };
+  /** Returns a key's state for the log, without the part of its context that the clock covers. */
+  toLogged(key: string, dots: readonly Dot[] = []): Change {
+    return { key, dots, versions: this.#stored(key) };
   }
 
-  #saw({ key, dots }: Change): void {
+  /** Replaces a key's state with a result of `toLogged`. */
+  restore(change: Change): void {
+    this.#recordDots(change);
+    this.#set(change.key, change.versions.siblings, change.versions.context);
+  }
+
+  restoreClock({ seen, forgotten }: ClockState): void {
+    this.#seen.addAll(seen);
+    this.#recent.forget(forgotten);
+  }
+
+  restoreRecent(writes: readonly RecentWrite[]): void {
+    for (const [key, ...dot] of writes) this.#recent.add(key, dot);
+  }
+
+  /** Iterates over the index of recent writes. The replica may change during the iteration. */
+  *recentWrites(): Generator<RecentWrite> {
+    const seenAtStart = new Seen(this.seen);
+    for (const write of this.#recent.after(NO_CONTEXT)) {
+      if (seenAtStart.has([write[1], write[2]])) yield write;
+    }
+  }
+
+  /** Returns the first changes that a peer is missing, or undefined if it needs a full copy. */
+  missing(seen: SeenState, limit: PageLimit): Page | undefined {
+    if (!coversAll(seen.upTo, this.#recent.forgotten)) return undefined;
+    const theirs = new Seen(seen);
+    const dotsByKey = new Map<string, Dot[]>();
+    let count = 0;
+    for (const [key, ...dot] of this.#recent.after(seen.upTo)) {
+      if (theirs.has(dot)) continue;
+      if (++count > STEP_SIZE) break;
+      const dots = dotsByKey.get(key);
+      if (dots) dots.push(dot);
+      else dotsByKey.set(key, [dot]);
+    }
+    const all = [...dotsByKey].map(([key, dots]) => ({ key, dots, versions: this.get(key) }));
+    const { changes, isLast } = fillPage(all, limit);
+    return { changes, isLast: isLast && count <= STEP_SIZE };
+  }
+
+  /** Removes the writes that this replica and all these peers have seen from the recent writes. */
+  forget(peerClocks: readonly Context[]): void {
+    const common = Object.entries(this.clock).map(([actor, counter]) => {
+      return [actor, Math.min(counter, ...peerClocks.map((clock) => clock[actor] ?? 0))] as const;
+    });
+    this.#recent.forget(Object.fromEntries(common.filter(([, counter]) => counter > 0)));
+  }
+
+  /** Iterates in scan order over the keys after `after`, with full contexts, for a peer. */
+  *scan(after?: string): Generator<Change> {
+    for (const key of this.#entries.scan(after)) yield { key, dots: [], versions: this.get(key) };
+  }
+
+  /** Same as `scan`, but in the form of `toLogged`. */
+  *scanLogged(after?: string): Generator<Change> {
+    for (const key of this.#entries.scan(after)) yield this.toLogged(key);
+  }
+
+  /**
+   * Drops the values that the source of a copy had deleted, then adopts its clock. Each step yields
+   * the keys that it changed; other calls may run between steps.
+   */
+  *finishCopy(copy: FullCopy): Generator<readonly string[]> {
+    if (!copy.isComplete) throw new Error("invariant violated: the full copy is incomplete");
+    // A delayed message can bring back a deleted value after its key was visited.
+    this.#finishingCopy = copy;
+    try {
+      for (const keys of this.#inSteps(this.#entries.usedBuckets())) {
+        yield keys.filter((key) => this.#dropIfDeleted(key, copy));
+      }
+      this.restoreClock({ seen: { upTo: copy.upTo, beyond: {} }, forgotten: copy.upTo });
+    } finally {
+      this.#finishingCopy = undefined;
+    }
+  }
+
+  /** Drops the contexts that the clock now covers, and with them deleted keys. Runs in steps. */
+  *prune(): Generator<void> {
+    if (this.#prunedAt === this.clock) return;
+    this.#prunedAt = this.clock;
+    const buckets = [...this.#bucketsWithContexts];
+    this.#bucketsWithContexts.clear();
+    for (const keys of this.#inSteps(buckets)) {
+      for (const key of keys) {
+        if ((this.#entries.get(key)?.context ?? NO_CONTEXT) === NO_CONTEXT) continue;
+        const { siblings, context } = this.#stored(key);
+        this.#set(key, siblings, context);
+      }
+      yield;
+    }
+  }
+
+  *#inSteps(buckets: readonly number[]): Generator<readonly string[]> {
+    let keys: readonly string[] = [];
+    for (const bucket of buckets) {
+      keys = keys.concat(this.#entries.keysIn(bucket));
+      if (keys.length < STEP_SIZE) continue;
+      yield keys;
+      keys = [];
+    }
+    if (keys.length > 0) yield keys;
+  }
+
+  /** Evidence: the source had seen the value, and its complete copy did not contain the key. */
+  #dropIfDeleted(key: string, copy: FullCopy): boolean {
+    if (copy.contains(key)) return false;
+    const { siblings, context } = this.#stored(key);
+    const newer = siblings.filter(({ dot }) => !covers(copy.upTo, dot));
+    if (newer.length === siblings.length) return false;
+    this.#set(key, newer, join(context, copy.upTo));
+    return true;
+  }
+
+  #recordDots({ key, dots }: Change): void {
     for (const dot of dots) {
       this.#seen.add(dot);
-      this.#recent.set(dot.join(), { dot, key });
+      this.#recent.add(key, dot);
     }
-    for (const [text, { dot }] of this.#recent) {
-      if (this.#recent.size <= MAX_RECENT) return;
-      this.#forgetOne(text, dot);
-    }
+    if (this.#recent.size > MAX_RECENT_WRITES) this.#recent.trim(MAX_RECENT_WRITES, this.clock);
   }
 
-  #forgetOne(text: string, [actor, number]: Dot): void {
-    this.#recent.delete(text);
-    this.#forgotten = joined(this.#forgotten, { [actor]: number });
+  #stored(key: string): Versions {
+    return fromEntry(this.#entries.get(key));
   }
 
-  #set(key: string, { siblings, context }: Versions): void {
-    this.#bytes -= sizeOf(this.#keys.get(key) ?? NOTHING);
-    const own = Object.entries(context).filter((dot) => !covers(this.#seen.upTo, dot));
-    if (own.length > 0) this.#apart.add(key);
-    else this.#apart.delete(key);
-    if (siblings.length === 0 && own.length === 0) {
-      this.#keys.delete(key);
-      return;
-    }
-    const versions = { siblings, context: Object.fromEntries(own) };
-    this.#keys.set(key, versions);
-    this.#bytes += sizeOf(versions);
+  #set(key: string, siblings: readonly Sibling[], fullContext: Context): void {
+    const before = this.#stored(key).siblings;
+    this.#keyCount += Math.sign(siblings.length) - Math.sign(before.length);
+    this.#valueCount += siblings.length - before.length;
+    this.#bytes += countedBytes(key, siblings) - countedBytes(key, before);
+    const context = this.#withoutClock(fullContext, this.clock);
+    if (context !== NO_CONTEXT) this.#bucketsWithContexts.add(bucketOf(key));
+    // Evidence for dropping a deleted key: the clock covers everything that its context did.
+    if (siblings.length === 0 && context === NO_CONTEXT) this.#entries.delete(key);
+    else this.#entries.set(key, toEntry(siblings, context, before));
   }
 }
 
-function sizeOf({ siblings }: Versions): number {
-  return siblings.reduce((sum, { value }) => sum + value.length, 0);
+/** The bytes of a key that count toward a node's `maxBytes`. */
+export function countedBytes(key: string, siblings: readonly Sibling[]): number {
+  if (siblings.length === 0) return 0;
+  return valueBytes(siblings) + Math.max(0, key.length - FREE_KEY_LENGTH);
 }
 
-function firstAfter(sorted: readonly string[], key: string): number {
-  let [from, to] = [0, sorted.length];
-  while (from < to) {
-    const middle = (from + to) >> 1;
-    if (sorted[middle]! <= key) from = middle + 1;
-    else to = middle;
-  }
-  return from;
+type ContextOperation = (one: Context, other: Context) => Context;
+
+/** Returns the previous result while the arguments are the same objects. */
+function cacheLast(operation: ContextOperation): ContextOperation {
+  let last = { one: NO_CONTEXT, other: NO_CONTEXT, result: NO_CONTEXT };
+  return (one, other) => {
+    if (one !== last.one || other !== last.other) {
+      last = { one, other, result: operation(one, other) };
+    }
+    return last.result;
+  };
 }

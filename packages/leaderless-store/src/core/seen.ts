@@ -1,55 +1,62 @@
 import { type Context, covers, type Dot } from "./versions.ts";
 
-/** As it is stored and sent. */
+/** The stored and transmitted form of `Seen`. */
 export interface SeenState {
   readonly upTo: Context;
-  /** Those beyond, by actor. */
+  /** For each actor, the counters that were seen after a gap. */
   readonly beyond: Readonly<Record<string, readonly number[]>>;
 }
 
-/** Which writes a replica has seen, of all keys: of each actor all up to a number, and some beyond. */
+/** The set of writes that a replica has seen, across all keys. */
 export class Seen {
-  readonly #upTo: Record<string, number>;
-  readonly #beyond: Map<string, Set<number>>;
+  readonly #upTo: Record<string, number> = {};
+  readonly #beyond = new Map<string, Set<number>>();
+  #snapshot: Context | undefined;
 
-  constructor({ upTo, beyond }: SeenState = { upTo: {}, beyond: {} }) {
-    this.#upTo = { ...upTo };
-    this.#beyond = new Map(Object.entries(beyond).map(([actor, all]) => [actor, new Set(all)]));
+  constructor(state?: SeenState) {
+    if (state) this.addAll(state);
   }
 
-  /** Of each actor, the number up to which all are seen. */
+  /** The writes seen without a gap. Returns the same immutable object until that changes. */
   get upTo(): Context {
-    return this.#upTo;
+    return (this.#snapshot ??= { ...this.#upTo });
   }
 
   get state(): SeenState {
-    const beyond = [...this.#beyond].map(([actor, all]) => [actor, [...all]] as const);
-    return { upTo: { ...this.#upTo }, beyond: Object.fromEntries(beyond) };
+    const beyond = [...this.#beyond].map(([actor, counters]) => [actor, [...counters]] as const);
+    return { upTo: this.upTo, beyond: Object.fromEntries(beyond) };
   }
 
   has(dot: Dot): boolean {
     return covers(this.#upTo, dot) || this.#beyond.get(dot[0])?.has(dot[1]) === true;
   }
 
-  add([actor, number]: Dot): void {
-    let upTo = this.#upTo[actor] ?? 0;
-    if (number <= upTo) return;
+  add([actor, counter]: Dot): void {
+    if (counter <= (this.#upTo[actor] ?? 0)) return;
     const beyond = this.#beyond.get(actor) ?? new Set();
-    beyond.add(number);
-    while (beyond.delete(upTo + 1)) upTo++;
-    if (upTo > 0) this.#upTo[actor] = upTo;
-    if (beyond.size > 0) this.#beyond.set(actor, beyond);
-    else this.#beyond.delete(actor);
+    this.#beyond.set(actor, beyond.add(counter));
+    this.#advance(actor, this.#upTo[actor] ?? 0);
   }
 
-  /** All that another has seen without gaps, whose keys are all taken. */
-  addAll(upTo: Context): void {
-    for (const [actor, number] of Object.entries(upTo)) {
-      if (number <= (this.#upTo[actor] ?? 0)) continue;
-      this.#upTo[actor] = number;
-      const beyond = [...(this.#beyond.get(actor) ?? [])];
-      this.#beyond.delete(actor);
-      for (const each of beyond) this.add([actor, each]);
+  addAll({ upTo, beyond }: SeenState): void {
+    for (const [actor, counter] of Object.entries(upTo)) {
+      if (covers(this.#upTo, [actor, counter])) continue;
+      const counters = this.#beyond.get(actor);
+      for (const each of counters ?? []) if (each <= counter) counters?.delete(each);
+      this.#advance(actor, counter);
     }
+    for (const [actor, counters] of Object.entries(beyond)) {
+      for (const counter of counters) this.add([actor, counter]);
+    }
+  }
+
+  /** Moves an actor's counter to `upTo`, and past the counters that directly follow it. */
+  #advance(actor: string, upTo: number): void {
+    const beyond = this.#beyond.get(actor);
+    while (beyond?.delete(upTo + 1)) upTo++;
+    if (beyond?.size === 0) this.#beyond.delete(actor);
+    if (upTo === (this.#upTo[actor] ?? 0)) return;
+    this.#upTo[actor] = upTo;
+    this.#snapshot = undefined;
   }
 }

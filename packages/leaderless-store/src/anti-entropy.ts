@@ -1,0 +1,165 @@
+import { type Clock, emitWarning, pause } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+import { TransportError } from "@quorate/transport";
+import { FullCopy } from "./core/full-copy.ts";
+import type { Page } from "./core/page.ts";
+import { Recovery } from "./core/recovery.ts";
+import { type Change, type Context, coversAll, NO_CONTEXT } from "./core/versions.ts";
+import { LeaderlessError } from "./leaderless-error.ts";
+import type { MissingResponse } from "./protocol.ts";
+import type { RemoteNodes } from "./remote-nodes.ts";
+import type { StoredReplica } from "./stored-replica.ts";
+
+/** Longest pause between two syncs while the node is recovering. */
+const RECOVERY_INTERVAL_MS = 100;
+
+interface Dependencies {
+  readonly stored: StoredReplica;
+  readonly remote: RemoteNodes;
+  readonly clock: Clock;
+  /** Stops `run`. */
+  readonly signal: AbortSignal;
+}
+
+/** Periodically fetches the writes that this node is missing, from one peer after another. */
+export class AntiEntropy {
+  readonly #stored: StoredReplica;
+  readonly #remote: RemoteNodes;
+  readonly #clock: Clock;
+  readonly #signal: AbortSignal;
+  readonly #recovery = new Recovery();
+  /** The clock that each peer sent with its last request. */
+  readonly #peerClocks = new Map<string, Context>();
+  #hasWarned = false;
+
+  constructor({ stored, remote, clock, signal }: Dependencies) {
+    this.#stored = stored;
+    this.#remote = remote;
+    this.#clock = clock;
+    this.#signal = signal;
+  }
+
+  /** Runs until the signal aborts. Never rejects. */
+  async run(intervalMs: number): Promise<void> {
+    for (let round = 0; !this.#signal.aborted; round++) {
+      await this.#runRound(round).catch((error) => this.#report(error));
+      const maxMs = this.#stored.isRecovering ? RECOVERY_INTERVAL_MS : Infinity;
+      await pause(this.#clock, Math.min(intervalMs, maxMs), [this.#signal]);
+    }
+  }
+
+  recordPeerClock(peer: string, clock: Context): void {
+    if (this.#remote.peers.includes(peer)) this.#peerClocks.set(peer, clock);
+  }
+
+  /** Records that a peer is recovering. Returns whether it created the store with this node. */
+  recordRecoveringPeer(peer: string, incarnation: string): boolean {
+    this.#observe(peer, incarnation, true);
+    return this.#recovery.isInitialMember(peer, incarnation);
+  }
+
+  async #runRound(round: number): Promise<void> {
+    const { replica } = this.#stored;
+    const { peers } = this.#remote;
+    if (this.#stored.isRecovering) {
+      for (const peer of peers) this.#probe(peer).catch((error) => this.#report(error));
+    }
+    const peer = peers[round % peers.length];
+    if (peer) await this.#syncWith(peer).catch((error) => this.#report(error));
+    this.#finishRecoveryIfComplete();
+    replica.forget(peers.map((each) => this.#peerClocks.get(each) ?? NO_CONTEXT));
+    for (const _ of replica.prune()) await this.#nextTurn();
+  }
+
+  /** Finds out whether the peer is empty too, which means that the store may be new. */
+  async #probe(peer: string): Promise<void> {
+    const status = await this.#remote.status(peer, this.#stored.replica.actor);
+    if (status.isInitialMember) this.#recovery.confirmNewStore();
+    this.#observe(peer, status.incarnation, status.recovering);
+  }
+
+  #observe(peer: string, incarnation: string, recovering: boolean): void {
+    const { peers } = this.#remote;
+    if (!this.#stored.isRecovering || !peers.includes(peer)) return;
+    this.#recovery.observe(peer, incarnation, recovering, peers);
+    this.#finishRecoveryIfComplete();
+  }
+
+  #finishRecoveryIfComplete(): void {
+    if (!this.#stored.isRecovering || !this.#recovery.isComplete(this.#remote.peers)) return;
+    // A disk failure is reported through `onFailure`.
+    this.#stored.finishRecovery().catch(() => {});
+  }
+
+  async #syncWith(peer: string): Promise<void> {
+    for (;;) {
+      const response = await this.#remote.missing(peer, this.#stored.replica.seen);
+      const { changes, isLast, recovering } = response;
+      if (changes) await this.#apply(changes);
+      else await this.#copyFrom(peer, response);
+      if (isLast || changes?.length === 0) return this.#recovery.recordSync(peer, recovering);
+      if (!changes) return;
+      await this.#nextTurn();
+    }
+  }
+
+  async #copyFrom(peer: string, { seen, incarnation }: MissingResponse): Promise<void> {
+    const stored = this.#stored;
+    const copy = new FullCopy(seen.upTo, incarnation);
+    for (let after: string | undefined; !copy.isComplete;) {
+      let page = await this.#remote.copy(peer, after);
+      if (page.incarnation === undefined && page.changes.length === 0) {
+        page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
+      }
+      if (!copy.add(page, page.incarnation)) throw restarted(peer);
+      await this.#apply(page.changes);
+      after = page.changes.at(-1)?.key ?? after;
+      await this.#nextTurn();
+    }
+    for (const keys of stored.replica.finishCopy(copy)) {
+      await stored.save(keys.map((key) => stored.replica.toLogged(key)));
+      await this.#nextTurn();
+    }
+    await stored.saveClock();
+  }
+
+  /**
+   * An earlier version ends a copy with an empty page, but also sends one after a restart, until a
+   * first page is requested. This returns the page that really follows. If there is none, it
+   * returns the empty key, which that version never sends, as the last page.
+   */
+  async #confirmEnd(peer: string, after: string | undefined, upTo: Context): Promise<Page> {
+    await this.#remote.copy(peer, undefined);
+    const rest = await this.#remote.copy(peer, after);
+    if (rest.changes.length > 0) return rest;
+    const versions = await this.#remote.get(peer, "");
+    const { seen, incarnation } = await this.#remote.missing(peer, this.#stored.replica.seen);
+    const isUnchanged = incarnation === undefined && coversAll(seen.upTo, upTo);
+    if (!isUnchanged) throw restarted(peer);
+    return { changes: [{ key: "", dots: [], versions }], isLast: true };
+  }
+
+  #apply(changes: readonly Change[]): Promise<void> {
+    return this.#stored.whenWritable(() => this.#stored.apply(changes));
+  }
+
+  /** Lets the event loop run between two steps. Throws if the node is stopping. */
+  async #nextTurn(): Promise<void> {
+    await pause(this.#clock, 0, [this.#signal]);
+    this.#signal.throwIfAborted();
+  }
+
+  /** Unreachable and restarting peers are normal. Any other error causes one warning. */
+  #report(error: unknown): void {
+    const isInterrupted = error instanceof LeaderlessError && error.code === "interrupted";
+    const isNetwork = error instanceof TransportError && error.code !== "too-large";
+    if (isInterrupted || isNetwork || this.#signal.aborted || this.#hasWarned) return;
+    this.#hasWarned = true;
+    const message = `a leaderless node failed to sync and will retry: ${messageOf(error)}`;
+    emitWarning("QUORATE_LEADERLESS_SYNC", message);
+  }
+}
+
+function restarted(peer: string): LeaderlessError {
+  return new LeaderlessError("interrupted", `node ${peer} restarted during a full copy`);
+}

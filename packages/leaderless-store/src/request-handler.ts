@@ -1,0 +1,209 @@
+import { type Clock, pause } from "@quorate/runtime";
+import type { AntiEntropy } from "./anti-entropy.ts";
+import { decode, encode } from "./codec.ts";
+import { encodedBytes, fillPage, type PageLimit } from "./core/page.ts";
+import { countedBytes } from "./core/replica.ts";
+import type { SeenState } from "./core/seen.ts";
+import { type Change, find } from "./core/versions.ts";
+import { packChanges, withoutValues } from "./encoded-changes.ts";
+import { LeaderlessError } from "./leaderless-error.ts";
+import {
+  type Accepts,
+  type CopyRequest,
+  parseRequest,
+  type Request,
+  type StatusResponse,
+  type WriteRequest,
+  type WriteResponse,
+} from "./protocol.ts";
+import type { RemoteNodes } from "./remote-nodes.ts";
+import type { StoredReplica } from "./stored-replica.ts";
+
+/** A key with this many siblings accepts only writes that replace some of them. */
+const MAX_SIBLINGS = 1_000;
+
+interface Limits {
+  readonly maxBytes: number;
+  readonly maxValues: number;
+  readonly pageBytes: number;
+}
+
+interface Dependencies {
+  readonly stored: StoredReplica;
+  readonly remote: RemoteNodes;
+  readonly antiEntropy: AntiEntropy;
+  readonly clock: Clock;
+}
+
+/** Handles the requests of clients and peers. */
+export class RequestHandler {
+  readonly #limits: Limits;
+  readonly #stored: StoredReplica;
+  readonly #remote: RemoteNodes;
+  readonly #antiEntropy: AntiEntropy;
+  readonly #clock: Clock;
+  /** Peers of an earlier version that have started a full copy since this node started. */
+  readonly #earlierCopiers = new Set<string>();
+
+  constructor(limits: Limits, { stored, remote, antiEntropy, clock }: Dependencies) {
+    this.#limits = limits;
+    this.#stored = stored;
+    this.#remote = remote;
+    this.#antiEntropy = antiEntropy;
+    this.#clock = clock;
+  }
+
+  /** @throws {LeaderlessError} `invalid-data` if the request is malformed. Nothing is changed. */
+  async handle(from: string, message: Uint8Array): Promise<Uint8Array> {
+    const request = parseRequest(decode(message));
+    return encode(await this.#respond(from, request), "deflate" in request && request.deflate);
+  }
+
+  #respond(from: string, request: Request): object | Promise<object> {
+    const stored = this.#stored;
+    switch (request.kind) {
+      case "get":
+        return this.#get(request.key, request);
+      case "write":
+        return stored.whenWritable(() => this.#write(request));
+      case "take":
+        return stored.whenWritable(() => this.#take(request.changes));
+      case "missing":
+        return this.#missing(from, request.seen, request);
+      case "copy":
+        return this.#copy(from, request);
+      case "value":
+        return { value: find(stored.replica.get(request.key), request.dot)?.value };
+      case "status":
+        return this.#status(from, request.recoveringAs);
+    }
+  }
+
+  #get(key: string, accepts: Accepts): object {
+    const versions = this.#stored.replica.get(key);
+    const isOversized = this.#isOversized({ key, dots: [], versions }, accepts);
+    return {
+      siblings: isOversized ? withoutValues(versions.siblings) : versions.siblings,
+      context: versions.context,
+      recovering: this.#stored.isRecovering || undefined,
+    };
+  }
+
+  async #write({ key, value, context, copies, timeoutMs }: WriteRequest): Promise<WriteResponse> {
+    const { peers } = this.#remote;
+    const change = this.#stored.replica.prepareWrite(key, value, context);
+    const rejection = value && this.#checkLimits(change);
+    if (rejection) return rejection;
+    let durable = 0;
+    let onEnough = (): void => {};
+    const enough = new Promise<void>((resolve) => (onEnough = resolve));
+    const count = (): void => {
+      if (++durable >= copies) onEnough();
+    };
+    const remote = peers.map((peer) => this.#remote.replicate(peer, [change], timeoutMs));
+    const local = this.#stored.apply([change]);
+    const all = Promise.all([local, ...remote].map((write) => write.then(count, () => {})));
+    await pause(this.#clock, timeoutMs, [], Promise.race([enough, all]));
+    return { kind: "written", copies: durable };
+  }
+
+  /** A write that does not grow a full node is accepted. Deletions are never checked. */
+  #checkLimits(change: Change): WriteResponse | undefined {
+    const { replica } = this.#stored;
+    const { key, versions } = change;
+    const { siblings } = versions;
+    if (encodedBytes(change) > this.#remote.maxMessageBytes) {
+      const alone = { ...change, versions: { ...versions, siblings: siblings.slice(-1) } };
+      return { kind: "full", isTooLarge: encodedBytes(alone) > this.#remote.maxMessageBytes };
+    }
+    const before = replica.get(key).siblings;
+    const addedValues = siblings.length - before.length;
+    const addedBytes = countedBytes(key, siblings) - countedBytes(key, before);
+    const isFull =
+      siblings.length > MAX_SIBLINGS ||
+      (addedValues > 0 && replica.valueCount + addedValues > this.#limits.maxValues) ||
+      (addedBytes > 0 && replica.bytes + addedBytes > this.#limits.maxBytes);
+    return isFull ? { kind: "full" } : undefined;
+  }
+
+  /** The limits do not apply here: another node may already have acknowledged these writes. */
+  async #take(changes: readonly Change[]): Promise<object> {
+    await Promise.all(changes.map((change) => this.#stored.apply([change])));
+    return {};
+  }
+
+  #missing(from: string, seen: SeenState, accepts: Accepts): object {
+    const { replica, isRecovering } = this.#stored;
+    this.#antiEntropy.recordPeerClock(from, seen.upTo);
+    const page = replica.missing(seen, this.#pageLimit(accepts));
+    return {
+      seen: replica.seen,
+      changes: page && this.#pack(page.changes, accepts),
+      isLast: page?.isLast,
+      incarnation: replica.actor,
+      recovering: isRecovering,
+    };
+  }
+
+  async #copy(from: string, request: CopyRequest): Promise<object> {
+    const { replica } = this.#stored;
+    const isFirst = request.after === "" && !request.resume;
+    const isEarlierVersion = request.maxBytes === undefined;
+    if (isEarlierVersion) this.#requireSameRun(from, isFirst);
+    const keys = replica.scan(isFirst ? undefined : request.after);
+    const page = fillPage(keys, this.#pageLimit(request));
+    const changes = [...page.changes];
+    // An earlier version cannot resume after the empty key, so the page ends with its successor.
+    if (isEarlierVersion && changes.at(-1)?.key === "") {
+      changes.push({ key: "\0", dots: [], versions: replica.get("\0") });
+    }
+    const response = {
+      changes: this.#pack(changes, request),
+      isLast: page.isLast,
+      incarnation: replica.actor,
+      clock: replica.clock,
+    };
+    // A page carries no dots, so the effects of a write that a crash then lost would not spread.
+    await this.#stored.flush();
+    return response;
+  }
+
+  /** An earlier version does not notice that its source has restarted, so the source checks. */
+  #requireSameRun(from: string, isFirstPage: boolean): void {
+    if (isFirstPage) this.#earlierCopiers.add(from);
+    if (this.#earlierCopiers.has(from)) return;
+    throw new LeaderlessError("interrupted", "this node restarted during the copy; start again");
+  }
+
+  #status(from: string, recoveringAs: string | undefined): StatusResponse {
+    const isInitialMember =
+      recoveringAs !== undefined && this.#antiEntropy.recordRecoveringPeer(from, recoveringAs);
+    const { replica, isRecovering: recovering } = this.#stored;
+    const { actor: incarnation, seen, size } = replica;
+    return { incarnation, recovering, isInitialMember, seen, size };
+  }
+
+  /** Half of a message is left for the clock. */
+  #pageLimit(accepts: Accepts): PageLimit {
+    return {
+      maxBytes: Math.min(this.#limits.pageBytes, this.#messageLimit(accepts) / 2),
+      repeatsContexts: accepts.maxBytes === undefined,
+    };
+  }
+
+  #pack(changes: readonly Change[], accepts: Accepts): readonly object[] {
+    if (accepts.maxBytes === undefined) return changes;
+    const [first] = changes;
+    return packChanges(changes, first && this.#isOversized(first, accepts));
+  }
+
+  /** Whether to omit a key's values. Writes at different nodes can add up to any size. */
+  #isOversized(change: Change, accepts: Accepts): boolean {
+    if (accepts.maxBytes === undefined) return false;
+    return encodedBytes(change) > this.#messageLimit(accepts) / 2;
+  }
+
+  #messageLimit({ maxBytes = Infinity }: Accepts): number {
+    return Math.min(maxBytes, this.#remote.maxMessageBytes);
+  }
+}
