@@ -7,3 +7,6 @@ if (seed !== undefined) fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: 
 // What commands print is compared as text. CI's own variables (CI, FORCE_COLOR) would colour it.
 process.env["NO_COLOR"] = "1";
 delete process.env["FORCE_COLOR"];
+
+// No test may fetch AWS credentials from the instance metadata service.
+process.env["AWS_EC2_METADATA_DISABLED"] = "true";
