@@ -171,9 +171,18 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/encryption':
+        specifier: workspace:^
+        version: link:../../packages/encryption
+      '@quorate/file-system':
+        specifier: workspace:^
+        version: link:../../packages/file-system
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../../packages/message-queue
       '@quorate/paxos':
         specifier: workspace:^
         version: link:../../packages/paxos
@@ -592,6 +601,12 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/sim':
+        specifier: workspace:^
+        version: link:../../tools/sim
+      '@quorate/simulation':
+        specifier: workspace:^
+        version: link:../simulation
       '@quorate/test-kit':
         specifier: workspace:^
         version: link:../../tools/test-kit

@@ -6,11 +6,19 @@ import { defineBench, measured } from "@quorate/bench";
 import { type FileSystem, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { openWal } from "@quorate/wal";
 import { EncryptedFileSystem, rsaKeys } from "../src/index.ts";
-import { FRAME_HEADER_BYTES, sealFrame } from "../src/frame.ts";
+import { FRAME_HEADER_BYTES, type FrameHeader, sealFrame } from "../src/frame.ts";
 
 const MIB = 1_048_576;
 const FRAME: Uint8Array = randomBytes(65_536);
-/** As a file has it, which uses its memory again. */
+const HEADER: FrameHeader = {
+  at: 8_192,
+  kind: "data",
+  keyNumber: 0,
+  position: 0,
+  length: FRAME.length,
+  durable: 0,
+};
+/** Reused for each frame, as an encrypted file reuses its buffers. */
 const SEALED: Buffer = Buffer.alloc(FRAME_HEADER_BYTES + FRAME.length);
 const KEY: Uint8Array = randomBytes(32);
 const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
@@ -18,7 +26,7 @@ const KEYS = rsaKeys({ bench: privateKey }, { current: "bench" });
 const RECORD: Uint8Array = randomBytes(1_024);
 const CLIENTS = 64;
 
-/** MiB a second by the processor. */
+/** Returns MiB per second of CPU time. */
 function rate(mebibytes: number, encrypt: () => unknown): { value: number } {
   const before = process.cpuUsage();
   for (let done = 0; done < mebibytes * MIB; done += FRAME.length) encrypt();
@@ -30,12 +38,12 @@ async function appends(count: number, fileSystem: FileSystem): Promise<{ value: 
   const directory = await mkdtemp(join(tmpdir(), "quorate-encryption-"));
   const wal = await openWal({ directory }, { fileSystem, random: systemRandom });
   let done = 0;
-  const beganMs = performance.now();
+  const startMs = performance.now();
   const client = async (): Promise<void> => {
     while (done++ < count) await wal.append([RECORD]);
   };
   await Promise.all(Array.from({ length: CLIENTS }, client));
-  const value = (1_000 * count) / (performance.now() - beganMs);
+  const value = (1_000 * count) / (performance.now() - startMs);
   await wal.close();
   await rm(directory, { recursive: true });
   return { value };
@@ -51,8 +59,7 @@ export default defineBench(async (options) => {
       unit: "MiB/s",
       ours: async () =>
         rate(mebibytes, () => {
-          const place = { key: KEY, at: 4_096 };
-          sealFrame(SEALED, place, { kind: "data", position: 0, durable: 0 }, FRAME);
+          sealFrame(SEALED, KEY, HEADER, FRAME);
         }),
       peers: {
         "node:crypto alone": async () =>
@@ -69,7 +76,7 @@ export default defineBench(async (options) => {
       },
     }),
     await measured(options, {
-      case: `durable appends of 1 KiB to a log, ${CLIENTS} at once`,
+      case: `durable appends of 1 KiB to a log, ${CLIENTS} writers`,
       unit: "appends/s",
       ours: () => appends(count, encrypted),
       peers: { "not encrypted": () => appends(count, systemFileSystem) },

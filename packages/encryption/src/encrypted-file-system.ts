@@ -1,277 +1,373 @@
-import { dirname } from "node:path";
-import { type File, type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
+import assert from "node:assert/strict";
+import { dirname, resolve } from "node:path";
+import {
+  type File,
+  type FileSystem,
+  FileSystemError,
+  type OpenOptions,
+  systemFileSystem,
+} from "@quorate/runtime";
+import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { ClosedFiles } from "./closed-files.ts";
+import { createDataKeys, openDataKeys } from "./data-keys.ts";
 import { EncryptedFile } from "./encrypted-file.ts";
-import type { KeyService } from "./key-service.ts";
-import { hasSlots, readSlots, writeSlot } from "./key-slots.ts";
+import { FileHandle } from "./file-handle.ts";
+import { FileHeader } from "./file-header.ts";
+import { rotateFile } from "./key-rotation.ts";
+import { KEY_SERVICE, type KeyService } from "./key-service.ts";
+import { PathLocks } from "./path-locks.ts";
+import { recoverFile } from "./recovery.ts";
+import { validate } from "./validate.ts";
 
+/** Options for `EncryptedFileSystem`. */
 export interface EncryptionOptions {
+  /** Wraps and unwraps the key of each file. */
   readonly keys: KeyService;
   /**
-   * Whether files that are not encrypted are opened as they are. New ones are encrypted: so a folder becomes so, file by
-   * file, as its owner writes new ones.
+   * Whether to open unencrypted files as they are, instead of rejecting them. New files are always
+   * encrypted, so a directory migrates as its files are replaced.
    *
-   * @default false: such a file is refused
+   * @default false
    */
   readonly allowPlain?: boolean;
-  /** Where the encrypted files are. @default the system's */
+  /** The file system that stores the encrypted files. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
 }
 
+const FILE_SYSTEM = is.object("a FileSystem", ["open"]);
+const RULES: OptionRules<EncryptionOptions> = {
+  keys: KEY_SERVICE,
+  allowPlain: is.boolean,
+  fileSystem: critical(FILE_SYSTEM),
+};
+const OPEN_RULES: OptionRules<OpenOptions> = { create: critical(is.oneOf("existing", "new")) };
 const COPY_BYTES = 1_048_576;
-const ZEROS = Buffer.alloc(COPY_BYTES);
+/** The number of files that `rotateAll` rotates concurrently. */
+const ROTATE_CONCURRENCY = 4;
+/** The lock that `rotateAll` holds. No resolved path is empty. */
+const ROTATE_ALL_LOCK = "";
 
-/** A file that some have open. */
-interface Shared {
-  readonly opening: Promise<File>;
-  users: number;
+/** An open file, shared by all of its handles. */
+interface OpenFile {
+  /** The resolved path, which follows renames. */
+  name: string;
+  readonly file: File;
+  handles: number;
 }
 
 /**
- * A file system whose files are encrypted, for whatever takes a `FileSystem`. One process at a time has a file open; in it
- * one of these has them all.
+ * A `FileSystem` that encrypts and authenticates the contents of its files. A file may be open in
+ * only one `EncryptedFileSystem` at a time.
+ *
+ * Operations reject with a `FileSystemError`. `damaged` means that the file is corrupt. A key
+ * service that fails, or does not have the key, causes `io-error`.
  */
 export class EncryptedFileSystem implements FileSystem {
-  readonly #options: Required<EncryptionOptions>;
-  readonly #open = new Map<string, Shared>();
-  /** Files that are getting a name. */
-  readonly #naming = new Set<Promise<unknown>>();
-  /** Until it settles, no file gets one. */
-  #held: Promise<void> | undefined;
+  readonly #keys: KeyService;
+  readonly #allowPlain: boolean;
+  readonly #disk: FileSystem;
+  readonly #locks = new PathLocks();
+  readonly #open = new Map<string, OpenFile>();
+  readonly #closed = new ClosedFiles();
+  /** Files whose last rotation failed. */
+  readonly #failedRotations = new Set<string>();
+  /** Creations and renames in flight. */
+  readonly #nameChanges = new Set<Promise<unknown>>();
+  /** During `rotateAll`, the targets of creations and renames. */
+  #newNames: Set<string> | undefined;
+  /** Creations and renames wait for this promise during the last pass of `rotateAll`. */
+  #namesFrozen: Promise<unknown> | undefined;
 
+  /** @throws {FileSystemError} `invalid-option`. */
   constructor(options: EncryptionOptions) {
-    this.#options = { allowPlain: false, fileSystem: systemFileSystem, ...options };
+    const checked = validate.options("EncryptedFileSystem", options, RULES);
+    this.#keys = checked.keys;
+    this.#allowPlain = checked.allowPlain ?? false;
+    this.#disk = checked.fileSystem ?? systemFileSystem;
   }
 
-  async open(
-    path: string,
-    { create = "existing" }: { readonly create?: "existing" | "new" } = {},
-  ): Promise<File> {
-    if (create === "new" || !this.#open.has(path)) {
-      const opening = create === "new" ? this.#create(path) : this.#openExisting(path);
-      const shared: Shared = { opening, users: 0 };
-      if (create === "existing") this.#open.set(path, shared);
-      try {
-        await opening;
-      } catch (error) {
-        if (this.#open.get(path) === shared) this.#open.delete(path);
-        throw error;
-      }
-      this.#open.set(path, shared);
+  /** Opens or creates a file. Opening and reading never modify the stored file. */
+  async open(path: string, options?: OpenOptions): Promise<File> {
+    const name = nameOf(path);
+    if (validate.options("open", options, OPEN_RULES).create === "new") {
+      return this.#changeNames(name, [name], async () => {
+        const file = await this.#create(path);
+        return this.#addHandle(path, { name, file, handles: 0 });
+      });
     }
-    const shared = this.#open.get(path)!;
-    shared.users++;
-    return new Handle(path, await shared.opening, async () => {
-      if (--shared.users > 0) return;
-      for (const [name, each] of this.#open) if (each === shared) this.#open.delete(name);
-      await (await shared.opening).close();
+    return this.#locks.run([name], async () => {
+      const open = this.#open.get(name) ?? { name, file: await this.#load(path), handles: 0 };
+      return this.#addHandle(path, open);
     });
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await this.#name(() => this.#options.fileSystem.rename(from, to));
-    const moved = this.#open.get(from);
-    this.#open.delete(from);
-    this.#open.delete(to);
-    if (moved) this.#open.set(to, moved);
+    const source = nameOf(from);
+    const target = nameOf(to);
+    await this.#changeNames(target, [source, target], async () => {
+      await this.#disk.rename(from, to);
+      const moved = this.#open.get(source);
+      const hasFailedRotation = this.#failedRotations.has(source);
+      this.#evict(source);
+      this.#evict(target);
+      if (hasFailedRotation) this.#failedRotations.add(target);
+      if (!moved) return;
+      moved.name = target;
+      this.#open.set(target, moved);
+    });
   }
 
   async remove(path: string): Promise<void> {
-    await this.#options.fileSystem.remove(path);
-    this.#open.delete(path);
+    const name = nameOf(path);
+    await this.#locks.run([name], async () => {
+      await this.#disk.remove(path);
+      this.#evict(name);
+    });
   }
 
   list(directory: string): Promise<string[]> {
-    return this.#options.fileSystem.list(directory);
+    return this.#disk.list(directory);
   }
 
   makeDirectory(path: string): Promise<void> {
-    return this.#options.fileSystem.makeDirectory(path);
+    return this.#disk.makeDirectory(path);
   }
 
   syncDirectory(path: string): Promise<void> {
-    return this.#options.fileSystem.syncDirectory(path);
+    return this.#disk.syncDirectory(path);
   }
 
   /**
-   * Has a file's key encrypted by the present key of the key service; its bytes stay as they are. Files may be open, and
-   * written to, meanwhile. False when that is so already, or the file is not encrypted.
+   * Switches a file to the key service's current key. Afterward the old key does not open the file,
+   * and later writes use a new data key. Only the header is rewritten. The file may be in use, and
+   * an interrupted rotation can be repeated.
    *
-   * @throws {FileSystemError} as `open`.
+   * A file that is open in another `EncryptedFileSystem` gets its new data key when it is reopened.
+   *
+   * @returns False if the file already has the current key, or is not encrypted.
+   * @throws {FileSystemError} Same as `open`.
    */
   async rotate(path: string): Promise<boolean> {
-    const { fileSystem, keys } = this.#options;
-    const file = await fileSystem.open(path);
-    try {
-      const slot = await readSlots(file, path);
-      if (!slot) return false;
-      const wrapped = await keys.wrap(await keys.unwrap(slot));
-      if (wrapped.keyId === slot.keyId) return false;
-      await writeSlot(file, { generation: slot.generation + 1, ...wrapped });
-      await file.sync();
-      return true;
-    } finally {
-      await file.close();
-    }
-  }
-
-  /**
-   * `rotate` for each file that `list` names, while files are created, renamed and removed. Then none of them needs
-   * another key than the present one. One call at a time.
-   *
-   * @param list called twice; no file gets a name during the second time, so that none is missed
-   * @returns how many files took the key
-   * @throws {FileSystemError} as `rotate`.
-   */
-  async rotateAll(list: () => Promise<readonly string[]>): Promise<number> {
-    const most = await this.#rotateEach(list);
-    const rest = Promise.allSettled(this.#naming).then(() => this.#rotateEach(list));
-    const release = (): void => void (this.#held = undefined);
-    this.#held = rest.then(release, release);
-    return most + (await rest);
-  }
-
-  /**
-   * Encrypts a file that is not, in one step: whenever it is broken off, the file is there, as it was or encrypted.
-   * Nobody may have it open. False when it is encrypted already, or gone.
-   *
-   * @throws {FileSystemError}
-   */
-  async encrypt(path: string): Promise<boolean> {
-    const { fileSystem } = this.#options;
-    const plain = await fileSystem.open(path).catch(absent);
-    if (!plain) return false;
-    try {
-      if (await hasSlots(plain)) return false;
-      const draft = `${path}.encrypting`;
-      await fileSystem.remove(draft).catch(absent);
-      const file = await this.#create(draft);
+    const name = nameOf(path);
+    return this.#locks.run([name], async () => {
+      const file = await this.#disk.open(path);
       try {
-        await copy(plain, file);
+        const isRetry = this.#failedRotations.has(name);
+        this.#failedRotations.add(name);
+        const keys = await rotateFile(file, path, this.#keys, isRetry);
+        const open = this.#open.get(name)?.file;
+        if (keys && open instanceof EncryptedFile) await open.useKeys(keys);
+        this.#failedRotations.delete(name);
+        return keys !== undefined;
       } finally {
         await file.close();
       }
-      await fileSystem.rename(draft, path);
-      await fileSystem.syncDirectory(dirname(path));
-      return true;
-    } finally {
-      await plain.close();
-    }
+    });
   }
 
-  async #rotateEach(list: () => Promise<readonly string[]>): Promise<number> {
+  /**
+   * Rotates every file that `list` returns, including those that are concurrently created or
+   * renamed through this object. When it resolves, none of them needs an earlier key.
+   *
+   * @param list Returns the paths. It is called twice. From the second call until the end,
+   * creations and renames wait, so that no file is missed.
+   * @returns The number of files that were rotated.
+   * @throws {FileSystemError} The first error of `rotate`, after all other files were rotated.
+   */
+  async rotateAll(list: () => Promise<readonly string[]>): Promise<number> {
+    validate.argument("list", list, is.function);
     let rotated = 0;
-    for (const path of await list()) if (await this.rotate(path).catch(absent)) rotated++;
+    const errors = new Map<string, unknown>();
+    const visited = new Set<string>();
+    const rotateListed = async (newNames: ReadonlySet<string>): Promise<void> => {
+      const paths = [...(await list())].filter(
+        (path) => !visited.has(path) || newNames.has(nameOf(path)),
+      );
+      const work = async (): Promise<void> => {
+        for (let path = paths.pop(); path !== undefined; path = paths.pop()) {
+          errors.delete(path);
+          visited.add(path);
+          try {
+            if (await this.rotate(path).catch(ignoreNotFound)) rotated++;
+          } catch (error) {
+            errors.set(path, error);
+          }
+        }
+      };
+      await Promise.all(Array.from({ length: ROTATE_CONCURRENCY }, work));
+    };
+    await this.#locks.run([ROTATE_ALL_LOCK], async () => {
+      const newNames = (this.#newNames = new Set<string>());
+      try {
+        await rotateListed(newNames);
+        const lastPass = Promise.allSettled(this.#nameChanges).then(() => rotateListed(newNames));
+        this.#namesFrozen = lastPass.catch(() => {}).then(() => (this.#namesFrozen = undefined));
+        await lastPass;
+      } finally {
+        this.#newNames = undefined;
+      }
+    });
+    if (errors.size > 0) throw summarize([...errors.values()]);
     return rotated;
   }
 
-  async #name<T>(change: () => Promise<T>): Promise<T> {
-    while (this.#held) await this.#held;
-    const naming = change();
-    this.#naming.add(naming);
+  /**
+   * Encrypts an unencrypted file atomically: after a crash, it is either unchanged or encrypted.
+   * The file must not be open. Its old disk blocks are not wiped.
+   *
+   * @returns False if the file is already encrypted, or does not exist.
+   * @throws {FileSystemError} `in-use` if the file is open in this file system.
+   */
+  async encrypt(path: string): Promise<boolean> {
+    const name = nameOf(path);
+    const draft = `${path}.encrypting`;
+    return this.#changeNames(name, [name, nameOf(draft)], async () => {
+      const plain = await this.#disk.open(path).catch(ignoreNotFound);
+      if (!plain) return false;
+      try {
+        if ((await FileHeader.read(plain, path)).isEncrypted) return false;
+        if (this.#open.has(name)) {
+          throw new FileSystemError("in-use", path, `cannot encrypt ${path} while it is open`);
+        }
+        // Evidence for removing a leftover draft: its source still exists, and is open here.
+        await this.#disk.remove(draft).catch(ignoreNotFound);
+        const encrypted = await this.#create(draft);
+        try {
+          await copyDurably(plain, encrypted);
+        } finally {
+          await encrypted.close();
+        }
+        // Evidence for replacing the plaintext: the copy is complete and synced.
+        assert(encrypted.reusableState, "the encrypted copy must be durable");
+        await this.#disk.rename(draft, path);
+        await this.#disk.syncDirectory(dirname(path));
+        return true;
+      } finally {
+        await plain.close();
+      }
+    });
+  }
+
+  /** Runs an operation that puts a file at `target`, while holding the locks of `names`. */
+  async #changeNames<T>(target: string, names: string[], change: () => Promise<T>): Promise<T> {
+    while (this.#namesFrozen) await this.#namesFrozen;
+    const result = this.#locks.run(names, change).finally(() => this.#newNames?.add(target));
+    this.#nameChanges.add(result);
     try {
-      return await naming;
+      return await result;
     } finally {
-      this.#naming.delete(naming);
+      this.#nameChanges.delete(result);
     }
   }
 
-  #create(path: string): Promise<File> {
-    const { fileSystem, keys } = this.#options;
-    return this.#name(async () =>
-      EncryptedFile.create(await fileSystem.open(path, { create: "new" }), path, keys),
-    );
-  }
-
-  async #openExisting(path: string): Promise<File> {
-    const { fileSystem, keys, allowPlain } = this.#options;
-    const file = await fileSystem.open(path);
+  async #create(path: string): Promise<EncryptedFile> {
+    // The keys come first, so that a failing key service leaves no empty file.
+    const keys = await createDataKeys(this.#keys, path);
+    const file = await this.#disk.open(path, { create: "new" });
     try {
-      const encrypted = await EncryptedFile.open(file, path, keys);
-      if (encrypted) return encrypted;
-      if (allowPlain) return file;
-      throw new FileSystemError("io-error", path, `${path} is not encrypted: see allowPlain`);
+      return await EncryptedFile.create(file, path, keys);
     } catch (error) {
       await file.close();
       throw error;
     }
   }
+
+  async #load(path: string): Promise<File> {
+    const file = await this.#disk.open(path);
+    try {
+      const [header, storedBytes] = await Promise.all([FileHeader.read(file, path), file.size()]);
+      if (!header.isEncrypted) {
+        if (this.#allowPlain) return file;
+        // A blank header is reported as corrupt key slots below.
+        if (!header.isBlank) {
+          const message = `${path} is not encrypted; set allowPlain to open it, or call encrypt()`;
+          throw new FileSystemError("io-error", path, message);
+        }
+      }
+      const state =
+        this.#closed.take(nameOf(path), header, storedBytes) ??
+        (await recoverFile(file, path, header, await openDataKeys(this.#keys, path, header)));
+      return new EncryptedFile(file, path, state);
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  #addHandle(path: string, open: OpenFile): File {
+    this.#open.set(open.name, open);
+    open.handles++;
+    return new FileHandle(path, open.file, () => this.#release(open));
+  }
+
+  async #release(open: OpenFile): Promise<void> {
+    const { name, file } = open;
+    const wasRenamed = await this.#locks.run([name], async () => {
+      if (open.name !== name) return true;
+      if (--open.handles > 0) return false;
+      const hasName = this.#open.get(name) === open;
+      if (hasName) this.#open.delete(name);
+      await file.close();
+      const state = file instanceof EncryptedFile ? file.reusableState : undefined;
+      if (hasName && state) this.#closed.add(name, state);
+      return false;
+    });
+    if (wasRenamed) await this.#release(open);
+  }
+
+  #evict(name: string): void {
+    this.#open.delete(name);
+    this.#closed.delete(name);
+    this.#failedRotations.delete(name);
+  }
 }
 
-/** Whether a file has been encrypted by an `EncryptedFileSystem`. @throws {FileSystemError} */
+/**
+ * Whether an `EncryptedFileSystem` wrote a file. Needs no key, and is also true for a corrupt file.
+ *
+ * @param fileSystem The file system that stores the file.
+ * @throws {FileSystemError} If the file cannot be read.
+ */
 export async function isEncrypted(
   path: string,
   fileSystem: FileSystem = systemFileSystem,
 ): Promise<boolean> {
+  validate.argument("fileSystem", fileSystem, FILE_SYSTEM);
   const file = await fileSystem.open(path);
   try {
-    return await hasSlots(file);
+    return (await FileHeader.read(file, path)).isEncrypted;
   } finally {
     await file.close();
   }
 }
 
-/** Durably. What was never written, as of a log that was given its size, takes no room in the copy. */
-async function copy(from: File, to: File): Promise<void> {
+/** Maps different spellings of a path, such as `./a` and `a`, to one name. */
+function nameOf(path: string): string {
+  validate.argument("path", path, is.string);
+  return resolve(path);
+}
+
+/** Skips ranges of zeros, so that a preallocated log segment stays small. */
+async function copyDurably(from: File, to: File): Promise<void> {
   const size = await from.size();
+  const zeros = Buffer.alloc(Math.min(COPY_BYTES, size));
   for (let at = 0; at < size; at += COPY_BYTES) {
     const bytes = Buffer.alloc(Math.min(COPY_BYTES, size - at));
     await from.read(bytes, at);
-    if (!bytes.equals(ZEROS.subarray(0, bytes.length))) await to.write(bytes, at);
+    if (!bytes.equals(zeros.subarray(0, bytes.length))) await to.write(bytes, at);
   }
   await to.truncate(size);
   await to.sync();
 }
 
-function absent(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (error instanceof FileSystemError && error.code === "not-found") return undefined;
   throw error;
 }
 
-/** One of those that have a file open. */
-class Handle implements File {
-  readonly #path: string;
-  readonly #shared: File;
-  readonly #closed: () => Promise<void>;
-  #isClosed = false;
-
-  constructor(path: string, shared: File, closed: () => Promise<void>) {
-    this.#path = path;
-    this.#shared = shared;
-    this.#closed = closed;
-  }
-
-  async read(into: Uint8Array, position: number): Promise<number> {
-    return this.#file.read(into, position);
-  }
-
-  async write(bytes: Uint8Array, position: number): Promise<void> {
-    return this.#file.write(bytes, position);
-  }
-
-  async writeDurably(bytes: Uint8Array, position: number): Promise<void> {
-    return this.#file.writeDurably(bytes, position);
-  }
-
-  async sync(): Promise<void> {
-    return this.#file.sync();
-  }
-
-  async truncate(size: number): Promise<void> {
-    return this.#file.truncate(size);
-  }
-
-  async size(): Promise<number> {
-    return this.#file.size();
-  }
-
-  async close(): Promise<void> {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    await this.#closed();
-  }
-
-  get #file(): File {
-    if (!this.#isClosed) return this.#shared;
-    throw new FileSystemError("closed", this.#path, `${this.#path} was closed`);
-  }
+function summarize(errors: readonly unknown[]): unknown {
+  const [cause] = errors;
+  if (errors.length === 1 || !(cause instanceof FileSystemError)) return cause;
+  const message = `${errors.length} files could not be rotated; the first error: ${messageOf(cause)}`;
+  return new FileSystemError(cause.code, cause.path, message, { cause });
 }

@@ -1,259 +1,290 @@
-import { randomBytes } from "node:crypto";
+import assert from "node:assert/strict";
 import { type File, FileSystemError } from "@quorate/runtime";
-import { Extents } from "./extents.ts";
-import { type Frame, FRAME_HEADER_BYTES, frameAt, openFrame, sealFrame } from "./frame.ts";
-import type { KeyService } from "./key-service.ts";
-import { KEY_BYTES, readSlots, SLOTS_BYTES, writeSlot } from "./key-slots.ts";
+import { POOLED_BYTES, withBuffer } from "./buffer-pool.ts";
+import { dataKey, type DataKeys, slotHasKey } from "./data-keys.ts";
+import type { Extent } from "./extents.ts";
+import {
+  encodeSyncMark,
+  FileHeader,
+  HEADER_BYTES,
+  SYNC_MARK_AT,
+  type SyncMark,
+} from "./file-header.ts";
+import {
+  corruptFrame,
+  type Frame,
+  FRAME_HEADER_BYTES,
+  frameEnd,
+  MAX_PAYLOAD_BYTES,
+  openFrame,
+  sealFrame,
+} from "./frame.ts";
+import { FrameIndex } from "./frame-index.ts";
+import type { FileState } from "./recovery.ts";
 
-/** Of a frame: what has to be decrypted to read one byte. */
-const MAX_FRAME_BYTES = 65_536;
-const WINDOW_BYTES = 1_048_576;
+/** A longer write is split, which bounds the memory that it needs. */
+const MAX_APPEND_BYTES = 32 * MAX_PAYLOAD_BYTES;
+
+/** A frame that has not been encrypted yet. */
+interface PlainFrame extends Pick<Frame, "kind" | "position"> {
+  readonly payload: Uint8Array;
+}
+
+/** Consecutive extents whose frames are adjacent in the underlying file. */
+interface Run {
+  readonly at: number;
+  end: number;
+  readonly extents: Extent[];
+}
 
 /**
- * A file as a log of its writes, so that none is written over another: a write that tears when the machine stops
- * damages itself alone. All that have the file open share this.
+ * A file stored as a log of its writes. No frame overwrites another, so a torn write harms only
+ * itself. All handles of a file share one instance.
  */
 export class EncryptedFile implements File {
   readonly #file: File;
   readonly #path: string;
-  readonly #key: Uint8Array;
-  readonly #extents = new Extents();
-  /** Where frames that are being written stand. */
-  readonly #writing = new Set<number>();
-  #size = 0;
-  /** Where the next frame goes. */
-  #end: number = SLOTS_BYTES;
-  /** All before this place is durable. */
-  #durable = 0;
-  #failure: Error | undefined;
-  /** The frame that was read last. */
-  #read: { readonly at: number; readonly bytes: Buffer } | undefined;
+  readonly #state: FileState;
+  /** Writes run one at a time, so that a completed write never follows a gap in the log. */
+  #lastWrite: Promise<unknown> = Promise.resolve();
+  /** Whether the tail must be repaired before the next write: after opening, or a failed write. */
+  #needsRepair = true;
+  #hasWritten = false;
+  /** Set by a failed sync, after which nothing more can be proven durable. */
+  #syncFailure: { readonly error: unknown } | undefined;
+  /** Lets small sequential reads decrypt each frame once. */
+  #lastRead: { readonly frame: Frame; readonly payload: Buffer } | undefined;
 
-  private constructor(file: File, path: string, key: Uint8Array) {
+  constructor(file: File, path: string, state: FileState) {
     this.#file = file;
     this.#path = path;
-    this.#key = key;
+    this.#state = state;
   }
 
-  static async create(file: File, path: string, keys: KeyService): Promise<EncryptedFile> {
-    const key = randomBytes(KEY_BYTES);
-    await writeSlot(file, { generation: 1, ...(await keys.wrap(key)) });
-    return new EncryptedFile(file, path, key);
+  /** Writes the header of an empty file. */
+  static async create(file: File, path: string, keys: DataKeys): Promise<EncryptedFile> {
+    const syncMarkBytes = encodeSyncMark(dataKey(keys, 0), { durable: 0, lastIndexAt: 0 });
+    await file.write(Buffer.concat([keys.slotBytes, syncMarkBytes], HEADER_BYTES), 0);
+    const index = new FrameIndex(HEADER_BYTES, true);
+    const state = { keys, index, durable: 0, syncMarkBytes, storedBytes: HEADER_BYTES };
+    return new EncryptedFile(file, path, state);
   }
 
-  /** Undefined when it is no encrypted file. @throws {FileSystemError} `damaged`; `io-error`: there is no key for it. */
-  static async open(
-    file: File,
-    path: string,
-    keys: KeyService,
-  ): Promise<EncryptedFile | undefined> {
-    const slot = await readSlots(file, path);
-    if (!slot) return undefined;
-    const key = await keys.unwrap(slot).catch((cause: Error) => {
-      const message = `${path} cannot be decrypted: ${cause.message}`;
-      throw new FileSystemError("io-error", path, message, { cause });
-    });
-    const opened = new EncryptedFile(file, path, key);
-    await opened.#recover();
-    return opened;
+  /** The state to cache after `close`, or `undefined` if it may not match the disk. */
+  get reusableState(): FileState | undefined {
+    const { durable, index } = this.#state;
+    const isSynced = durable === index.end && !this.#needsRepair;
+    return !this.#syncFailure && (isSynced || !this.#hasWritten) ? this.#state : undefined;
+  }
+
+  /** Switches to the keys from a rotation, which must be durable. */
+  async useKeys(keys: DataKeys): Promise<void> {
+    await this.#enqueue(async () => void (this.#state.keys = keys));
   }
 
   async read(into: Uint8Array, position: number): Promise<number> {
-    const end = Math.min(this.#size, position + into.length);
+    const { extents, size } = this.#state.index;
+    const end = Math.min(size, position + into.length);
     if (end <= position) return 0;
-    into.fill(0, 0, end - position);
-    for (const { at, start, end: last, position: first, length } of this.#extents.between(
-      position,
-      end,
-    )) {
-      const bytes = await this.#frame(at, length);
-      const [from, to] = [Math.max(start, position), Math.min(last, end)];
-      into.set(bytes.subarray(from - first, to - first), from - position);
+    let filled = position;
+    const copy = (extent: Extent, payload: Buffer): void => {
+      const from = Math.max(extent.start, position);
+      into.fill(0, filled - position, from - position);
+      filled = Math.min(extent.end, end);
+      const base = extent.frame.position;
+      into.set(payload.subarray(from - base, filled - base), from - position);
+    };
+    let remaining = extents.overlapping(position, end);
+    if (this.#lastRead && remaining[0]?.frame === this.#lastRead.frame) {
+      copy(remaining[0], this.#lastRead.payload);
+      remaining = remaining.slice(1);
     }
+    for (const run of runsOf(remaining)) await this.#decrypt(run, copy);
+    into.fill(0, filled - position, end - position);
     return end - position;
   }
 
-  async write(bytes: Uint8Array, position: number): Promise<void> {
-    await this.#append(this.#framesOf(bytes, position), (sealed, at) =>
-      this.#file.write(sealed, at),
-    );
+  write(bytes: Uint8Array, position: number): Promise<void> {
+    return this.#enqueue(() => this.#write(bytes, position));
   }
 
-  async writeDurably(bytes: Uint8Array, position: number): Promise<void> {
-    // What comes before must not be missing when this is there.
-    if (this.#durable < this.#end) {
-      await this.write(bytes, position);
-      return this.sync();
-    }
-    await this.#append(this.#framesOf(bytes, position), async (sealed, at) => {
-      await this.#file.writeDurably(sealed, at);
-      this.#durable = Math.max(this.#durable, at + sealed.length);
+  writeDurably(bytes: Uint8Array, position: number): Promise<void> {
+    return this.#enqueue(async () => {
+      const { durable, index } = this.#state;
+      // Recovery stops at a gap, so a frame is durable only if all earlier frames are.
+      if (durable === index.end && bytes.length <= MAX_APPEND_BYTES) {
+        await this.#append(dataFrames(bytes, position), "writeDurably");
+      } else {
+        await this.#write(bytes, position);
+        await this.#syncFile();
+      }
+      await this.#markDurable({ durable: index.end, lastIndexAt: index.lastIndexAt });
     });
   }
 
   async sync(): Promise<void> {
-    const written = Math.min(this.#end, ...this.#writing);
-    await this.#file.sync();
-    this.#durable = Math.max(this.#durable, written);
+    const { index } = this.#state;
+    if (this.#needsRepair) await this.#enqueue(() => this.#prepareWrite());
+    const mark = { durable: index.end, lastIndexAt: index.lastIndexAt };
+    await this.#syncFile();
+    await this.#enqueue(() => this.#markDurable(mark));
   }
 
-  async truncate(size: number): Promise<void> {
-    const frame = { kind: "size", position: size, length: 0 } as const;
-    await this.#append([[frame, new Uint8Array()]], (sealed, at) => this.#file.write(sealed, at));
+  truncate(size: number): Promise<void> {
+    const frame: PlainFrame = { kind: "size", position: size, payload: new Uint8Array() };
+    return this.#enqueue(() => this.#append([frame], "write"));
   }
 
   async size(): Promise<number> {
-    return this.#size;
+    return this.#state.index.size;
   }
 
-  close(): Promise<void> {
-    return this.#file.close();
+  async close(): Promise<void> {
+    await this.#enqueue(() => this.#file.close());
   }
 
-  #framesOf(bytes: Uint8Array, position: number): readonly Part[] {
-    const parts: Part[] = [];
-    for (let from = 0; from < bytes.length; from += MAX_FRAME_BYTES) {
-      const part = bytes.subarray(from, from + MAX_FRAME_BYTES);
-      parts.push([{ kind: "data", position: position + from, length: part.length }, part]);
+  #enqueue(write: () => Promise<void>): Promise<void> {
+    const result = this.#lastWrite.then(write);
+    this.#lastWrite = result.catch(() => {});
+    return result;
+  }
+
+  #decrypt(run: Run, use: (extent: Extent, payload: Buffer) => void): Promise<void> {
+    return withBuffer(run.end - run.at, async (buffer) => {
+      const stored = buffer.subarray(0, await this.#file.read(buffer, run.at));
+      for (const extent of run.extents) {
+        const { frame } = extent;
+        const bytes = stored.subarray(frame.at - run.at);
+        const payload = openFrame(this.#state.keys.byNumber, frame, bytes);
+        if (!payload) throw corruptFrame(this.#path, frame.at);
+        this.#lastRead = { frame, payload };
+        use(extent, payload);
+      }
+    });
+  }
+
+  async #write(bytes: Uint8Array, position: number): Promise<void> {
+    for (let from = 0; from < bytes.length; from += MAX_APPEND_BYTES) {
+      const part = bytes.subarray(from, from + MAX_APPEND_BYTES);
+      await this.#append(dataFrames(part, position + from), "write");
     }
-    return parts;
   }
 
-  async #append(
-    parts: readonly Part[],
-    write: (sealed: Uint8Array, at: number) => Promise<void>,
-  ): Promise<void> {
-    if (this.#failure) throw this.#failure;
-    const beganAt = this.#end;
-    const size = parts.reduce((sum, [, bytes]) => sum + FRAME_HEADER_BYTES + bytes.length, 0);
-    const memory = takeMemory(size);
-    const whole = memory.subarray(0, size);
-    for (const [frame, bytes] of parts) {
-      const place = { key: this.#key, at: this.#end };
-      const sealed = whole.subarray(this.#end - beganAt);
-      sealFrame(sealed, place, { ...frame, durable: this.#durable }, bytes);
-      this.#end += FRAME_HEADER_BYTES + bytes.length;
-    }
-    const end = this.#end;
-    this.#writing.add(beganAt);
+  async #append(frames: readonly PlainFrame[], method: "write" | "writeDurably"): Promise<void> {
+    await this.#prepareWrite();
+    const { keys, index, durable } = this.#state;
+    const keyNumber = keys.current;
+    if (keyNumber > 0 && !index.keyNumbers.has(keyNumber)) await this.#requireStoredKey(keyNumber);
+    const listing = index.dueListing();
+    const all: readonly PlainFrame[] = listing
+      ? [{ kind: "index", position: index.lastIndexAt, payload: listing }, ...frames]
+      : frames;
+    const length = all.reduce((sum, { payload }) => sum + FRAME_HEADER_BYTES + payload.length, 0);
+    const start = index.end;
+    const written: Frame[] = [];
     try {
-      await write(whole, beganAt);
-      giveBack(memory);
+      await withBuffer(length, (buffer) => {
+        let at = start;
+        for (const { kind, position, payload } of all) {
+          const frame = { at, kind, keyNumber, position, length: payload.length, durable };
+          sealFrame(buffer.subarray(at - start), dataKey(keys, keyNumber), frame, payload);
+          written.push(frame);
+          at = frameEnd(frame);
+        }
+        this.#state.storedBytes = at;
+        return this.#file[method](buffer, start);
+      });
     } catch (error) {
-      // The next frame goes there, unless others have been written behind it.
-      if (this.#end === end) this.#end = beganAt;
-      else this.#failure = error as Error;
+      this.#needsRepair = true;
       throw error;
-    } finally {
-      this.#writing.delete(beganAt);
     }
-    let at = beganAt;
-    for (const [frame, { length }] of parts) {
-      this.#take(at, frame);
-      at += FRAME_HEADER_BYTES + length;
+    for (const frame of written) index.apply(frame);
+  }
+
+  /** Repairs the tail if necessary. Only writes do this, so reading never modifies a file. */
+  async #prepareWrite(): Promise<void> {
+    if (this.#syncFailure) throw this.#syncFailure.error;
+    this.#hasWritten = true;
+    if (!this.#needsRepair) return;
+    const { index, durable, storedBytes, keys } = this.#state;
+    if (keys.hasSyncMark) await this.#rewriteUnsyncedFrames();
+    if (storedBytes > index.end) {
+      // Evidence for truncating: recovery found no proof that these bytes were ever durable, or
+      // the write that added them failed. The sync keeps them from reappearing after new frames.
+      assert(index.end >= durable, "durable frames must not be truncated");
+      await this.#file.truncate(index.end);
+      await this.#syncFile();
+      this.#state.storedBytes = index.end;
+    }
+    this.#needsRepair = false;
+  }
+
+  /**
+   * If a sync failed before the file was reopened, frames can be readable from the page cache
+   * although no later sync will write them. Writing them again marks their pages as dirty.
+   */
+  async #rewriteUnsyncedFrames(): Promise<void> {
+    const { index, durable } = this.#state;
+    for (let at = Math.max(durable, HEADER_BYTES); at < index.end; at += POOLED_BYTES) {
+      await withBuffer(Math.min(POOLED_BYTES, index.end - at), async (buffer) => {
+        if ((await this.#file.read(buffer, at)) < buffer.length) throw corruptFrame(this.#path, at);
+        await this.#file.write(buffer, at);
+      });
     }
   }
 
-  #take(at: number, { kind, position, length }: Omit<Frame, "durable">): void {
-    if (kind === "data") {
-      this.#extents.add({ start: position, end: position + length, at, position, length });
-      this.#size = Math.max(this.#size, position + length);
+  /** Rotations by another `EncryptedFileSystem` may have pruned a key that no frame uses yet. */
+  async #requireStoredKey(keyNumber: number): Promise<void> {
+    const header = await FileHeader.read(this.#file, this.#path);
+    if (slotHasKey(header.newestSlot(), keyNumber)) return;
+    const message = `cannot write to ${this.#path}: another EncryptedFileSystem has replaced its keys; reopen the file`;
+    throw new FileSystemError("io-error", this.#path, message);
+  }
+
+  async #syncFile(): Promise<void> {
+    if (this.#syncFailure) throw this.#syncFailure.error;
+    try {
+      await this.#file.sync();
+    } catch (error) {
+      this.#syncFailure = { error };
+      throw error;
+    }
+  }
+
+  /** The mark needs no sync of its own: if it is lost, the previous mark is still true. */
+  async #markDurable(mark: SyncMark): Promise<void> {
+    const state = this.#state;
+    if (this.#syncFailure) throw this.#syncFailure.error;
+    if (mark.durable <= state.durable) return;
+    if (state.keys.hasSyncMark) {
+      state.syncMarkBytes = encodeSyncMark(dataKey(state.keys, 0), mark);
+      await this.#file.write(state.syncMarkBytes, SYNC_MARK_AT);
+    }
+    state.durable = mark.durable;
+  }
+}
+
+function dataFrames(bytes: Uint8Array, position: number): readonly PlainFrame[] {
+  const frames: PlainFrame[] = [];
+  for (let from = 0; from < bytes.length; from += MAX_PAYLOAD_BYTES) {
+    const payload = bytes.subarray(from, from + MAX_PAYLOAD_BYTES);
+    frames.push({ kind: "data", position: position + from, payload });
+  }
+  return frames;
+}
+
+/** Groups extents so that each group takes one read of the underlying file. */
+function runsOf(extents: readonly Extent[]): readonly Run[] {
+  const runs: Run[] = [];
+  for (const extent of extents) {
+    const run = runs.at(-1);
+    const end = frameEnd(extent.frame);
+    if (run?.end === extent.frame.at && end - run.at <= POOLED_BYTES) {
+      run.end = end;
+      run.extents.push(extent);
     } else {
-      this.#extents.cut(position);
-      this.#size = position;
+      runs.push({ at: extent.frame.at, end, extents: [extent] });
     }
   }
-
-  async #frame(at: number, length: number): Promise<Buffer> {
-    if (this.#read?.at === at) return this.#read.bytes;
-    const bytes = await this.#opened(at, length);
-    if (!bytes) throw this.#damaged(at);
-    this.#read = { at, bytes };
-    return bytes;
-  }
-
-  async #opened(at: number, length: number): Promise<Buffer | undefined> {
-    const sealed = Buffer.allocUnsafe(FRAME_HEADER_BYTES + length);
-    const count = await this.#file.read(sealed, at);
-    return count === sealed.length ? openFrame(this.#key, at, sealed) : undefined;
-  }
-
-  /** Finds the frames, and cuts off what was being written when the machine stopped. */
-  async #recover(): Promise<void> {
-    const size = await this.#file.size();
-    const headers = new Window(this.#file);
-    const found: [at: number, frame: Frame][] = [];
-    let [at, durable] = [SLOTS_BYTES, 0];
-    for (;;) {
-      const frame = frameAt(this.#key, at, await headers.bytes(at, FRAME_HEADER_BYTES));
-      if (!frame || at + FRAME_HEADER_BYTES + frame.length > size) break;
-      found.push([at, frame]);
-      durable = Math.max(durable, frame.durable);
-      at += FRAME_HEADER_BYTES + frame.length;
-    }
-    // What was durable is looked at when it is read.
-    for (const [each, { length }] of found.filter(([one]) => one >= durable)) {
-      if (await this.#opened(each, length)) continue;
-      at = each;
-      break;
-    }
-    if (at < size) await this.#cut(at, size);
-    for (const [each, frame] of found) if (each < at) this.#take(each, frame);
-    this.#end = at;
-  }
-
-  /** @throws {FileSystemError} `damaged`: a later frame says that what is missing here was durable. */
-  async #cut(at: number, size: number): Promise<void> {
-    const rest = new Window(this.#file);
-    for (let next = at; next + FRAME_HEADER_BYTES <= size; next++) {
-      const frame = frameAt(this.#key, next, await rest.bytes(next, FRAME_HEADER_BYTES));
-      if (frame && frame.durable > at) throw this.#damaged(at);
-    }
-    await this.#file.truncate(at);
-    await this.#file.sync();
-  }
-
-  #damaged(at: number): FileSystemError {
-    const message = `${this.#path} is damaged, or was changed, at byte ${at}`;
-    return new FileSystemError("damaged", this.#path, message);
-  }
-}
-
-/** What is kept of memory for later writes, at most. */
-const MAX_SPARE_BYTES = 1_114_112;
-let spare: Buffer = Buffer.alloc(0);
-
-/** That of an earlier write, if it is enough: new memory takes the system longer than it takes to fill it. */
-function takeMemory(size: number): Buffer {
-  if (spare.length < size) return Buffer.allocUnsafeSlow(size);
-  const memory = spare;
-  spare = Buffer.alloc(0);
-  return memory;
-}
-
-function giveBack(memory: Buffer): void {
-  if (memory.length > spare.length && memory.length <= MAX_SPARE_BYTES) spare = memory;
-}
-
-type Part = readonly [frame: Omit<Frame, "durable">, bytes: Uint8Array];
-
-/** Small reads that follow each other, as large ones. */
-class Window {
-  readonly #file: File;
-  #at = 0;
-  #bytes: Buffer = Buffer.alloc(0);
-
-  constructor(file: File) {
-    this.#file = file;
-  }
-
-  /** Fewer at the file's end. */
-  async bytes(at: number, length: number): Promise<Buffer> {
-    if (at < this.#at || at + length > this.#at + this.#bytes.length) {
-      const bytes = Buffer.allocUnsafe(WINDOW_BYTES);
-      this.#bytes = bytes.subarray(0, await this.#file.read(bytes, at));
-      this.#at = at;
-    }
-    return this.#bytes.subarray(at - this.#at, at - this.#at + length);
-  }
+  return runs;
 }

@@ -1,111 +1,174 @@
-import { randomBytes } from "node:crypto";
+/** An encrypted object is a key slot, data frames, and a size frame that marks the end. */
 import { FileSystemError } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import { generateKey, type GeneratedKey, unwrapSlot, wrappedKeyTooLong } from "./data-keys.ts";
 import type { EncryptionOptions } from "./encrypted-file-system.ts";
-import { type Frame, FRAME_HEADER_BYTES, frameAt, openFrame, sealFrame } from "./frame.ts";
-import { decodeSlot, encodeSlot, isSlot, KEY_BYTES, SLOT_BYTES } from "./key-slots.ts";
+import {
+  corruptFrame,
+  type Frame,
+  FRAME_HEADER_BYTES,
+  MAX_PAYLOAD_BYTES,
+  openFrame,
+  parseFrameHeader,
+  sealFrame,
+} from "./frame.ts";
+import { KEY_SERVICE, type KeyService } from "./key-service.ts";
+import { decodeSlot, encodeSlot, isSlot, type KeySlot, SLOT_BYTES } from "./key-slots.ts";
+import { validate, validateFor } from "./validate.ts";
 
-/** What keeps whole objects by their names, such as `folderObjects` and `s3Objects` of `@quorate/kv/archive`. */
+/** A store of named objects, such as `folderObjects` or `s3Objects` from `@quorate/kv/archive`. */
 export interface Objects<Listed> {
   list(): Promise<readonly Listed[]>;
+  /** Creates or replaces an object atomically. If `chunks` throws, the object is unchanged. */
   put(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   get(name: string): AsyncIterable<Uint8Array>;
   remove(name: string): Promise<void>;
 }
 
-const MAX_FRAME_BYTES = 65_536;
+/** The store that `encryptedObjects` returns. */
+export interface EncryptedObjects<Listed> extends Objects<Listed> {
+  /**
+   * Downloads an object, encrypts it with a new data key under the current key, and replaces it.
+   * Do not write or remove the object concurrently.
+   *
+   * @returns False if the object already has the current key, or is not encrypted.
+   * @throws {FileSystemError} Same as `get`.
+   */
+  rotate(name: string): Promise<boolean>;
+}
+
+const RULES = { keys: KEY_SERVICE, allowPlain: is.boolean };
 
 /**
- * Objects that are encrypted before they leave this process, each with a key of its own. Their names and sizes are not.
+ * Wraps a store so that objects are encrypted before they leave the process, each with its own
+ * data key. Names and sizes stay visible.
  *
- * `get` throws `FileSystemError`: `damaged`, `io-error` when there is no key for an object or it is not encrypted.
+ * `get` throws a `FileSystemError`: `damaged` if the object is corrupt or truncated, and `io-error`
+ * if its key is unavailable or it is not encrypted.
  */
 export function encryptedObjects<Listed>(
   objects: Objects<Listed>,
-  { keys, allowPlain = false }: Omit<EncryptionOptions, "fileSystem">,
-): Objects<Listed> {
+  options: Omit<EncryptionOptions, "fileSystem">,
+): EncryptedObjects<Listed> {
+  validate.argument("objects", objects, is.object("an object store"));
+  const { keys, allowPlain = false } = validate.options("encryptedObjects", options, RULES);
   return {
     list: () => objects.list(),
-    put: (name, chunks) => objects.put(name, sealed(chunks, keys)),
-    get: (name) => opened(name, objects.get(name), { keys, allowPlain }),
+    get: (name) => decrypt(name, objects.get(name), keys, allowPlain),
     remove: (name) => objects.remove(name),
+    async put(name, chunks) {
+      await objects.put(name, encrypt(name, chunks, await generateKey(keys, name)));
+    },
+    async rotate(name) {
+      const reader = new ChunkReader(objects.get(name));
+      try {
+        const head = await reader.take(SLOT_BYTES);
+        if (!isSlot(head)) return false;
+        const slot = requireSlot(name, head);
+        const key = await generateKey(keys, name);
+        if (key.keyId === slot.keyId) return false;
+        // Evidence for replacing the object: `put` completes only if all of it was authenticated.
+        await objects.put(name, encrypt(name, decryptFrames(name, reader, keys, slot), key));
+        return true;
+      } finally {
+        await reader.close();
+      }
+    },
   };
 }
 
-async function* sealed(
-  chunks: AsyncIterable<Uint8Array>,
-  keys: EncryptionOptions["keys"],
-): AsyncGenerator<Uint8Array> {
-  const key = randomBytes(KEY_BYTES);
-  yield encodeSlot({ generation: 1, ...(await keys.wrap(key)) });
-  let [at, position] = [SLOT_BYTES, 0];
-  const frame = (kind: Frame["kind"], bytes: Uint8Array): Buffer => {
-    const whole = Buffer.allocUnsafe(FRAME_HEADER_BYTES + bytes.length);
-    sealFrame(whole, { key, at }, { kind, position, durable: 0 }, bytes);
-    at += whole.length;
-    position += bytes.length;
-    return whole;
-  };
-  for await (const chunk of chunks) {
-    for (let from = 0; from < chunk.length; from += MAX_FRAME_BYTES) {
-      yield frame("data", chunk.subarray(from, from + MAX_FRAME_BYTES));
-    }
-  }
-  // Without this end, somebody has cut the object off.
-  yield frame("size", new Uint8Array());
-}
-
-async function* opened(
+async function* encrypt(
   name: string,
   chunks: AsyncIterable<Uint8Array>,
-  { keys, allowPlain }: Omit<Required<EncryptionOptions>, "fileSystem">,
+  { key, keyId, wrapped }: GeneratedKey,
 ): AsyncGenerator<Uint8Array> {
-  const source = new Source(chunks);
+  const slot = encodeSlot({ generation: 1, keyId, wrapped });
+  if (!slot) throw wrappedKeyTooLong(name, { keyId, wrapped });
+  yield slot;
+  let at = SLOT_BYTES;
+  let position = 0;
+  const nextFrame = (kind: Frame["kind"], payload: Uint8Array): Buffer => {
+    const { length } = payload;
+    const bytes = Buffer.allocUnsafe(FRAME_HEADER_BYTES + length);
+    sealFrame(bytes, key, { at, kind, keyNumber: 0, position, length, durable: 0 }, payload);
+    at += bytes.length;
+    position += length;
+    return bytes;
+  };
+  for await (const chunk of chunks) {
+    validateFor(name, "each chunk", chunk, is.bytes);
+    for (let from = 0; from < chunk.length; from += MAX_PAYLOAD_BYTES) {
+      yield nextFrame("data", chunk.subarray(from, from + MAX_PAYLOAD_BYTES));
+    }
+  }
+  yield nextFrame("size", new Uint8Array());
+}
+
+async function* decrypt(
+  name: string,
+  chunks: AsyncIterable<Uint8Array>,
+  keys: KeyService,
+  allowPlain: boolean,
+): AsyncGenerator<Uint8Array> {
+  const reader = new ChunkReader(chunks);
   try {
-    const head = await source.take(SLOT_BYTES);
-    if (!isSlot(head)) {
-      if (!allowPlain) throw unreadable(name, "is not encrypted: see allowPlain");
-      yield head;
-      return yield* source.rest();
+    const head = await reader.take(SLOT_BYTES);
+    if (isSlot(head)) return yield* decryptFrames(name, reader, keys, requireSlot(name, head));
+    if (!allowPlain) {
+      const message = `${name} is not encrypted; set allowPlain to read it`;
+      throw new FileSystemError("io-error", name, message);
     }
-    const [slot] = decodeSlot(head);
-    if (!slot) throw damaged(name, 0);
-    const key = await keys.unwrap(slot).catch((cause: Error) => {
-      throw unreadable(name, `cannot be decrypted: ${cause.message}`, cause);
-    });
-    for (let [at, position] = [SLOT_BYTES, 0]; ;) {
-      const header = await source.take(FRAME_HEADER_BYTES);
-      const frame = frameAt(key, at, header);
-      if (frame?.position !== position) throw damaged(name, at);
-      const whole = Buffer.concat([header, await source.take(frame.length)]);
-      const bytes = openFrame(key, at, whole);
-      if (!bytes) throw damaged(name, at);
-      at += whole.length;
-      position += bytes.length;
-      if (frame.kind === "data") yield bytes;
-      else if ((await source.take(1)).length > 0) throw damaged(name, at);
-      else return;
-    }
+    yield head;
+    yield* reader.rest();
   } finally {
-    await source.close();
+    await reader.close();
   }
 }
 
-/** Bytes that come in chunks, taken in other pieces. */
-class Source {
+function requireSlot(name: string, head: Buffer): KeySlot {
+  const slot = decodeSlot(name, head);
+  if (slot) return slot;
+  throw new FileSystemError("damaged", name, `${name} is damaged: its key slot is corrupt`);
+}
+
+async function* decryptFrames(
+  name: string,
+  reader: ChunkReader,
+  service: KeyService,
+  slot: KeySlot,
+): AsyncGenerator<Uint8Array> {
+  const keys = await unwrapSlot(service, name, slot);
+  for (let at = SLOT_BYTES, position = 0; ;) {
+    const header = await reader.take(FRAME_HEADER_BYTES);
+    const frame = parseFrameHeader(keys, at, header);
+    if (frame?.position !== position) throw corruptFrame(name, at);
+    const bytes = Buffer.concat([header, await reader.take(frame.length)]);
+    const payload = openFrame(keys, frame, bytes);
+    if (!payload) throw corruptFrame(name, at);
+    at += bytes.length;
+    position += payload.length;
+    if (frame.kind === "data") yield payload;
+    else if ((await reader.take(1)).length > 0) throw corruptFrame(name, at);
+    else return;
+  }
+}
+
+/** Reads exact numbers of bytes from a stream of chunks. */
+class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
-  #left: Uint8Array = new Uint8Array();
+  #unread: Uint8Array = new Uint8Array();
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
-  /** Fewer at the end. */
+  /** Returns fewer than `length` bytes at the end of the stream. */
   async take(length: number): Promise<Buffer> {
     const pieces: Uint8Array[] = [];
     for (let missing = length; missing > 0;) {
-      if (this.#left.length === 0 && !(await this.#read())) break;
-      const piece = this.#left.subarray(0, missing);
-      this.#left = this.#left.subarray(piece.length);
+      if (this.#unread.length === 0 && !(await this.#nextChunk())) break;
+      const piece = this.#unread.subarray(0, missing);
+      this.#unread = this.#unread.subarray(piece.length);
       missing -= piece.length;
       pieces.push(piece);
     }
@@ -113,26 +176,18 @@ class Source {
   }
 
   async *rest(): AsyncGenerator<Uint8Array> {
-    do yield this.#left;
-    while (await this.#read());
+    do yield this.#unread;
+    while (await this.#nextChunk());
   }
 
   async close(): Promise<void> {
     await this.#chunks.return?.();
   }
 
-  async #read(): Promise<boolean> {
-    const { done = false, value } = await this.#chunks.next();
-    if (!done) this.#left = value as Uint8Array;
-    return !done;
+  async #nextChunk(): Promise<boolean> {
+    const next = await this.#chunks.next();
+    if (next.done) return false;
+    this.#unread = next.value;
+    return true;
   }
-}
-
-function damaged(name: string, at: number): FileSystemError {
-  const message = `${name} is damaged, or was changed, at byte ${at}`;
-  return new FileSystemError("damaged", name, message);
-}
-
-function unreadable(name: string, why: string, cause?: Error): FileSystemError {
-  return new FileSystemError("io-error", name, `${name} ${why}`, cause && { cause });
 }

@@ -1,59 +1,58 @@
-/** Bytes of a file, and the frame that has them. */
+import type { Frame } from "./frame.ts";
+
+/** A range of the plaintext, and the frame that holds its current bytes. */
 export interface Extent {
   readonly start: number;
   readonly end: number;
-  /** Where the frame stands, which byte is its first, and how many it has. */
-  readonly at: number;
-  readonly position: number;
-  readonly length: number;
+  readonly frame: Frame;
 }
 
-/** Which frame has which bytes: of frames that overlap, the later one. What none has is zero. */
+/** Maps plaintext positions to frames. Where frames overlap, the later one wins. Gaps are zeros. */
 export class Extents {
-  /** Rising, and apart from each other. */
-  #all: Extent[] = [];
+  /** Sorted and disjoint. */
+  readonly #all: Extent[] = [];
 
-  add(added: Extent): void {
+  get count(): number {
+    return this.#all.length;
+  }
+
+  add(frame: Frame): void {
+    const added = { start: frame.position, end: frame.position + frame.length, frame };
     const last = this.#all.at(-1);
     if (!last || last.end <= added.start) this.#all.push(added);
     else this.#replace(added.start, added.end, [added]);
   }
 
-  cut(size: number): void {
+  truncate(size: number): void {
     this.#replace(size, Infinity, []);
   }
 
-  /** Those that have bytes between these places. */
-  between(start: number, end: number): readonly Extent[] {
-    const found: Extent[] = [];
-    for (let at = this.#after(start); at < this.#all.length; at++) {
-      const extent = this.#all[at]!;
-      if (extent.start >= end) break;
-      found.push(extent);
-    }
-    return found;
+  /** Returns the extents that overlap a range, in order. */
+  overlapping(start: number, end: number): readonly Extent[] {
+    const from = this.#firstEndingAfter(start);
+    let to = from;
+    while ((this.#all[to]?.start ?? Infinity) < end) to++;
+    return this.#all.slice(from, to);
   }
 
-  #replace(start: number, end: number, by: readonly Extent[]): void {
-    const from = this.#after(start);
-    const replaced = this.between(start, end);
-    const parts = replaced.flatMap((extent) => [
-      ...(extent.start < start ? [{ ...extent, end: start }] : []),
-      ...(extent.end > end ? [{ ...extent, start: end }] : []),
-    ]);
-    const before = parts.filter((part) => part.end <= start);
-    const after = parts.filter((part) => part.start >= end);
-    this.#all.splice(from, replaced.length, ...before, ...by, ...after);
+  #replace(start: number, end: number, replacement: readonly Extent[]): void {
+    const replaced = this.overlapping(start, end);
+    const first = replaced[0];
+    const last = replaced.at(-1);
+    const before = first && first.start < start ? [{ ...first, end: start }] : [];
+    const after = last && last.end > end ? [{ ...last, start: end }] : [];
+    const from = this.#firstEndingAfter(start);
+    this.#all.splice(from, replaced.length, ...before, ...replacement, ...after);
   }
 
-  /** The first one that ends after a place. */
-  #after(place: number): number {
-    let [from, to] = [0, this.#all.length];
-    while (from < to) {
-      const middle = (from + to) >> 1;
-      if (this.#all[middle]!.end <= place) from = middle + 1;
-      else to = middle;
+  #firstEndingAfter(position: number): number {
+    let low = 0;
+    let high = this.#all.length;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#all[middle]?.end ?? Infinity) <= position) low = middle + 1;
+      else high = middle;
     }
-    return from;
+    return low;
   }
 }

@@ -1,92 +1,139 @@
+/** The unit of encryption in files and objects. DESIGN.md has the byte layout. */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from "node:crypto";
+import { FileSystemError } from "@quorate/runtime";
 
 /**
- * A write, encrypted by itself: AES-256-GCM with a nonce of its own. What it says beside its bytes is authenticated, with
- * its place in the file; so no frame can be changed, moved or put into another file. That also has a code by itself, so
- * that a file is opened without reading all of it.
+ * One write, or a part of one, encrypted with AES-256-GCM. The header and the frame's offset are
+ * authenticated, so a frame cannot be changed, moved, or copied into another file.
  */
 export interface Frame {
-  readonly kind: "data" | "size";
-  /** Of `data`: where its bytes belong. Of `size`: the file's new size. */
+  /** Offset of the frame's header in the underlying file. */
+  readonly at: number;
+  readonly kind: "data" | "size" | "index";
+  /** The number of the data key that encrypts the frame. */
+  readonly keyNumber: number;
+  /**
+   * - `data`: the position of the payload in the plaintext.
+   * - `size`: the new size of the plaintext.
+   * - `index`: the offset of the previous index frame, or 0.
+   */
   readonly position: number;
-  /** Up to where the file was durable when this was written, by the places of frames. */
-  readonly durable: number;
+  /** Length of the payload, in bytes. */
   readonly length: number;
 }
 
-const KINDS = ["data", "size"] as const;
-const MAGIC = 0x714e4352;
-const NONCE = 28;
-const TAG = 40;
-const CODE = 56;
+/** A frame's header as it is stored. */
+export interface FrameHeader extends Frame {
+  /** The underlying file was durable up to this offset when the frame was written. */
+  readonly durable: number;
+}
+
+/** Data keys by their number. */
+export type KeysByNumber = ReadonlyMap<number, Uint8Array>;
+
+export const FRAME_KINDS: readonly Frame["kind"][] = ["data", "size", "index"];
+export const FRAME_MAGIC: Buffer = Buffer.from("qNCR");
 export const FRAME_HEADER_BYTES = 72;
+/** Reading one byte decrypts at most this many. */
+export const MAX_PAYLOAD_BYTES = 65_536;
+
+const NONCE_AT = 28;
+const TAG_AT = 40;
+const MAC_AT = 56;
 const CIPHER = "aes-256-gcm";
 
-/**
- * @param sealed the frame is written here: `FRAME_HEADER_BYTES` more than there are `bytes`
- * @param at where it will stand in the file
- */
+/** Returns the offset of the first byte after a frame. */
+export function frameEnd({ at, length }: Frame): number {
+  return at + FRAME_HEADER_BYTES + length;
+}
+
+/** Writes the header and the encrypted payload to the start of `into`. */
 export function sealFrame(
-  sealed: Buffer,
-  { key, at }: { readonly key: Uint8Array; readonly at: number },
-  { kind, position, durable }: Omit<Frame, "length">,
-  bytes: Uint8Array,
+  into: Buffer,
+  key: Uint8Array,
+  frame: FrameHeader,
+  payload: Uint8Array,
 ): void {
-  sealed.writeUInt32BE(MAGIC, 0);
-  sealed.writeUInt32BE(KINDS.indexOf(kind), 4);
-  sealed.writeDoubleBE(position, 8);
-  sealed.writeDoubleBE(durable, 16);
-  sealed.writeUInt32BE(bytes.length, 24);
-  const nonce = sealed.subarray(NONCE, TAG);
-  drawNonce(nonce);
-  const cipher = createCipheriv(CIPHER, key, nonce).setAAD(aad(sealed, at));
-  cipher.update(bytes).copy(sealed, FRAME_HEADER_BYTES);
+  into.set(FRAME_MAGIC);
+  into.writeUIntBE(frame.keyNumber, 4, 3);
+  into.writeUInt8(FRAME_KINDS.indexOf(frame.kind), 7);
+  into.writeDoubleBE(frame.position, 8);
+  into.writeDoubleBE(frame.durable, 16);
+  into.writeUInt32BE(payload.length, 24);
+  const nonce = into.subarray(NONCE_AT, TAG_AT);
+  fillNonce(nonce);
+  const cipher = createCipheriv(CIPHER, key, nonce).setAAD(associatedData(into, frame.at));
+  cipher.update(payload).copy(into, FRAME_HEADER_BYTES);
   cipher.final();
-  cipher.getAuthTag().copy(sealed, TAG);
-  codeOf(key, sealed, at).copy(sealed, CODE);
+  cipher.getAuthTag().copy(into, TAG_AT);
+  headerMac(key, into, frame.at).copy(into, MAC_AT);
 }
 
-/** What a frame says of itself; undefined where there is none. Its bytes may be damaged. */
-export function frameAt(key: Uint8Array, at: number, header: Buffer): Frame | undefined {
-  if (header.length < FRAME_HEADER_BYTES || header.readUInt32BE(0) !== MAGIC) return undefined;
-  const kind = KINDS[header.readUInt32BE(4)];
-  const code = header.subarray(CODE, FRAME_HEADER_BYTES);
-  if (!kind || !codeOf(key, header, at).equals(code)) return undefined;
-  const [position, durable] = [header.readDoubleBE(8), header.readDoubleBE(16)];
-  return { kind, position, durable, length: header.readUInt32BE(24) };
+/** Returns `undefined` unless `bytes` start with an authentic header. Ignores the payload. */
+export function parseFrameHeader(
+  keys: KeysByNumber,
+  at: number,
+  bytes: Buffer,
+): FrameHeader | undefined {
+  if (bytes.length < FRAME_HEADER_BYTES || !FRAME_MAGIC.equals(bytes.subarray(0, 4))) {
+    return undefined;
+  }
+  const keyNumber = bytes.readUIntBE(4, 3);
+  const kind = FRAME_KINDS[bytes.readUInt8(7)];
+  const key = keys.get(keyNumber);
+  const mac = bytes.subarray(MAC_AT, FRAME_HEADER_BYTES);
+  if (!kind || !key || !headerMac(key, bytes, at).equals(mac)) return undefined;
+  return {
+    at,
+    kind,
+    keyNumber,
+    position: bytes.readDoubleBE(8),
+    durable: bytes.readDoubleBE(16),
+    length: bytes.readUInt32BE(24),
+  };
 }
 
-/** The bytes of a whole frame; undefined when it is not as it was written there. */
-export function openFrame(key: Uint8Array, at: number, sealed: Buffer): Buffer | undefined {
-  const decipher = createDecipheriv(CIPHER, key, sealed.subarray(NONCE, TAG))
-    .setAAD(aad(sealed, at))
-    .setAuthTag(sealed.subarray(TAG, CODE));
-  const bytes = decipher.update(sealed.subarray(FRAME_HEADER_BYTES));
+/** Decrypts the frame at the start of `bytes`. Returns `undefined` unless it is `frame`, intact. */
+export function openFrame(keys: KeysByNumber, frame: Frame, bytes: Buffer): Buffer | undefined {
+  const key = keys.get(frame.keyNumber);
+  const end = FRAME_HEADER_BYTES + frame.length;
+  if (!key || bytes.length < end || bytes.readDoubleBE(8) !== frame.position) return undefined;
+  const decipher = createDecipheriv(CIPHER, key, bytes.subarray(NONCE_AT, TAG_AT))
+    .setAAD(associatedData(bytes, frame.at))
+    .setAuthTag(bytes.subarray(TAG_AT, MAC_AT));
+  const payload = decipher.update(bytes.subarray(FRAME_HEADER_BYTES, end));
   try {
     decipher.final();
-    return bytes;
+    return payload;
   } catch {
     return undefined;
   }
 }
 
-/** Random bytes are drawn for many nonces at a time: a call takes longer than the encryption of 4 KiB. */
-let drawn: Buffer = Buffer.alloc(0);
-
-function drawNonce(into: Buffer): void {
-  if (drawn.length < into.length) drawn = randomBytes(256 * into.length);
-  drawn.copy(into);
-  drawn = drawn.subarray(into.length);
+/** The error for a frame that fails authentication. */
+export function corruptFrame(path: string, at: number): FileSystemError {
+  const message = `${path} is damaged: the encrypted frame at byte ${at} is corrupt or was modified`;
+  return new FileSystemError("damaged", path, message);
 }
 
-function codeOf(key: Uint8Array, header: Buffer, at: number): Buffer {
-  const code = createHmac("sha256", key).update(header.subarray(0, CODE)).update(String(at));
-  return code.digest().subarray(0, FRAME_HEADER_BYTES - CODE);
+/** Nonces are generated in bulk, because one `randomBytes` call costs more than encrypting 4 KiB. */
+let unusedRandom: Buffer = Buffer.alloc(0);
+
+function fillNonce(nonce: Buffer): void {
+  if (unusedRandom.length < nonce.length) unusedRandom = randomBytes(256 * nonce.length);
+  unusedRandom.copy(nonce);
+  unusedRandom = unusedRandom.subarray(nonce.length);
 }
 
-function aad(sealed: Buffer, at: number): Buffer {
-  const said = Buffer.allocUnsafe(NONCE + 8);
-  sealed.copy(said, 0, 0, NONCE);
-  said.writeDoubleBE(at, NONCE);
-  return said;
+/** The header has a MAC of its own, so that it can be trusted without reading the payload. */
+function headerMac(key: Uint8Array, header: Buffer, at: number): Buffer {
+  const mac = createHmac("sha256", key).update(header.subarray(0, MAC_AT)).update(String(at));
+  return mac.digest().subarray(0, FRAME_HEADER_BYTES - MAC_AT);
+}
+
+function associatedData(header: Buffer, at: number): Buffer {
+  const data = Buffer.allocUnsafe(NONCE_AT + 8);
+  header.copy(data, 0, 0, NONCE_AT);
+  data.writeDoubleBE(at, NONCE_AT);
+  return data;
 }

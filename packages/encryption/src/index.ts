@@ -1,6 +1,6 @@
 /**
- * Encryption at rest: a file system whose files are encrypted, for write-ahead logs, snapshots and all else that takes a
- * `FileSystem`, and the same for objects in a bucket, as backups are.
+ * Encryption at rest: an encrypting `FileSystem` for write-ahead logs, snapshots and other files,
+ * and an encrypting wrapper for object stores, such as those that hold backups.
  *
  * @packageDocumentation
  */
@@ -9,6 +9,6 @@ export {
   type EncryptionOptions,
   isEncrypted,
 } from "./encrypted-file-system.ts";
-export { encryptedObjects, type Objects } from "./encrypted-objects.ts";
+export { type EncryptedObjects, encryptedObjects, type Objects } from "./encrypted-objects.ts";
 export { createKey, KeyFolder } from "./key-folder.ts";
 export { type KeyService, rsaKeys, secretKey, type WrappedKey } from "./key-service.ts";

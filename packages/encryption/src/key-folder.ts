@@ -8,80 +8,91 @@ import {
   makeDirectories,
   systemFileSystem,
 } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { type KeyService, rsaKeys, type WrappedKey } from "./key-service.ts";
+import { validate } from "./validate.ts";
 
 const SUFFIX = ".pem";
 const MODULUS_BITS = 3_072;
 
+/** The result of reading a key directory. */
+interface LoadedKeys {
+  readonly ids: readonly string[];
+  readonly current: string;
+  /** Includes keys from earlier reads whose files have since been removed. */
+  readonly keys: Readonly<Record<string, KeyObject>>;
+  readonly service: KeyService;
+}
+
 /**
- * RSA keys in a folder, each a file `ID.pem`. The one whose id sorts last is the present one: ids begin with the time at
- * which `createKey` made them.
+ * A key service that reads private RSA keys from a directory, one `ID.pem` file per key. The key
+ * whose ID sorts last is the current one. The IDs from `createKey` start with the creation time.
  */
 export class KeyFolder implements KeyService {
   readonly #path: string;
-  /** Those that were removed since they were read, too. */
-  #keys: Readonly<Record<string, KeyObject>> = {};
-  #ids: readonly string[] = [];
-  #service: KeyService | undefined;
+  #loaded: LoadedKeys;
 
-  private constructor(path: string) {
+  private constructor(path: string, loaded: LoadedKeys) {
     this.#path = path;
+    this.#loaded = loaded;
   }
 
-  /** @throws {FileSystemError} `not-found`: there is no key; and others, of a file that has none. */
+  /**
+   * Reads the keys in a directory.
+   *
+   * @throws {FileSystemError} `not-found` if the directory is missing or has no key, and `io-error`
+   * if a `.pem` file is not a private RSA key.
+   */
   static async open(path: string): Promise<KeyFolder> {
-    const folder = new KeyFolder(path);
-    await folder.reload();
-    return folder;
+    validate.argument("path", path, is.nonEmptyString);
+    return new KeyFolder(path, await loadKeys(path, {}));
   }
 
-  /** Of the keys in the folder, the newest last. */
+  /** The IDs of the keys in the directory, oldest first. */
   get ids(): readonly string[] {
-    return this.#ids;
+    return this.#loaded.ids;
   }
 
-  /** Of the present key. */
+  /** The ID of the key for new and rotated files. */
   get current(): string {
-    return this.#ids.at(-1)!;
+    return this.#loaded.current;
   }
 
-  /** Reads the folder again. When that fails, all is as it was. @throws {FileSystemError} as `open`. */
+  /**
+   * Reads the directory again. A key whose file was removed stays in memory, so that files can
+   * still be rotated away from it. If the call fails, the keys are unchanged.
+   *
+   * @throws {FileSystemError} Same as `open`.
+   */
   async reload(): Promise<void> {
-    const ids = await idsIn(this.#path);
-    const current = ids.at(-1);
-    if (current === undefined) {
-      throw new FileSystemError("not-found", this.#path, `${this.#path} has no key in it`);
-    }
-    const read = ids.map(async (id) => [id, await readKey(join(this.#path, id + SUFFIX))] as const);
-    const keys = { ...this.#keys, ...Object.fromEntries(await Promise.all(read)) };
-    this.#service = rsaKeys(keys, { current });
-    this.#keys = keys;
-    this.#ids = ids;
+    this.#loaded = await loadKeys(this.#path, this.#loaded.keys);
   }
 
   wrap(fileKey: Uint8Array): Promise<WrappedKey> {
-    return this.#service!.wrap(fileKey);
+    return this.#loaded.service.wrap(fileKey);
   }
 
   unwrap(wrapped: WrappedKey): Promise<Uint8Array> {
-    return this.#service!.unwrap(wrapped);
+    return this.#loaded.service.unwrap(wrapped);
   }
 }
 
 /**
- * Makes a key that is newer than all in the folder, which is made if it does not exist. Only their owner can read both.
+ * Generates a 3072-bit RSA key that becomes the current key of a directory. Creates the directory
+ * if it is missing. Only the owner can read the new file and directory.
  *
- * @returns the path of the key's file, which is durable
- * @throws {FileSystemError} `io-error`: the clock is behind that of the last key.
+ * @returns The path of the key file, which is durable.
+ * @throws {FileSystemError} `io-error` if the new ID would not sort after the existing ones.
  */
 export async function createKey(folder: string): Promise<string> {
+  validate.argument("folder", folder, is.string);
   const path = resolve(folder);
-  const made = await makeDirectories(path, 0o700).catch(inTermsOf("make", path));
+  const firstCreated = await makeDirectories(path, 0o700).catch(rethrowAs("create", path));
   const time = new Date().toISOString().replaceAll(/[:.]/g, "-").slice(0, -1);
   const id = `${time}-${randomBytes(4).toString("hex")}`;
-  const newest = (await idsIn(path)).at(-1) ?? "";
+  const newest = (await listIds(path)).at(-1) ?? "";
   if (newest > id) {
-    const message = `the key ${newest} in ${path} is of a later time than now: is the clock right?`;
+    const message = `the new key ${id} would not become current, because ${newest} in ${path} sorts after it; check the system clock`;
     throw new FileSystemError("io-error", path, message);
   }
   const { privateKey } = await promisify(generateKeyPair)("rsa", { modulusLength: MODULUS_BITS });
@@ -91,26 +102,39 @@ export async function createKey(folder: string): Promise<string> {
     await writeFile(`${file}.new`, pem, { mode: 0o600, flush: true });
     await rename(`${file}.new`, file);
   };
-  await write().catch(inTermsOf("write", file));
-  // Files are worth nothing without their key: it has to outlast whatever they do.
-  await systemFileSystem.syncDirectory(path);
-  if (made !== undefined) await systemFileSystem.syncDirectory(dirname(path));
-  return file;
+  await write().catch(rethrowAs("write", file));
+  // The key must be durable before any file depends on it, and so must each new directory.
+  const outermost = firstCreated === undefined ? path : dirname(firstCreated);
+  for (let directory = path; ; directory = dirname(directory)) {
+    await systemFileSystem.syncDirectory(directory);
+    if (directory.length <= outermost.length) return file;
+  }
 }
 
-async function idsIn(path: string): Promise<readonly string[]> {
-  const names = await readdir(path).catch(inTermsOf("read", path));
+async function loadKeys(path: string, known: LoadedKeys["keys"]): Promise<LoadedKeys> {
+  const ids = await listIds(path);
+  const current = ids.at(-1);
+  if (current === undefined) {
+    throw new FileSystemError("not-found", path, `${path} has no key in it`);
+  }
+  const entries = ids.map(async (id) => [id, await readKey(join(path, id + SUFFIX))] as const);
+  const keys = { ...known, ...Object.fromEntries(await Promise.all(entries)) };
+  return { ids, current, keys, service: rsaKeys(keys, { current }) };
+}
+
+async function listIds(path: string): Promise<readonly string[]> {
+  const names = await readdir(path).catch(rethrowAs("read", path));
   const files = names.filter((name) => name.endsWith(SUFFIX));
   return files.map((name) => name.slice(0, -SUFFIX.length)).toSorted();
 }
 
 async function readKey(file: string): Promise<KeyObject> {
-  const pem = await readFile(file).catch(inTermsOf("read", file));
+  const pem = await readFile(file).catch(rethrowAs("read", file));
   try {
     const key = createPrivateKey(pem);
     if (key.asymmetricKeyType === "rsa") return key;
   } catch {
-    // What it says is of the parser's kind.
+    // OpenSSL's message does not help the user.
   }
   throw new FileSystemError(
     "io-error",
@@ -119,8 +143,8 @@ async function readKey(file: string): Promise<KeyObject> {
   );
 }
 
-function inTermsOf(name: string, path: string): (error: unknown) => never {
+function rethrowAs(operation: string, path: string): (error: unknown) => never {
   return (error) => {
-    throw fileSystemError(name, path, error);
+    throw fileSystemError(operation, path, error);
   };
 }

@@ -1,65 +1,109 @@
+/** The stored form of a wrapped key: a magic string, JSON padded with zeros, and a checksum. */
 import { createHash } from "node:crypto";
-import { type File, FileSystemError } from "@quorate/runtime";
-import type { WrappedKey } from "./key-service.ts";
+import { FileSystemError } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import { KEY_ID, type WrappedKey } from "./key-service.ts";
 
-const MAGIC = "quorate-encrypted-1\n";
 export const SLOT_BYTES = 2_048;
-/** Of the key that a file has of its own. */
-export const KEY_BYTES = 32;
-const CHECKSUM_BYTES = 32;
-/** What a file begins with: its wrapped key twice, so that one is whole while the other is written. */
-export const SLOTS_BYTES: number = 2 * SLOT_BYTES;
+const MAGIC = Buffer.from("quorate-encrypted-1\n");
+const BODY_BYTES = SLOT_BYTES - 32;
+/** A magic string with this many wrong bytes still marks a slot, so it never passes as plaintext. */
+const MAX_WRONG_MAGIC_BYTES = 2;
+const VERSION = 2;
 
-interface Slot extends WrappedKey {
-  /** The greater one counts. */
+export interface KeySlot extends WrappedKey {
+  /** Increases with each rotation. Of two intact slots, the one with the higher number is used. */
   readonly generation: number;
+  /** Absent in version 1, where `wrapped` is the only data key. Objects use version 1. */
+  readonly ring?: KeyRing;
 }
 
-/** Undefined when it is no encrypted file. @throws {FileSystemError} `damaged`. */
-export async function readSlots(file: File, path: string): Promise<Slot | undefined> {
-  const places = await slotsOf(file);
-  const slots = places.flatMap(decodeSlot).toSorted((a, b) => b.generation - a.generation);
-  if (slots.length > 0 || !places.some(isSlot)) return slots[0];
-  throw new FileSystemError("damaged", path, `${path} is damaged: its key cannot be read`);
+/** The data keys of a file. */
+export interface KeyRing {
+  /** The numbers of the keys, ascending. */
+  readonly numbers: readonly number[];
+  /** The keys in that order, encrypted with the slot's wrapped key. */
+  readonly encrypted: Uint8Array;
+  /** False for a file that was created in version 1, whose header has no sync mark. */
+  readonly hasSyncMark: boolean;
 }
 
-/** Whether a file is encrypted, damaged or not. */
-export async function hasSlots(file: File): Promise<boolean> {
-  return (await slotsOf(file)).some(isSlot);
-}
-
-async function slotsOf(file: File): Promise<readonly Buffer[]> {
-  const bytes = Buffer.alloc(SLOTS_BYTES);
-  await file.read(bytes, 0);
-  return [bytes.subarray(0, SLOT_BYTES), bytes.subarray(SLOT_BYTES)];
-}
-
+/** Whether `bytes` start with a slot, intact or not. */
 export function isSlot(bytes: Buffer): boolean {
-  return bytes.toString("latin1", 0, MAGIC.length) === MAGIC;
+  return MAGIC.filter((byte, at) => bytes[at] !== byte).length <= MAX_WRONG_MAGIC_BYTES;
 }
 
-/** Each generation is written over the one before the last. */
-export async function writeSlot(file: File, slot: Slot): Promise<void> {
-  await file.write(encodeSlot(slot), (slot.generation % 2) * SLOT_BYTES);
+/** Returns `undefined` if the contents do not fit in a slot. */
+export function encodeSlot({ generation, keyId, wrapped, ring }: KeySlot): Buffer | undefined {
+  // Version 2 leaves `wrapped` empty. A reader of version 1 then reports a key that it cannot use,
+  // instead of truncating frames that it cannot parse.
+  const fields = ring
+    ? {
+        wrapped: "",
+        version: VERSION,
+        ringKey: toBase64(wrapped),
+        ring: toBase64(ring.encrypted),
+        numbers: ring.numbers,
+        hasSyncMark: ring.hasSyncMark,
+      }
+    : { wrapped: toBase64(wrapped) };
+  const json = Buffer.from(JSON.stringify({ generation, keyId, ...fields }));
+  if (MAGIC.length + json.length > BODY_BYTES) return undefined;
+  const body = Buffer.concat([MAGIC, json], BODY_BYTES);
+  return Buffer.concat([body, checksum(body)]);
 }
 
-export function encodeSlot({ generation, keyId, wrapped }: Slot): Uint8Array {
-  const text = `${MAGIC}${JSON.stringify({ generation, keyId, wrapped: Buffer.from(wrapped).toString("base64") })}`;
-  const body = Buffer.alloc(SLOT_BYTES - CHECKSUM_BYTES);
-  if (Buffer.byteLength(text) > body.length) throw new RangeError("the wrapped key is too long");
-  body.write(text);
-  return Buffer.concat([body, createHash("sha256").update(body).digest()]);
+/**
+ * Returns `undefined` if the slot is empty or corrupt.
+ *
+ * @throws {FileSystemError} `io-error` if a later version wrote the slot.
+ */
+export function decodeSlot(path: string, bytes: Buffer): KeySlot | undefined {
+  const body = bytes.subarray(0, BODY_BYTES);
+  if (!isSlot(bytes) || !checksum(body).equals(bytes.subarray(BODY_BYTES))) return undefined;
+  const fields = parseFields(body);
+  const { version = 1, generation, keyId, wrapped, ringKey, ring, numbers, hasSyncMark } = fields;
+  if (typeof version === "number" && version > VERSION) {
+    const message = `${path} has encryption format ${version}; upgrade Quorate to read it`;
+    throw new FileSystemError("io-error", path, message);
+  }
+  if (!isCount(generation) || !isKeyId(keyId) || typeof wrapped !== "string") {
+    return undefined;
+  }
+  if (version === 1) return { generation, keyId, wrapped: Buffer.from(wrapped, "base64") };
+  if (typeof ringKey !== "string" || typeof ring !== "string") return undefined;
+  if (!Array.isArray(numbers) || numbers[0] !== 0 || !numbers.every(isCount)) return undefined;
+  return {
+    generation,
+    keyId,
+    wrapped: Buffer.from(ringKey, "base64"),
+    ring: { numbers, encrypted: Buffer.from(ring, "base64"), hasSyncMark: hasSyncMark === true },
+  };
 }
 
-/** None when it is damaged. */
-export function decodeSlot(bytes: Buffer): Slot[] {
-  const body = bytes.subarray(0, SLOT_BYTES - CHECKSUM_BYTES);
-  if (!isSlot(bytes)) return [];
-  if (!createHash("sha256").update(body).digest().equals(bytes.subarray(body.length))) return [];
-  const text = body.toString("utf8", MAGIC.length).replace(/\0+$/, "");
-  const { generation, keyId, wrapped } = JSON.parse(text) as { generation: number } & Record<
-    "keyId" | "wrapped",
-    string
-  >;
-  return [{ generation, keyId, wrapped: Buffer.from(wrapped, "base64") }];
+function parseFields(body: Buffer): Record<string, unknown> {
+  const padding = body.indexOf(0);
+  try {
+    return {
+      ...JSON.parse(body.toString("utf8", MAGIC.length, padding < 0 ? undefined : padding)),
+    };
+  } catch {
+    return {};
+  }
+}
+
+function isKeyId(value: unknown): value is string {
+  return KEY_ID.accepts(value);
+}
+
+function isCount(value: unknown): value is number {
+  return is.integer({ min: 0 }).accepts(value);
+}
+
+function checksum(body: Buffer): Buffer {
+  return createHash("sha256").update(body).digest();
+}
+
+function toBase64(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString("base64");
 }

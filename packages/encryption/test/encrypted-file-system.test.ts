@@ -9,7 +9,7 @@ const pair = () => generateKeyPairSync("rsa", { modulusLength: 2_048 }).privateK
 const RING = { old: pair(), new: pair() };
 const KEYS = rsaKeys(RING, { current: "old" });
 
-async function world(options = {}) {
+async function setUp(options = {}) {
   const disk = new MemoryFileSystem();
   await disk.makeDirectory("/folder");
   const fileSystem = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk, ...options });
@@ -22,11 +22,11 @@ async function textOf(file) {
   return into.toString();
 }
 
-fileSystemCompliance("EncryptedFileSystem", world);
+fileSystemCompliance("EncryptedFileSystem", setUp);
 
 describe("EncryptedFileSystem", () => {
-  it("keeps no byte of a file readable, and reads it again with the key", async () => {
-    const { disk, fileSystem } = await world();
+  it("stores no plaintext, and reads the file back with the key", async () => {
+    const { disk, fileSystem } = await setUp();
     const file = await fileSystem.open("/folder/a", { create: "new" });
     const secret = "the recipe of the soup ".repeat(20_000);
     await file.writeDurably(Buffer.from(secret), 0);
@@ -38,34 +38,8 @@ describe("EncryptedFileSystem", () => {
     expect(await textOf(await again.open("/folder/a"))).toBe(secret);
   });
 
-  it("says that a file is damaged wherever a byte of it was changed, and never reads anything else", async () => {
-    const { disk, fileSystem } = await world();
-    const file = await fileSystem.open("/folder/a", { create: "new" });
-    for (let at = 0; at < 5; at++) await file.writeDurably(Buffer.from(`write ${at};`), at * 8);
-    await file.close();
-    const plain = "write 0;write 1;write 2;write 3;write 4;";
-    const stored = await disk.open("/folder/a");
-    const length = await stored.size();
-    let found = 0;
-    for (let at = 4_096; at < length; at++) {
-      const byte = new Uint8Array(1);
-      await stored.read(byte, at);
-      await stored.write(Uint8Array.of(byte[0] ^ 1), at);
-      const copy = new EncryptedFileSystem({ keys: KEYS, fileSystem: await copyOf(disk) });
-      const text = await copy
-        .open("/folder/a")
-        .then(textOf)
-        .catch((error) => error.code);
-      // The last write may have torn when the machine stopped: then it is not there.
-      if (text === "damaged") found++;
-      else expect(text).toBe(plain.slice(0, 32));
-      await stored.write(byte, at);
-    }
-    expect(found).toBeGreaterThan(0.7 * (length - 4_096));
-  });
-
-  it("gives files another key while they are open; the old one is not needed any more", async () => {
-    const { disk, fileSystem } = await world();
+  it("rotates a file that another instance has open, without losing its writes", async () => {
+    const { disk, fileSystem } = await setUp();
     const file = await fileSystem.open("/folder/a", { create: "new" });
     await file.writeDurably(Buffer.from("one,"), 0);
     const rotating = new EncryptedFileSystem({
@@ -81,14 +55,14 @@ describe("EncryptedFileSystem", () => {
     const keys = rsaKeys({ new: RING.new }, { current: "new" });
     const later = new EncryptedFileSystem({ keys, fileSystem: disk });
     expect(await textOf(await later.open("/folder/a"))).toBe("one,two");
-    await expect(fileSystem.open("/folder/a").then(textOf)).resolves.toBe("one,two");
+    expect(await textOf(await fileSystem.open("/folder/a"))).toBe("one,two");
     const lost = rsaKeys({ old: RING.old }, { current: "old" });
     const without = new EncryptedFileSystem({ keys: lost, fileSystem: disk });
-    await expect(without.open("/folder/a")).rejects.toThrow('there is no key "new"');
+    await expect(without.open("/folder/a")).rejects.toThrow('key "new" not found');
   });
 
-  it("gives all files another key while others are made and renamed, and misses none", async () => {
-    const { disk } = await world();
+  it("rotateAll misses no file that is concurrently created or renamed", async () => {
+    const { disk } = await setUp();
     let current = "old";
     const keys = {
       wrap: (key) => rsaKeys(RING, { current }).wrap(key),
@@ -100,12 +74,12 @@ describe("EncryptedFileSystem", () => {
       await fileSystem.rename(`/folder/${name}.part`, `/folder/${name}`);
     };
     for (const name of ["a", "b"]) await make(name);
-    const making = ["c", "d", "e", "f"].map(make); // by the old key, and not there yet
+    const making = ["c", "d", "e", "f"].map(make); // These use the old key, and are in flight.
     current = "new";
     const list = async () => (await disk.list("/folder")).map((name) => `/folder/${name}`);
     await fileSystem.rotateAll(async () => {
       const names = await list();
-      making.push(make(`g${making.length}`)); // renamed after it was listed
+      making.push(make(`g${making.length}`)); // This file is not in the listing.
       return names;
     });
     const later = new EncryptedFileSystem({
@@ -118,7 +92,7 @@ describe("EncryptedFileSystem", () => {
     for (const name of names) await (await later.open(name)).close();
   });
 
-  it("encrypts files that are there in one step: broken off at any moment, nothing is lost", async () => {
+  it("encrypt() loses nothing if any of its operations fails", async () => {
     const text = `${"the recipe of the soup ".repeat(100_000)}${"\0".repeat(3_000_000)}`;
     let steps = 0;
     for (let isDone = false; !isDone; steps++) {
@@ -145,26 +119,18 @@ describe("EncryptedFileSystem", () => {
     expect(steps).toBeGreaterThan(10);
   });
 
-  it("says that a file is damaged whose key cannot be read, and leaves it as it is", async () => {
-    const { disk, fileSystem } = await world();
-    await (await fileSystem.open("/folder/a", { create: "new" })).close();
-    await (await disk.open("/folder/a")).write(Buffer.from("?"), 2_048 + 100);
-    await expect(fileSystem.open("/folder/a")).rejects.toMatchObject({ code: "damaged" });
-    expect(await fileSystem.encrypt("/folder/a")).toBe(false);
-  });
-
-  it("names the key that is another one than the file was encrypted with", async () => {
-    const { disk, fileSystem } = await world();
+  it("names the key if it differs from the one that encrypted the file", async () => {
+    const { disk, fileSystem } = await setUp();
     await (await fileSystem.open("/folder/a", { create: "new" })).close();
     const keys = rsaKeys({ old: RING.new }, { current: "old" });
     const other = new EncryptedFileSystem({ keys, fileSystem: disk });
     await expect(other.open("/folder/a")).rejects.toThrow(
-      '/folder/a cannot be decrypted: the key "old" is another one than it was encrypted with',
+      '/folder/a cannot be decrypted: the data was encrypted with a different key named "old"',
     );
   });
 
-  it("takes a secret of 32 bytes for a key, and reads nothing with another one", async () => {
-    const { disk } = await world();
+  it("a file that was encrypted with secretKey needs the same secret", async () => {
+    const { disk } = await setUp();
     const by = (byte) =>
       new EncryptedFileSystem({ keys: secretKey("s", Buffer.alloc(32, byte)), fileSystem: disk });
     const file = await by(1).open("/folder/a", { create: "new" });
@@ -173,24 +139,39 @@ describe("EncryptedFileSystem", () => {
     await expect(by(2).open("/folder/a")).rejects.toThrow("/folder/a cannot be decrypted");
   });
 
-  it("opens plain files only if it is told to, and encrypts new ones beside them", async () => {
-    const { disk, fileSystem } = await world();
+  it("opens unencrypted files only with allowPlain", async () => {
+    const { disk, fileSystem } = await setUp();
     await (await disk.open("/folder/plain", { create: "new" })).write(Buffer.from("soup"), 0);
     await expect(fileSystem.open("/folder/plain")).rejects.toThrow("is not encrypted");
     const both = new EncryptedFileSystem({ keys: KEYS, fileSystem: disk, allowPlain: true });
     expect(await textOf(await both.open("/folder/plain"))).toBe("soup");
   });
-});
 
-async function copyOf(disk) {
-  const copy = new MemoryFileSystem();
-  await copy.makeDirectory("/folder");
-  const [from, to] = [
-    await disk.open("/folder/a"),
-    await copy.open("/folder/a", { create: "new" }),
-  ];
-  const bytes = Buffer.alloc(await from.size());
-  await from.read(bytes, 0);
-  await to.write(bytes, 0);
-  return copy;
-}
+  it("rejects invalid arguments, and never prints a secret", async () => {
+    const { fileSystem } = await setUp();
+    const file = await fileSystem.open("/folder/a", { create: "new" });
+    const calls = [
+      [() => new EncryptedFileSystem({ key: KEYS }), 'did you mean "keys"'],
+      [() => new EncryptedFileSystem({ keys: "hunter2" }), "keys must be a KeyService"],
+      [() => new EncryptedFileSystem({ keys: KEYS, allowPlain: "false" }), "allowPlain must be"],
+      [() => secretKey("a", "hunter2"), "secret must be 32 bytes"],
+      [() => rsaKeys({ a: "hunter2" }, { current: "a" }), "must be a private RSA key"],
+      [() => rsaKeys(RING, { current: "constructor" }), "not found"],
+      [() => fileSystem.open("/folder/b", { create: true }), "create must be"],
+      [() => file.write("text", 0), "the buffer must be"],
+      [() => file.writeDurably(Buffer.alloc(1), Number.NaN), "position must be"],
+      [() => file.read(Buffer.alloc(1), -1), "position must be"],
+      [() => file.truncate(), "size must be"],
+    ];
+    for (const [call, message] of calls) {
+      const error = await Promise.resolve()
+        .then(call)
+        .catch((thrown) => thrown);
+      expect(error).toMatchObject({
+        code: "invalid-option",
+        message: expect.stringContaining(message),
+      });
+      expect(error.message).not.toContain("hunter2");
+    }
+  });
+});

@@ -1,14 +1,11 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { encryptedObjects } from "../src/index.ts";
+import { encryptedObjects, secretKey } from "../src/index.ts";
 
-/** Quick, and no secret. */
-const KEYS = {
-  wrap: async (key) => ({ keyId: "none", wrapped: key }),
-  unwrap: async ({ wrapped }) => wrapped,
-};
+const KEYS = secretKey("old", Buffer.alloc(32, 1));
+const NEW_KEYS = secretKey("new", Buffer.alloc(32, 2));
 
-/** As it would be in a bucket: whole objects, given in chunks of their own. */
+/** Stores whole objects, and returns them with different chunk boundaries. */
 class Bucket {
   objects = new Map();
   chunkBytes = 1_000;
@@ -43,7 +40,7 @@ async function* each(chunks) {
   yield* chunks;
 }
 
-it("gives back what was put, however it comes in pieces, and shows none of it to the bucket", async () => {
+it("objects round-trip with any chunk sizes, and the bucket sees no plaintext", async () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 150_000 }), { maxLength: 5 });
   await fc.assert(
     fc.asyncProperty(sizes, fc.integer({ min: 1, max: 100_000 }), async (lengths, chunkBytes) => {
@@ -59,19 +56,19 @@ it("gives back what was put, however it comes in pieces, and shows none of it to
   );
 });
 
-it("an object that was changed, cut off, lengthened or made of another's parts is refused as damaged", async () => {
+it("a modified, truncated, extended or spliced object is damaged, even with allowPlain", async () => {
   const bucket = new Bucket();
-  const objects = encryptedObjects(bucket, { keys: KEYS });
+  const objects = encryptedObjects(bucket, { keys: KEYS, allowPlain: true });
   const text = Buffer.alloc(200_000, "ramen ");
   await objects.put("one", each([text]));
   await objects.put("other", each([text]));
   const [one, other] = [bucket.objects.get("one"), bucket.objects.get("other")];
-  const changed = fc.nat(one.length - 1).map((at) => {
+  const changed = fc.oneof(fc.nat(20), fc.nat(one.length - 1)).map((at) => {
     const object = Buffer.from(one);
     object[at] ^= 1;
     return object;
   });
-  const cut = fc.integer({ min: 2_048, max: one.length - 1 }).map((end) => one.subarray(0, end));
+  const cut = fc.integer({ min: 20, max: one.length - 1 }).map((end) => one.subarray(0, end));
   const mixed = fc
     .integer({ min: 2_048, max: one.length - 1 })
     .map((at) => Buffer.concat([one.subarray(0, at), other.subarray(at)]));
@@ -81,32 +78,60 @@ it("an object that was changed, cut off, lengthened or made of another's parts i
       bucket.objects.set("one", object);
       await expect(all(objects.get("one"))).rejects.toMatchObject({
         name: "FileSystemError",
-        message: expect.stringMatching(/^one is (damaged|not encrypted)/),
+        code: "damaged",
+        path: "one",
       });
     }),
     { numRuns: 100 },
   );
 });
 
-it("reads objects that are not encrypted only if it is told to", async () => {
+it("unencrypted objects are read only with allowPlain", async () => {
   const bucket = new Bucket();
   const text = Buffer.alloc(5_000, "plain ");
   await bucket.put("old", each([text]));
   await expect(all(encryptedObjects(bucket, { keys: KEYS }).get("old"))).rejects.toMatchObject({
-    ...{ code: "io-error", message: "old is not encrypted: see allowPlain" },
+    code: "io-error",
+    message: "old is not encrypted; set allowPlain to read it",
   });
   const either = encryptedObjects(bucket, { keys: KEYS, allowPlain: true });
   expect(Buffer.compare(await all(either.get("old")), text)).toBe(0);
 });
 
-it("says which key is missing", async () => {
+it("a missing key is an io-error that names the key", async () => {
   const bucket = new Bucket();
   await encryptedObjects(bucket, { keys: KEYS }).put("backup", each([Buffer.from("ramen")]));
   const unwrap = async ({ keyId }) => {
-    throw new Error(`there is no key "${keyId}"`);
+    throw new Error(`key "${keyId}" not found`);
   };
   const objects = encryptedObjects(bucket, { keys: { ...KEYS, unwrap } });
   await expect(all(objects.get("backup"))).rejects.toMatchObject({
-    ...{ code: "io-error", message: 'backup cannot be decrypted: there is no key "none"' },
+    code: "io-error",
+    message: 'backup cannot be decrypted: key "old" not found',
   });
+});
+
+it("a rotated object needs only the new key, and its old header opens nothing", async () => {
+  const bucket = new Bucket();
+  const text = Buffer.alloc(100_000, "ramen ");
+  const old = encryptedObjects(bucket, { keys: KEYS });
+  await old.put("backup", each([text]));
+  const oldSlot = bucket.objects.get("backup").subarray(0, 2_048);
+  const both = encryptedObjects(bucket, { keys: { wrap: NEW_KEYS.wrap, unwrap: KEYS.unwrap } });
+  expect([await both.rotate("backup"), await both.rotate("backup")]).toEqual([true, false]);
+  const read = await all(encryptedObjects(bucket, { keys: NEW_KEYS }).get("backup"));
+  expect(read.equals(text)).toBe(true);
+  await expect(all(old.get("backup"))).rejects.toMatchObject({ code: "io-error" });
+  oldSlot.copy(bucket.objects.get("backup"));
+  await expect(all(old.get("backup"))).rejects.toMatchObject({ code: "damaged" });
+});
+
+it("rotation does not replace a truncated object", async () => {
+  const bucket = new Bucket();
+  await encryptedObjects(bucket, { keys: KEYS }).put("backup", each([Buffer.from("ramen")]));
+  const truncated = bucket.objects.get("backup").subarray(0, -72);
+  bucket.objects.set("backup", truncated);
+  const both = encryptedObjects(bucket, { keys: { wrap: NEW_KEYS.wrap, unwrap: KEYS.unwrap } });
+  await expect(both.rotate("backup")).rejects.toMatchObject({ code: "damaged" });
+  expect(bucket.objects.get("backup")).toBe(truncated);
 });

@@ -8,12 +8,13 @@ import { createKey, KeyFolder } from "../src/index.ts";
 const FILE_KEY = Buffer.alloc(32, 7);
 const PEMS = [1, 2].map(() =>
   generateKeyPairSync("rsa", {
-    ...{ modulusLength: 2_048, publicKeyEncoding: { type: "spki", format: "pem" } },
+    modulusLength: 2_048,
+    publicKeyEncoding: { type: "spki", format: "pem" },
     privateKeyEncoding: { type: "pkcs8", format: "pem" },
   }),
 );
 
-describe("a folder of keys", () => {
+describe("KeyFolder", () => {
   let path;
 
   beforeEach(async () => {
@@ -22,7 +23,7 @@ describe("a folder of keys", () => {
 
   afterEach(() => rm(join(path, ".."), { recursive: true }));
 
-  /** The first of the year, or the second. */
+  /** Adds key 1 or 2, and returns its path. */
   async function add(number) {
     await mkdir(path, { recursive: true });
     const file = join(path, `2026-0${number}.pem`);
@@ -30,14 +31,14 @@ describe("a folder of keys", () => {
     return file;
   }
 
-  it("lets only its owner read it and its files", async () => {
+  it("createKey makes the directory and the key readable only by their owner", async () => {
     const file = await createKey(path);
     const modes = await Promise.all([path, file].map(async (each) => (await stat(each)).mode));
     expect(modes.map((mode) => (mode & 0o777).toString(8))).toEqual(["700", "600"]);
     expect(await readdir(path)).toHaveLength(1);
   });
 
-  it("encrypts by its newest key, and by one that came later when it was read again", async () => {
+  it("wraps with the newest key, and uses an added key after reload()", async () => {
     await add(1);
     const keys = await KeyFolder.open(path);
     const first = await keys.wrap(FILE_KEY);
@@ -49,7 +50,7 @@ describe("a folder of keys", () => {
     for (const wrapped of [first, second]) expect(await keys.unwrap(wrapped)).toEqual(FILE_KEY);
   });
 
-  it("still has a key whose file is gone, so that another one can take its place", async () => {
+  it("retains a key whose file was removed, so that files can be rotated away from it", async () => {
     const lost = await add(1);
     const keys = await KeyFolder.open(path);
     const wrapped = await keys.wrap(FILE_KEY);
@@ -61,7 +62,7 @@ describe("a folder of keys", () => {
     expect(await keys.unwrap(wrapped)).toEqual(FILE_KEY);
   });
 
-  it("names what is no key, and goes on with those that it had", async () => {
+  it("names a file that is not a key, and retains the keys that it had", async () => {
     await expect(KeyFolder.open(path)).rejects.toMatchObject({ code: "not-found" });
     await add(1);
     const keys = await KeyFolder.open(path);
@@ -70,9 +71,9 @@ describe("a folder of keys", () => {
     expect(keys.ids).toHaveLength(1);
   });
 
-  it("gets no key that would sort before one that is there", async () => {
+  it("createKey rejects a key that would not become the current one", async () => {
     await mkdir(path);
     await writeFile(join(path, "9999-01-01.pem"), "");
-    await expect(createKey(path)).rejects.toThrow("is the clock right?");
+    await expect(createKey(path)).rejects.toThrow("check the system clock");
   });
 });
