@@ -92,7 +92,9 @@ describe("the commands of a cluster", () => {
     answers = () => ({ nodes, missing: [{ id: "n2", reason: "it is down" }], unneeded: [] });
     await run("keys", "rotate", "--port", String(port()));
     expect(printed).not.toContain("removed");
-    expect(complained).toMatch(/ n2 has not: it is down; keep all keys, and repeat this command/);
+    expect(complained).toMatch(
+      / n2 was not rotated: it is down; keep all keys, and repeat this command/,
+    );
     expect(process.exitCode).toBe(2);
   });
 

@@ -8,11 +8,12 @@ import { openNodeFiles, rotateKeys } from "../src/nodes/node-keys.ts";
 
 const [OLD, NEW, OWN] = [1, 2, 3].map(() =>
   generateKeyPairSync("rsa", { modulusLength: 2_048 }).privateKey.export({
-    ...{ type: "pkcs8", format: "pem" },
+    type: "pkcs8",
+    format: "pem",
   }),
 );
 
-describe("the keys of a cluster's nodes", () => {
+describe("node keys", () => {
   let folder: string;
   let network: ReturnType<typeof createMemoryNetwork>;
   const nodes = ["n1", "n2"].map((id) => ({ id, isUp: true }));
@@ -39,23 +40,23 @@ describe("the keys of a cluster's nodes", () => {
     return openNodeFiles(join(folder, id), keys, transport);
   }
 
-  async function rotate(asked = nodes) {
+  async function rotate(targets = nodes) {
     const gateway = network.transport("gateway");
     await gateway.start();
     try {
-      return await rotateKeys(asked, gateway);
+      return await rotateKeys(targets, gateway);
     } finally {
       await gateway.stop();
     }
   }
 
-  it("encrypt what was there, but not what says whose folder it is", async () => {
+  it("existing data is encrypted at startup, except the file that identifies the node", async () => {
     await start("n1");
     expect((await readFile(join(folder, "n1", "log", "1.wal"))).includes("soup")).toBe(false);
     expect(await readFile(join(folder, "n1", "node.json"), "utf8")).toBe("{}");
   });
 
-  it("are free to go when no file of any node needs them", async () => {
+  it("a key is unneeded only when no node uses it", async () => {
     for (const { id } of nodes) await start(id);
     await writeFile(join(keysOf("n1"), "b-new.pem"), NEW!);
     // The other machine does not have it yet.
@@ -64,7 +65,8 @@ describe("the keys of a cluster's nodes", () => {
         { id: "n1", current: "b-new", files: 1 },
         { id: "n2", current: "a-old", files: 0 },
       ],
-      ...{ missing: [], unneeded: [] },
+      missing: [],
+      unneeded: [],
     });
     await copyFile(join(keysOf("n1"), "b-new.pem"), join(keysOf("n2"), "b-new.pem"));
     expect(await rotate()).toMatchObject({ missing: [], unneeded: ["a-old"] });
@@ -72,33 +74,46 @@ describe("the keys of a cluster's nodes", () => {
     expect(await rotate()).toMatchObject({ missing: [], unneeded: [] });
   });
 
-  it("may be others on each machine", async () => {
+  it("each machine may have different keys", async () => {
     for (const { id } of nodes) await start(id);
     await writeFile(join(keysOf("n1"), "b-new.pem"), NEW!);
     await writeFile(join(keysOf("n2"), "c-own.pem"), OWN!);
     expect(await rotate()).toMatchObject({ missing: [], unneeded: ["a-old"] });
   });
 
-  it("are all kept while a node is down, has no keys, or cannot read one", async () => {
+  it("no key is unneeded while a node is down, has no keys, or cannot read one", async () => {
     await start("n1");
     await writeFile(join(keysOf("n1"), "b-new.pem"), NEW!);
     const down = await rotate([nodes[0]!, { id: "n2", isUp: false }]);
-    expect(down).toMatchObject({ missing: [{ id: "n2", reason: "it is down" }], unneeded: [] });
+    expect(down).toMatchObject({
+      missing: [{ id: "n2", reason: "the node is down" }],
+      unneeded: [],
+    });
     await writeFile(join(keysOf("n1"), "c-half.pem"), "-----BEGIN");
     const half = expect.stringContaining("c-half.pem is not a private RSA key") as string;
     expect(await rotate([nodes[0]!])).toMatchObject({ missing: [{ id: "n1", reason: half }] });
     const transport = network.transport("n2");
     await transport.start();
     await openNodeFiles(join(folder, "n2"), undefined, transport);
-    const without = [{ id: "n2", reason: "it was started without keys" }];
+    const without = [{ id: "n2", reason: "the node was started without keys" }];
     expect(await rotate([nodes[1]!])).toMatchObject({ missing: without });
   });
 
-  it("have to be there for what is encrypted: it is not taken for damaged", async () => {
+  it("no key is unneeded if a node's response is malformed", async () => {
+    await start("n1");
+    await writeFile(join(keysOf("n1"), "b-new.pem"), NEW!);
+    const transport = network.transport("n2");
+    await transport.start();
+    transport.onRequest("quorate/cluster/keys", async () => Buffer.from("{}"));
+    expect(await rotate()).toMatchObject({ missing: [{ id: "n2" }], unneeded: [] });
+  });
+
+  it("a node with encrypted data and no keys does not start", async () => {
     await start("n1");
     const transport = network.transport("later");
     await expect(openNodeFiles(join(folder, "n1"), undefined, transport)).rejects.toMatchObject({
-      ...{ name: "ClusterError", code: "invalid-option" },
+      name: "ClusterError",
+      code: "invalid-option",
       message: expect.stringMatching(/1\.wal is encrypted, and the node was started without keys/),
     });
   });

@@ -114,7 +114,7 @@ export function slotHasKey({ ring }: KeySlot, number: number): boolean {
   return (ring?.numbers ?? [0]).includes(number);
 }
 
-/** Returns a data key that is known to exist. Key 0 always does, and authenticates the sync mark. */
+/** Returns a data key that must exist. Key 0 always does, and authenticates the sync mark. */
 export function dataKey({ byNumber }: DataKeys, number: number): Uint8Array {
   const key = byNumber.get(number);
   if (!key) throw new Error(`invariant violated: data key ${number} is missing`);

@@ -116,7 +116,7 @@ export function corruptFrame(path: string, at: number): FileSystemError {
   return new FileSystemError("damaged", path, message);
 }
 
-/** Nonces are generated in bulk, because one `randomBytes` call costs more than encrypting 4 KiB. */
+/** Nonces are generated in bulk: one `randomBytes` call costs more than encrypting 4 KiB. */
 let unusedRandom: Buffer = Buffer.alloc(0);
 
 function fillNonce(nonce: Buffer): void {

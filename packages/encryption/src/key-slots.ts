@@ -7,7 +7,7 @@ import { KEY_ID, type WrappedKey } from "./key-service.ts";
 export const SLOT_BYTES = 2_048;
 const MAGIC = Buffer.from("quorate-encrypted-1\n");
 const BODY_BYTES = SLOT_BYTES - 32;
-/** A magic string with this many wrong bytes still marks a slot, so it never passes as plaintext. */
+/** A magic string with this many wrong bytes still marks a slot, rather than plaintext. */
 const MAX_WRONG_MAGIC_BYTES = 2;
 const VERSION = 2;
 

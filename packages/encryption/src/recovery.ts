@@ -39,7 +39,7 @@ export interface FileState {
   storedBytes: number;
 }
 
-/** @throws {FileSystemError} `damaged` if durable frames are missing or their metadata is corrupt. */
+/** @throws {FileSystemError} `damaged` if durable frames are missing or invalid. */
 export async function recoverFile(
   file: File,
   path: string,

@@ -28,7 +28,7 @@ async function outcome(stored, options = {}) {
   return result;
 }
 
-/** Flips every `step`th byte. Only bytes with a redundant copy, or no meaning, may be harmless. */
+/** Flips each byte of the frames and every `step`th of the header. Some flips are harmless. */
 async function expectFlipsDetected({ stored, text }, step) {
   const outcomes = new Set();
   for (let at = 0; at < stored.length; at += at < HEADER_BYTES ? step : 1) {
@@ -49,10 +49,6 @@ describe.each([
     }
   });
 
-  it("never gives other contents, whichever byte is flipped", { tags: "long" }, async () => {
-    await expectFlipsDetected(await syncedFile(how), 1);
-  });
-
   it("reports truncation to any size as damaged", async () => {
     const { stored } = await syncedFile(how);
     for (let size = stored.length - 1; size > 0; size -= size > HEADER_BYTES ? 1 : 256) {
@@ -69,6 +65,10 @@ it(
     await expectFlipsDetected(await syncedFile({ writes: 66 }), 61);
   },
 );
+
+it("a flipped bit in any byte never gives other contents", { tags: "long" }, async () => {
+  await expectFlipsDetected(await syncedFile({ isClosed: false }), 1);
+});
 
 it("one corrupt key slot is harmless, and two are damaged rather than unencrypted", async () => {
   const { stored, text } = await syncedFile();

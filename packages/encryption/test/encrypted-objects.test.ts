@@ -4,6 +4,7 @@ import { encryptedObjects, secretKey } from "../src/index.ts";
 
 const KEYS = secretKey("old", Buffer.alloc(32, 1));
 const NEW_KEYS = secretKey("new", Buffer.alloc(32, 2));
+const BOTH_KEYS = { ...KEYS, wrap: (key) => NEW_KEYS.wrap(key) };
 
 /** Stores whole objects, and returns them with different chunk boundaries. */
 class Bucket {
@@ -117,7 +118,7 @@ it("a rotated object needs only the new key, and its old header opens nothing", 
   const old = encryptedObjects(bucket, { keys: KEYS });
   await old.put("backup", each([text]));
   const oldSlot = bucket.objects.get("backup").subarray(0, 2_048);
-  const both = encryptedObjects(bucket, { keys: { wrap: NEW_KEYS.wrap, unwrap: KEYS.unwrap } });
+  const both = encryptedObjects(bucket, { keys: BOTH_KEYS });
   expect([await both.rotate("backup"), await both.rotate("backup")]).toEqual([true, false]);
   const read = await all(encryptedObjects(bucket, { keys: NEW_KEYS }).get("backup"));
   expect(read.equals(text)).toBe(true);
@@ -131,7 +132,7 @@ it("rotation does not replace a truncated object", async () => {
   await encryptedObjects(bucket, { keys: KEYS }).put("backup", each([Buffer.from("ramen")]));
   const truncated = bucket.objects.get("backup").subarray(0, -72);
   bucket.objects.set("backup", truncated);
-  const both = encryptedObjects(bucket, { keys: { wrap: NEW_KEYS.wrap, unwrap: KEYS.unwrap } });
+  const both = encryptedObjects(bucket, { keys: BOTH_KEYS });
   await expect(both.rotate("backup")).rejects.toMatchObject({ code: "damaged" });
   expect(bucket.objects.get("backup")).toBe(truncated);
 });

@@ -21,7 +21,7 @@ it("opening reads under 1% of a file, and reopening reads only its header", asyn
   const disk = await diskWithFile(content);
   const read = vi.spyOn(disk.file(PATH), "read");
   const bytesRead = () => read.mock.results.reduce((sum, { value }) => sum + value, 0);
-  const keys = { wrap: KEYS.wrap, unwrap: vi.fn(KEYS.unwrap) };
+  const keys = { ...KEYS, unwrap: vi.fn((wrapped) => KEYS.unwrap(wrapped)) };
   const files = new EncryptedFileSystem({ keys, fileSystem: disk });
   await (await files.open(PATH)).close();
   expect(bytesRead()).toBeLessThan(content.length / 100);

@@ -12,8 +12,8 @@ const SOON = { timeout: 100_000, interval: 300 };
 const SMALL = ["--no-live", "--services", "1", "--dispatchers", "0"];
 const SECRET = "the soup that nobody knows";
 const ORDERS_AFTER = 100;
-/** Of an encrypted file, the first bytes are those of its key. */
-const BEHIND_THE_KEY = 4_200;
+/** An offset in the first frame of an encrypted file, after its header of 8,192 bytes. */
+const IN_FIRST_FRAME = 8_296;
 
 describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
   const quorate = commandInFolder("--no-workload");
@@ -105,7 +105,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     const { stdout, stderr, process: first } = await interrupted;
     // Whether it was asked before it died or not: the old key may go only when it is said to be free.
     if (first.exitCode !== 0) {
-      expect(stderr).toMatch(/n2 has not: .*; keep all keys, and repeat this command/);
+      expect(stderr).toMatch(/n2 was not rotated: .*; keep all keys, and repeat this command/);
       expect(stdout).not.toContain("may be removed");
     }
     await vi.waitFor(async () => {
@@ -137,7 +137,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     await place(await first.url());
     await first.interrupt();
     const damaged = join(data(), "n1", "shard-1", "log", "0000000000000001.wal");
-    await flipBit(damaged, BEHIND_THE_KEY);
+    await flipBit(damaged, IN_FIRST_FRAME);
 
     const url = await up("--keys", keys(), ...SMALL).url();
     const [n1] = (await statusOf(url)).nodes;
@@ -169,20 +169,20 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     const none = up("--keys", keys(), ...SMALL);
     expect([await none.ended(), none.stderr]).toEqual([
       2,
-      `quorate: the keys of the nodes' files: ${keys()} has no key in it\n`,
+      `quorate: cannot read the encryption keys: ${keys()} has no key in it\n`,
     ]);
     const other = await createKey();
     const missing = up("--keys", keys(), ...SMALL);
     const name = key.split("/").at(-1)!.replace(".pem", "");
     expect([await missing.ended(), missing.stderr]).toEqual([
       2,
-      expect.stringContaining(`cannot be decrypted: there is no key "${name}"`),
+      expect.stringContaining(`cannot be decrypted: key "${name}" not found`),
     ]);
     await rename(other, key);
     const wrong = up("--keys", keys(), ...SMALL);
     expect([await wrong.ended(), wrong.stderr]).toEqual([
       2,
-      expect.stringContaining(`the key "${name}" is another one than it was encrypted with`),
+      expect.stringContaining(`encrypted with a different key named "${name}"`),
     ]);
 
     await rename(`${key}.aside`, key);

@@ -1,3 +1,4 @@
+import { printable } from "@quorate/runtime/command-line";
 import type { Command } from "commander";
 import { ClusterError } from "../cluster-error.ts";
 import type { FileFormat } from "../cluster-file.ts";
@@ -5,30 +6,30 @@ import type { RotatedKeys } from "../nodes/node-keys.ts";
 import { askGateway, gatewayCommand, type GatewayOptions } from "./ask-gateway.ts";
 import { show, tableOf } from "./terminal.ts";
 
-/** The slowest node has to write to each of its files. */
+/** Longer than the gateway's timeout for the slowest node. */
 const ROTATE_TIMEOUT_MS = 600_000;
 
-/** `keys`: by which the nodes' files are encrypted. */
+/** Adds `keys create` and `keys rotate`. */
 export function addKeyCommands(program: Command, format: FileFormat<string>): void {
-  const own = program.name();
+  const name = program.name();
   const keys = program
     .command("keys")
-    .description("Make and change the keys by which a cluster's files are encrypted.")
+    .description("Create and rotate the keys that encrypt a cluster's files.")
     .addHelpText(
       "after",
       `
 Examples:
-  ${own} keys create keys   the first key, in the folder keys; name that when you start the cluster
-  ${own} keys create keys   later: another one
-  ${own} keys rotate        the nodes take it while they work; then the first one may be removed
+  ${name} keys create keys   create the first key in ./keys; start the cluster with that directory
+  ${name} keys create keys   later, add a newer key
+  ${name} keys rotate        switch the running nodes to it, and list the keys that can be removed
 
-On several machines, make a key on each before "rotate". They need not be the same.
-Without its key a file is lost: keep a copy of the folder, and not with the data.`,
+On several machines, create a key on each one before "rotate". The keys may differ.
+A file cannot be recovered without its key. Back up the key directory separately from the data.`,
     );
   keys
     .command("create")
-    .description("Make a key that is newer than all others in a folder.")
-    .argument("<folder>", "made if it does not exist; only you can read it")
+    .description("Generate a key that becomes the newest one in a key directory.")
+    .argument("<folder>", "the key directory; if missing, it is created for your user only")
     .action(async (folder: string) => {
       const { createKey } = await import("@quorate/encryption");
       const { FileSystemError } = await import("@quorate/runtime");
@@ -40,35 +41,31 @@ Without its key a file is lost: keep a copy of the folder, and not with the data
       }
     });
   gatewayCommand(keys, "rotate")
-    .description("Have all nodes take the newest key in their folders, and say which are needed.")
-    .option("--json", "print what was done as one JSON object")
+    .description("Switch every node to its newest key, and list the keys that can be removed.")
+    .option("--json", "print the result as one JSON object")
     .action(async ({ json, ...gateway }: GatewayOptions & { readonly json?: true }) => {
       const call = { method: "POST", timeoutMs: ROTATE_TIMEOUT_MS };
       const path = "/keys/rotate";
-      const answer = await askGateway<RotatedKeys>(gateway, format, path, "unneeded", call);
-      show(json, answer, rotated);
-      if (answer.missing.length === 0) return;
-      const reasons = answer.missing.map(({ id, reason }) => `${id} has not: ${reason}`);
-      const remedy = "keep all keys, and repeat this command when that is put right";
+      const result = await askGateway<RotatedKeys>(gateway, format, path, "unneeded", call);
+      show(json, result, formatRotation);
+      if (result.missing.length === 0) return;
+      const reasons = result.missing.map(({ id, reason }) => `${id} was not rotated: ${reason}`);
+      const remedy = "keep all keys, and repeat this command after fixing the cause";
       throw new ClusterError("not-ready", `${reasons.join("; ")}; ${remedy}`);
     });
 }
 
-function rotated({ nodes, missing, unneeded }: RotatedKeys): string {
+function formatRotation({ nodes, missing, unneeded }: RotatedKeys): string {
   const rows = nodes.map(({ id, current, files }) => [id, current, String(files)]);
-  const table = nodes.length > 0 ? [tableOf(["node", "has taken the key", "files"], rows)] : [];
+  const table = nodes.length > 0 ? [tableOf(["node", "current key", "files rotated"], rows)] : [];
   if (missing.length > 0) return table.join("\n");
-  const rest =
+  const advice =
     unneeded.length > 0
       ? [
           "No node needs these keys any more.",
           "They may be removed, unless there are backups that need them:",
-          ...unneeded.map(fileOf),
+          ...unneeded.map((id) => `  ${printable(id)}.pem`),
         ]
-      : ["Every key is needed."];
-  return [...table, ...rest].join("\n");
-}
-
-function fileOf(key: string): string {
-  return `  ${key}.pem`;
+      : ["Every key is still in use."];
+  return [...table, ...advice].join("\n");
 }

@@ -2,50 +2,52 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { EncryptedFileSystem, isEncrypted, KeyFolder, type KeyService } from "@quorate/encryption";
 import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 
-/** What a node says after its files have taken the newest key. */
+/** A node's keys after a rotation. */
 export interface NodeKeys {
-  /** By which all its files are encrypted. */
+  /** The ID of the key that now protects all of the node's files. */
   readonly current: string;
-  /** Those in its folder of keys. */
+  /** The IDs of all keys in the node's key directory. */
   readonly ids: readonly string[];
-  /** How many files took the key; the others had it. */
+  /** The number of files that were rotated. The others already had the current key. */
   readonly files: number;
 }
 
-/** What became of the keys of a cluster's nodes. */
+/** The result of rotating the keys of a cluster. */
 export interface RotatedKeys {
+  /** The nodes that completed the rotation. */
   readonly nodes: readonly (Omit<NodeKeys, "ids"> & { readonly id: string })[];
-  /** Nodes whose files may need any key. */
+  /** The nodes that did not complete it. Their files may still need any key. */
   readonly missing: readonly { readonly id: string; readonly reason: string }[];
-  /** Keys that no file of a node needs any more; none while a node is missing. */
+  /** The keys that no node needs any longer. Empty unless every node completed the rotation. */
   readonly unneeded: readonly string[];
 }
 
-type Answer = NodeKeys | { readonly reason: string };
+type RotationResponse = NodeKeys | { readonly reason: string };
 
 const PROTOCOL = "quorate/cluster/keys";
-/** A node has some dozens of files, each of which takes a write to the disk. */
+/** Timeout for one node, which syncs each file three times. A repeated call resumes the work. */
 const ROTATE_TIMEOUT_MS = 300_000;
 
-/** @throws {ClusterError} `invalid-option`: no key can be read there. */
+/** @throws {ClusterError} `invalid-option` if the directory has no key, or an unreadable one. */
 export async function openKeys(folder: string): Promise<KeyFolder> {
   try {
     return await KeyFolder.open(folder);
   } catch (cause) {
     if (!(cause instanceof FileSystemError)) throw cause;
-    const message = `the keys of the nodes' files: ${cause.message}`;
+    const message = `cannot read the encryption keys: ${cause.message}`;
     throw new ClusterError("invalid-option", message, { cause });
   }
 }
 
 /**
- * By which a node keeps its data. With a folder of keys, what is not encrypted yet is so when this resolves, and the
- * node can be asked to take a newer key. Nobody has the data open.
+ * Returns the file system for a node's data, and handles rotation requests on `transport`. With a
+ * key directory, unencrypted files are encrypted first, so no file may be open.
  *
- * @throws {ClusterError} `invalid-option`: the data is encrypted, and there is no key.
+ * @throws {ClusterError} `invalid-option` if the data is encrypted and `keys` is not set.
  */
 export async function openNodeFiles(
   directory: string,
@@ -53,43 +55,44 @@ export async function openNodeFiles(
   transport: Transport,
 ): Promise<FileSystem> {
   if (keys === undefined) {
-    await requirePlain(directory);
-    serveKeys(transport, () => Promise.reject(new Error("it was started without keys")));
+    await requireUnencrypted(directory);
+    serveRotations(transport, () => Promise.reject(new Error("the node was started without keys")));
     return systemFileSystem;
   }
   const folder = await openKeys(keys);
   const files = await openEncrypted(directory, folder);
-  serveKeys(transport, async () => {
+  serveRotations(transport, async () => {
     await folder.reload();
-    const taken = await files.rotateAll(() => dataIn(directory));
-    return { current: folder.current, ids: folder.ids, files: taken };
+    const rotated = await files.rotateAll(() => listDataFiles(directory));
+    return { current: folder.current, ids: folder.ids, files: rotated };
   });
   return files;
 }
 
-/** Encrypts what is in the folders of a directory, and not yet encrypted. */
+/** Encrypts the unencrypted files in all subdirectories, and returns their file system. */
 export async function openEncrypted(
   directory: string,
   keys: KeyService,
 ): Promise<EncryptedFileSystem> {
   const files = new EncryptedFileSystem({ keys });
-  for (const path of await dataIn(directory)) await files.encrypt(path);
+  for (const path of await listDataFiles(directory)) await files.encrypt(path);
   return files;
 }
 
-/** Has the files of all nodes take the newest key in their folders, while they work. */
+/** Asks each running node to rotate its files to the newest key in its key directory. */
 export async function rotateKeys(
   nodes: readonly { readonly id: string; readonly isUp: boolean }[],
   transport: Transport,
 ): Promise<RotatedKeys> {
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     nodes.map(async ({ id, isUp }) => {
-      const answer = isUp ? await askKeys(transport, id) : { reason: "it is down" };
-      return { id, ...answer };
+      const response = isUp ? await requestRotation(transport, id) : { reason: "the node is down" };
+      return { id, ...response };
     }),
   );
-  const rotated = answers.filter((answer) => "current" in answer);
-  const missing = answers.filter((answer) => "reason" in answer);
+  const rotated = responses.filter((response) => "current" in response);
+  const missing = responses.filter((response) => "reason" in response);
+  // Evidence that a key can be deleted: every node has durably rotated all files to another one.
   const needed = new Set(rotated.map(({ current }) => current));
   const known = new Set(rotated.flatMap(({ ids }) => ids));
   return {
@@ -99,40 +102,48 @@ export async function rotateKeys(
   };
 }
 
-async function askKeys(transport: Transport, id: string): Promise<Answer> {
+async function requestRotation(transport: Transport, id: string): Promise<RotationResponse> {
   try {
     const options = { timeoutMs: ROTATE_TIMEOUT_MS };
-    const answer = await transport.request(id, PROTOCOL, new Uint8Array(0), options);
-    return JSON.parse(new TextDecoder().decode(answer)) as Answer;
+    return parseResponse(await transport.request(id, PROTOCOL, new Uint8Array(0), options));
   } catch (error) {
-    return { reason: (error as Error).message };
+    return { reason: messageOf(error) };
   }
 }
 
-/** One after the other: a second call may be for a key that the first did not see. */
-function serveKeys(transport: Transport, rotate: () => Promise<NodeKeys>): void {
-  let last: Promise<Answer> | undefined;
+/** Operators delete keys because of these responses, so an incomplete one counts as a failure. */
+function parseResponse(bytes: Uint8Array): RotationResponse {
+  const fields: Record<string, unknown> = { ...JSON.parse(new TextDecoder().decode(bytes)) };
+  const { reason, current, ids, files } = fields;
+  if (typeof reason === "string") return { reason };
+  const hasIds = Array.isArray(ids) && ids.every((id) => typeof id === "string");
+  if (typeof current === "string" && hasIds && typeof files === "number") {
+    return { current, ids, files };
+  }
+  return { reason: "the node's response is malformed" };
+}
+
+/** Runs rotations one at a time. They are not merged, because a later one may see a newer key. */
+function serveRotations(transport: Transport, rotate: () => Promise<NodeKeys>): void {
+  let last: Promise<unknown> = Promise.resolve();
   transport.onRequest(PROTOCOL, async () => {
-    const before = last;
-    last = (async () => {
-      await before;
-      return rotate().catch((error: Error) => ({ reason: error.message }));
-    })();
-    return new TextEncoder().encode(JSON.stringify(await last));
+    const response = last.then(rotate).catch((error: unknown) => ({ reason: messageOf(error) }));
+    last = response;
+    return new TextEncoder().encode(JSON.stringify(await response));
   });
 }
 
-/** What was encrypted would be taken for damaged, and repaired. */
-async function requirePlain(directory: string): Promise<void> {
-  for (const path of await dataIn(directory)) {
+/** Without this check, the node would report its encrypted files as corrupt and repair them. */
+async function requireUnencrypted(directory: string): Promise<void> {
+  for (const path of await listDataFiles(directory)) {
     if (!(await isEncrypted(path))) continue;
-    const message = `${path} is encrypted, and the node was started without keys`;
+    const message = `${path} is encrypted, and the node was started without keys; set keys to its key directory`;
     throw new ClusterError("invalid-option", message);
   }
 }
 
-/** All files in the folders of a directory. Its own say whose it is, and are for people to read. */
-async function dataIn(directory: string): Promise<readonly string[]> {
+/** Lists the files in all subdirectories. Top-level files identify the node and stay readable. */
+async function listDataFiles(directory: string): Promise<readonly string[]> {
   const entries = await readdir(directory, { recursive: true, withFileTypes: true });
   return entries
     .filter((entry) => entry.isFile() && entry.parentPath !== directory)
