@@ -11,6 +11,8 @@ import { KnownNodes, type NodeAddresses } from "./nodes/known-nodes.ts";
 import type { OwnProcess } from "./own-process.ts";
 import { runSupervised, type SupervisedProgram, type Supervisor } from "./supervised-program.ts";
 
+export { pauseDuringRestore, requireNoRestore } from "./backup/restore-marker.ts";
+
 /** The cluster as a part of it has it, wherever that runs. */
 export interface JoinedCluster<S = unknown> {
   /** Of this process. */

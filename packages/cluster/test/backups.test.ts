@@ -1,186 +1,290 @@
 import { createKey } from "@quorate/encryption";
-import { type KvClient, put, utf8, withPrefix } from "@quorate/kv";
-import { type LocalKv, startLocalKv } from "@quorate/kv/local";
 import { Command } from "commander";
-import type { FastifyInstance } from "fastify";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { backupRoutes } from "../src/administration/backup-routes.ts";
-import { addClusterCommands, runProgram } from "../src/commands/index.ts";
-import { createProblemServer } from "../src/http/index.ts";
+import { addClusterCommands, restoreBackups, runProgram, timeOf } from "../src/commands/index.ts";
+import { type JoinedCluster, pauseDuringRestore } from "../src/parts.ts";
+import { BackedUpCluster } from "./backed-up-cluster.ts";
 
 const FORMAT = {
   kinds: { nodes: "peers", gateways: "public" },
   required: ["nodes", "gateways"],
 } as const;
-const NAMES = ["stock", "prices"];
+const TIMES = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 
-/** Two stores behind a gateway. */
-class Cluster implements AsyncDisposable {
-  readonly stores: Map<string, KvClient> = new Map<string, KvClient>();
-  readonly #locals: LocalKv[] = [];
-  readonly #gateway: FastifyInstance = createProblemServer();
-  port = "";
+let folder: string;
+let printed: string;
 
-  static async start(): Promise<Cluster> {
-    const cluster = new Cluster();
-    for (const name of NAMES) {
-      const local = await startLocalKv({ keepRevisions: 100 });
-      cluster.#locals.push(local);
-      cluster.stores.set(name, await local.client());
-    }
-    cluster.#gateway.get("/status", () => ({ shards: NAMES.map((name) => ({ name })) }));
-    backupRoutes(cluster.#gateway, cluster.stores);
-    cluster.port = new URL(await cluster.#gateway.listen({ host: "127.0.0.1", port: 0 })).port;
-    return cluster;
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "backups-"));
+  for (const stream of [process.stdout, process.stderr]) {
+    vi.spyOn(stream, "write").mockImplementation((text) => (printed += String(text)) !== "");
   }
+});
 
-  /** What all stores have. */
-  async all(): Promise<readonly string[]> {
-    const found: string[] = [];
-    for (const [name, store] of this.stores) {
-      const { kvs } = await store.range(withPrefix(""));
-      found.push(...kvs.map(({ key, value }) => `${name}: ${utf8(key)} = ${utf8(value)}`));
-    }
-    return found;
-  }
+afterEach(async () => {
+  vi.restoreAllMocks();
+  vi.unstubAllEnvs();
+  process.exitCode = undefined;
+  await rm(folder, { recursive: true });
+});
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#gateway.close();
-    for (const local of this.#locals) await local[Symbol.asyncDispose]();
-  }
+async function run(...args: readonly string[]): Promise<string> {
+  printed = "";
+  process.exitCode = undefined;
+  const program = new Command("shop");
+  addClusterCommands(program, { format: FORMAT });
+  await runProgram(program, ["node", "shop", "backup", ...args]);
+  return printed;
 }
 
-describe("`backup`", () => {
-  let folder: string;
-  let printed: string;
-  let complained: string;
+const create = ({ port }: BackedUpCluster, ...flags: readonly string[]): Promise<string> =>
+  run("create", folder, "--port", port, ...flags);
+const restore = ({ port }: BackedUpCluster, ...flags: readonly string[]): Promise<string> =>
+  run("restore", folder, "--port", port, ...flags);
+const pathsOf = (pattern: RegExp): string[] =>
+  readdirSync(folder)
+    .filter((name) => pattern.test(name))
+    .map((name) => join(folder, name));
 
-  beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "backups-"));
-    vi.spyOn(process.stdout, "write").mockImplementation(
-      (text) => (printed += String(text)) !== "",
-    );
-    vi.spyOn(process.stderr, "write").mockImplementation(
-      (text) => (complained += String(text)) !== "",
-    );
-  });
+async function change(cluster: BackedUpCluster, value: string): Promise<void> {
+  await cluster.stock.put("tea", value);
+  await cluster.coordination.put(`transactions/${value}`, "commit");
+  cluster.list.items.push(value);
+  cluster.settings = { value };
+}
 
-  afterEach(async () => {
-    vi.restoreAllMocks();
-    process.exitCode = undefined;
-    await rm(folder, { recursive: true });
-  });
-
-  const run = async (...args: readonly string[]): Promise<string> => {
-    [printed, complained] = ["", ""];
-    const program = new Command("shop");
-    addClusterCommands(program, { format: FORMAT });
-    await runProgram(program, ["node", "shop", "backup", ...args]);
-    return printed + complained;
-  };
-
-  it("restores what a cluster had, the newest or of a moment, and writes go on", async () => {
-    await using cluster = await Cluster.start();
-    const { stores, port } = cluster;
-    const [stock, prices] = [stores.get("stock")!, stores.get("prices")!];
-    await stock.put("tea", "7");
-    await stock.put("soup", "40 € \u0000\u00ff");
-    expect(await run("create", folder, "--port", port)).toMatch(
-      /^stock: everything to revision 3, 0\.\d kB\nprices: everything to revision 1, /,
-    );
-    const early = { all: await cluster.all(), at: new Date().toISOString() };
-    await vi.waitFor(() => expect(new Date().toISOString()).not.toBe(early.at));
-    await prices.transaction({
-      compares: [],
-      success: [put("soup", "4.50"), put("tea", "2")],
-      failure: [],
-    });
-    await stock.delete("soup");
-    expect(await run("create", folder, "--port", port)).toMatch(
-      /^stock: from revision 4 to revision 4, .*\nprices: from revision 2 to revision 2, /,
-    );
-    expect(await run("create", folder, "--port", port)).toBe(
-      "stock: nothing new\nprices: nothing new\n",
-    );
-    expect(await run("verify", folder)).toBe("All backups can be restored.\n");
-
-    for (const [all, ...moment] of [
-      [await cluster.all()],
-      [early.all, "--at", early.at],
-    ] as const) {
-      await using copy = await Cluster.start();
-      const restore = ["restore", folder, "--port", copy.port, ...moment];
-      expect(await run(...restore)).toBe("stock: restored\nprices: restored\n");
-      expect(await copy.all()).toEqual(all);
-      expect(await run(...restore)).toBe(
-        "shop: stock: the backup was not restored (not-empty): the store has been written to\n",
-      );
-      expect(process.exitCode).toBe(2);
+describe("`backup create` and `backup restore`", () => {
+  it("restore everything at each listed time, and name what is not included", async () => {
+    await using cluster = await BackedUpCluster.start();
+    const states: (readonly string[])[] = [];
+    for (const [value, ...flags] of [
+      ["7"],
+      ["40 € \0"],
+      ["9", "--differential"],
+      ["3", "--full"],
+    ]) {
+      await change(cluster, value!);
+      expect(await create(cluster, ...flags)).toMatch(/Created .*\nNot included:\n[^]*the cat\n$/);
+      states.push(await cluster.all());
+    }
+    expect(await run("verify", folder)).toMatch(/checked: 4\.\nAll backups can be restored\.\n$/);
+    const times = (await run("list", folder)).match(TIMES)!;
+    expect(times).toHaveLength(4);
+    for (const [at, time] of times.entries()) {
+      await using copy = await BackedUpCluster.start();
+      const output = await restore(copy, ...(at === 3 ? [] : ["--at", time]));
+      expect(output).toContain(`Restoring the backup of ${time}.\n`);
+      expect(output).toMatch(/stock: restored revision \d \(keys: 1\)[^]*Not restored:[^]*the cat/);
+      expect(await copy.all()).toEqual(states[at]);
     }
   });
 
-  it("backs everything up again, and says so, when the store has forgotten what came between", async () => {
-    await using cluster = await Cluster.start();
-    await run("create", folder, "--port", cluster.port);
-    const stock = cluster.stores.get("stock")!;
-    for (let at = 0; at < 250; at++) await stock.put("soup", `${at}`);
-    expect(await run("create", folder, "--port", cluster.port)).toMatch(
-      /^stock: everything to revision 251, .*: the store has forgotten what came after the last backup\n/,
-    );
+  it("write nothing while the cluster is idle", async () => {
+    await using cluster = await BackedUpCluster.start();
+    await create(cluster);
+    const names = readdirSync(folder);
+    expect(await create(cluster)).toMatch(/^stock: nothing new\n[^]*Nothing changed since/);
+    expect(readdirSync(folder)).toEqual(names);
   });
 
-  it("encrypts backups by a folder's keys, and restores them by these alone", async () => {
-    await using cluster = await Cluster.start();
-    const { stores, port } = cluster;
-    const keys = join(folder, "keys");
-    const place = join(folder, "backups");
-    await createKey(keys);
-    await stores.get("stock")!.put("tea", "a secret");
-    await run("create", place, "--port", port);
-    await stores.get("stock")!.put("soup", "another secret");
-    await run("create", place, "--port", port, "--keys", keys);
-    const kept = readdirSync(place).map((name) => readFileSync(join(place, name), "latin1"));
-    expect(kept.filter((part) => part.includes("another secret"))).toEqual([]);
-    expect(await run("verify", place, "--keys", keys)).toBe("All backups can be restored.\n");
-
-    await using copy = await Cluster.start();
-    const restore = ["restore", place, "--port", copy.port];
-    expect(await run(...restore)).toMatch(
-      /^shop: stock.* cannot be decrypted: name the folder of its key, --keys\n$/,
-    );
-    expect(await run(...restore, "--keys", folder)).toBe(`shop: ${folder} has no key in it\n`);
-    expect(await run(...restore, "--keys", keys)).toBe("stock: restored\nprices: restored\n");
-    expect(await copy.all()).toEqual(await cluster.all());
+  it("leave out the original's own keys, and continue fencing tokens above its revision", async () => {
+    await using cluster = await BackedUpCluster.start();
+    const { coordination } = cluster;
+    const lease = await coordination.grantLease({ ttlSeconds: 600 });
+    await coordination.put("locks/a", "", { lease: lease.id });
+    for (const key of ["fs/a", "keys/a", "quorate/members", "derived/a", "kept"]) {
+      await coordination.put(key, "x");
+    }
+    await coordination.advanceRevision(5_000);
+    await create(cluster);
+    await using copy = await BackedUpCluster.start();
+    await restore(copy);
+    expect(await copy.all()).toEqual(["{}", "coordination: kept = x"]);
+    expect((await copy.coordination.get("kept"))?.createRevision).toBeGreaterThan(5_000);
   });
 
-  it("says what is wrong in one line, and ends with code 2", async () => {
-    await using cluster = await Cluster.start();
-    const { port } = cluster;
-    expect(await run("restore", folder, "--port", port)).toBe(
-      `shop: ${folder} has backups of nothing, the cluster has prices, stock\n`,
-    );
-    await run("create", folder, "--port", port);
-    const [first = ""] = readdirSync(folder);
-    writeFileSync(join(folder, first), "something else");
-    expect(await run("verify", folder)).toMatch(
-      new RegExp(`^${first}: .*corrupt.*\nshop: 1 faults in the backups of ${folder}\n$`),
-    );
+  it("make a full backup after a compaction, and of another cluster", async () => {
+    await using cluster = await BackedUpCluster.start();
+    await change(cluster, "one");
+    await create(cluster);
+    await Promise.all(Array.from({ length: 250 }, (_, at) => cluster.stock.put("soup", `${at}`)));
+    expect(await create(cluster)).toMatch(/^stock: everything to .*: the store has compacted/);
+    await using other = await BackedUpCluster.start();
+    await change(other, "two");
+    expect(await create(other)).toMatch(/\nlist: everything/);
+    await using copy = await BackedUpCluster.start();
+    await restore(copy);
+    expect(await copy.all()).toEqual(await other.all());
+  });
+
+  it("never restore an interrupted backup", async () => {
+    await using cluster = await BackedUpCluster.start();
+    await change(cluster, "one");
+    cluster.list.hook = () => Promise.reject(new Error("no disk"));
+    expect(await create(cluster)).toBe("shop: list: no disk\n");
+    await using copy = await BackedUpCluster.start();
+    for (const output of [await restore(copy), await run("verify", folder)]) {
+      expect(output).toBe(`shop: ${folder} holds no complete backup\n`);
+    }
+  });
+
+  it("check the cluster and every part before the first write", async () => {
+    await using cluster = await BackedUpCluster.start({ placement: 1 });
+    await change(cluster, "one");
+    await create(cluster);
+    for (const [options, message] of [
+      [{ shards: ["stock"] }, "has backups of prices, stock, but the cluster has stock"],
+      [{ hasList: false }, "the backup has list, but the cluster does not"],
+      [{ placement: 2 }, "assigns keys to shards differently"],
+    ] as const) {
+      await using copy = await BackedUpCluster.start(options);
+      expect(await restore(copy)).toContain(message);
+      expect(await copy.all()).toEqual(["{}"]);
+    }
+    expect(await restore(cluster)).toMatch(/already has data in stock, list; /);
+    await using copy = await BackedUpCluster.start({ placement: 1 });
+    expect(await restore(copy, "--at", "2001-01-01T00:00Z")).toMatch(/the oldest is from 20/);
+    for (const path of pathsOf(/\.(kv|part|json)$/)) {
+      const bytes = readFileSync(path);
+      writeFileSync(path, bytes.subarray(0, -2));
+      const name = path.slice(folder.length + 1);
+      for (const output of [await restore(copy), await run("verify", folder)]) {
+        expect(output).toContain(name);
+      }
+      expect(process.exitCode).toBe(2);
+      writeFileSync(path, bytes);
+    }
+    expect(await copy.all()).toEqual(["{}"]);
+  });
+
+  it("reject a half-restored cluster, whose services stay paused", { tags: "long" }, async () => {
+    await using cluster = await BackedUpCluster.start();
+    await change(cluster, "one");
+    await create(cluster);
+    for (const isFailing of [false, true]) {
+      await using copy = await BackedUpCluster.start();
+      const events: string[] = [];
+      const part = pauseDuringRestore(async () => {
+        events.push(`start with ${await copy.stock.getString("tea")}`);
+        const stop = async () => void events.push(`stop with ${await copy.stock.getString("tea")}`);
+        return { stop };
+      });
+      const joined = {
+        id: "s1",
+        coordination: copy.coordination,
+        fail: (error: Error) => events.push(error.message),
+      };
+      const program = await part(joined as unknown as JoinedCluster);
+      if (isFailing) copy.list.hook = () => Promise.reject(new Error("no disk"));
+      const output = await restore(copy);
+      if (isFailing) {
+        expect(output).toMatch(/shop: list: no disk; the restore is incomplete/);
+        expect(await restore(copy)).toMatch(/holds an unfinished restore/);
+        expect(await create(copy)).toMatch(/holds an unfinished restore/);
+        await (await part(joined as unknown as JoinedCluster)).stop();
+      } else await vi.waitFor(() => expect(events).toHaveLength(3), { timeout: 60_000 });
+      await program.stop();
+      const resumed = isFailing ? [] : ["start with one", "stop with one"];
+      expect(events).toEqual(["start with undefined", "stop with undefined", ...resumed]);
+    }
+  });
+
+  it(
+    "encrypt with --keys, and add no plaintext to encrypted backups",
+    { tags: "long" },
+    async () => {
+      await using cluster = await BackedUpCluster.start();
+      const keys = join(folder, "keys");
+      await createKey(keys);
+      await create(cluster);
+      await change(cluster, "a secret");
+      await create(cluster, "--keys", keys);
+      await change(cluster, "a secret too");
+      expect(await create(cluster)).toMatch(/are encrypted: pass the directory of their keys/);
+      await create(cluster, "--keys", keys);
+      const stored = pathsOf(/\./).map((path) => readFileSync(path, "latin1"));
+      expect(stored.filter((object) => object.includes("a secret"))).toEqual([]);
+      expect(await run("verify", folder, "--keys", keys)).toMatch(/All backups can be restored/);
+      await using copy = await BackedUpCluster.start();
+      expect(await restore(copy)).toMatch(/cannot be decrypted: pass the directory of its key/);
+      await restore(copy, "--keys", keys);
+      expect(await copy.all()).toEqual(await cluster.all());
+    },
+  );
+});
+
+describe("backups of single shards", () => {
+  it("restore beside later restore points, name what they lack, and raise the tokens", async () => {
+    await using old = await BackedUpCluster.start({ isOldGateway: true });
+    await old.stock.put("fence", "4000");
+    expect(await create(old)).toMatch(/everything but the shards[^]*stock: everything to/);
+    const [time] = (await run("list", folder)).match(TIMES)!.toSorted().toReversed();
+    await using cluster = await BackedUpCluster.start();
+    await create(cluster);
+    await using copy = await BackedUpCluster.start();
+    expect(await restore(copy, "--at", time!)).toMatch(/Not restored:\n.*transaction decisions/);
+    await copy.coordination.put("lock", "");
+    expect((await copy.coordination.get("lock"))?.createRevision).toBeGreaterThan(4_000);
+    expect(await copy.stock.getString("fence")).toBe("4000");
+  });
+
+  it("`restoreBackups` restores the shards of a restore point, and names the rest", async () => {
+    await using cluster = await BackedUpCluster.start();
+    await change(cluster, "one");
+    await create(cluster);
+    await using copy = await BackedUpCluster.start();
+    await restoreBackups(copy.stores, folder);
+    expect(printed).toMatch(/Not restored:\n {2}- coordination, settings, list, /);
+    expect(await copy.all()).toEqual(["{}", "stock: tea = one"]);
+    await expect(restoreBackups(copy.stores, folder, NaN)).rejects.toThrow(/got NaN/);
+  });
+});
+
+describe("the other `backup` commands", () => {
+  it("`verify` fails if there is nothing to restore, or if any needed part is missing", async () => {
+    expect(await run("verify", join(folder, "typo"))).toMatch(/holds no complete backup/);
     expect(process.exitCode).toBe(2);
-    const early = ["restore", folder, "--port", port, "--at", "2001-01-01"];
-    expect(await run(...early)).toMatch(/^shop: no backup matches the time /);
-    expect(await run("create", "s3://shop/backups", "--port", port)).toMatch(
-      /^shop: AWS_ACCESS_KEY_ID is not set/,
-    );
-    expect(await run("create", folder, "--port", port, "--full", "--follow")).toMatch(
-      /^shop: only one of/,
-    );
-    expect(await run("list", folder, "--json")).toMatch(/^{"parts":\[{"store":"prices",/);
-    expect(await run("prune", folder, "--days", "0")).toBe(
-      "prices: 0 backups removed, 0.0 kB\nstock: 0 backups removed, 0.0 kB\n",
-    );
+    await using cluster = await BackedUpCluster.start();
+    for (const value of ["one", "two"]) {
+      await change(cluster, value);
+      await create(cluster);
+    }
+    for (const path of pathsOf(/\.(kv|part)$/)) {
+      const bytes = readFileSync(path);
+      rmSync(path);
+      expect(await run("verify", folder), path).toMatch(/faults? in the backups/);
+      writeFileSync(path, bytes);
+    }
+    expect(await run("list", folder, "--json")).toMatch(/^{"parts":\[{.*"store":"coordination"/);
+    expect(await run("prune", folder, "--days", "0")).toMatch(/^0 restore points removed\n/);
+  });
+
+  it("report wrong options in one line", async () => {
+    await using cluster = await BackedUpCluster.start();
+    expect(await create(cluster, "--full", "--follow")).toMatch(/^shop: only one of .*\n$/);
+    // With half of the credentials, the error comes before any request.
+    vi.stubEnv("AWS_ENDPOINT_URL", `http://127.0.0.1:${cluster.port}`);
+    vi.stubEnv("AWS_EC2_METADATA_DISABLED", "true");
+    vi.stubEnv("AWS_ACCESS_KEY_ID", undefined);
+    vi.stubEnv("AWS_SECRET_ACCESS_KEY", "dummy");
+    expect(await run("list", "s3://shop/")).toMatch(/^shop: AWS_ACCESS_KEY_ID is not set.*\n$/);
+  });
+
+  it("`--at` keeps milliseconds, and names the zone that it assumed", () => {
+    printed = "";
+    expect(timeOf("2026-03-01T12:00:00.400Z")).toBe(Date.UTC(2026, 2, 1, 12, 0, 0, 400));
+    expect(timeOf("2026-03-01 13:00+01:00")).toBe(Date.UTC(2026, 2, 1, 12));
+    expect(printed).toBe("");
+    const localMs = timeOf("2026-03-01T12:00");
+    expect(printed).toContain(`which gives ${new Date(localMs).toISOString()}`);
+    expect(timeOf("2026-03-01")).toBe(Date.UTC(2026, 2, 1));
+    expect(printed).toContain("2026-03-01 has no time zone; using UTC");
+    for (const wrong of ["yesterday", "2026-02-30T12:00Z", "2026-13-01", "1772366400"]) {
+      expect(() => timeOf(wrong)).toThrow(/must be a time/);
+    }
   });
 });

@@ -19,6 +19,8 @@ const ROUTES = [
   "POST /keys/rotate",
   "POST /nodes/:id/remove",
   "GET /stores/:name/backup",
+  "GET /backup",
+  "POST /backup/restore/begin",
 ];
 for (const route of ROUTES) {
   const [method = "", url = ""] = route.split(" ");
@@ -42,6 +44,8 @@ describe("the guard of a gateway", () => {
     ["POST /nodes/n1/remove", [401, 403, 403, 200]],
     // All that is in a store, while whoever reads sees one thing after the other.
     ["GET /stores/shard-1/backup", [401, 403, 403, 200]],
+    ["GET /backup", [401, 403, 403, 200]],
+    ["POST /backup/restore/begin", [401, 403, 403, 200]],
     // The same route, however it is written.
     ["POST /%6eodes/n1/remove", [401, 403, 403, 200]],
     ["POST /nodes/n1/remove?x=/healthz", [401, 403, 403, 200]],

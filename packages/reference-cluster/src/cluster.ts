@@ -12,6 +12,7 @@ import {
   makeFolder,
   type NodeRepair,
 } from "@quorate/cluster/nodes";
+import { requireNoRestore } from "@quorate/cluster/parts";
 import { BalancedServices, type ServiceStatus } from "@quorate/cluster/services";
 import type { HealthEvent } from "@quorate/load-balancer";
 import { checkPackageFile } from "@quorate/runtime/package-files";
@@ -24,10 +25,11 @@ import { ORDER_SERVICE } from "./order-service.ts";
 import { Merchants } from "./merchants.ts";
 import type { OrderNodeStart } from "./processes.ts";
 import type { Ranking } from "./ranking.ts";
+import { openBackup, startRestored } from "./restore.ts";
 import type { Consensus } from "./cluster-format.ts";
 import { openOrderFolder } from "./settings.ts";
 import { PROGRAM } from "./processes.ts";
-import { type Orders, ordersOf, shardNames } from "./settings.ts";
+import { type Orders, ordersOf, shardNames, storesOf } from "./settings.ts";
 
 /** A cluster of node and service processes, with its gateway in this process. */
 export interface Cluster extends AsyncDisposable, Orders, GatewayReports {
@@ -86,9 +88,12 @@ export interface ClusterOptions {
   readonly consensus?: Consensus;
   /** Whether a new cluster has a message queue between its orders and their counts and couriers. @default false */
   readonly queue?: boolean;
-  /** A new cluster begins with the newest backups there: a folder, or `s3://BUCKET/PREFIX`. */
+  /**
+   * Restores the newest backup in this directory or `s3://BUCKET/PREFIX` into a new cluster. `shards`
+   * and `queue` default to those of the backup.
+   */
   readonly restore?: string;
-  /** With `restore`: as it was then, in milliseconds since 1970. */
+  /** With `restore`, selects the last backup made by this time, in ms since 1970. */
   readonly at?: number;
   /** How many order services the gateway balances over, from 1 to 16. @default 3 */
   readonly services?: number;
@@ -128,7 +133,7 @@ const LIVE_FOLDER = "live";
  * Starts the processes of nodes and order services, a gateway to these in this process, and waits
  * for the shards' leaders.
  *
- * @throws {ClusterError} any of its codes but `bad-input`; nothing is left behind.
+ * @throws {ClusterError} Any code; `bad-input` concerns a restore. No process is left running.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   checkOptions(options);
@@ -165,8 +170,10 @@ async function assemble(
   cleanup.add(() => lock[Symbol.asyncDispose]());
   // Before a cluster is founded for nothing.
   await requireFree(port);
+  const backup =
+    restore === undefined ? undefined : await openBackup(restore, { atMs, keys, shards, queue });
   const founded = { nodes: nodeCount, shards, consensus: wantedConsensus, queue };
-  const { folder, ring } = await openOrderFolder(path, founded);
+  const { folder, ring } = await openOrderFolder(path, { ...founded, restored: backup?.settings });
   const { clusterId, settings } = folder;
   if (settings.queue && isLive && dispatcherCount === 0) {
     throw new ClusterError(
@@ -177,14 +184,10 @@ async function assemble(
 
   const names = shardNames(ring);
   const nodes = await ClusterNodes.open(folder, {
-    ...{
-      nodeId: "gateway",
-      program: PROGRAM,
-      shards: names,
-      keys,
-      queue: settings.queue,
-      files: true,
-    },
+    ...storesOf(settings),
+    nodeId: "gateway",
+    program: PROGRAM,
+    keys,
     args: (start) => {
       const told: OrderNodeStart = { ...start, ...settings };
       return ["node", JSON.stringify(told)];
@@ -222,15 +225,12 @@ async function assemble(
       ...[...processes, ...others].map((each) => each.stop()),
     ]),
   );
+  // No request is accepted, and no other process starts, before a restore has finished.
+  if (backup) await startRestored(nodes, backup.restore);
   const url = await listenLocally(gateway.server, port);
-  const nodesStart = nodes.start();
-  if (restore !== undefined) {
-    await nodesStart;
-    const { restoreBackups } = await import("@quorate/cluster/commands");
-    // Before anybody writes, or counts what comes in the order of its time.
-    await restoreBackups(nodes.stores, restore, atMs, keys);
-  }
+  const nodesStart = backup ? undefined : nodes.start();
   await Promise.all([nodesStart, ...[...processes, ...others].map((each) => each.start())]);
+  await requireNoRestore(nodes.coordination);
   await gateway.start();
 
   const named = (id: string): SupervisedProcess => {

@@ -37,6 +37,12 @@ export type Dispatched = "dispatched" | "taken" | "stale-token" | "unknown";
 /** What is needed of a shard's store. */
 export type DeliveryKv = Pick<KvClient, "transaction" | "get" | "range" | "watch">;
 
+/** Returns the highest token that any shard has accepted, or 0. */
+export async function highestToken(stores: ReadonlyMap<string, DeliveryKv>): Promise<number> {
+  const fences = await Promise.all([...stores.values()].map((store) => store.get(FENCE)));
+  return Math.max(0, ...fences.map((fence) => (fence ? Number(utf8(fence.value)) : 0)));
+}
+
 /** All deliveries, each in the shard of its order. No shard accepts a token that is older than one it has seen. */
 export class Deliveries {
   readonly #ring: Pick<Locator, "locate">;

@@ -20,6 +20,7 @@ import {
 import { DELIVERIES, type Delivery } from "./dispatcher.ts";
 import type { OrderEvents } from "./events.ts";
 import { type Order, ORDERS } from "./orders.ts";
+import { LIVE_PREFIX } from "./settings.ts";
 
 /** Orders and revenue, and couriers, are counted by the minute. */
 export const MINUTE_MS = 60_000;
@@ -214,7 +215,9 @@ export type LiveRow = TableRow<Table>;
 export const KEPT_MS: number = 24 * 60 * 60_000;
 /** The counts, beside the locks and registrations. */
 export const TABLES: KvTables<Table> = new KvTables<Table>({
-  ...{ prefix: "live/", windows: ["minutes", "dishes", "delays"], keptMs: KEPT_MS },
+  prefix: LIVE_PREFIX,
+  windows: ["minutes", "dishes", "delays"],
+  keptMs: KEPT_MS,
 });
 
 /** What was counted since the last checkpoint is not shown yet. */

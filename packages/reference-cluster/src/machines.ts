@@ -14,8 +14,7 @@ import { type Consensus, FORMAT, type Kind } from "./cluster-format.ts";
 import { createGateway } from "./gateway.ts";
 import { ORDER_SERVICE } from "./order-service.ts";
 import { PARTS } from "./processes.ts";
-import { foundSettings, orderNode, type OrderSettings } from "./settings.ts";
-import { shardNames } from "./settings.ts";
+import { foundSettings, orderNode, type OrderSettings, storesOf } from "./settings.ts";
 
 type Own = OwnProcess<Kind>;
 type Fail = Supervisor["fail"];
@@ -54,11 +53,7 @@ async function startGateway(own: Own): Promise<SupervisedProgram> {
   const joined = await joinNodes(own);
   const settings = joined.founding.settings as OrderSettings;
   const ring = fromJSON(settings.ring);
-  const nodes = new RemoteCluster(own, joined, {
-    shards: shardNames(ring),
-    queue: settings.queue,
-    files: true,
-  });
+  const nodes = new RemoteCluster(own, joined, storesOf(settings));
   const others = nodes.helpers(Object.keys({ ...dispatchers, ...streamers }));
   const expected = Object.keys(services).map((id) => ({ id }));
   const gateway = createGateway({

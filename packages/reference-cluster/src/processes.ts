@@ -1,7 +1,13 @@
 import { lockFolder } from "@quorate/cluster";
 import type { JobWorkerStart } from "@quorate/cluster/mapreduce";
 import type { NodeStart } from "@quorate/cluster/nodes";
-import { type JoinedCluster, type Part, type PartStart, runPart } from "@quorate/cluster/parts";
+import {
+  type JoinedCluster,
+  type Part,
+  type PartStart,
+  pauseDuringRestore,
+  runPart,
+} from "@quorate/cluster/parts";
 import { fromJSON } from "@quorate/consistent-hashing";
 import { makeDirectories, systemClock, systemRandom } from "@quorate/runtime";
 import { moduleUrl } from "@quorate/runtime/package-files";
@@ -33,7 +39,7 @@ type Joined = JoinedCluster<OrderSettings>;
  * @internal
  */
 export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<OrderSettings>>> = {
-  service: async (cluster) => {
+  service: pauseDuringRestore(async (cluster) => {
     const { startRegisteredApi } = await import("@quorate/cluster/http");
     const { ORDER_SERVICE, orderApi } = await import("./order-service.ts");
     const { purchaseApi, Purchases } = await import("./purchases.ts");
@@ -59,8 +65,8 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
         await orders.stop();
       },
     };
-  },
-  dispatcher: async (cluster) => {
+  }),
+  dispatcher: pauseDuringRestore(async (cluster) => {
     const { createLocks } = await import("@quorate/distributed-lock");
     const { createQuorateStore } = await import("@quorate/distributed-lock/quorate");
     const orders = ordersIn(cluster);
@@ -80,8 +86,8 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
         await orders.stop();
       },
     };
-  },
-  streamer: async (cluster) => {
+  }),
+  streamer: pauseDuringRestore(async (cluster) => {
     const { tellProgress } = await import("@quorate/cluster/stream");
     const { countOrders } = await import("./live-counts.ts");
     const { coordination, folder, files, warn, fail, report } = cluster;
@@ -105,7 +111,7 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
         await lock[Symbol.asyncDispose]();
       },
     };
-  },
+  }),
 };
 
 function ordersIn({ settings, nodes }: Joined): ConnectedOrders {

@@ -7,6 +7,7 @@ import {
   openClusterFolder,
   requireOptions,
   type Replication,
+  type StoreOptions,
 } from "@quorate/cluster/nodes";
 import { createRing, fromJSON, type Locator, type LocatorState } from "@quorate/consistent-hashing";
 import { decodeResult, encodeCommand, type KvStateMachine, withPrefix } from "@quorate/kv";
@@ -15,7 +16,7 @@ import type { OrderNodeStart } from "./processes.ts";
 import { createKvClient, type KvClient, type KvClientOptions } from "@quorate/kv";
 import { systemClock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
-import { Deliveries } from "./dispatcher.ts";
+import { Deliveries, highestToken } from "./dispatcher.ts";
 import { Reviews } from "./reviews.ts";
 import { ORDERS, OrderStore } from "./orders.ts";
 
@@ -48,6 +49,28 @@ export function orderNode(start: OrderNodeStart): NodeOptions<FeatureConfig> {
   };
 }
 
+/** The prefix of the live counts in the coordination store. */
+export const LIVE_PREFIX = "live/";
+
+/** Describes all stores of a cluster, for a gateway. */
+export function storesOf({ ring, queue }: OrderSettings): StoreOptions {
+  return {
+    shards: shardNames(fromJSON(ring)),
+    queue,
+    files: true,
+    leaderless: [CARTS],
+    backup: {
+      placement: ring,
+      derivedPrefixes: [LIVE_PREFIX],
+      notIncluded: [
+        "live counts and their checkpoints, which are recomputed from the orders",
+        "the working directories of rankings",
+      ],
+      highestToken,
+    },
+  };
+}
+
 function countOrders(store: KvStateMachine): { readonly orders: number } {
   const orders = decodeResult(store.query(COUNT_ORDERS));
   return { orders: orders.kind === "range" ? orders.count : 0 };
@@ -61,6 +84,8 @@ export interface OrderSettings {
   readonly queue?: boolean;
   /** Which shard has which order. */
   readonly ring: LocatorState;
+  /** Set from the creation of a cluster for a restore until that restore has finished. */
+  readonly isRestoring?: true;
 }
 
 /** Of a new cluster. */
@@ -77,6 +102,8 @@ export function foundSettings(
 type Wanted = { readonly [Option in "nodes" | "shards"]?: number | undefined } & {
   readonly consensus?: Consensus | undefined;
   readonly queue?: boolean | undefined;
+  /** Settings that a new cluster takes from the backup that is restored into it. */
+  readonly restored?: Pick<OrderSettings, "ring" | "queue"> | undefined;
 };
 
 /**
@@ -87,12 +114,21 @@ type Wanted = { readonly [Option in "nodes" | "shards"]?: number | undefined } &
  */
 export async function openOrderFolder(
   path: string,
-  { queue, ...wanted }: Wanted = {},
+  { queue, restored, ...wanted }: Wanted = {},
 ): Promise<{ readonly folder: ClusterFolder<OrderSettings>; readonly ring: Locator }> {
-  const founded = foundSettings(wanted.shards, wanted.consensus, queue);
+  const founded: OrderSettings = {
+    ...foundSettings(wanted.shards, wanted.consensus, queue),
+    ...(restored && { ...restored, isRestoring: true }),
+  };
   const { nodes = 3 } = wanted;
   const folder = await openClusterFolder<OrderSettings>(path, { nodes, settings: founded });
   const { consensus = "raft", ring: state } = folder.settings;
+  if (folder.settings.isRestoring && !restored) {
+    throw new ClusterError(
+      "wrong-folder",
+      `${path} holds an unfinished restore: delete it, and start again with --restore`,
+    );
+  }
   if (queue && !folder.settings.queue) {
     throw new ClusterError(
       "wrong-folder",

@@ -36,7 +36,7 @@ export interface AdministeredNodes
   extends
     ChangedNodes,
     Pick<ConnectedNodes, "status" | "coordination">,
-    Partial<Pick<ConnectedNodes, "stores">> {
+    Partial<Pick<ConnectedNodes, "stores" | "backup">> {
   readonly processes: {
     readonly processes: readonly OtherProcess[];
     disks(): Promise<NonNullable<ClusterHealth["disks"]>>;
@@ -123,7 +123,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     const told = { locks: this.locks, alerts: this.#alerts, events: this.events };
     statusRoutes(gateway, { status: this.#status, needsServices: services !== undefined, ...told });
     changeRoutes(gateway, nodes, this.config);
-    if (nodes.stores) backupRoutes(gateway, nodes.stores);
+    if (nodes.stores) backupRoutes(gateway, nodes.stores, nodes.backup);
     this.#count(gateway);
     const states = new PageStates({
       ...{ status: this.#status, locks: this.locks, config: this.config, events: this.events },

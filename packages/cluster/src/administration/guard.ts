@@ -9,8 +9,8 @@ const OPEN = ["/healthz"];
 /** Whoever may write must not change the cluster with that. */
 const ADMINISTRATION = ["/config", "/files", "/keys", "/nodes", "/processes"];
 
-/** All that is in a store, at once: more than whoever reads single things may take. */
-const WHOLE_STORES = "/stores/";
+/** Backups expose all data at once, so even reading them needs the admin role. */
+const BACKUPS = /^\/(stores\/|backup(\/|$))/;
 
 /** Lets requests through whose token is good for them; others get 401 or 403. */
 export function guard(gateway: FastifyInstance, access: Access, log?: Pick<Log, "info">): void {
@@ -46,7 +46,7 @@ export function refuseOtherSites(gateway: FastifyInstance): void {
 /** By the route that answers, since a path can be written in many ways. */
 function roleFor({ method, routeOptions: { url: route = "" } }: FastifyRequest): Role | undefined {
   if (OPEN.includes(route)) return undefined;
-  if (route.startsWith(WHOLE_STORES)) return "admin";
+  if (BACKUPS.test(route)) return "admin";
   if (method === "GET" || method === "HEAD" || method === "OPTIONS") return "read";
   const isAdministration = ADMINISTRATION.some(
     (each) => route === each || route.startsWith(`${each}/`),

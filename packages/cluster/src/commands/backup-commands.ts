@@ -1,130 +1,120 @@
-import type { BackupTarget } from "@quorate/kv/archive";
 import { type Command, InvalidArgumentError } from "commander";
-import { ClusterError } from "../cluster-error.ts";
+import type { RestoredStore } from "../backup/backup-cluster.ts";
+import type { PruneOptions } from "../backup/prune-backups.ts";
 import type { FileFormat } from "../cluster-file.ts";
-import { gatewayCommand, type GatewayOptions, wholeNumber } from "./ask-gateway.ts";
-import type { CreateOptions, KeyOptions, PruneOptions } from "./backups.ts";
+import { gatewayCommand, wholeNumber } from "./ask-gateway.ts";
+import type * as Backups from "./backups.ts";
 
-/** Restores a store; a `KvClient` is one. */
-export type RestoredStore = BackupTarget<
-  { readonly revision?: number; readonly onProgress?: (bytes: number, all: number) => void },
-  unknown
->;
+export type { RestoredStore };
 
-interface RestoreOptions extends GatewayOptions, KeyOptions {
-  readonly at?: number;
-}
-
-const PLACE = ["<place>", "a folder, or s3://BUCKET/PREFIX"] as const;
-const KEYS = ["--keys <folder>", "by whose keys they are encrypted"] as const;
+const PLACE = ["<place>", "a directory, or s3://BUCKET/PREFIX"] as const;
+const KEYS = ["--keys <directory>", "the keys that encrypt the backups"] as const;
 const S3_HELP = `
-For s3://BUCKET/PREFIX the environment has AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION,
-and AWS_ENDPOINT_URL for a server of another maker.`;
+For s3://BUCKET/PREFIX, set AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an AWS
+profile or role. For a provider other than AWS, also set AWS_ENDPOINT_URL.`;
 
-/** `backup`: of all shards of a cluster that runs, one after the other, while they are written to. */
+/** Adds `backup` and its subcommands. */
 export function addBackups(program: Command, format: FileFormat<string>): void {
-  const own = program.name();
+  const name = program.name();
   const backup = program
     .command("backup")
-    .description("Back a cluster up, and restore it.")
+    .description("Back up and restore a whole cluster.")
     .addHelpText(
       "after",
       `
 Examples:
-  ${own} backup create backups             what was written since the last one
-  ${own} backup create backups --follow    every second, until Ctrl-C
-  ${own} backup restore backups --at 2026-03-01T12:00:00Z
-  ${own} backup prune backups --days 7 --daily 30
+  ${name} backup create backups             add a restore point
+  ${name} backup create backups --follow    add one every second, until Ctrl-C
+  ${name} backup restore backups --at 2026-03-01T12:00:00Z
+  ${name} backup prune backups --days 7 --daily 30
 ${S3_HELP}`,
     );
   gatewayCommand(backup, "create")
-    .description("Back up what was written since the last backup; at first everything.")
+    .description("Add a restore point. Only the changes since the last one are copied.")
     .argument(...PLACE)
-    .option("--full", "everything")
-    .option("--differential", "what was written since the last full one")
-    .option("--follow", "go on until Ctrl-C, so that every moment can be restored")
+    .option("--full", "copy everything")
+    .option("--differential", "copy the changes since the last full backup")
+    .option("--follow", "add a restore point every second, until Ctrl-C")
     .option(...KEYS)
-    .action((place: string, options: CreateOptions) =>
-      run(async () => (await import("./backups.ts")).create(format, place, options)),
+    .action((place: string, options: Backups.CreateOptions) =>
+      run(({ create }) => create(format, place, options)),
     );
   backup
     .command("list")
-    .description("List the backups.")
+    .description("List the restore points.")
     .argument(...PLACE)
-    .option("--json", "as one JSON object")
+    .option("--json", "print one JSON object")
     .action((place: string, { json }: { readonly json?: true }) =>
-      run(async () => (await import("./backups.ts")).list(place, json)),
+      run(({ list }) => list(place, json)),
     );
   backup
     .command("verify")
-    .description("Read all backups, and say what is damaged or missing.")
+    .description("Read all backups, and report corrupt or missing parts.")
     .argument(...PLACE)
     .option(...KEYS)
-    .action((place: string, options: KeyOptions) =>
-      run(async () => (await import("./backups.ts")).verify(place, options)),
+    .action((place: string, options: Backups.KeyOptions) =>
+      run(({ verify }) => verify(place, options)),
     );
   gatewayCommand(backup, "restore")
-    .description("Restore the newest backup, or that of a moment, into a new cluster that runs.")
+    .description("Restore a backup into a new, running cluster.")
     .argument(...PLACE)
-    .option("--at <time>", "such as 2026-03-01T12:00:00Z: as of the last backup by then", timeOf)
+    .option("--at <time>", "use the last backup made by then (default: the newest)", timeOf)
     .option(...KEYS)
-    .action((place: string, { at, keys, ...gateway }: RestoreOptions) =>
-      run(async () => {
-        const { restore, storesOf } = await import("./backups.ts");
-        await restore(await storesOf(gateway, format), place, { timeMs: at, keys });
-      }),
+    .action((place: string, options: Backups.RestoreOptions) =>
+      run(({ restore }) => restore(format, place, options)),
     );
   backup
     .command("prune")
-    .description("Remove backups that are not to be kept; the newest always is.")
+    .description("Remove old backups. The newest one is always retained.")
     .argument(...PLACE)
-    .requiredOption("--days <number>", "keep every moment of so many days", wholeNumber(0))
-    .option("--daily <number>", "and the last of each day, for so many", wholeNumber(0), 0)
-    .option("--dry-run", "only say what would be removed")
-    .action((place: string, options: PruneOptions) =>
-      run(async () => (await import("./backups.ts")).prune(place, options)),
-    );
+    .requiredOption("--days <number>", "retain all backups of this many days", wholeNumber(0))
+    .option("--daily <number>", "retain one backup a day for this many days", wholeNumber(0), 0)
+    .option("--dry-run", "only print what would be removed")
+    .action((place: string, options: PruneOptions) => run(({ prune }) => prune(place, options)));
+}
+
+/** Loads the actions only when one runs, so that `--help` stays fast. */
+async function run(action: (backups: typeof Backups) => Promise<void>): Promise<void> {
+  const backups = await import("./backups.ts");
+  await backups.withClusterErrors(() => action(backups));
 }
 
 /**
- * Restores the stores of a new cluster, as `backup restore` does.
+ * Restores only the shards of a backup. `Restore` of `@quorate/cluster/backup` restores everything.
  *
- * @param stores by their names, all that the backups have
- * @param place a folder, or `s3://BUCKET/PREFIX`
- * @param atMs the moment, in milliseconds since 1970; without it the newest
- * @param keys a folder with the keys of those that are encrypted
- * @throws {ClusterError} `bad-input`: the backups are missing or damaged, or the cluster is not new.
+ * @param stores An empty store for each shard in the backup, by name.
+ * @param place A directory, or `s3://BUCKET/PREFIX`.
+ * @param atMs Selects the last backup made by this time, in ms since 1970. Default: the newest.
+ * @param keys The directory of the keys, if the backups are encrypted.
+ * @throws {ClusterError} `bad-input` if the backup is missing or corrupt, or a store is not empty.
  */
-export function restoreBackups(
+export async function restoreBackups(
   stores: ReadonlyMap<string, RestoredStore>,
   place: string,
   atMs?: number,
   keys?: string,
 ): Promise<void> {
-  return run(async () => {
-    const { restore } = await import("./backups.ts");
-    await restore(stores, place, { timeMs: atMs, keys });
-  });
+  const { Restore } = await import("../backup/restore.ts");
+  await (await Restore.open(place, { atMs, keys })).intoShards(stores);
 }
 
-/** What a store or an archive refuses is told in one line. What `work` needs is loaded when it is known that it does. */
-async function run(work: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    const [{ KvError }, { FileSystemError }] = await Promise.all([
-      import("@quorate/kv"),
-      import("@quorate/runtime"),
-    ]);
-    const isTheirs = error instanceof KvError || error instanceof FileSystemError;
-    if (!isTheirs) throw error;
-    throw new ClusterError("bad-input", error.message, { cause: error });
-  }
-}
+const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:([T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(\S+)?)?$/;
 
-/** Of ISO 8601 alone: of other texts, `Date.parse` makes times that nobody meant. */
+/**
+ * Parses an ISO 8601 time, and returns ms since 1970. Without a zone, a time is local and a date is
+ * midnight UTC; the zone that was used is then printed to stderr.
+ */
 export function timeOf(written: string): number {
-  const timeMs = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d|$)/.test(written) ? Date.parse(written) : NaN;
-  if (!Number.isNaN(timeMs)) return timeMs;
-  throw new InvalidArgumentError("It must be a time such as 2026-03-01T12:00:00Z.");
+  const [, date, time, zone] = ISO_TIME.exec(written) ?? [];
+  const timeMs = date === undefined ? NaN : Date.parse(written);
+  // `Date.parse` reads February 30 as a day in March.
+  if (Number.isNaN(timeMs) || new Date(date ?? "").toISOString().slice(0, 10) !== date) {
+    throw new InvalidArgumentError("It must be a time such as 2026-03-01T12:00:00Z.");
+  }
+  if (zone === undefined) {
+    const used = time === undefined ? "UTC" : Intl.DateTimeFormat().resolvedOptions().timeZone;
+    const exact = new Date(timeMs).toISOString();
+    process.stderr.write(`${written} has no time zone; using ${used}, which gives ${exact}\n`);
+  }
+  return timeMs;
 }

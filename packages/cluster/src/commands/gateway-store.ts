@@ -1,23 +1,32 @@
 import { type BackupPart, KvError, type KvErrorCode, KvStateMachine } from "@quorate/kv";
-import type { BackupSource, BackupTarget } from "@quorate/kv/archive";
+import { messageOf } from "@quorate/runtime/options";
+import type { BackupStore } from "../backup/backup-cluster.ts";
+import { HEADERS } from "../backup/wire-format.ts";
 import { ClusterError } from "../cluster-error.ts";
-import { PART } from "../administration/backup-routes.ts";
 import type { FileFormat } from "../cluster-file.ts";
-import { Conflict, type GatewayCall, type GatewayOptions, sendToGateway } from "./ask-gateway.ts";
+import {
+  Conflict,
+  type GatewayAnswer,
+  type GatewayCall,
+  type GatewayOptions,
+  sendToGateway,
+} from "./ask-gateway.ts";
 
-/** A store may hold much, and a line be slow. */
-const WHOLE_STORE_MS = 7 * 24 * 3_600_000;
+/** Timeout for one export or import, which may send a large store over a slow network. */
+export const TRANSFER_TIMEOUT_MS: number = 7 * 24 * 3_600_000;
+/** A download fails if no byte arrives for this long. */
+const STALL_TIMEOUT_MS = 600_000;
 
-/** A store of a cluster that runs, for an archive: through the gateway, that asks its nodes. */
-export class GatewayStore implements BackupSource, BackupTarget<{ revision?: number }, void> {
-  readonly #ask: (query: string, call: GatewayCall) => ReturnType<typeof sendToGateway>;
+/** Exports and imports a store of a running cluster through its gateway. */
+export class GatewayStore implements BackupStore {
+  readonly #request: (query: string, call: GatewayCall) => Promise<GatewayAnswer>;
 
   constructor(gateway: GatewayOptions, format: FileFormat<string>, name: string) {
     const path = `/stores/${encodeURIComponent(name)}/backup`;
-    this.#ask = async (query, call) => {
+    this.#request = async (query, call) => {
       try {
-        const all = { timeoutMs: WHOLE_STORE_MS, ...call };
-        return await sendToGateway(gateway, format, path + query, all);
+        const options = { timeoutMs: TRANSFER_TIMEOUT_MS, ...call };
+        return await sendToGateway(gateway, format, path + query, options);
       } catch (error) {
         if (!(error instanceof Conflict)) throw error;
         throw new KvError(error.problem["code"] as KvErrorCode, `${name}: ${error.message}`);
@@ -26,30 +35,25 @@ export class GatewayStore implements BackupSource, BackupTarget<{ revision?: num
   }
 
   async exportFrom(revision: number): Promise<BackupPart> {
-    const { url, response } = await this.#ask(`?from=${revision}`, {});
-    const { headers } = response;
-    const told = (name: keyof typeof PART): string => {
-      const value = headers[PART[name]];
-      if (typeof value === "string") return value;
-      throw new ClusterError("not-running", `${url} answers something else than a backup`);
-    };
+    const answer = await this.#request(`?from=${revision}`, {});
+    const { headers } = answer.response;
+    const hashes = headers[HEADERS.hashes] as string | undefined;
+    const [start, end] = hashes?.split(",").map((hash) => hash || undefined) ?? [];
     return {
-      fromRevision: Number(told("from")),
-      revision: Number(told("revision")),
-      aboutBytes: Number(told("about")),
-      mark: told("mark"),
-      after: headers[PART.after] as string | undefined,
-      [Symbol.asyncIterator]: () => response[Symbol.asyncIterator]() as AsyncIterator<Uint8Array>,
+      fromRevision: Number(headerOf(answer, HEADERS.from)),
+      revision: Number(headerOf(answer, HEADERS.revision)),
+      aboutBytes: Number(headerOf(answer, HEADERS.about)),
+      mark: headerOf(answer, HEADERS.mark),
+      after: headers[HEADERS.after] as string | undefined,
+      ...(hashes !== undefined && { stateHashes: async () => ({ start, end }) }),
+      [Symbol.asyncIterator]: () => download(answer),
     };
   }
 
-  /** The state is put together here, and sent as one full part. */
+  /** Builds the state in memory, and sends it as one full part. */
   async importFrom(
     parts: readonly AsyncIterable<Uint8Array>[],
-    options: {
-      readonly revision?: number;
-      readonly onProgress?: (sent: number, about: number) => void;
-    } = {},
+    options: Parameters<BackupStore["importFrom"]>[1] = {},
   ): Promise<void> {
     const { onProgress, ...moment } = options;
     const store = new KvStateMachine();
@@ -63,7 +67,26 @@ export class GatewayStore implements BackupSource, BackupTarget<{ revision?: num
         onProgress?.(sent, part.aboutBytes);
       }
     }
-    const { response } = await this.#ask("", { method: "PUT", bytes });
+    const { response } = await this.#request("", { method: "PUT", bytes });
     response.resume();
+  }
+}
+
+/** @throws {ClusterError} `not-running` if the header is missing: another program responded. */
+export function headerOf({ url, response }: GatewayAnswer, name: string): string {
+  const value = response.headers[name];
+  if (typeof value === "string") return value;
+  response.destroy();
+  throw new ClusterError("not-running", `the response of ${url} is not a backup`);
+}
+
+/** Reads a response body. @throws {ClusterError} `not-ready` if it is cut off or stalls. */
+export async function* download({ url, response }: GatewayAnswer): AsyncGenerator<Uint8Array> {
+  response.socket?.setTimeout(STALL_TIMEOUT_MS);
+  try {
+    yield* response as AsyncIterable<Uint8Array>;
+  } catch (cause) {
+    const message = `the export from ${url} was interrupted: ${messageOf(cause)}`;
+    throw new ClusterError("not-ready", message, { cause });
   }
 }

@@ -4,15 +4,18 @@ import type { createLogUpdate } from "log-update";
 type RedrawnLine = ReturnType<typeof createLogUpdate>;
 const WIDTH = 30;
 const REDRAW_MS = 100;
+const ONE_DECIMAL = new Intl.NumberFormat("en", {
+  maximumFractionDigits: 1,
+  minimumFractionDigits: 1,
+});
 
-/** 12345678 as "12.3 MB". */
+/** Formats 12345678 as "12.3 MB". */
 export function inBytes(bytes: number): string {
-  const [unit, size] = bytes < 1e6 ? (["kB", 1e3] as const) : (["MB", 1e6] as const);
-  const digits = { maximumFractionDigits: 1, minimumFractionDigits: 1 };
-  return `${(bytes / size).toLocaleString("en", digits)} ${unit}`;
+  if (bytes < 1e6) return `${ONE_DECIMAL.format(bytes / 1e3)} kB`;
+  return `${ONE_DECIMAL.format(bytes / 1e6)} MB`;
 }
 
-/** A bar for what is under way, redrawn in its line; nothing where there is no terminal. */
+/** A progress bar on one line. It prints nothing unless the output is a terminal. */
 export class Progress {
   readonly #line: RedrawnLine | undefined;
   readonly #clock: Clock;
@@ -24,26 +27,27 @@ export class Progress {
   }
 
   static async on(output: NodeJS.WriteStream, clock: Clock = systemClock): Promise<Progress> {
-    return new Progress(
-      output.isTTY ? (await import("log-update")).createLogUpdate(output) : undefined,
-      clock,
-    );
+    const line = output.isTTY ? (await import("log-update")).createLogUpdate(output) : undefined;
+    return new Progress(line, clock);
   }
 
-  /** Of `name`: told how many bytes are done, of about how many; 0 where nobody knows. */
-  readonly of =
-    (name: string) =>
-    (bytes: number, about: number): void => {
-      const nowMs = this.#clock.now();
-      if (!this.#line || nowMs - this.#drawnAtMs < REDRAW_MS) return;
-      this.#drawnAtMs = nowMs;
-      // What it comes to is known only at the end.
-      const share = about === 0 ? undefined : Math.min(0.99, bytes / about);
-      const done = Math.round((share ?? 0) * WIDTH);
-      const bar = share === undefined ? "" : `${"█".repeat(done)}${"░".repeat(WIDTH - done)} `;
-      const percent = share === undefined ? "" : `${Math.floor(100 * share)} % `;
-      this.#line(`${name} ${bar}${percent}${inBytes(bytes)}`);
-    };
+  /** Shows the bytes done and the estimated total, which is 0 if unknown. */
+  readonly report = (name: string, bytes: number, about: number): void => {
+    const nowMs = this.#clock.now();
+    if (!this.#line || nowMs - this.#drawnAtMs < REDRAW_MS) return;
+    this.#drawnAtMs = nowMs;
+    if (about === 0) return this.#line(`${name} ${inBytes(bytes)}`);
+    // The total is an estimate, so the bar never reaches its end.
+    const share = Math.min(0.99, bytes / about);
+    const done = Math.round(share * WIDTH);
+    const bar = "█".repeat(done) + "░".repeat(WIDTH - done);
+    this.#line(`${name} ${bar} ${Math.floor(100 * share)} % ${inBytes(bytes)}`);
+  };
+
+  /** Returns `report` for one name. */
+  of(name: string): (bytes: number, about: number) => void {
+    return (bytes, about) => this.report(name, bytes, about);
+  }
 
   /** Removes the bar. */
   end(): void {

@@ -30,7 +30,7 @@ export async function startRegisteredApi(
   const { transport } = nodes;
   let isReady = true;
   const api = new Api({ ...routes, ...healthRoutes(() => isReady) });
-  api.serve(transport);
+  const stopServing = api.serve(transport);
   const server = createProblemServer();
   api.serveHttp(server);
   await server.listen({ host: HOST, port: 0 });
@@ -52,6 +52,7 @@ export async function startRegisteredApi(
       const left = registration.deregister();
       await Promise.race([left, pause(systemClock, LEAVE_TIMEOUT_MS, [])]);
       await server.close();
+      stopServing();
     },
   };
 }

@@ -73,7 +73,8 @@ export class ClusterNodes<S extends object = object>
       shards,
       queue,
       files,
-      args = (start) => [JSON.stringify({ ...start, shards, queue, files })],
+      leaderless,
+      args = (start) => [JSON.stringify({ ...start, shards, queue, files, leaderless })],
     } = options;
     const keys = options.keys === undefined ? undefined : resolve(options.keys);
     if (keys !== undefined) await openKeys(keys);

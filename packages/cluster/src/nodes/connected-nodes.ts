@@ -1,5 +1,8 @@
 import { createFileSystem, type DistributedFileSystem } from "@quorate/file-system";
 import { createKvClient, type KvClient } from "@quorate/kv";
+import type { BackupCluster } from "../backup/backup-cluster.ts";
+import { type BackupOptions, ConnectedCluster } from "../backup/connected-cluster.ts";
+import { type NamedSection, sectionsOf } from "../backup/sections.ts";
 import type { ClusterHealth } from "../health-rules.ts";
 import type { ProcessEvent } from "../supervised-process.ts";
 import { askCluster, type ClusterStatus } from "./cluster-status.ts";
@@ -25,7 +28,7 @@ export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "p
 }
 
 /** Which stores there are, and how they are used. */
-export interface StoreOptions extends Pick<OptionalParts, "queue" | "files"> {
+export interface StoreOptions extends Pick<OptionalParts, "queue" | "files" | "leaderless"> {
   /** The names of the stores; the same as long as the cluster lives. */
   readonly shards: readonly string[];
   /**
@@ -34,6 +37,8 @@ export interface StoreOptions extends Pick<OptionalParts, "queue" | "files"> {
    * @default 5_000
    */
   readonly timeoutMs?: number;
+  /** Facts about the application that its backups need. */
+  readonly backup?: BackupOptions;
 }
 
 /** The nodes of a cluster as a process uses and changes them that is none itself, such as a gateway. */
@@ -51,21 +56,28 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   readonly config: ConfigClient;
   /** Adds, removes, replaces and repairs nodes. */
   readonly members: MemberChanges;
+  /** The whole cluster, for the `backup` commands and for `Restore.into`. */
+  readonly backup: BackupCluster;
   #disconnected: Promise<unknown> | undefined;
 
-  constructor(
-    processes: P,
-    known: KnownNodes,
-    { shards, queue, files, timeoutMs = 5_000 }: StoreOptions,
-  ) {
+  constructor(processes: P, known: KnownNodes, options: StoreOptions) {
+    const { shards, queue, files, timeoutMs = 5_000 } = options;
     this.processes = processes;
     this.known = known;
     const { transport, ids: nodes } = known;
-    this.stores = new Map(
+    const clients = new Map(
       shards.map((store) => [store, createKvClient({ nodes, store, timeoutMs }, { transport })]),
     );
-    this.coordination = connectCoordination(nodes, transport);
+    const coordination = connectCoordination(nodes, transport);
+    this.stores = clients;
+    this.coordination = coordination;
     this.config = new ConfigClient(transport, nodes);
+    let loaded: Promise<readonly NamedSection[]> | undefined;
+    const sections = () =>
+      (loaded ??= sectionsOf({ known, coordination, config: this.config }, options));
+    const knowsLeaderless = options.leaderless !== undefined;
+    const data = { shards: clients, coordination, sections, knowsLeaderless };
+    this.backup = new ConnectedCluster(data, options.backup);
     const stores = new Map<string, WritableLog>(this.clients());
     if (queue) stores.set(QUEUE, writableQueue(known));
     const copies = nodes().length === 1 ? 1 : 3;

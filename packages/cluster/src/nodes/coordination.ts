@@ -1,4 +1,4 @@
-import { createKvClient, type KvClient, type KvClientOptions } from "@quorate/kv";
+import { createKvClient, type ExtendedKvClient, type KvClientOptions } from "@quorate/kv";
 import type { Transport } from "@quorate/transport";
 
 /**
@@ -11,6 +11,6 @@ export const COORDINATION = "coordination";
 export function connectCoordination(
   nodes: KvClientOptions["nodes"],
   transport: Transport,
-): KvClient {
+): ExtendedKvClient {
   return createKvClient({ nodes, store: COORDINATION }, { transport });
 }

@@ -12,6 +12,7 @@ export {
   openClusterFolder,
   requireOptions,
 } from "./cluster-folder.ts";
+export type { BackupOptions } from "../backup/connected-cluster.ts";
 export { ClusterNodes, type ClusterNodesOptions } from "./cluster-nodes.ts";
 export { type ClusterStatus, isAgreed, isCaughtUp, isWhole, leads } from "./cluster-status.ts";
 export { ConnectedNodes, type ConnectedProcesses, type StoreOptions } from "./connected-nodes.ts";

@@ -43,7 +43,8 @@ export const freeSettings: ConfigRules<Readonly<Record<string, string>>> = {
 
 type ConfigRequest =
   | { readonly kind: "get" }
-  | { readonly kind: "set"; readonly name: string; readonly value: string };
+  | { readonly kind: "set"; readonly name: string; readonly value: string }
+  | { readonly kind: "replace"; readonly config: unknown };
 
 type ConfigAnswer<C> =
   | { readonly kind: "config"; readonly config: C }
@@ -126,6 +127,10 @@ export class ConfigNode<C = unknown> {
 
   async #answer(request: ConfigRequest): Promise<ConfigAnswer<C>> {
     if (request.kind === "get") return this.#get();
+    if (request.kind === "replace") {
+      const { members } = this.#register.status();
+      return this.#change(() => this.#rules.withMembers(request.config as C, members));
+    }
     const { name, value } = request;
     try {
       return await this.#change((config) => this.#rules.set(config, name, value));
@@ -188,6 +193,16 @@ export class ConfigClient<C = unknown> {
    */
   set(name: string, value: string): Promise<C> {
     return this.#ask({ kind: "set", name, value });
+  }
+
+  /**
+   * Replaces all settings with those of a backup. The nodes that they name become this cluster's.
+   *
+   * @throws {ClusterError} `not-ready`: the change may or may not have been applied.
+   * @internal
+   */
+  replace(config: C): Promise<C> {
+    return this.#ask({ kind: "replace", config });
   }
 
   async #ask(request: ConfigRequest): Promise<C> {

@@ -76,8 +76,8 @@ export function addUp(program: Command): void {
       "of the gateway, 0 for any (default: 8080; --once: any)",
       wholeNumber(0),
     )
-    .option("--restore <place>", "begin with the backups there: a folder, or s3://BUCKET/PREFIX")
-    .option("--at <time>", "with --restore: as it was then, such as 2026-03-01T12:00Z", timeOf)
+    .option("--restore <place>", "restore a backup from a directory, or s3://BUCKET/PREFIX")
+    .option("--at <time>", "with --restore: use the last backup made by then", timeOf)
     .option("--no-workload", "place no orders")
     .option("--rate <orders>", "orders a second of the steady load", wholeNumber(1), 100)
     .option(
@@ -113,6 +113,9 @@ Examples:
       for (const name of idle.filter((each) => command.getOptionValueSource(each) === "cli")) {
         const why = options.once ? "has no effect with --once" : "has an effect only with --once";
         process.stderr.write(`quorate: --${name} ${why}\n`);
+      }
+      if (options.at !== undefined && options.restore === undefined) {
+        process.stderr.write("quorate: --at has an effect only with --restore\n");
       }
       if (options.once) await (await import("./up-once.ts")).upOnce(options);
       else await (await import("./up.ts")).up(options);

@@ -1,0 +1,133 @@
+import { type Clock, systemClock } from "@quorate/runtime";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { BackupWriter, type WriterOptions } from "../src/backup/backup-writer.ts";
+import { Catalog } from "../src/backup/catalog.ts";
+import { openPlace, type Place } from "../src/backup/place.ts";
+import { pruneBackups } from "../src/backup/prune-backups.ts";
+import { verifyBackups } from "../src/backup/verify-backups.ts";
+import { BackedUpCluster } from "./backed-up-cluster.ts";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+
+let cluster: BackedUpCluster;
+let place: Place;
+let nowMs: number;
+const clock = Object.create(systemClock, {
+  now: { value: () => nowMs },
+  wallTime: { value: () => nowMs },
+}) as Clock;
+
+beforeEach(async () => {
+  cluster = await BackedUpCluster.start({ shards: ["stock"] });
+  place = await openPlace(await mkdtemp(join(tmpdir(), "backups-")));
+  nowMs = Math.floor(Date.now() / DAY_MS - 10) * DAY_MS;
+});
+
+afterEach(async () => {
+  await cluster[Symbol.asyncDispose]();
+  await rm(place.name, { recursive: true });
+});
+
+const writerOf = (options?: WriterOptions): BackupWriter =>
+  new BackupWriter(cluster.backup, place, options, clock);
+
+async function addChange(options?: WriterOptions): Promise<number> {
+  await cluster.stock.put("tea", String(nowMs));
+  cluster.list.items.push("item");
+  await using writer = writerOf(options);
+  return (await writer.add()).point.timeMs;
+}
+
+async function pointTimes(): Promise<readonly number[]> {
+  return (await Catalog.of(place.plain)).manifests.map(({ timeMs }) => timeMs);
+}
+
+describe("a backup writer", () => {
+  it(
+    "starts a new full part when the chain costs more than the last one",
+    { tags: "long" },
+    async () => {
+      const kinds: string[] = [];
+      for (let round = 0; round < 6; round++) {
+        cluster.list.items.push("x".repeat(600_000));
+        await using writer = writerOf();
+        const { part } = (await writer.add()).sections.get("list")!;
+        kinds.push(part?.after === undefined ? "full" : "changes");
+      }
+      expect(kinds).toEqual(["full", "changes", "changes", "full", "changes", "changes"]);
+    },
+  );
+
+  it("repeats a slow export less often, continues past a failed one, and records the age", async () => {
+    await using writer = writerOf({ isFollowing: true });
+    const add = async () => {
+      cluster.list.items.push("item");
+      await cluster.stock.put("tea", String(nowMs));
+      return (await writer.add()).sections.get("list")!;
+    };
+    cluster.list.hook = () => (nowMs += 2_000);
+    const { saved } = await add();
+    nowMs += 17_000;
+    expect(await add()).toEqual({ saved, lag: expect.stringMatching(/slow/) });
+    nowMs += 1_000;
+    cluster.list.hook = () => Promise.reject(new Error("no disk"));
+    expect(await add()).toEqual({ saved, lag: "list: no disk" });
+    cluster.list.hook = () => {};
+    expect((await add()).saved.position).toBe(4);
+    expect(await pointTimes()).toHaveLength(4);
+  });
+});
+
+describe("pruning", () => {
+  it(
+    "retains the policy's restore points, and an interruption at any step breaks none",
+    { tags: "long" },
+    async () => {
+      const times: number[] = [];
+      for (let at = 0; at < 8; at++) {
+        times.push(await addChange({ kind: at % 3 === 0 ? "full" : "incremental" }));
+        nowMs += DAY_MS / 2;
+      }
+      const before = await place.plain.list();
+      await pruneBackups(place.plain, { days: 0, daily: 0, dryRun: true }, clock);
+      expect(await place.plain.list()).toEqual(before);
+      const remove = async (name: string): Promise<void> => {
+        await place.plain.remove(name);
+        expect((await verifyBackups(place)).faults).toEqual([]);
+      };
+      await pruneBackups({ ...place.plain, remove }, { days: 1, daily: 2 }, clock);
+      expect(await pointTimes()).toEqual(times.slice(5));
+      const { sectionParts } = await Catalog.of(place.plain);
+      expect(sectionParts.map(({ timeMs }) => timeMs)).not.toContain(times[0]);
+    },
+  );
+
+  it("retains what a running backup extends, although a newer full backup exists", async () => {
+    await addChange();
+    nowMs += DAY_MS;
+    cluster.list.hook = async () => {
+      cluster.list.hook = () => {};
+      nowMs += 60_000;
+      await addChange({ kind: "full" });
+      await pruneBackups(place.plain, { days: 0, daily: 0 }, clock);
+    };
+    await addChange();
+    expect(await verifyBackups(place)).toMatchObject({ restorePoints: 3, faults: [] });
+  });
+
+  it("removes nothing if a retained restore point is broken", async () => {
+    await addChange();
+    nowMs += DAY_MS;
+    await addChange({ kind: "full" });
+    const catalog = await Catalog.of(place.plain);
+    await place.plain.remove(catalog.sectionParts.at(-1)!.name);
+    nowMs += DAY_MS;
+    const pruning = pruneBackups(place.plain, { days: 0, daily: 0 }, clock);
+    await expect(pruning).rejects.toThrow(/is missing; nothing was removed/);
+    expect(await pointTimes()).toHaveLength(2);
+  });
+});
