@@ -2,7 +2,13 @@ import { type Bench, defineBench, measured, randomKeys, type Sample } from "@quo
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Archive, folderObjects, type ObjectStore } from "../src/archive/index.ts";
+import {
+  Archive,
+  folderObjects,
+  type ObjectStore,
+  type Position,
+  type StoredObject,
+} from "../src/archive/index.ts";
 import { put } from "../src/index.ts";
 import { type LocalKv, startLocalKv } from "../src/local/index.ts";
 import { VALUE_BYTES } from "./workload.ts";
@@ -101,11 +107,50 @@ async function followed(count: number, isFollowed: boolean): Promise<Sample> {
   });
 }
 
+/**
+ * Returns an archive as `follow` leaves it after `seconds`: a part each second, and a full one each
+ * hour. It has names only.
+ */
+function followedFor(seconds: number): { archive: Archive; positions: Position[] } {
+  const hex = (revision: number): string => revision.toString(16).padStart(16, "0");
+  const history = hex(1);
+  const listed: StoredObject[] = [];
+  const positions: Position[] = [];
+  const startMs = Date.now() - seconds * 1_000;
+  for (let revision = 1; revision <= seconds; revision++) {
+    const time = new Date(startMs + revision * 1_000).toISOString().replaceAll(/[-:]/g, "");
+    const end = `${hex(revision)}_${history}_${hex(revision)}.kv`;
+    const name = `${time}_${revision}-${revision}_${hex(revision - 1)}_${end}`;
+    if (revision > 1) listed.push({ name, bytes: 500 });
+    if (revision % 3_600 === 1)
+      listed.push({ name: `${time}_0-${revision}_full_${end}`, bytes: 1e5 });
+    if (revision > seconds / 2) positions.push({ history, revision });
+  }
+  const objects: ObjectStore = {
+    list: async () => listed,
+    get: () => {
+      throw new Error("this archive has names only");
+    },
+    put: async () => {},
+    remove: async () => {},
+  };
+  return { archive: new Archive({ objects }), positions };
+}
+
+/** Measures pruning that retains a position for each part in the newer half. */
+async function prune(parts: number): Promise<Sample> {
+  const { archive, positions } = followedFor(parts);
+  const startedAt = performance.now();
+  await archive.prune({ days: 0, positions });
+  return { value: (parts * 1_000) / (performance.now() - startedAt) };
+}
+
 const bench: Bench = defineBench(async (options) => {
   const count = options.quick ? 1_000 : 200_000;
+  const parts = options.quick ? 8_640 : 864_000;
   return [
     await measured(options, {
-      case: `full backup of ${count} keys of ${VALUE_BYTES} B through a client, to a folder`,
+      case: `full backup of ${count} keys of ${VALUE_BYTES} B through a client, to a directory`,
       unit: "MB/s",
       ours: () => create(count),
       peers: { "the same bytes, by the file system alone": () => write(count) },
@@ -120,6 +165,12 @@ const bench: Bench = defineBench(async (options) => {
       unit: "puts/s",
       ours: () => followed(count, true),
       peers: { "without a backup": () => followed(count, false) },
+    }),
+    await measured(options, {
+      case: `prune of ${parts} parts, without I/O`,
+      unit: "parts/s",
+      ours: () => prune(parts),
+      peers: { "a tenth of the parts": () => prune(parts / 10) },
     }),
   ];
 });

@@ -212,6 +212,30 @@ const mutants: MutantsOfTarget = {
       planted: "view.changes(fromRevision + 1), writeEntry",
     },
     {
+      bug: "prune removes the parts of a retained position",
+      file: "packages/kv/src/archive/retention.ts",
+      original: "if (last) wanted.push(last);",
+      planted: "if (last) continue;",
+    },
+    {
+      bug: "prune removes the rest of a chain because one of its parts is missing",
+      file: "packages/kv/src/archive/retention.ts",
+      original: "retained.has(part) || brokenHistories.has(part.history);",
+      planted: "retained.has(part);",
+    },
+    {
+      bug: "prune removes an intact chain in favor of a corrupt full part",
+      file: "packages/kv/src/archive/retention.ts",
+      original: "if (await isCorrupt(objects, part)) corrupt.add(part);",
+      planted: "",
+    },
+    {
+      bug: "a failed upload removes the existing object instead of its temporary file",
+      file: "packages/kv/src/archive/folder-objects.ts",
+      original: "fileSystem.remove(unfinished));\n    throw error;",
+      planted: "fileSystem.remove(path));\n    throw error;",
+    },
+    {
       bug: "a restore includes writes after the requested revision",
       file: "packages/kv/src/backup/import-backup.ts",
       original: "  if (entry.modRevision > store.revision) return;\n",

@@ -226,15 +226,19 @@ export class Archive {
     return verifyParts(this.#storage.objects, parts, checked);
   }
 
-  /** Removes the parts that the retention policy does not need, and returns them. */
+  /**
+   * Removes the parts that the retention policy does not need, and returns them. It first reads the
+   * full parts that replace them, unless those are encrypted and `objects` does not decrypt them.
+   */
   async prune(
     options: Retention & { readonly dryRun?: boolean },
   ): Promise<readonly ArchivedPart[]> {
     const { dryRun = false, ...retention } = validate.options("prune", options, PRUNE_RULES);
-    const removed = prunable(await this.parts(), retention, this.#clock.wallTime());
+    const { objects } = this.#storage;
+    const removed = await prunable(objects, await this.parts(), retention, this.#clock.wallTime());
     if (dryRun) return removed;
     // Newest first, so that an interruption never leaves a part without its predecessor.
-    for (const { name } of removed.toReversed()) await this.#storage.objects.remove(name);
+    for (const { name } of removed.toReversed()) await objects.remove(name);
     return removed;
   }
 }

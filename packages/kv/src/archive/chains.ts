@@ -58,7 +58,7 @@ export class Chains {
   to(part: ArchivedPart, revision: number): readonly ArchivedPart[] {
     const chain: ArchivedPart[] = [];
     for (let at = this.lastFor(part, revision); at; at = this.previous(at)) chain.push(at);
-    return chain.reverse();
+    return chain.toReversed();
   }
 
   /**

@@ -76,7 +76,7 @@ async function partWithRevision(
   chains: Chains,
   revision: number,
 ): Promise<ArchivedPart | undefined> {
-  const newestFirst = [...new Set(parts.map(({ history }) => history).reverse())];
+  const newestFirst = [...new Set(parts.map(({ history }) => history).toReversed())];
   const covering = chains.covering(newestFirst.map((history) => ({ history, revision })));
   const contains = (part: ArchivedPart): boolean =>
     (isFull(part) ? part.revision : part.fromRevision) <= revision && revision <= part.revision;

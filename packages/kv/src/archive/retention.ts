@@ -1,5 +1,9 @@
-import type { ArchivedPart, Position } from "./archived-part.ts";
+import { emitWarning } from "@quorate/runtime";
+import { KvError } from "../kv-error.ts";
+import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains } from "./chains.ts";
+import { checkPart, isEncrypted } from "./check-part.ts";
+import type { ObjectStore } from "./object-store.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -16,16 +20,75 @@ export interface Retention {
 /**
  * Returns the parts that may be removed, in creation order.
  *
- * Evidence required: every retained state of the part's history has a complete chain without it.
- * If one has no chain, the listing may be incomplete or someone may yet put the missing object
- * back, so that whole history is retained.
+ * Evidence required: every retained state of the part's history has a complete chain without it,
+ * and the full part that replaces it has been read and is intact.
  */
-export function prunable(
-  parts: readonly ArchivedPart[],
+export async function prunable(
+  objects: ObjectStore,
+  all: readonly ArchivedPart[],
+  retention: Retention,
+  nowMs: number,
+): Promise<readonly ArchivedPart[]> {
+  const checked = new Set<ArchivedPart>();
+  const corrupt = new Set<ArchivedPart>();
+  // Each further iteration has found another corrupt part, so the loop ends.
+  for (;;) {
+    const removed = unneededParts(all, corrupt, retention, nowMs);
+    const known = corrupt.size;
+    for (const part of replacementsOf(new Set(removed), all)) {
+      if (checked.has(part)) continue;
+      checked.add(part);
+      if (await isCorrupt(objects, part)) corrupt.add(part);
+    }
+    if (corrupt.size === known) return removed;
+  }
+}
+
+/** Returns the first retained full part of the same history at or after each removed part. */
+function replacementsOf(
+  removed: ReadonlySet<ArchivedPart>,
+  all: readonly ArchivedPart[],
+): Set<ArchivedPart> {
+  const replacements = new Set<ArchivedPart>();
+  const nextFull = new Map<string, ArchivedPart>();
+  // A consolidated part has the time of the last part that it replaces, and must be seen first.
+  const newestFirst = all.toSorted(
+    (a, b) => b.madeAtMs - a.madeAtMs || a.fromRevision - b.fromRevision,
+  );
+  for (const part of newestFirst) {
+    const replacement = nextFull.get(part.history);
+    if (removed.has(part)) {
+      if (replacement) replacements.add(replacement);
+    } else if (isFull(part)) nextFull.set(part.history, part);
+  }
+  return replacements;
+}
+
+/** Pruning needs neither keys nor read access, so a part that cannot be read is trusted. */
+async function isCorrupt(objects: ObjectStore, part: ArchivedPart): Promise<boolean> {
+  const fault = await checkPart(objects, part).catch((error: unknown) => {
+    if (error instanceof KvError && error.code === "unavailable") throw error;
+  });
+  if (!fault || (await isEncrypted(objects, part))) return false;
+  const message = `Retaining the backup parts that ${part.name} replaces: ${fault.error.message}`;
+  emitWarning("QUORATE_BACKUP_CORRUPT", message);
+  return true;
+}
+
+/**
+ * Applies the policy to the names of the parts. If a retained state has no chain, the listing may be
+ * incomplete or the missing object may yet be recovered, so its whole history is retained.
+ *
+ * @param corrupt Parts that no chain may rely on. They are retained too.
+ */
+function unneededParts(
+  all: readonly ArchivedPart[],
+  corrupt: ReadonlySet<ArchivedPart>,
   retention: Retention,
   nowMs: number,
 ): readonly ArchivedPart[] {
   const { positions = [] } = retention;
+  const parts = all.filter((part) => !corrupt.has(part));
   const chains = new Chains(parts);
   const wanted = retainedByTime(parts, chains, retention, nowMs);
   const brokenHistories = new Set<string>();

@@ -114,13 +114,13 @@ export class S3Bucket {
 
 /** Counts the attempts of one request, and waits between them with exponential backoff. */
 export class Attempts {
-  readonly #what: string;
+  readonly #requestName: string;
   readonly #clock: Clock;
   readonly #backoff: Backoff;
   #failed = 0;
 
-  constructor(what: string, clock: Clock, random: Random) {
-    this.#what = what;
+  constructor(requestName: string, clock: Clock, random: Random) {
+    this.#requestName = requestName;
     this.#clock = clock;
     this.#backoff = new Backoff(RETRY_BACKOFF, random);
   }
@@ -131,7 +131,8 @@ export class Attempts {
    * @throws {KvError} if the error is permanent or no attempts are left.
    */
   async failed(error: unknown): Promise<void> {
-    const failure = error instanceof KvError ? error : networkError(this.#what, error as Error);
+    const failure =
+      error instanceof KvError ? error : networkError(this.#requestName, error as Error);
     if (failure.code !== "unavailable" || ++this.#failed === MAX_ATTEMPTS) throw failure;
     await pause(this.#clock, this.#backoff.next(), []);
   }
@@ -151,8 +152,8 @@ export function payloadOf(bytes: Uint8Array): Payload {
 
 const EMPTY_PAYLOAD = payloadOf(new Uint8Array());
 
-function networkError(what: string, cause: Error & { readonly code?: string }): KvError {
-  return new KvError("unavailable", `${what}: ${cause.message || cause.code}`, { cause });
+function networkError(requestName: string, cause: Error & { readonly code?: string }): KvError {
+  return new KvError("unavailable", `${requestName}: ${cause.message || cause.code}`, { cause });
 }
 
 /**

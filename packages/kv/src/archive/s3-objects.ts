@@ -239,8 +239,11 @@ function requireResumed(response: IncomingMessage, etag: string, at: number): vo
 
 function keyOf(prefix: string, name: string): string {
   const key = prefix + name;
-  const rule = (what: string): KvError =>
-    new KvError("invalid-option", `an object's name must ${what}, not ${JSON.stringify(key)}`);
+  const rule = (requirement: string): KvError =>
+    new KvError(
+      "invalid-option",
+      `an object's name must ${requirement}, not ${JSON.stringify(key)}`,
+    );
   if (name === "") throw rule("not be empty");
   if (Buffer.byteLength(key) > MAX_KEY_BYTES) throw rule(`have at most ${MAX_KEY_BYTES} bytes`);
   if (key.split("/").some((part) => part === "." || part === ".."))

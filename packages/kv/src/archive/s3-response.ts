@@ -78,14 +78,14 @@ export function isError(xml: string): boolean {
  * Converts an error response into a `KvError` with the server's message and advice. The code is
  * `not-found`, `refused`, or `unavailable` if a retry may succeed.
  *
- * @param what A description of the request, which starts the message.
+ * @param request A description of the request, which starts the message.
  */
-export function responseError(what: string, response: IncomingMessage, xml: string): KvError {
+export function responseError(request: string, response: IncomingMessage, xml: string): KvError {
   // An error in the body of a successful response is the server's fault.
   const status = response.statusCode! < 300 ? 500 : response.statusCode!;
   const code = element(xml, "Code") ?? CODES.get(status) ?? "";
   const detail = (element(xml, "Message") ?? response.statusMessage ?? "").replace(/\.$/, "");
-  const message = `${what}: ${[response.statusCode, code].join(" ").trim()}: ${detail}`;
+  const message = `${request}: ${[response.statusCode, code].join(" ").trim()}: ${detail}`;
   const advice = ADVICE.get(code);
   if (advice !== undefined) {
     const region = element(xml, "Region") ?? response.headers["x-amz-bucket-region"]?.toString();
@@ -98,9 +98,9 @@ export function responseError(what: string, response: IncomingMessage, xml: stri
   return new KvError(isTransient ? "unavailable" : "refused", message);
 }
 
-/** Creates the error for a response that S3 would not send. `did` describes that response. */
-export function notS3(did: string): KvError {
-  return new KvError("refused", `the server ${did}. Check that \`endpoint\` is an S3 server`);
+/** Creates the error for a response that S3 would not send. `behavior` describes it. */
+export function notS3(behavior: string): KvError {
+  return new KvError("refused", `the server ${behavior}. Check that \`endpoint\` is an S3 server`);
 }
 
 const ENTITIES: ReadonlyMap<string, string> = new Map([

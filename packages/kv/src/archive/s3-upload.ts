@@ -13,7 +13,7 @@ const PARTS_BEFORE_GROWTH = 1_400;
 /** Maximum total size of the parts in flight. A larger part is sent alone. */
 const MAX_SENDING_BYTES = 4 * MIN_PART_BYTES;
 
-const TYPE = { "content-type": "application/octet-stream" };
+const CONTENT_TYPE = { "content-type": "application/octet-stream" };
 /** Marks an object with a random ID, to recognize whether this upload created it. */
 const UPLOAD_HEADER = "x-amz-meta-upload";
 
@@ -21,8 +21,8 @@ const UPLOAD_HEADER = "x-amz-meta-upload";
  * Stores `chunks` as an object: in one request if it is smaller than `MIN_PART_BYTES`, and
  * otherwise as a multipart upload. The object is complete when this resolves.
  *
- * @throws {KvError} as `S3Bucket.fetchText` does, or any error of `chunks`. The upload is then
- *   aborted.
+ * @throws {KvError} The errors of `S3Bucket.fetchText`, or any error of `chunks`. The upload is
+ *   then aborted.
  */
 export async function upload(
   bucket: S3Bucket,
@@ -33,7 +33,7 @@ export async function upload(
   try {
     for await (const part of inParts(chunks)) {
       if (!parts && part.bytes.length < MIN_PART_BYTES) {
-        etagOf(await bucket.fetchText({ method: "PUT", key, headers: TYPE, body: part }));
+        etagOf(await bucket.fetchText({ method: "PUT", key, headers: CONTENT_TYPE, body: part }));
         return;
       }
       parts ??= await MultipartUpload.start(bucket, key);
@@ -53,18 +53,18 @@ export function nextPartBytes(bytes: number): number {
 
 /** Yields at least one part, which may be empty. Every part but the last is full. */
 async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Payload> {
-  let given = 0;
-  let part = new Part(nextPartBytes(given));
+  let yieldedBytes = 0;
+  let part = new Part(nextPartBytes(yieldedBytes));
   for await (const chunk of chunks) {
     for (let rest = chunk; rest.length > 0;) {
       rest = rest.subarray(part.add(rest));
       if (!part.isFull) continue;
       yield part.payload();
-      given += part.length;
-      part = new Part(nextPartBytes(given));
+      yieldedBytes += part.length;
+      part = new Part(nextPartBytes(yieldedBytes));
     }
   }
-  if (part.length > 0 || given === 0) yield part.payload();
+  if (part.length > 0 || yieldedBytes === 0) yield part.payload();
 }
 
 /** Buffers one part. It is hashed incrementally, to avoid blocking on a whole part at once. */
@@ -118,7 +118,7 @@ class MultipartUpload {
 
   static async start(bucket: S3Bucket, key: string): Promise<MultipartUpload> {
     const mark = randomUUID();
-    const headers = { ...TYPE, [UPLOAD_HEADER]: mark };
+    const headers = { ...CONTENT_TYPE, [UPLOAD_HEADER]: mark };
     const { text } = await bucket.fetchText({
       method: "POST",
       key,
@@ -126,7 +126,7 @@ class MultipartUpload {
       headers,
     });
     const uploadId = element(text, "UploadId");
-    if (uploadId === undefined) throw notS3("started an upload without an UploadId");
+    if (!uploadId) throw notS3("started an upload without an UploadId");
     return new MultipartUpload(bucket, key, uploadId, mark);
   }
 
@@ -169,7 +169,10 @@ class MultipartUpload {
     }
   }
 
-  /** Deletes the uploaded parts. If that fails, they are left to the bucket's lifecycle rules. */
+  /**
+   * Deletes the uploaded parts. If that fails, they are left to the bucket's lifecycle rules. The
+   * request names this upload's ID, so it cannot delete a completed object.
+   */
   async abort(): Promise<void> {
     // A part that arrived after the abort would not be deleted.
     await Promise.all(this.#sending);

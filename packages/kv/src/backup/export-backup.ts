@@ -54,8 +54,8 @@ export function exportBackup(store: Store, fromRevision: number): BackupPart {
   validate.argument("revision", fromRevision, is.integer({ min: 0 }));
   const { revision, compactRevision } = store;
   if (fromRevision > 0 && fromRevision < compactRevision) {
-    const why = `revisions before ${compactRevision} are compacted: make a full backup from revision 0`;
-    throw new KvError("compacted", why, { compactRevision });
+    const message = `revisions before ${compactRevision} are compacted: make a full backup from revision 0`;
+    throw new KvError("compacted", message, { compactRevision });
   }
   if (fromRevision > revision + 1) {
     throw new KvError(

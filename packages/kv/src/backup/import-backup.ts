@@ -7,6 +7,7 @@ import type { Lease } from "../lease/lease-table.ts";
 import { Store } from "../store/store.ts";
 import { PartReader } from "./part-reader.ts";
 
+/** Options for `KvStateMachine.importFrom`. */
 export interface ImportOptions {
   /**
    * The revision to restore. The parts must cover it; later revisions are skipped.
@@ -22,7 +23,7 @@ export interface ImportOptions {
   readonly keepsPast?: boolean;
 }
 
-/** The TTL of a lease that no part lists, because it was granted and ended between two parts. */
+/** The TTL of a lease that no part lists, because it was granted and revoked between two parts. */
 const SHORT_LEASE_SECONDS = 60;
 const PARTS: Rule = is.arrayOf(is.object("an async iterable of byte chunks"));
 
@@ -134,8 +135,8 @@ async function buildStore(
 
 function requireNext({ header }: PartReader, expected: number): void {
   if (header.fromRevision === expected) return;
-  const why = `a part starts at revision ${header.fromRevision}; expected ${expected}`;
-  throw new KvError("wrong-part", why);
+  const message = `a part starts at revision ${header.fromRevision}; expected ${expected}`;
+  throw new KvError("wrong-part", message);
 }
 
 function loadEntry(
@@ -175,7 +176,7 @@ function leasesWithin(
 }
 
 function requireWithin(revision: number, first: number, last: number): void {
-  const why = `the backup has revisions ${first} to ${last}, not ${revision}`;
-  if (revision < first) throw new KvError("compacted", why, { compactRevision: first });
-  if (revision > last) throw new KvError("future-revision", why);
+  const message = `the backup has revisions ${first} to ${last}, not ${revision}`;
+  if (revision < first) throw new KvError("compacted", message, { compactRevision: first });
+  if (revision > last) throw new KvError("future-revision", message);
 }

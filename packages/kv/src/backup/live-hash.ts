@@ -1,5 +1,5 @@
 /*
- * The hash of the keys that exist at a revision, which tells whether a store continues an archive.
+ * The hash of the keys that exist at a revision, which shows whether a store continues an archive.
  * Unlike the store's own hash, it does not depend on compaction or on leases without keys.
  *
  * Writes do not maintain it. A node scans its keys for the first export and caches the result.
@@ -30,6 +30,8 @@ interface Checkpoint {
 const BATCH_ENTRIES = 256;
 /** The work between two pauses, in bytes hashed. It takes a few milliseconds. */
 const SLICE_BYTES = 262_144;
+/** Each round applies the writes made during the previous one, so that few are left. */
+const CATCH_UP_ROUNDS = 3;
 /** The maximum number of attempts, if compactions or a restore keep invalidating the hash. */
 const MAX_ATTEMPTS = 3;
 
@@ -106,11 +108,14 @@ class LiveHash {
   /** Includes all keys at the current revision, and caches the result. False if it is invalid. */
   async catchUp(): Promise<boolean> {
     const store = this.#store;
+    for (let round = 0; round < CATCH_UP_ROUNDS; round++) {
+      if (!(await this.moveTo(store.revision))) return false;
+    }
     for (;;) {
-      if (this.#revision !== store.revision) {
-        if (!this.#step(store.revision)) return false;
-      } else if (this.#cursor === undefined) break;
-      else this.#scan(this.#cursor);
+      // Apply the writes of the last pause without another, so that a busy store cannot outrun this.
+      while (this.#revision !== store.revision) if (!this.#step(store.revision)) return false;
+      if (this.#cursor === undefined) break;
+      this.#scan(this.#cursor);
       if (this.#bytesSincePause >= SLICE_BYTES) await this.#rest();
     }
     if (this.#keys !== store.reads.size) return false;

@@ -117,6 +117,6 @@ function readHeader(payload: ByteReader): PartHeader {
   return { fromRevision, revision, compactRevision, sweptRevision, isFull };
 }
 
-function corrupt(why: string): KvError {
-  return new KvError("corrupt", `the backup is corrupt: ${why}`);
+function corrupt(reason: string): KvError {
+  return new KvError("corrupt", `the backup is corrupt: ${reason}`);
 }

@@ -1,9 +1,10 @@
 import { generateKeyPairSync } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EncryptedFileSystem, rsaKeys } from "@quorate/encryption";
-import { afterAll, describe, expect, it } from "vitest";
+import { systemFileSystem } from "@quorate/runtime";
+import { afterAll, describe, expect, it, vi } from "vitest";
 import { folderObjects } from "../../src/archive/index.ts";
 import { itIsAnObjectStore } from "./object-store-contract.ts";
 
@@ -15,7 +16,7 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
 
-describe("a folder", () => {
+describe("a directory", () => {
   itIsAnObjectStore(() => folderObjects(join(directory, `${opened++}`, "made")));
 
   it("leaves no file behind after a failed put", async () => {
@@ -29,6 +30,36 @@ describe("a folder", () => {
     await expect(objects.put("a", broken())).rejects.toThrow("the source is gone");
     expect(readdirSync(folder)).toEqual(["a"]);
     expect(readFileSync(join(folder, "a"), "utf8")).toBe("old");
+  });
+
+  it("ignores subdirectories, also through another file system", async () => {
+    const root = join(directory, "disk");
+    mkdirSync(join(root, "lost+found"), { recursive: true });
+    for (const fileSystem of [systemFileSystem, { ...systemFileSystem }]) {
+      const objects = folderObjects(root, { fileSystem });
+      await objects.put("a", once(Buffer.from("abc")));
+      expect(await objects.list()).toEqual([{ name: "a", bytes: 3 }]);
+    }
+  });
+
+  it("lists and reads objects without opening them for writing", async () => {
+    const root = join(directory, "read-only");
+    const objects = folderObjects(root);
+    await objects.put("a", once(Buffer.from("abc")));
+    chmodSync(join(root, "a"), 0o400);
+    // Permissions do not restrict root, so also check that nothing is opened for writing.
+    using open = vi.spyOn(systemFileSystem, "open");
+    expect(await objects.list()).toEqual([{ name: "a", bytes: 3 }]);
+    for await (const chunk of objects.get("a")) expect(Buffer.from(chunk).toString()).toBe("abc");
+    expect(open).not.toHaveBeenCalled();
+  });
+
+  it("rejects names that would leave the directory or would never be listed", async () => {
+    const objects = folderObjects(join(directory, "names"));
+    for (const name of ["", "..", "../a", "a/b", "a.unfinished"]) {
+      const put = objects.put(name, once(Buffer.from("abc")));
+      await expect(put).rejects.toMatchObject({ code: "invalid-option" });
+    }
   });
 
   it("is encrypted when given an encrypting file system", async () => {

@@ -4,7 +4,15 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { s3Objects } from "../../src/archive/index.ts";
 import { MIN_PART_BYTES, nextPartBytes } from "../../src/archive/s3-upload.ts";
 import { patterned, text, textOf } from "./object-store-contract.ts";
-import { type Answer, breaks, fails, KEY, says, stored, TroubledS3 } from "./troubled-s3.ts";
+import {
+  type Responder,
+  breaks,
+  fails,
+  KEY,
+  respondWith,
+  stored,
+  TroubledS3,
+} from "./troubled-s3.ts";
 
 let server: TroubledS3;
 beforeAll(async () => {
@@ -13,14 +21,14 @@ beforeAll(async () => {
 afterAll(() => server.stop());
 
 describe("a request", () => {
-  it.each<[string, Answer]>([
+  it.each<[string, Responder]>([
     ["503 SlowDown", fails(503, "SlowDown")],
     ["500 InternalError", fails(500, "InternalError")],
-    ["429", says(429)],
+    ["429", respondWith(429)],
     ["400 RequestTimeout", fails(400, "RequestTimeout")],
     ["400 BadDigest: damaged on the way", fails(400, "BadDigest")],
     ["a connection that breaks", (response) => void response.destroy()],
-  ])("is retried after %s", async (_trouble, answer) => {
+  ])("is retried after %s", async (_trouble, respond) => {
     await server.objects([answer, answer, stored]).put("it", text("content"));
     expect(server.seen.map(({ line, body }) => [line, body])).toEqual(
       Array.from({ length: 3 }, () => ["PUT /backups/p/it", "content"]),
@@ -65,12 +73,12 @@ describe("a request", () => {
   it("fetches the credentials for each request, and does not leak them", async () => {
     let asked = 0;
     const credentials = () => Promise.resolve({ ...KEY, sessionToken: `its-token-${asked++}` });
-    const answer: Answer = (response, { headers }) => {
+    const respond: Responder = (response, { headers }) => {
       const echo = `<CanonicalRequest>${headers["x-amz-security-token"] as string}</CanonicalRequest>`;
       fails(asked < 3 ? 503 : 403, "Some", "Its words.", echo)(response, server.seen[0]!);
     };
     const error: unknown = await server
-      .objects([answer], { credentials })
+      .objects([respond], { credentials })
       .list()
       .catch((thrown: unknown) => thrown);
     const tokens = server.seen.map(({ headers }) => headers["x-amz-security-token"]);
@@ -82,8 +90,8 @@ describe("a request", () => {
 });
 
 describe("a multipart upload", () => {
-  const etag = says(200, "", { etag: '"part"' });
-  const completed = says(
+  const etag = respondWith(200, "", { etag: '"part"' });
+  const completed = respondWith(
     200,
     `<CompleteMultipartUploadResult><ETag>"all"</ETag></CompleteMultipartUploadResult>`,
   );
@@ -92,21 +100,22 @@ describe("a multipart upload", () => {
   const noSuchUpload = fails(404, "NoSuchUpload");
 
   /** Mimics S3's multipart upload, and responds to completions with `completions` in order. */
-  function inParts(completions: Answer[], part: Answer = etag, isThere = true): Answer {
+  function inParts(completions: Responder[], part: Responder = etag, isThere = true): Responder {
     const left = [...completions];
     return (response, request) => {
       const mark = server.seen[0]!.headers["x-amz-meta-upload"] as string;
-      const answers: Record<string, () => Answer> = {
-        "POST /backups/p/it?uploads=": () => says(200, "<R><UploadId>a/b+c</UploadId></R>"),
+      const responders: Record<string, () => Responder> = {
+        "POST /backups/p/it?uploads=": () => respondWith(200, "<R><UploadId>a/b+c</UploadId></R>"),
         [COMPLETION]: () => (left.length > 1 ? left.shift()! : left[0]!),
         "HEAD /backups/p/it": () =>
-          says(200, "", { "x-amz-meta-upload": isThere ? mark : "another's" }),
-        [ABORT]: () => says(204),
+          respondWith(200, "", { "x-amz-meta-upload": isThere ? mark : "another's" }),
+        [ABORT]: () => respondWith(204),
       };
-      (answers[request.line]?.() ?? part)(response, request);
+      (responders[request.line]?.() ?? part)(response, request);
     };
   }
-  const put = (answer: Answer) => server.objects([answer]).put("it", patterned(MIN_PART_BYTES + 1));
+  const put = (respond: Responder) =>
+    server.objects([respond]).put("it", patterned(MIN_PART_BYTES + 1));
 
   it("succeeds once the server completes it, even after an error with status 200", async () => {
     await put(inParts([fails(200, "InternalError"), completed]));
@@ -121,7 +130,7 @@ describe("a multipart upload", () => {
   });
 
   it("succeeds even if the response to its completion was lost", async () => {
-    const lost: Answer = (response) => void response.destroy();
+    const lost: Responder = (response) => void response.destroy();
     await put(inParts([lost, noSuchUpload]));
     expect(server.lines.at(-1)).toBe("HEAD /backups/p/it");
     const ofAnother = put(inParts([lost, noSuchUpload], etag, false));
@@ -139,13 +148,13 @@ describe("a multipart upload", () => {
   it("has at most four parts in flight", { tags: "long" }, async () => {
     const held: (() => void)[] = [];
     let most = 0;
-    const hold: Answer = (response, request) => {
+    const hold: Responder = (response, request) => {
       most = Math.max(
         most,
         held.push(() => etag(response, request)),
       );
       // The remaining parts are sent only when there is capacity.
-      if (held.length === 4) for (const answer of held.splice(0)) answer();
+      if (held.length === 4) for (const answer of held.splice(0)) respond();
     };
     await server.objects([inParts([completed], hold)]).put("it", patterned(8 * MIN_PART_BYTES));
     expect(most).toBe(4);
@@ -168,23 +177,23 @@ describe("a download", () => {
   const CONTENT = "0123456789";
 
   it("resumes after a broken connection if the object is unchanged", async () => {
-    const answers = [
+    const responders = [
       breaks(CONTENT, '"a"', 0, 4),
       fails(503, "SlowDown"),
       breaks(CONTENT, '"a"', 4, 6),
     ];
-    expect(await textOf(server.objects(answers), "it")).toBe(CONTENT);
+    expect(await textOf(server.objects(responders), "it")).toBe(CONTENT);
     const asked = server.seen.map(({ headers }) => [headers.range, headers["if-match"]]);
     const rest = ["bytes=4-", '"a"'];
     expect(asked).toEqual([[undefined, undefined], rest, rest]);
   });
 
-  it.each<[string, Answer]>([
+  it.each<[string, Responder]>([
     ["reports it", fails(412, "PreconditionFailed")],
     ["sends the new one", breaks(CONTENT, '"b"', 4, 6)],
     ["restarts from the beginning", breaks(CONTENT, '"a"', 0, 10)],
-  ])("fails if the object was replaced and the server %s", async (_what, answer) => {
-    const reading = textOf(server.objects([breaks(CONTENT, '"a"', 0, 4), answer]), "it");
+  ])("fails if the object was replaced and the server %s", async (_what, respond) => {
+    const reading = textOf(server.objects([breaks(CONTENT, '"a"', 0, 4), respond]), "it");
     await expect(reading).rejects.toMatchObject({ code: "refused" });
     await expect(reading).rejects.toThrow(/replaced during the download.*[Rr]ead it again/);
   });
@@ -192,7 +201,7 @@ describe("a download", () => {
   it("is complete even if the reader pauses past the idle timeout", async () => {
     const content = "0123456789abcdef".repeat(1_048_576);
     let givenUp: Promise<unknown> | undefined;
-    const all: Answer = (response, { headers }) => {
+    const all: Responder = (response, { headers }) => {
       givenUp ??= once(response, "close");
       const from = Number(/\d+/.exec(headers.range ?? "0")![0]);
       breaks(content, '"a"', from, content.length)(response, server.seen[0]!);
@@ -207,8 +216,8 @@ describe("a download", () => {
   });
 
   it("fails if the body stays shorter than its declared length", async () => {
-    const answers = [breaks(CONTENT, '"a"', 0, 4), breaks(CONTENT, '"a"', 4, 0)];
-    await expect(textOf(server.objects(answers), "it")).rejects.toMatchObject({
+    const responders = [breaks(CONTENT, '"a"', 0, 4), breaks(CONTENT, '"a"', 4, 0)];
+    await expect(textOf(server.objects(responders), "it")).rejects.toMatchObject({
       code: "unavailable",
     });
     expect(server.seen).toHaveLength(10);
@@ -219,7 +228,7 @@ describe("a list", () => {
   const page = (keys: string[], next = "") => {
     const contents = keys.map((key) => `<Contents><Key>${key}</Key><Size>1</Size></Contents>`);
     const more = `<IsTruncated>${next !== ""}</IsTruncated>${next}`;
-    return says(
+    return respondWith(
       200,
       `<ListBucketResult><EncodingType>url</EncodingType>${more}${contents.join("")}</ListBucketResult>`,
     );
@@ -241,9 +250,9 @@ describe("a list", () => {
   it.each([
     ["has no end", page([], "<NextContinuationToken>same</NextContinuationToken>")],
     ["breaks off", page([], " ")],
-    ["is a web page", says(200, "<html></html>")],
-  ])("fails rather than miss objects when it %s", async (_what, answer) => {
-    await expect(server.objects([answer]).list()).rejects.toMatchObject({ code: "refused" });
+    ["is a web page", respondWith(200, "<html></html>")],
+  ])("fails rather than miss objects when it %s", async (_what, respond) => {
+    await expect(server.objects([respond]).list()).rejects.toMatchObject({ code: "refused" });
   });
 });
 

@@ -5,7 +5,7 @@ import { seededRandom, systemClock } from "@quorate/runtime";
 import { type ObjectStore, s3Objects, type S3Options } from "../../src/archive/index.ts";
 
 /** Handles one request after its body was read. */
-export type Answer = (response: ServerResponse, request: SeenRequest) => void;
+export type Responder = (response: ServerResponse, request: SeenRequest) => void;
 
 export interface SeenRequest {
   /** Method and target. */
@@ -20,10 +20,10 @@ export const KEY = { accessKeyId: "its-id", secretAccessKey: "its-secret" };
 export class TroubledS3 {
   readonly seen: SeenRequest[] = [];
   readonly #server: Server;
-  #answers: Answer[] = [];
+  #responders: Responder[] = [];
 
   private constructor() {
-    this.#server = createServer((request, response) => void this.#answer(request, response));
+    this.#server = createServer((request, response) => void this.#respond(request, response));
   }
 
   static async start(): Promise<TroubledS3> {
@@ -34,18 +34,27 @@ export class TroubledS3 {
 
   /**
    * Returns an object store on this server, with no delay between retries. Each request uses the
-   * next of `answers`, and the last one repeats.
+   * next of `responders`, and the last one repeats.
    */
-  objects(answers: Answer[], options: Partial<S3Options> = {}): ObjectStore {
-    this.#answers = answers;
-    this.seen.length = 0;
-    const endpoint = `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  objects(responders: Responder[], options: Partial<S3Options> = {}): ObjectStore {
+    this.script(responders);
+    const { endpoint } = this;
     const given = { bucket: "backups", prefix: "p/", endpoint, region: "here", credentials: KEY };
     const setTimer: typeof systemClock.setTimer = (_delayMs, fire) => systemClock.setTimer(0, fire);
     return s3Objects(
       { ...given, ...options },
       { clock: { ...systemClock, setTimer }, random: seededRandom("s3") },
     );
+  }
+
+  /** Sets the responses to the next requests, and clears the recorded requests. */
+  script(responders: Responder[]): void {
+    this.#responders = responders;
+    this.seen.length = 0;
+  }
+
+  get endpoint(): string {
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
   get lines(): string[] {
@@ -57,31 +66,35 @@ export class TroubledS3 {
     await once(this.#server.close(), "close");
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const chunks: Buffer[] = [];
     for await (const chunk of request as AsyncIterable<Buffer>) chunks.push(chunk);
     const body = Buffer.concat(chunks).toString("latin1");
     const seen = { line: `${request.method} ${request.url}`, headers: request.headers, body };
     this.seen.push(seen);
-    const answer = this.#answers.length > 1 ? this.#answers.shift()! : this.#answers[0]!;
-    answer(response, seen);
+    const respond = this.#responders.length > 1 ? this.#responders.shift()! : this.#responders[0]!;
+    respond(response, seen);
   }
 }
 
 /** Responds with this body, such as an XML error. */
-export function says(status: number, body = "", headers: Record<string, string> = {}): Answer {
+export function respondWith(
+  status: number,
+  body = "",
+  headers: Record<string, string> = {},
+): Responder {
   return (response) => void response.writeHead(status, headers).end(body);
 }
 
-export function fails(status: number, code: string, message = "Its words.", more = ""): Answer {
+export function fails(status: number, code: string, message = "Its words.", more = ""): Responder {
   const error = `<Code>${code}</Code><Message>${message}</Message>${more}`;
-  return says(status, `<?xml version="1.0" encoding="UTF-8"?>\n<Error>${error}</Error>`);
+  return respondWith(status, `<?xml version="1.0" encoding="UTF-8"?>\n<Error>${error}</Error>`);
 }
 
-export const stored: Answer = says(200, "", { etag: '"stored"' });
+export const stored: Responder = respondWith(200, "", { etag: '"stored"' });
 
 /** Declares the length of `content` from offset `from`, and breaks the connection after `bytes`. */
-export function breaks(content: string, etag: string, from: number, bytes: number): Answer {
+export function breaks(content: string, etag: string, from: number, bytes: number): Responder {
   return (response) => {
     const total = content.length;
     response.writeHead(from > 0 ? 206 : 200, {
