@@ -2,7 +2,7 @@ import { encryptedObjects } from "@quorate/encryption";
 import { LocalLog } from "@quorate/replication";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { Archive, type BackupSource, type Moment } from "../../src/archive/index.ts";
 import { createKvClient, KvStateMachine, serveKv } from "../../src/index.ts";
 import { startLocalKv } from "../../src/local/index.ts";
@@ -96,7 +96,8 @@ describe("histories", () => {
       protocol.endsWith("/export2") ? () => {} : onStream(protocol, handler),
     );
     const log = new LocalLog(storeWith("a"), { nodeId: "node" });
-    await using _server = serveKv(log, node);
+    const server = serveKv(log, node);
+    onTestFinished(() => server.stop());
     await using kv = createKvClient({ nodes: ["node"] }, { transport });
     expect(await archive.create(kv)).toMatchObject({ part: { stateHash: undefined } });
     await kv.put("k", "b");

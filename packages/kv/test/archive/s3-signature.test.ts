@@ -51,13 +51,16 @@ it.each([
     signed: "host;x-amz-content-sha256;x-amz-date",
     signature: "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7",
   },
-])("signs as AWS's example $example", ({ method, target, headers, body, signed, signature }) => {
-  const url = new URL(target, "https://examplebucket.s3.amazonaws.com");
-  const sha256 = createHash("sha256").update(body).digest("hex");
-  const atMs = Date.UTC(2013, 4, 24);
-  const all = signedHeaders({ method, url, headers, sha256 }, EXAMPLE_KEY, "us-east-1", atMs);
-  const credential = "AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request";
-  expect(all["authorization"]).toBe(
-    `AWS4-HMAC-SHA256 Credential=${credential}, SignedHeaders=${signed}, Signature=${signature}`,
-  );
-});
+])(
+  "matches the signature of AWS's example $example",
+  ({ method, target, headers, body, signed, signature }) => {
+    const url = new URL(target, "https://examplebucket.s3.amazonaws.com");
+    const sha256 = createHash("sha256").update(body).digest("hex");
+    const atMs = Date.UTC(2013, 4, 24);
+    const all = signedHeaders({ method, url, headers, sha256 }, EXAMPLE_KEY, "us-east-1", atMs);
+    const credential = "AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request";
+    expect(all["authorization"]).toBe(
+      `AWS4-HMAC-SHA256 Credential=${credential}, SignedHeaders=${signed}, Signature=${signature}`,
+    );
+  },
+);

@@ -29,7 +29,7 @@ describe("a request", () => {
     ["400 BadDigest: damaged on the way", fails(400, "BadDigest")],
     ["a connection that breaks", (response) => void response.destroy()],
   ])("is retried after %s", async (_trouble, respond) => {
-    await server.objects([answer, answer, stored]).put("it", text("content"));
+    await server.objects([respond, respond, stored]).put("it", text("content"));
     expect(server.seen.map(({ line, body }) => [line, body])).toEqual(
       Array.from({ length: 3 }, () => ["PUT /backups/p/it", "content"]),
     );
@@ -100,7 +100,7 @@ describe("a multipart upload", () => {
   const noSuchUpload = fails(404, "NoSuchUpload");
 
   /** Mimics S3's multipart upload, and responds to completions with `completions` in order. */
-  function inParts(completions: Responder[], part: Responder = etag, isThere = true): Responder {
+  function inParts(completions: Responder[], part: Responder = etag, isStored = true): Responder {
     const left = [...completions];
     return (response, request) => {
       const mark = server.seen[0]!.headers["x-amz-meta-upload"] as string;
@@ -108,7 +108,7 @@ describe("a multipart upload", () => {
         "POST /backups/p/it?uploads=": () => respondWith(200, "<R><UploadId>a/b+c</UploadId></R>"),
         [COMPLETION]: () => (left.length > 1 ? left.shift()! : left[0]!),
         "HEAD /backups/p/it": () =>
-          respondWith(200, "", { "x-amz-meta-upload": isThere ? mark : "another's" }),
+          respondWith(200, "", { "x-amz-meta-upload": isStored ? mark : "another's" }),
         [ABORT]: () => respondWith(204),
       };
       (responders[request.line]?.() ?? part)(response, request);
@@ -154,14 +154,14 @@ describe("a multipart upload", () => {
         held.push(() => etag(response, request)),
       );
       // The remaining parts are sent only when there is capacity.
-      if (held.length === 4) for (const answer of held.splice(0)) respond();
+      if (held.length === 4) for (const respond of held.splice(0)) respond();
     };
     await server.objects([inParts([completed], hold)]).put("it", patterned(8 * MIN_PART_BYTES));
     expect(most).toBe(4);
     expect(server.lines).toHaveLength(10);
   });
 
-  it("may have 5 TB in the 10,000 parts of up to 5 GiB that S3 takes", () => {
+  it("fits 5 TB into the limit of 10,000 parts of 5 GiB", () => {
     let bytes = 0;
     let largest = 0;
     for (let part = 1; part <= 10_000; part++) {
