@@ -3,6 +3,7 @@ import type { StartedServer } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type S3Options, s3Objects } from "../../src/archive/index.ts";
 import { S3Bucket } from "../../src/archive/s3-bucket.ts";
+import { bucketUrl } from "../../src/archive/s3-objects.ts";
 import { itIsAnObjectStore, text } from "./object-store-contract.ts";
 import { missing, OWNER, READER, startSeaweedfs } from "./seaweedfs.ts";
 
@@ -15,7 +16,7 @@ describe.skipIf(missing !== "")(`on a real S3 server${missing}`, { tags: "long" 
     const endpoint = `http://127.0.0.1:${server.port}`;
     options = { bucket: "backups", endpoint, region: "us-east-1", credentials: OWNER };
     const credentials = () => Promise.resolve(OWNER);
-    const given = { ...options, credentials, endpoint: new URL(endpoint), timeoutMs: 60_000 };
+    const given = { ...options, credentials, url: bucketUrl(options), timeoutMs: 60_000 };
     await new S3Bucket(given, systemClock, systemRandom).fetchText({ method: "PUT", key: "" });
   });
   afterAll(() => server.stop());
