@@ -88,7 +88,7 @@ class FilesRun implements SwarmRun<Machine> {
     this.#metadata = context.world.node("metadata", async (environment) => {
       const { transport, clock, random } = environment;
       await transport.start();
-      const log = new LocalLog(new KvStateMachine(), { nodeId: "metadata" }, { clock });
+      const log = new LocalLog(new KvStateMachine(), { nodeId: "metadata" }, { clock, random });
       serveKv(log, transport, {}, { clock });
       const dependencies = dependenciesOf(environment);
       const fs = createFileSystem(OPTIONS, dependencies);
