@@ -11,9 +11,11 @@ import {
   swarmTarget,
 } from "@quorate/simulation";
 import assert from "node:assert/strict";
+import { CHECKSUM_BYTES } from "../src/chunks.ts";
 import { uploadOf } from "../src/core/entries.ts";
 import { hasCode } from "../src/dfs-error.ts";
 import { createFileSystem, createStorageNode, type DistributedFileSystem } from "../src/index.ts";
+import { fileAt, Names } from "../src/names.ts";
 import { type Dependencies, Store } from "../src/store.ts";
 import { encryptedDisk } from "./encrypted-disk.ts";
 import { type Machine, OPTIONS, pendingMaintenance, replicasOn } from "./machine.ts";
@@ -41,6 +43,7 @@ const target: SimulationTarget = swarmTarget<Machine>({
     "in doubt",
     "moved",
     "drained",
+    "data corrupted",
     "key slots corrupted",
     "re-registered",
     "orphan retained",
@@ -103,6 +106,11 @@ class FilesRun implements SwarmRun<Machine> {
     });
   }
 
+  /** Reads the metadata without crossing the faulty network. */
+  get #store(): Store {
+    return new Store(OPTIONS, this.#metadata.instance!);
+  }
+
   async boot(environment: NodeEnvironment): Promise<Machine> {
     await (this.#metadataStarted ??= this.#metadata.start());
     await environment.transport.start();
@@ -127,9 +135,8 @@ class FilesRun implements SwarmRun<Machine> {
 
   check(): void {
     if (this.#context.core || ++this.#checks % 8 !== 0) return;
-    const store = new Store(OPTIONS, this.#metadata.instance!);
     const recordPublished = async (): Promise<void> => {
-      for await (const { value } of store.entries.all())
+      for await (const { value } of this.#store.entries.all())
         for (const { upload } of value.pieces) if (upload) this.#published.add(upload);
     };
     recordPublished().catch(() => {}); // The next check reads them again.
@@ -179,9 +186,9 @@ class FilesRun implements SwarmRun<Machine> {
       try {
         if (roll < 0.15) path = this.#newPath();
         else if (roll < 0.7) await this.#change(fs, path, environment);
-        else if (roll < 0.8) await this.#read(fs, path);
-        else if (roll < 0.83) await fs.purgeOrphans();
-        else if (roll < 0.85) await this.#corruptKeySlots(environment);
+        else if (roll < 0.76) await this.#read(fs, path);
+        else if (roll < 0.79) await fs.purgeOrphans();
+        else if (roll < 0.85) await this.#corruptAndRead(fs, path, environment);
         else if (roll < 0.99) await this.#move(fs, random);
         else await fs.drain(DRAINED_NODE).then(() => context.cover("drained"));
         context.operations++;
@@ -202,7 +209,8 @@ class FilesRun implements SwarmRun<Machine> {
       range: (...args) => kv.range(...args),
       read: (...args) => kv.read(...args),
       transaction: async (...args) => {
-        if (!this.#context.core && random.next() < 0.005)
+        const publishes = args[0].success?.at(-1)?.kind === "delete";
+        if (!this.#context.core && random.next() < (publishes ? 0.02 : 0.003))
           untilMs = clock.now() + 3 * OPTIONS.graceMs;
         if (untilMs > clock.now()) await pause(clock, untilMs - clock.now(), []);
         return kv.transaction(...args);
@@ -291,23 +299,34 @@ class FilesRun implements SwarmRun<Machine> {
     this.#context.cover("moved");
   }
 
-  /** Makes an encrypted replica impossible to open, more often than `bit-rot` alone would. */
-  async #corruptKeySlots({ name, fileSystem, random }: NodeEnvironment): Promise<void> {
-    if (!this.#isEncrypted) return;
+  /**
+   * Corrupts a local replica of the file at `path`, and reads the file. On an encrypted disk, this
+   * hits the key slots. `bit-rot` alone rarely hits a replica that is then read.
+   */
+  async #corruptAndRead(
+    fs: DistributedFileSystem,
+    path: string,
+    environment: NodeEnvironment,
+  ): Promise<void> {
+    const { name, fileSystem, random } = environment;
+    const { pieces } = fileAt(await new Names(this.#store).find(path));
     try {
-      const replicas = await replicasOn(fileSystem);
+      const replicas = (await replicasOn(fileSystem)).filter(({ block }) =>
+        pieces.some(({ upload }) => upload === uploadOf(block)),
+      );
       if (replicas.length === 0 || !this.#context.world.faultAtlas.mayDamage(name)) return;
       const { block, token } = pick(random, replicas);
       const file = await fileSystem.open(`${OPTIONS.directory}/${block}.${token}`);
       try {
-        await file.writeDurably(Buffer.from("rot"), 0);
+        await file.writeDurably(Buffer.from("x"), CHECKSUM_BYTES);
       } finally {
         await file.close();
       }
-      this.#context.cover("key slots corrupted");
+      this.#context.cover(this.#isEncrypted ? "key slots corrupted" : "data corrupted");
     } catch (error) {
       if (!isDiskError(error)) throw error;
     }
+    await this.#read(fs, path);
   }
 
   /** Returns what the run is still waiting for, or `undefined` if the final state is correct. */
