@@ -6,6 +6,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a block is acknowledged before it is synced",
+      firstSeed: 5,
       file: "packages/file-system/src/node/block-files.ts",
       original: "syncs ? file.sync() : undefined",
       planted: "undefined",
@@ -18,6 +19,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an encrypted replica with corrupt key slots is never repaired",
+      firstSeed: 16,
       file: "packages/file-system/src/node/block-files.ts",
       original: '"not-found", "damaged"',
       planted: '"not-found"',
@@ -36,6 +38,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a change compares only the last component of its paths",
+      firstSeed: 5,
       file: "packages/file-system/src/names.ts",
       original: "(each) => each.compares)",
       planted: "(each) => each.compares.slice(-1))",
@@ -65,10 +68,10 @@ const mutants: MutantsOfTarget = {
       planted: "await this.#remove(block);",
     },
     {
-      bug: "a purge deletes a block that is being written",
+      bug: "a purge deletes replicas that are not orphans",
       file: "packages/file-system/src/node/reclaimer.ts",
-      original: ", uploads.isAbsent(uploadOf(block))",
-      planted: "",
+      original: "for (const block of this.orphans) {",
+      planted: "for (const block of this.#files.blocks()) { await this.#remove(block);",
     },
     {
       bug: "a replica is deleted because its block's record does not list it",

@@ -2,7 +2,9 @@ import { put, remove, withPrefix } from "@quorate/kv";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { NodeCalls } from "../src/node-calls.ts";
+import { BlockFiles } from "../src/node/block-files.ts";
 import { Collector } from "../src/node/collector.ts";
+import { Reclaimer } from "../src/node/reclaimer.ts";
 import { Store } from "../src/store.ts";
 import { bytesOf, inMemory, until } from "./fixtures.ts";
 
@@ -51,6 +53,19 @@ describe("garbage collection", () => {
     await hasFiles(1);
     await nodes.n2.start();
     await hasFiles(0);
+  });
+
+  it("does not treat a block that is being written as an orphan", async () => {
+    const { fs, nodes, world, hasFiles } = await inMemory();
+    const writer = (await fs.create("/f")).getWriter();
+    await writer.write(bytesOf(1_100_000));
+    await hasFiles(3);
+    const store = new Store({}, world);
+    const files = new BlockFiles("/b", await nodes.n0.files(), nodes.n0.disk, new VirtualClock());
+    const reclaimer = new Reclaimer(store, files, store.nodes.exists("n0"));
+    await reclaimer.inspect(files.blocks()[0]);
+    expect(reclaimer.orphans.size).toBe(0);
+    await writer.abort();
   });
 
   it("leaves a removed file readable for the whole grace period", async () => {
