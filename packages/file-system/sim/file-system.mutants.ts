@@ -88,12 +88,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair does not compare the block record",
+      firstSeed: 3,
       file: "packages/file-system/src/node/repairer.ts",
       original: "store.commit(compares, ",
       planted: "store.commit([], ",
     },
     {
       bug: "drain unregisters a node that still has replicas",
+      firstSeed: 3,
       file: "packages/file-system/src/health.ts",
       original: "= value; isOn(block, name);",
       planted: "= value; false;",
