@@ -3,6 +3,7 @@ import http, { type IncomingHttpHeaders, type IncomingMessage } from "node:http"
 import https from "node:https";
 import { Readable } from "node:stream";
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
+import { isProgrammingError } from "@quorate/runtime/options";
 import { KvError } from "../kv-error.ts";
 import { isError, responseError, textOf } from "./s3-response.ts";
 import { percentEncoded, queryString, type S3Credentials, signedHeaders } from "./s3-signature.ts";
@@ -131,6 +132,7 @@ export class Attempts {
    * @throws {KvError} if the error is permanent or no attempts are left.
    */
   async failed(error: unknown): Promise<void> {
+    if (isProgrammingError(error)) throw error;
     const failure =
       error instanceof KvError ? error : networkError(this.#requestName, error as Error);
     if (failure.code !== "unavailable" || ++this.#failed === MAX_ATTEMPTS) throw failure;
