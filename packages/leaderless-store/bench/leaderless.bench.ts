@@ -14,31 +14,33 @@ const NODES = ["n1", "n2", "n3"];
 const CLIENTS = 64;
 const VALUE: Uint8Array = new Uint8Array(256).fill(120);
 
-interface Ran extends Sample {
-  /** Between two writes that were acknowledged, one after the other. */
+interface WriteSample extends Sample {
+  /** Longest time between two consecutive acknowledgements. */
   readonly longestGapMs: number;
 }
 
-/** Three nodes in this process, each with a log on the disk; one may die in the middle. */
-async function writing(seconds: number, dies: boolean): Promise<Ran> {
+/** Writes to three nodes in this process, each with a log on disk. One may fail halfway. */
+async function measureWrites(seconds: number, failsHalfway: boolean): Promise<WriteSample> {
   const directory = await mkdtemp(join(tmpdir(), "quorate-leaderless-"));
   const network = createMemoryNetwork();
   const started = await Promise.all(
     NODES.map(async (name) => {
       const transport = network.transport(name);
       await transport.start();
-      const own = { directory: join(directory, name), nodes: NODES };
-      return { transport, node: await startLeaderlessNode(own, { transport }) };
+      const options = { directory: join(directory, name), nodes: NODES };
+      return { transport, node: await startLeaderlessNode(options, { transport }) };
     }),
   );
   const transport = network.transport("client");
   await transport.start();
   const client = createLeaderlessClient({ nodes: NODES }, { transport });
-  let [done, lastMs, longestGapMs] = [0, performance.now(), 0];
-  const beganMs = lastMs;
-  const isOver = (): boolean => performance.now() - beganMs > 1_000 * seconds;
+  const startMs = performance.now();
+  let lastMs = startMs;
+  let longestGapMs = 0;
+  let done = 0;
+  const isFinished = (): boolean => performance.now() - startMs > 1_000 * seconds;
   const caller = async (at: number): Promise<void> => {
-    for (let key = 0; !isOver(); key++) {
+    for (let key = 0; !isFinished(); key++) {
       const { kind } = await client.put(`key/${at}/${key}`, VALUE);
       if (kind !== "written") continue;
       done++;
@@ -48,12 +50,12 @@ async function writing(seconds: number, dies: boolean): Promise<Ran> {
     }
   };
   const callers = Array.from({ length: CLIENTS }, (_, at) => caller(at));
-  if (dies) {
+  if (failsHalfway) {
     await setTimeout(500 * seconds);
     await started[0]!.transport.stop();
   }
   await Promise.all(callers);
-  const value = (1_000 * done) / (performance.now() - beganMs);
+  const value = (1_000 * done) / (performance.now() - startMs);
   for (const each of started) {
     await each.node.stop();
     await each.transport.stop();
@@ -63,8 +65,8 @@ async function writing(seconds: number, dies: boolean): Promise<Ran> {
   return { value, longestGapMs };
 }
 
-/** What a node that lacks every tenth write is sent, for each byte of those keys and values. */
-function repairing(): Sample {
+/** Bytes sent to a node that is missing every tenth write, per byte of those keys and values. */
+function measureRepair(): Sample {
   const [ahead, behind] = NODES.map(() => new Replica(timeOrderedId().slice(-12)));
   let differing = 0;
   for (let at = 0; at < 10_000; at++) {
@@ -83,17 +85,17 @@ export default defineBench(async (options: BenchOptions) => {
     await measured(options, {
       case: `writes of 256 bytes to three nodes, two copies on disks, ${CLIENTS} clients`,
       unit: "writes/s",
-      ours: () => writing(seconds, false),
+      ours: () => measureWrites(seconds, false),
     }),
     await measured(options, {
-      case: "longest time without a write when the node that takes them dies",
+      case: "longest gap between writes when the node that accepts them fails",
       unit: "ms",
-      ours: async () => ({ value: (await writing(seconds, true)).longestGapMs }),
+      ours: async () => ({ value: (await measureWrites(seconds, true)).longestGapMs }),
     }),
     await measured(options, {
-      case: "bytes sent to a node that is behind, for each byte that it lacks",
+      case: "bytes sent to a node that is behind, per missing byte",
       unit: "bytes",
-      ours: async () => repairing(),
+      ours: async () => measureRepair(),
       goal: ({ ours }) => ({ goal: 1.2, met: ours <= 1.2 }),
     }),
   ];

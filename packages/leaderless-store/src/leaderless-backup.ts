@@ -185,6 +185,6 @@ async function replicate(
   const confirmed = nodes.filter((_, at) => results[at]?.status === "fulfilled");
   if (confirmed.length >= majorityOf(remote.names.length)) return confirmed;
   const cause: unknown = results.find((result) => result.status === "rejected")?.reason;
-  const message = `no majority confirmed a write, so the restore is incomplete: ${messageOf(cause)}`;
+  const message = `the restore is incomplete, because no majority responded: ${messageOf(cause)}`;
   throw new UnavailableError(message, { cause });
 }

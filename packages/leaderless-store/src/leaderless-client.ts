@@ -236,7 +236,7 @@ export class LeaderlessClient {
       if (this.#clock.now() + RECOVERY_POLL_MS >= deadline) {
         const names = responses.flatMap(({ node, recovering }) => (recovering ? [node] : []));
         throw new UnavailableError(
-          `${responses.length - names.length} of the required ${copies} nodes can serve the read; ` +
+          `${responses.length - names.length} of the required ${copies} nodes are ready; ` +
             `${names.join(", ")} started with an empty disk and must first reach the other nodes`,
         );
       }

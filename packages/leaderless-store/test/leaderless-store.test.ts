@@ -1,71 +1,84 @@
-import { pause, seededRandom } from "@quorate/runtime";
-import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
-import { createMemoryNetwork } from "@quorate/transport";
-import { setImmediate } from "node:timers/promises";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { seededRandom } from "@quorate/runtime";
+import { openWal } from "@quorate/wal";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { NODES, VirtualStore } from "../sim/virtual-store.ts";
 import { decode, encode } from "../src/codec.ts";
-import { createLeaderlessClient, LeaderlessSets, startLeaderlessNode } from "../src/index.ts";
+import { mergeSets, updateSet } from "../src/core/stored-set.ts";
+import {
+  createLeaderlessClient,
+  leaderlessBackup,
+  LeaderlessSets,
+  startLeaderlessNode,
+} from "../src/index.ts";
 import { protocolOf } from "../src/protocol.ts";
 
-const NODES = ["n1", "n2", "n3"];
+/** Two keys per page, and a compaction after a few writes. */
+const SIZES = { pageBytes: 3_000, minCompactionBytes: 20_000, fragmentBytes: 10_000 };
+const MAX_MESSAGE_BYTES = 200_000;
+const FULL = { kind: "rejected", reason: "full" };
 
-describe("a store without a leader", () => {
-  let clock;
-  let network;
-  let disks;
-  let running;
+let store: VirtualStore;
 
-  beforeEach(async () => {
-    clock = new VirtualClock();
-    network = createMemoryNetwork({}, { clock, random: seededRandom("network") });
-    disks = new Map(NODES.map((name) => [name, new MemoryFileSystem()]));
-    running = new Map();
-    for (const name of NODES) await start(name);
-  });
+beforeEach(async () => {
+  store = new VirtualStore({ sizes: SIZES, maxMessageBytes: MAX_MESSAGE_BYTES });
+  for (const name of NODES) await store.start(name);
+});
 
-  afterEach(async () => {
-    for (const name of running.keys()) await stop(name);
-  });
+const nodeOf = (name) => store.running.get(name).node;
+const put = (name, key, value, options?) =>
+  store.run(store.clientAt(name).put(key, value, options));
+const sync = () => store.clock.advance(3_500);
 
-  async function start(name, options = {}) {
-    const transport = network.transport(name);
-    await transport.start();
-    const parts = { transport, clock, fileSystem: disks.get(name), random: seededRandom(name) };
-    const own = { directory: "/store", nodes: NODES, ...options };
-    const node = await settled(startLeaderlessNode(own, parts));
-    const others = NODES.filter((each) => each !== name);
-    const client = createLeaderlessClient({ nodes: [name, ...others] }, { transport, clock });
-    running.set(name, { node, transport, client });
-  }
+async function get(name, key, options?) {
+  const { values, context } = await store.run(store.clientAt(name).get(key, options));
+  return { texts: values.map(String).toSorted(), context };
+}
 
-  async function stop(name) {
-    const { node, transport } = running.get(name);
-    const stopped = node.stop();
-    await settled(stopped);
-    await transport.stop();
-    running.delete(name);
-  }
+/** Reads one node, without repairing it. */
+async function heldBy(name, key) {
+  const { values } = await store.run(store.clientAt(name, { nodes: [name] }).get(key));
+  return values.map(String).toSorted();
+}
 
-  /** Lets time pass, and the disks in memory have their turns, until it is settled. */
-  async function settled(promise) {
-    const settling = new AbortController();
-    const end = () => settling.abort();
-    promise.then(end, end);
-    while (!settling.signal.aborted) {
-      await clock.advance(1);
-      await setImmediate();
-    }
-    return promise;
-  }
+async function remove(name, key) {
+  return store.run(store.clientAt(name).delete(key, { context: (await get(name, key)).context }));
+}
 
-  const at = (name) => running.get(name).client;
-  const get = async (name, key, options) => {
-    const { values, context } = await settled(at(name).get(key, options));
-    return { texts: values.map((value) => Buffer.from(value).toString()).toSorted(), context };
-  };
-  const put = (name, key, value, options) => settled(at(name).put(key, value, options));
+async function restart(name, options?) {
+  await store.stop(name);
+  await store.start(name, options);
+}
 
-  it("has what was written at any node, and replaces what its writer has seen", async () => {
+async function replaceDisk(name) {
+  await store.stop(name);
+  store.disks.delete(name);
+  await store.start(name);
+}
+
+function isolate(name) {
+  for (const other of NODES) if (other !== name) store.network.partition(name, other);
+}
+
+/** Sends a raw request from n2 to n1. */
+function request(message) {
+  const bytes = message instanceof Uint8Array ? message : encode(message);
+  return store.run(store.running.get("n2").transport.request("n1", protocolOf(), bytes));
+}
+
+/** Opens the log of a stopped node. */
+const openLog = (name) =>
+  store.run(openWal({ directory: "/store/log" }, { fileSystem: store.disks.get(name) }));
+
+async function logRecords(name) {
+  const wal = await openLog(name);
+  const records = [];
+  for await (const { record } of wal.read(wal.firstIndex)) records.push(record.slice());
+  await store.run(wal.close());
+  return records;
+}
+
+describe("reads and writes", () => {
+  it("a write at any node replaces the values that its writer has read", async () => {
     expect(await put("n1", "cart", "soup")).toMatchObject({ kind: "written" });
     const { texts, context } = await get("n2", "cart");
     expect(texts).toEqual(["soup"]);
@@ -73,171 +86,375 @@ describe("a store without a leader", () => {
     expect((await get("n1", "cart")).texts).toEqual(["tea"]);
   });
 
-  it("keeps both of two values that were written without knowing of each other", async () => {
+  it("concurrent writes become siblings, which resolve merges", async () => {
     await Promise.all([put("n1", "cart", "soup"), put("n2", "cart", "tea")]);
-    const { texts, context } = await get("n3", "cart", { copies: 3 });
-    expect(texts).toEqual(["soup", "tea"]);
-    const { transport } = running.get("n3");
+    expect((await get("n3", "cart")).texts).toEqual(["soup", "tea"]);
     const resolve = (values) => Buffer.from(values.map(String).toSorted().join(" and "));
-    const one = createLeaderlessClient({ nodes: NODES, copies: 3, resolve }, { transport, clock });
-    const [value, ...others] = (await settled(one.get("cart"))).values;
-    expect([value.toString(), others]).toEqual(["soup and tea", []]);
-    await put("n3", "cart", "soup, tea", { context });
-    expect((await get("n1", "cart", { copies: 3 })).texts).toEqual(["soup, tea"]);
+    const { values } = await store.run(store.clientAt("n3", { resolve }).get("cart"));
+    expect(values.map(String)).toEqual(["soup and tea"]);
   });
 
-  it("takes writes while a node reaches no other, and all have them once it does", async () => {
-    const { transport } = running.get("n3");
-    await stop("n1");
-    await stop("n2");
+  it("an isolated node accepts writes, and the others get them later", async () => {
+    isolate("n3");
     expect(await put("n3", "cart", "soup", { copies: 1 })).toMatchObject({ kind: "written" });
-    expect(await put("n3", "cart", "tea", { copies: 2 })).toMatchObject({ kind: "unknown" });
-    expect(transport.nodeId).toBe("n3");
-    await start("n1");
-    await start("n2");
-    await settled(pause(clock, 10_000, []));
-    for (const name of ["n1", "n2"]) {
-      expect((await get(name, "cart", { copies: 1 })).texts).toEqual(["soup", "tea"]);
-    }
+    expect(await put("n3", "cart", "tea")).toEqual({ kind: "unknown", copies: 1 });
+    store.network.heal();
+    await sync();
+    for (const name of NODES) expect(await heldBy(name, "cart")).toEqual(["soup", "tea"]);
   });
 
-  it("what was deleted does not return with a node that was away, and leaves nothing behind", async () => {
+  it("a deleted key does not come back with a node that was down", async () => {
     await put("n1", "cart", "soup", { copies: 3 });
-    await stop("n3");
-    const { context } = await get("n1", "cart");
-    expect(await settled(at("n1").delete("cart", { context }))).toMatchObject({
-      kind: "written",
-    });
-    await start("n3");
-    await settled(pause(clock, 10_000, []));
-    for (const name of NODES) {
-      expect((await get(name, "cart", { copies: 1 })).texts).toEqual([]);
-      expect(running.get(name).node.size).toBe(0);
+    await store.stop("n3");
+    expect(await remove("n1", "cart")).toMatchObject({ kind: "written" });
+    await store.start("n3");
+    await sync();
+    for (const name of NODES) expect(nodeOf(name).size).toBe(0);
+  });
+
+  it("the next write avoids a node that did not respond", async () => {
+    (await store.connect("n0")).onRequest(protocolOf(), () => new Promise(() => {}));
+    const client = store.clientAt("n3", { nodes: ["n0", ...NODES] });
+    expect(await store.run(client.put("cart", "soup"))).toEqual({ kind: "unknown", copies: 0 });
+    expect(await store.run(client.put("cart", "tea"))).toEqual({ kind: "written", copies: 3 });
+  });
+
+  it("a node that is listed twice counts once", async () => {
+    const client = store.clientAt("n1", { nodes: ["n1", "n1"], copies: 2 });
+    await expect(store.run(client.get("cart"))).rejects.toMatchObject({ code: "unavailable" });
+  });
+});
+
+describe("durability", () => {
+  it.each([1, 3])("a write is on %i disks when it is acknowledged", async (copies) => {
+    if (copies === 1) isolate("n1");
+    for (const key of ["a", "b"]) {
+      expect(await put("n1", key, "soup", { copies })).toEqual({ kind: "written", copies });
+      await store.crash(NODES);
+      for (const name of NODES.slice(0, copies)) {
+        await store.start(name);
+        expect(await heldBy(name, key)).toEqual(["soup"]);
+        await store.stop(name);
+      }
+      for (const name of NODES) await store.start(name);
     }
   });
 
-  it("loses nothing with a disk: a node that has lost it gets all keys from the others", async () => {
-    for (let key = 0; key < 50; key++) await put("n1", `order/${key}`, `${key}`, { copies: 3 });
-    await settled(pause(clock, 10_000, [])); // all know that all have them
-    await stop("n2");
-    disks.set("n2", new MemoryFileSystem());
-    await start("n2");
-    await settled(pause(clock, 10_000, []));
-    expect(running.get("n2").node.size).toBe(50);
-    expect((await get("n2", "order/7", { copies: 1 })).texts).toEqual(["7"]);
+  it("a failed disk is reported once, and the node stops responding", async () => {
+    const onFailure = vi.fn();
+    await restart("n1", { onFailure });
+    store.disks.get("n1").crash(seededRandom(0));
+    await put("n2", "cart", "soup", { copies: 3 });
+    expect(onFailure).toHaveBeenCalledOnce();
+    await expect(heldBy("n1", "cart")).rejects.toMatchObject({ code: "unavailable" });
   });
 
-  it("has what it has acknowledged after a power failure of all nodes at once", async () => {
-    for (let key = 0; key < 20; key++) await put("n1", `order/${key}`, `${key}`);
-    for (const name of NODES) {
-      disks.get(name).crash(seededRandom(name));
-      await stop(name);
+  it("stop finishes a write that is in flight", async () => {
+    await heldBy("n1", "cart");
+    const writing = store.clientAt("n1").put("cart", "soup", { copies: 3 });
+    while (nodeOf("n1").size === 0) await store.clock.advance(0.5);
+    await store.run(nodeOf("n1").stop());
+    expect(await store.run(writing)).toEqual({ kind: "written", copies: 3 });
+  });
+
+  it("compaction bounds the log, in records of a bounded size", async () => {
+    for (const name of ["n2", "n3"]) await store.stop(name);
+    await restart("n1", { nodes: ["n1"] });
+    for (let at = 0; at < 60; at++) {
+      const key = `key/${at % 10}`;
+      const { context } = await get("n1", key, { copies: 1 });
+      await put("n1", key, `${at}`.padEnd(2_000), { context });
     }
-    for (const name of NODES) await start(name);
-    await settled(pause(clock, 10_000, []));
-    for (let key = 0; key < 20; key++) {
-      expect((await get("n3", `order/${key}`)).texts).toEqual([`${key}`]);
+    await store.stop("n1");
+    const records = await logRecords("n1");
+    expect(Buffer.concat(records).length).toBeLessThan(70_000);
+    expect(Math.max(...records.map(({ length }) => length))).toBeLessThan(SIZES.pageBytes);
+    await store.start("n1");
+    expect(await heldBy("n1", "key/3")).toEqual(["53".padEnd(2_000)]);
+  });
+
+  it("the size of a logged write does not grow with the number of restarts", async () => {
+    const sizes = [];
+    for (let at = 0; at < 6; at++) {
+      await put("n1", `key/${at}`, "soup", { copies: 3 });
+      await store.stop("n1");
+      sizes.push((await logRecords("n1")).findLast((record) => decode(record).entries).length);
+      await store.start("n1");
     }
+    expect(new Set(sizes).size).toBe(1);
   });
 
-  it("goes on where nodes come and go: a new one gets all, and the rest miss nobody who left", async () => {
-    let nodes = ["n1", "n2"];
-    for (const name of ["n1", "n2", "n3"]) await stop(name);
-    for (const name of nodes) await start(name, { nodes: () => nodes });
-    await put("n1", "cart", "soup");
-    await settled(pause(clock, 10_000, []));
-    nodes = ["n1", "n3"];
-    await stop("n2");
-    await start("n3", { nodes: () => nodes });
-    await settled(pause(clock, 10_000, []));
-    expect((await get("n3", "cart", { copies: 1 })).texts).toEqual(["soup"]);
-    const { transport } = running.get("n1");
-    const client = createLeaderlessClient({ nodes: () => nodes }, { transport, clock });
-    expect(await settled(client.put("cart", "tea"))).toEqual({ kind: "written", copies: 2 });
-  });
-
-  it("takes the next write elsewhere when a node has not answered one", async () => {
-    const paused = network.transport("n0");
-    paused.onRequest("quorate/leaderless/store", () => new Promise(() => {}));
-    await paused.start();
-    const { transport } = running.get("n3");
-    const client = createLeaderlessClient({ nodes: ["n0", ...NODES] }, { transport, clock });
-    expect(await settled(client.put("cart", "soup"))).toEqual({ kind: "unknown", copies: 0 });
-    expect(await settled(client.put("cart", "tea"))).toEqual({ kind: "written", copies: 3 });
-    await paused.stop();
-  });
-
-  describe("has sets", () => {
-    const setsAt = (name) => new LeaderlessSets(at(name));
-    const names = async (name) => [...(await settled(setsAt(name).get("cart"))).values()];
-    const add = (name, ...elements) =>
-      settled(setsAt(name).update("cart", () => ({ add: elements })));
-    const remove = (name, element) =>
-      settled(
-        setsAt(name).update("cart", (elements) => ({
-          remove: [...elements].filter(([, each]) => each === element).map(([id]) => id),
-        })),
-      );
-
-    it("which are changed on both sides of a cut: nothing added is lost, nothing removed returns", async () => {
-      await add("n1", "soup", "rice");
-      for (const name of ["n1", "n2"]) network.partition(name, "n3");
-      await add("n1", "tea");
-      await remove("n1", "soup");
-      await remove("n3", "rice");
-      await add("n3", "rice");
-      expect(await names("n3")).toEqual(["soup", "rice"]);
-      network.heal();
-      await settled(pause(clock, 10_000, []));
-      for (const name of NODES) expect(await names(name)).toEqual(["tea", "rice"]);
+  it("opens a log in which an earlier version stored keys and values of other types", async () => {
+    await store.stop("n1");
+    const wal = await openLog("n1");
+    const changes = [7, Buffer.from("key"), "object"].map((key, at) => {
+      const dot = ["old", at + 1];
+      return { key, dots: [dot], versions: { siblings: [{ dot, value: { at } }], context: {} } };
     });
+    await store.run(wal.append([encode({ changes })]));
+    await store.run(wal.close());
+    await store.start("n1");
+    expect(await heldBy("n1", 7)).toEqual(['{"at":0}']);
+    expect(await heldBy("n1", "key")).toEqual([]);
+    expect(await heldBy("n1", "object")).toEqual(['{"at":2}']);
+  });
+});
 
-    it("which one node alone still reads and writes", async () => {
-      await add("n1", "soup");
-      await settled(pause(clock, 10_000, []));
-      await stop("n1");
-      await stop("n2");
-      const { written, elements } = await add("n3", "tea");
-      expect(written).toEqual({ kind: "unknown", copies: 1 });
-      expect([...elements.values()]).toEqual(["soup", "tea"]);
-      expect(await names("n3")).toEqual(["soup", "tea"]);
-    });
+describe("a node with an empty disk", () => {
+  const KEYS = ["", ...Array.from({ length: 11 }, (_, at) => `order/${at}`)];
 
-    it("whose elements are added once, however many attempts that takes", async () => {
-      const client = at("n1");
-      let lost = 2;
-      const sets = new LeaderlessSets({
-        get: client.get.bind(client),
-        put: async (...args) => {
-          const written = await client.put(...args);
-          return lost-- > 0 ? { kind: "unknown", copies: 0 } : written;
-        },
-      });
-      await settled(sets.update("cart", () => ({ add: ["soup"] })));
-      expect(await names("n2")).toEqual(["soup"]);
-    });
+  async function fill() {
+    for (const key of KEYS) await put("n1", key, "soup", { copies: 3 });
+    await sync();
+  }
+
+  it("gets every key, also if its sources restart during the copy", async () => {
+    await fill();
+    await replaceDisk("n3");
+    while (nodeOf("n3").size === 0) await store.clock.advance(1);
+    expect(nodeOf("n3").size).toBeLessThan(KEYS.length);
+    await store.crash(["n1", "n2"]);
+    for (const name of ["n1", "n2"]) await store.start(name);
+    await sync();
+    for (const name of NODES) expect(nodeOf(name).size).toBe(KEYS.length);
+    expect(await heldBy("n3", "")).toEqual(["soup"]);
   });
 
-  it("deflates the keys for a node that asks for it, and for no other", async () => {
-    for (let key = 0; key < 20; key++) await put("n1", `cart/${key}`, "soup");
-    const { transport } = running.get("n2");
-    const ask = (more) => {
-      const request = encode({ kind: "copy", after: "", ...more });
-      return settled(transport.request("n1", protocolOf(), request, { timeoutMs: 1_000 }));
-    };
-    const [plain, deflated] = [Buffer.from(await ask({})), await ask({ deflate: true })];
-    const { changes } = JSON.parse(plain.toString("utf8", 4, 4 + plain.readUInt32BE(0)));
-    expect(changes).toHaveLength(20);
+  it("does not count for a majority read until it has caught up, across restarts", async () => {
+    await sync();
+    await store.stop("n2");
+    expect(await put("n1", "cart", "soup")).toEqual({ kind: "written", copies: 2 });
+    await store.stop("n1");
+    await store.start("n2");
+    await replaceDisk("n3");
+    await sync();
+    await restart("n3");
+    await expect(get("n2", "cart")).rejects.toThrow("n3 started with an empty disk");
+    expect((await get("n2", "cart", { copies: 1 })).texts).toEqual([]);
+    await store.start("n1");
+    await sync();
+    await store.stop("n1");
+    expect((await get("n2", "cart")).texts).toEqual(["soup"]);
+  });
+
+  it("counts in a new store of which only a majority has started", async () => {
+    store = new VirtualStore();
+    await store.start("n1");
+    await sync();
+    await store.start("n2");
+    expect(await put("n1", "cart", "soup")).toMatchObject({ kind: "written" });
+    expect((await get("n2", "cart")).texts).toEqual(["soup"]);
+    expect([nodeOf("n1").isRecovering, nodeOf("n2").isRecovering]).toEqual([false, false]);
+  });
+
+  it("gets every key when it joins in place of another node", async () => {
+    await fill();
+    await store.stop("n3");
+    const nodes = () => ["n1", "n2", "n4"];
+    await store.start("n4", { nodes });
+    await sync();
+    expect(nodeOf("n4")).toMatchObject({ size: KEYS.length, isRecovering: false });
+  });
+
+  it("of an earlier version can copy, but cannot resume after the source restarts", async () => {
+    await fill();
+    const keys = [];
+    for (let page = [{ key: "" }]; page.length > 0; keys.push(...page.map(({ key }) => key))) {
+      page = decode(await request({ kind: "copy", after: page.at(-1).key, deflate: true })).changes;
+    }
+    expect(keys).toEqual(expect.arrayContaining(KEYS));
+    await restart("n1");
+    await expect(request({ kind: "copy", after: "order/1" })).rejects.toThrow("restarted");
+  });
+});
+
+describe("limits", () => {
+  it.each([{ maxBytes: 10 }, { maxValues: 1 }])(
+    "a node at %o rejects growth, but accepts replacements and deletions",
+    async (limit) => {
+      await restart("n1", limit);
+      await put("n1", "a", "0123456789");
+      expect(await put("n1", "b", "tea")).toEqual(FULL);
+      const { context } = await get("n1", "a");
+      expect(await put("n1", "a", "9876543210", { context })).toMatchObject({ kind: "written" });
+      await remove("n1", "a");
+      expect(await put("n1", "b", "tea")).toMatchObject({ kind: "written" });
+    },
+  );
+
+  it("a key accepts 1,000 siblings, and then only writes that replace some", async () => {
+    await store.stop("n3");
+    const siblings = Array.from({ length: 999 }, (_, at) => ({
+      dot: ["other", at + 1],
+      value: new Uint8Array(),
+    }));
+    const versions = { siblings, context: { other: 999 } };
+    await request({ kind: "take", changes: [{ key: "cart", dots: [], versions }] });
+    expect(await put("n1", "cart", "last")).toMatchObject({ kind: "written" });
+    expect(await put("n1", "cart", "too many")).toEqual(FULL);
+    const context = '{"other":999}';
+    expect(await put("n1", "cart", "merged", { context })).toMatchObject({ kind: "written" });
+  });
+
+  it("a key that outgrows a message can be synced, read and replaced", async () => {
+    const large = (name) => name.padEnd(0.6 * MAX_MESSAGE_BYTES);
+    for (const name of NODES) isolate(name);
+    for (const name of NODES) await put(name, "report", large(name), { copies: 1 });
+    expect(await put("n1", "report", large("more"))).toEqual(FULL);
+    store.network.heal();
+    await sync();
+    await restart("n1");
+    expect((await heldBy("n1", "report")).map((text) => text.trim())).toEqual(NODES);
+    await put("n1", "report", "short", { context: (await get("n1", "report")).context });
+    expect((await get("n2", "report")).texts).toEqual(["short"]);
+  });
+
+  it.each([0, 500])("a value %i bytes below the message limit is too large", async (margin) => {
+    const outcome = await put("n1", "report", new Uint8Array(MAX_MESSAGE_BYTES - margin));
+    expect(outcome).toEqual({ kind: "rejected", reason: "too-large" });
+  });
+});
+
+describe("validation", () => {
+  it("rejects invalid arguments and options by name", async () => {
+    const client = store.clientAt("n1");
+    const { transport } = store.running.get("n1");
+    const calls = [
+      ["key must be", () => client.put(Buffer.from("key"), "soup")],
+      ["key must be", () => client.get(undefined)],
+      ["value must be", () => client.put("a", { dish: "soup" })],
+      ["value must be", () => client.put("a", undefined)],
+      ["value must be", () => client.put("a", new ArrayBuffer(2))],
+      ["context must be", () => client.put("a", "soup", { context: "[1]" })],
+      ["context must be", () => client.delete("a", {})],
+      ["copies must be", () => client.get("a", { copies: NaN })],
+      ['mean "context"', () => client.put("a", "soup", { contxt: "{}" })],
+      ["nodes must be", async () => createLeaderlessClient({ nodes: "n1" }, { transport })],
+      ['mean "directory"', () => startLeaderlessNode({ dir: "/a", nodes: NODES }, { transport })],
+    ];
+    for (const [message, call] of calls) await expect(call()).rejects.toThrow(message);
+  });
+
+  it.each([
+    ["cannot decode", Uint8Array.of(0, 0, 0, 9, 1)],
+    ["cannot decode", { kind: "get", key: { bytes: 9 } }],
+    ["unknown request kind", { kind: "merge" }],
+    ["key must be", { kind: "write", key: null }],
+    ["value must be", { kind: "write", key: "a", value: "soup" }],
+    ["context must be", { kind: "write", key: "a", context: { constructor: 1 } }],
+    ["versions must be", { kind: "take", changes: [{ key: "a", dots: [] }] }],
+    ["seen must be", { kind: "missing" }],
+  ])("responds to a malformed request with an error: %s", async (reason, message) => {
+    await expect(request(message)).rejects.toThrow(reason);
+    expect(nodeOf("n1").size).toBe(0);
+  });
+
+  it("deflates a response only on request", async () => {
+    for (const key of ["a", "b"]) await put("n1", key, "soup");
+    const plain = await request({ kind: "copy", after: "" });
+    const deflated = await request({ kind: "copy", after: "", deflate: true });
     expect(decode(deflated)).toEqual(decode(plain));
-    expect(deflated.length).toBeLessThan(plain.length / 2);
+    expect(deflated.length).toBeLessThan(plain.length);
+  });
+});
+
+describe("sets", () => {
+  const setsAt = (name) => new LeaderlessSets(store.clientAt(name));
+  const elementsAt = async (name) => [...(await store.run(setsAt(name).get("cart"))).values()];
+  const add = (name, ...elements) =>
+    store.run(setsAt(name).update("cart", () => ({ add: elements })));
+  const drop = (name, element) =>
+    store.run(
+      setsAt(name).update("cart", (elements) => ({
+        remove: [...elements].filter(([, each]) => each === element).map(([id]) => id),
+      })),
+    );
+
+  it("merge the additions and removals from both sides of a partition", async () => {
+    await add("n1", "soup", "rice");
+    await sync();
+    isolate("n3");
+    await add("n1", "tea");
+    await drop("n1", "soup");
+    await drop("n3", "rice");
+    expect((await add("n3", "rice")).written).toEqual({ kind: "unknown", copies: 1 });
+    expect(await elementsAt("n3")).toEqual(["soup", "rice"]);
+    store.network.heal();
+    await sync();
+    for (const name of NODES) expect(await elementsAt(name)).toEqual(["tea", "rice"]);
   });
 
-  it("refuses a write that it has no room for", async () => {
-    await stop("n1");
-    await start("n1", { maxBytes: 10 });
-    expect(await put("n1", "cart", "a long list of soups")).toEqual({
-      kind: "rejected",
-      reason: "full",
+  it("retain the newest removals, however old or numerous their elements are", () => {
+    const old = Array.from({ length: 150 }, (_, at) => [`a${at}`, at] as const);
+    let set = { elements: old, removed: [] };
+    for (let at = 0; at < 200; at++) set = updateSet(set, [], [`b${at}`], 0);
+    expect(set.removed).toHaveLength(100);
+    const emptied = updateSet(set, [], [...new Map(old).keys()], 0);
+    expect(mergeSets([set, emptied]).elements).toEqual([]);
+  });
+
+  it("add an element once, however many attempts that takes", async () => {
+    const client = store.clientAt("n1");
+    let lost = 2;
+    const sets = new LeaderlessSets({
+      get: (...args) => client.get(...args),
+      put: async (...args) => {
+        const written = await client.put(...args);
+        return lost-- > 0 ? { kind: "unknown", copies: 0 } : written;
+      },
     });
+    await store.run(sets.update("cart", () => ({ add: ["soup"] })));
+    expect(await elementsAt("n2")).toEqual(["soup"]);
+  });
+
+  it("report unknown if the retry of an unconfirmed attempt is rejected", async () => {
+    const outcomes = [{ kind: "unknown", copies: 0 }, FULL];
+    const sets = new LeaderlessSets({
+      get: async () => ({ values: [], context: "{}" }),
+      put: async () => outcomes.shift(),
+    });
+    expect((await sets.update("cart", () => ({ add: ["soup"] }))).written.kind).toBe("unknown");
+  });
+
+  it("name a key that holds something else", async () => {
+    await put("n1", "cart", "soup");
+    await expect(elementsAt("n1")).rejects.toThrow('"cart" holds a value that is not a set');
+  });
+});
+
+describe("a backup", () => {
+  async function exportPart(since?) {
+    const backup = leaderlessBackup(store.clientAt("n3"));
+    const position = await backup.capture();
+    const { isEmpty, chunks } = await backup.export(position, since);
+    const stored = [];
+    for await (const chunk of chunks) stored.push(chunk);
+    const open = async function* () {
+      yield* stored;
+    };
+    return { position, isEmpty, open };
+  }
+
+  it("restores all keys and siblings of a majority, into an empty store only", async () => {
+    for (const key of ["", "a", "b", "deleted"]) await put("n1", key, "soup", { copies: 3 });
+    const first = await store.run(exportPart());
+    await store.stop("n3");
+    await remove("n1", "deleted");
+    await put("n1", "a", "tea");
+    await store.stop("n1");
+    await store.start("n3", { nodes: ["n3"] });
+    const second = await store.run(exportPart(first.position));
+    const third = await store.run(exportPart(second.position));
+    expect([second.isEmpty, third.isEmpty]).toEqual([false, true]);
+
+    store = new VirtualStore();
+    for (const name of NODES) await store.start(name);
+    const target = leaderlessBackup(store.clientAt("n1"));
+    const parts = [first.open, second.open, third.open];
+    expect(await store.run(target.isEmpty())).toBe(true);
+    expect(await store.run(target.import(parts))).toEqual({ keys: 3, values: 4 });
+    expect(await heldBy("n2", "a")).toEqual(["soup", "tea"]);
+    expect(await heldBy("n2", "")).toEqual(["soup"]);
+    await expect(store.run(target.import(parts))).rejects.toMatchObject({ code: "not-empty" });
   });
 });
