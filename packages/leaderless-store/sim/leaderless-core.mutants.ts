@@ -26,6 +26,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a full copy does not drop the keys that the source had deleted",
+      firstSeed: 81,
       file: `${SOURCE}/core/replica.ts`,
       original: "yield keys.filter((key) => this.#dropIfDeleted(key, copy));",
       planted: "yield keys;",
@@ -35,12 +36,6 @@ const mutants: MutantsOfTarget = {
       file: `${SOURCE}/core/replica.ts`,
       original: "const newer = siblings.filter(({ dot }) => !covers(copy.upTo, dot));",
       planted: "const newer = siblings.slice(0, 0);",
-    },
-    {
-      bug: "a delayed write brings back a deleted value at the end of a full copy",
-      file: `${SOURCE}/core/replica.ts`,
-      original: "if (this.#finishingCopy) this.#dropIfDeleted(key, this.#finishingCopy);",
-      planted: "",
     },
     {
       bug: "a deleted key is dropped before the clock covers its context",

@@ -3,6 +3,8 @@ import { openWal } from "@quorate/wal";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { NODES, VirtualStore } from "../sim/virtual-store.ts";
 import { decode, encode } from "../src/codec.ts";
+import { FullCopy } from "../src/core/full-copy.ts";
+import { Replica } from "../src/core/replica.ts";
 import { mergeSets, updateSet } from "../src/core/stored-set.ts";
 import {
   createLeaderlessClient,
@@ -218,6 +220,19 @@ describe("a node with an empty disk", () => {
     await sync();
     for (const name of NODES) expect(nodeOf(name).size).toBe(KEYS.length);
     expect(await heldBy("n3", "")).toEqual(["soup"]);
+  });
+
+  it("ignores a delayed write of a deleted key while it finishes the copy", () => {
+    const source = new Replica("source");
+    const target = new Replica("target");
+    const delayed = source.prepareWrite("cart", Buffer.from("soup"), {});
+    source.apply([delayed]);
+    source.apply([source.prepareWrite("cart", undefined, source.clock)]);
+    target.apply([target.prepareWrite("other", Buffer.from("tea"), {})]);
+    const copy = new FullCopy(source.clock, source.actor);
+    copy.add({ changes: [], isLast: true }, source.actor);
+    for (const _ of target.finishCopy(copy)) target.apply([delayed]);
+    expect(target.get("cart").siblings).toEqual([]);
   });
 
   it("does not count for a majority read until it has caught up, across restarts", async () => {
