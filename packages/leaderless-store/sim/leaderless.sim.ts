@@ -81,8 +81,8 @@ class NodesRun {
     else if (dice < 0.8) this.#isolate(node);
     else if (dice < 0.85) this.#store.network.heal();
     else if (dice < 0.89) await this.#crash([node]);
-    else if (dice < 0.92) await this.#crash(NODES);
-    else if (dice < 0.97) await this.#replaceDisk(node);
+    else if (dice < 0.9) await this.#crash(NODES);
+    else if (dice < 0.95) await this.#replaceDisk(node);
     else await this.#backUp(node);
   }
 
@@ -103,7 +103,24 @@ class NodesRun {
     if (written.copies < 2) return;
     this.#cover("acknowledged");
     for (const each of replaced) this.#forbidden.add(each);
-    if (value) this.#required.set(value, key);
+    if (!value) return;
+    this.#required.set(value, key);
+    if (this.#random.next() < 0.15) await this.#checkDurability(key, value, written.copies);
+  }
+
+  /** Cuts the power right after an acknowledgement, and counts the disks that have the value. */
+  async #checkDurability(key: string, value: string, copies: number): Promise<void> {
+    this.#trace.count("power failure of all nodes");
+    await this.#store.crash(NODES);
+    let disks = 0;
+    for (const node of NODES) {
+      await this.#start(node);
+      const found = await this.#store.run(this.#store.clientAt(node, { nodes: [node] }).get(key));
+      if (found.values.map(textOf).includes(value)) disks++;
+      await this.#store.stop(node);
+    }
+    if (disks < copies) throw new Error(`${value} is on ${disks} disks, not on ${copies}`);
+    for (const node of NODES) await this.#start(node);
   }
 
   async #read(node: string, key: string): Promise<Found | undefined> {
@@ -126,7 +143,7 @@ class NodesRun {
 
   async #crash(nodes: readonly string[]): Promise<void> {
     this.#trace.count(nodes.length === 1 ? "crash" : "power failure of all nodes");
-    await this.#store.crash(nodes);
+    await this.#store.crash(nodes, true);
     for (const node of nodes) await this.#start(node);
   }
 

@@ -1,4 +1,4 @@
-import { type FileSystem, pause, type Random, seededRandom } from "@quorate/runtime";
+import { pause, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
 import {
@@ -46,6 +46,9 @@ export class VirtualStore {
   async start(name: string, options: Partial<LeaderlessNodeOptions> = {}): Promise<void> {
     const disk = this.disks.get(name) ?? new MemoryFileSystem();
     this.disks.set(name, disk);
+    disk.onOperation = async ({ operation }) => {
+      if (operation === "sync") await pause(this.clock, this.#random.next() * MAX_DISK_DELAY_MS);
+    };
     const transport = await this.connect(name);
     const starting = startLeaderlessNode(
       { directory: "/store", nodes: NODES, ...options },
@@ -53,7 +56,7 @@ export class VirtualStore {
         transport,
         clock: this.clock,
         random: this.#random,
-        fileSystem: this.#withDelays(disk),
+        fileSystem: disk,
         sizes: this.#sizes,
       },
     );
@@ -67,9 +70,9 @@ export class VirtualStore {
     await this.run(transport.stop());
   }
 
-  /** Cuts the power of these nodes at the same instant. Their unsynced writes may be lost. */
-  async crash(names: readonly string[]): Promise<void> {
-    for (const name of names) this.disks.get(name)!.crash(this.#random);
+  /** Cuts the power of these nodes together. With `tears`, parts of unsynced writes survive. */
+  async crash(names: readonly string[], tears = false): Promise<void> {
+    for (const name of names) this.disks.get(name)!.crash(tears ? this.#random : undefined);
     await this.run(Promise.all(names.map((name) => this.running.get(name)!.transport.stop())));
     for (const name of names) await this.stop(name);
   }
@@ -85,19 +88,5 @@ export class VirtualStore {
     const { transport } = this.running.get(name)!;
     const nodes = [name, ...NODES.filter((other) => other !== name)];
     return createLeaderlessClient({ nodes, ...options }, { transport, clock: this.clock });
-  }
-
-  /** Delays every write to a file. */
-  #withDelays(disk: MemoryFileSystem): FileSystem {
-    const delay = (): Promise<void> => pause(this.clock, this.#random.next() * MAX_DISK_DELAY_MS);
-    const open: FileSystem["open"] = async (path, options) => {
-      const file = await disk.open(path, options);
-      const write = file.write.bind(file);
-      file.write = (...args) => delay().then(() => write(...args));
-      return file;
-    };
-    return new Proxy(disk, {
-      get: (target, name) => (name === "open" ? open : Reflect.get(target, name)?.bind(target)),
-    });
   }
 }

@@ -143,7 +143,7 @@ describe("durability", () => {
   });
 
   it("a failed disk is reported once, and the node stops responding", async () => {
-    const onFailure = vi.fn();
+    const onFailure = vi.fn<() => void>();
     await restart("n1", { onFailure });
     store.disks.get("n1").crash(seededRandom(0));
     await put("n2", "cart", "soup", { copies: 3 });
