@@ -212,7 +212,9 @@ describe("a node with an empty disk", () => {
 
   it("gets every key, also if its sources restart during the copy", async () => {
     await fill();
+    isolate("n3");
     await replaceDisk("n3");
+    store.network.heal();
     while (nodeOf("n3").size === 0) await store.clock.advance(1);
     expect(nodeOf("n3").size).toBeLessThan(KEYS.length);
     await store.crash(["n1", "n2"]);
