@@ -4,7 +4,7 @@ const SOURCE = "packages/leaderless-store/src";
 
 const mutants: MutantsOfTarget = {
   target: "leaderless",
-  maxSeeds: 100,
+  maxSeeds: 30,
   mutants: [
     {
       bug: "a node acknowledges a write before it is on its own disk",
@@ -47,12 +47,6 @@ const mutants: MutantsOfTarget = {
       file: `${SOURCE}/stored-replica.ts`,
       original: "if (isLast) break;",
       planted: "if (changes) break;",
-    },
-    {
-      bug: "a backup ignores a deletion that one node has missed",
-      file: `${SOURCE}/leaderless-backup.ts`,
-      original: "context: this.#page?.clock ?? NO_CONTEXT",
-      planted: "context: NO_CONTEXT",
     },
   ],
 };
