@@ -43,6 +43,8 @@ interface Fault {
   /** `error` fails one disk operation. `kill` fails that operation and all later ones. */
   readonly kind: "error" | "kill";
   readonly afterOperations: number;
+  /** Whether the fault waits for the next sync, where the order of writes matters most. */
+  readonly waitsForSync: boolean;
   readonly thenLosesPower: boolean;
 }
 
@@ -98,6 +100,7 @@ export class EncryptionRun {
       number,
       kind: pick(this.#random, ["error", "kill", "kill"]),
       afterOperations: integerBetween(this.#random, 0, pick(this.#random, [12, 40])),
+      waitsForSync: this.#random.next() < 0.5,
       thenLosesPower: this.#random.next() < 0.6,
     };
   }
@@ -125,7 +128,8 @@ export class EncryptionRun {
     let remaining = fault?.afterOperations ?? Infinity;
     this.#disk.onOperation = ({ operation, path }) => {
       this.#trace.push(`  ${operation} ${path}`);
-      if (fault && remaining-- === 0) {
+      if (fault && remaining-- <= 0 && (operation === "sync" || !fault.waitsForSync)) {
+        remaining = Infinity;
         this.#record(fault.kind);
         this.#isDead = fault.kind === "kill";
       } else if (!this.#isDead) {
@@ -140,7 +144,7 @@ export class EncryptionRun {
     for (let left = integerBetween(this.#random, 1, 12); left > 0 && !this.#isDead; left--) {
       const roll = this.#random.next();
       if (roll < 0.15) await this.#rotate(files);
-      else if (roll < 0.3) await this.#sync(file);
+      else if (roll < 0.35) await this.#sync(file);
       else if (roll < 0.9) await this.#change(file, roll < 0.5);
       else if (roll < 0.93)
         for (let count = 0; count < 70; count++) await this.#change(file, false);

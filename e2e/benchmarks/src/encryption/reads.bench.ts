@@ -16,6 +16,7 @@ import { createMemoryNetwork } from "@quorate/transport";
 
 const MESSAGE_BYTES = 10_000;
 const PUBLISH_CONCURRENCY = 100;
+const WARM_UP_BYTES = 20e6;
 const KEYS = secretKey("bench", randomBytes(32));
 
 /** The environment of one run. */
@@ -141,6 +142,8 @@ async function compare(
   const encrypted: Cost[] = [];
   const plain: Cost[] = [];
   const runInto = (costs: Cost[]) => async (): Promise<Cost> => {
+    // The first run would otherwise pay for compiling the code that both sides share.
+    if (encrypted.length === 0 && !options.quick) await costOf(workload, WARM_UP_BYTES, true);
     const cost = await costOf(workload, megabytes * 1e6, costs === encrypted);
     costs.push(cost);
     return cost;
@@ -170,6 +173,6 @@ async function compare(
 }
 
 export default defineBench(async (options) => [
-  ...(await compare(options, "a queue backlog", readBacklog, options.quick ? 1 : 100)),
+  ...(await compare(options, "a queue backlog", readBacklog, options.quick ? 1 : 40)),
   ...(await compare(options, "a file", readBlocks, options.quick ? 1 : 200)),
 ]);

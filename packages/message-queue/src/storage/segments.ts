@@ -38,6 +38,7 @@ const BLOCK_BYTES = 256 * 1_024;
 const SCAN_BYTES = 16 * 1_024;
 /** Segments whose blocks are known. */
 const MAX_INDEXES = 10_000;
+const MAX_RECENT_BLOCKS = 4;
 
 export function batchAt(offset: number, bytes: Buffer, storedAtMs: number): Batch {
   const { span, maxTimestampMs } = headerOf(bytes);
@@ -83,6 +84,8 @@ export class SegmentFiles {
   readonly #directory: string;
   /** The blocks of files, as far as they were looked for; the one that was used longest ago first. */
   readonly #indexes = new Map<number, Block[]>();
+  /** Recently read blocks. A fetch usually starts in the block where the last one ended. */
+  readonly #recentBlocks = new Map<Block, Buffer>();
   #lastFile = 0;
 
   constructor(fileSystem: FileSystem, directory: string) {
@@ -154,12 +157,23 @@ export class SegmentFiles {
   }
 
   /** @throws {QueueError} `damaged`. */
-  async read({ file }: Segment, { position, length, storedAtMs }: Block): Promise<Batch[]> {
+  async read({ file }: Segment, block: Block): Promise<Batch[]> {
+    const { position, length, storedAtMs } = block;
+    const body = this.#recentBlocks.get(block) ?? (await this.#readBody(file, position, length));
+    this.#recentBlocks.set(block, body);
+    for (const oldest of this.#recentBlocks.keys()) {
+      if (this.#recentBlocks.size <= MAX_RECENT_BLOCKS) break;
+      this.#recentBlocks.delete(oldest);
+    }
+    return [...batchesIn(body)].map((batch) => batchAt(headerOf(batch).offset, batch, storedAtMs));
+  }
+
+  async #readBody(file: number, position: number, length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length);
     const found = await this.#with(file, "existing", (open) => open.read(bytes, position));
     const body = bytes.subarray(HEADER_BYTES);
     if (found < length || bytes.readUInt32BE(4) !== crc32(body)) throw this.#damage(file, position);
-    return [...batchesIn(body)].map((batch) => batchAt(headerOf(batch).offset, batch, storedAtMs));
+    return body;
   }
 
   #blockAt(file: number, position: number, bytes: Buffer): Block {
