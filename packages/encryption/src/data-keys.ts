@@ -122,7 +122,7 @@ export function dataKey({ byNumber }: DataKeys, number: number): Uint8Array {
 }
 
 export function wrappedKeyTooLong(path: string, { keyId, wrapped }: WrappedKey): FileSystemError {
-  const sizes = `${wrapped.length} bytes, with an ID of ${Buffer.byteLength(String(keyId))} bytes`;
+  const sizes = `${wrapped.length} bytes, with an ID of ${keyId.length} characters`;
   const message = `${path} cannot be encrypted: the wrapped key (${sizes}) does not fit in a key slot`;
   return new FileSystemError("io-error", path, message);
 }

@@ -4,7 +4,7 @@ export class PathLocks {
 
   /** Locks all `names` in one step, so two calls cannot deadlock. Not reentrant. */
   async run<T>(names: readonly string[], operation: () => Promise<T>): Promise<T> {
-    const result = Promise.all(names.map((name) => this.#last.get(name))).then(operation);
+    const result = Promise.all(names.flatMap((name) => this.#last.get(name) ?? [])).then(operation);
     const finished = result.catch(() => {});
     for (const name of names) this.#last.set(name, finished);
     try {

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { expect, it, vi } from "vitest";
 import { contentOf, flipped, PATH, readAll, storedBytes } from "../sim/stored-files.ts";
-import { EncryptedFileSystem, secretKey } from "../src/index.ts";
+import { EncryptedFileSystem, type KeyService, secretKey } from "../src/index.ts";
 
 const MIB = 1_048_576;
 const KEYS = secretKey("test", Buffer.alloc(32, 1));
@@ -21,7 +21,7 @@ it("opening reads under 1% of a file, and reopening reads only its header", asyn
   const disk = await diskWithFile(content);
   const read = vi.spyOn(disk.file(PATH), "read");
   const bytesRead = () => read.mock.results.reduce((sum, { value }) => sum + value, 0);
-  const keys = { ...KEYS, unwrap: vi.fn((wrapped) => KEYS.unwrap(wrapped)) };
+  const keys = { ...KEYS, unwrap: vi.fn<KeyService["unwrap"]>((wrapped) => KEYS.unwrap(wrapped)) };
   const files = new EncryptedFileSystem({ keys, fileSystem: disk });
   await (await files.open(PATH)).close();
   expect(bytesRead()).toBeLessThan(content.length / 100);

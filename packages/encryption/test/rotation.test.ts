@@ -82,7 +82,7 @@ it("a write fails rather than use a data key that another instance has pruned", 
   keys.current++;
   await files.rotate(PATH);
   const other = new EncryptedFileSystem({ keys, fileSystem: disk });
-  while (keys.current++ < 20) await other.rotate(PATH);
+  for (keys.current = 2; keys.current <= 20; keys.current++) await other.rotate(PATH);
   await expect(file.write(Buffer.from("two"), 4)).rejects.toThrow("reopen the file");
   expect(String(await contentOf(file))).toBe("one,");
 });
