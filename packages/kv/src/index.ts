@@ -127,3 +127,4 @@ export {
   MAX_REQUEST_BYTES,
   MAX_RESULT_BYTES,
 } from "./limits.ts";
+export { QUOTA_EXEMPT } from "./store/quota.ts";
