@@ -74,7 +74,7 @@ export class Merchants {
 
   /** At the first call of all, in folders of earlier versions, too: the first shard then has all merchants. */
   async #found(): Promise<void> {
-    this.#founded ??= this.ranges.found(this.#first);
+    this.#founded ??= this.ranges.initialize(this.#first);
     try {
       await this.#founded;
     } catch (error) {

@@ -1,251 +1,273 @@
 import {
   ALL_KEYS,
-  type Compare,
   type Delete,
+  type KeyValue,
   type KvWatch,
   type Put,
   put,
   remove,
-  type RangeResult,
-  KvError,
 } from "@quorate/kv";
 import { type Clock, pause } from "@quorate/runtime";
-import { discard } from "./discard.ts";
+import type { CopyResult } from "./core/effects.ts";
+import { contains, type Extent, type Key, type Ownership, successor } from "./core/ownership.ts";
 import {
-  create,
+  commitMetadata,
   type GroupKv,
+  groupOf,
+  type Groups,
   LAST_KEY,
   MAX_OPERATIONS,
-  type Place,
-  saidBy,
-  swap,
-  written,
+  readFitting,
+  STEP_TIMEOUT_MS,
+  writeFailed,
 } from "./groups.ts";
-import {
-  after,
-  areApart,
-  encodeOwnership,
-  type Extent,
-  FIRST,
-  isWithin,
-  type Key,
-  keyOf,
-  keysBetween,
-  type Ownership,
-} from "./ownership.ts";
+import { FIRST_USER_KEY, keyOf, userKeys } from "./keys.ts";
+import { ADMISSION_KEY, recordExists } from "./records.ts";
 import { ShardingError } from "./sharding-error.ts";
 
-/** Somebody else has done something to the range. */
-export class GivenUp extends Error {}
+interface CopyOptions {
+  readonly groups: Groups;
+  readonly clock: Clock;
+  readonly source: string;
+  /** The source's revision at which the move claimed the range. */
+  readonly claimRevision: number;
+  readonly importing: Ownership;
+}
 
 type Change = Put | Delete;
 
-const MAX_BYTES = 1_000_000;
-/** Writes that are under way at once. */
-const WINDOW = 4;
-/** Pages are small, since the stores answer nobody else meanwhile, and grow where these are too far away for the pace. */
+/** Maximum size of the keys and values in one transaction, unless it has only one key. */
+const MAX_BATCH_BYTES = 1_000_000;
+const MAX_WRITES_IN_FLIGHT = 4;
+/** Pages are small because they block the store. They grow if the copy falls behind its rate. */
 const MIN_PAGE_KEYS = MAX_OPERATIONS;
 const MAX_PAGE_KEYS = 1_000;
-/** Changes that go with each key of a page at most, so that the pages get on however much is written. */
-const CHANGES_A_KEY = WINDOW - 1;
+/** Maximum changes written per key of a page, so that the pages advance under any write load. */
+const MAX_CHANGES_PER_KEY = MAX_WRITES_IN_FLIGHT - 1;
+/** The range is frozen once the copy lags by at most this much, or after `MAX_CATCH_UPS` rounds. */
+const MAX_LAG_MS = 20;
+const MAX_CATCH_UPS = 10;
 
-/** What a move writes into the other group, as long as that says that it imports the range for this move. */
-export class Copy {
-  readonly #target: GroupKv;
-  readonly #start: Key;
-  readonly #importing: Ownership;
-  readonly #clock: Clock;
-  #source: GroupKv | undefined;
-  #changes: KvWatch | undefined;
-  /** What they have told since the last look. */
-  #news = new Map<Key, Change>();
-  /** What is to be written of that. */
-  readonly #due = new Map<Key, Change>();
-  /** The revision up to which they have told all. */
-  #told = 0;
-  /** Fewer where values are large. */
-  #fittingKeys = MAX_PAGE_KEYS;
-  #failure: Error | undefined;
-  #listening: Promise<void> | undefined;
-  #heard: () => void = () => {};
+/** Ends a phase of the copy early, with a result for the core. */
+class Interruption extends Error {
+  readonly result: CopyResult;
 
-  constructor(target: GroupKv, start: Key, importing: Ownership, clock: Clock) {
-    this.#target = target;
-    this.#start = start;
-    this.#importing = importing;
-    this.#clock = clock;
-  }
-
-  /**
-   * Makes room: what the target has of the range is left from moves that are over.
-   *
-   * @param claim holds as long as the range is this move's
-   * @param revision from which on it is
-   * @throws {GivenUp}.
-   */
-  async begin(source: GroupKv, claim: Compare, revision: number): Promise<void> {
-    this.#source = source;
-    // All keys: what the move itself writes is among them, and shows how far the changes have been told.
-    this.#changes = source.watch(ALL_KEYS, { startRevision: revision + 1 });
-    const target = { group: this.#target, clock: this.#clock };
-    await create(target, this.#start, this.#importing, () => this.#makeRoom(target, claim));
-    const { count } = await this.#target.range(this.#keys, { countOnly: true });
-    if (count === 0) return;
-    await swap(target, this.#start, [this.#importing, undefined]);
-    const message = `the group it is to move to has ${count} keys of others in the range`;
-    throw new ShardingError("invalid-option", message);
-  }
-
-  /** False when somebody else has been at what is in the way: it may still be there. */
-  async #makeRoom(target: Place, claim: Compare): Promise<boolean> {
-    const own = { start: this.#start, end: this.#importing.end };
-    const said = await saidBy(target.group);
-    // If the range is still its own now, what was found is of moves that can no longer decide. Otherwise it may be a newer
-    // one's, with all keys in it.
-    const asked = { compares: [claim], success: [], failure: [] };
-    if (!(await this.#source!.read(asked)).succeeded) throw new GivenUp();
-    for (const { start, end, state, record } of said) {
-      if (areApart({ start, end }, own) || record === encodeOwnership(this.#importing)) continue;
-      if (state === "serving" || state === "frozen") throw new GivenUp();
-      if (!(await discard(target, start, record))) return false;
-    }
-    return true;
-  }
-
-  /**
-   * Copies the range page by page, each with changes to the pages before it: so few are left for the end. Resolves with
-   * how many keys it read.
-   */
-  async all(keysPerSecond: number): Promise<number> {
-    this.#listening = this.#listen();
-    const beganMs = this.#clock.now();
-    // Keys behind the last one come as changes. Pages would never reach the end of keys that rise faster than they go.
-    const [last] = (await this.#source!.range(this.#keys, { ...LAST_KEY, keysOnly: true })).kvs;
-    if (!last) return 0;
-    const end = after(last.key);
-    let [keys, writing] = [0, Promise.resolve()];
-    for (let start = this.#start; start !== end;) {
-      const lateMs = this.#clock.now() - beganMs - (1_000 * keys) / keysPerSecond;
-      if (lateMs < 0) await pause(this.#clock, -lateMs, []);
-      const owed = lateMs > 0 ? Math.floor((lateMs * keysPerSecond) / 1_000) : 0;
-      const limit = Math.min(Math.max(owed, MIN_PAGE_KEYS), MAX_PAGE_KEYS);
-      const { kvs, more } = await this.#page({ start, end }, limit);
-      start = more ? after(kvs.at(-1)!.key) : end;
-      await writing;
-      this.#takeNews({ start, end });
-      const unchanged = kvs.filter(({ key }) => !this.#due.has(keyOf(key)));
-      const page = unchanged.map(({ key, value }) => put(key, value));
-      writing = this.#write([...page, ...this.#takeDue(CHANGES_A_KEY * limit)]);
-      writing.catch(() => {}); // it is awaited when the next page is there
-      keys += kvs.length;
-    }
-    await writing;
-    return keys;
-  }
-
-  /** Writes what has changed since, up to this revision at least: of each key what it was last. */
-  async follow(revision: number): Promise<void> {
-    // Not until nothing is left: while others go on writing, there is always something.
-    for (let isThrough = false; !isThrough;) {
-      isThrough = this.#told >= revision;
-      this.#takeNews();
-      await this.#write(this.#takeDue(Infinity));
-      if (this.#news.size === 0 && this.#told < revision && !this.#failure) await this.#more();
-    }
-  }
-
-  /** Leaves nothing of it in the target. */
-  async drop(): Promise<void> {
-    const target = { group: this.#target, clock: this.#clock };
-    await discard(target, this.#start, encodeOwnership(this.#importing));
-  }
-
-  async end(): Promise<void> {
-    await this.#changes?.return?.();
-    await this.#listening;
-  }
-
-  async #listen(): Promise<void> {
-    const { end } = this.#importing;
-    try {
-      for await (const { revision, events, isFragment } of this.#changes!) {
-        for (const { kind, kv } of events) {
-          const key = keyOf(kv.key);
-          if (!isWithin(key, this.#start || FIRST, end)) continue;
-          this.#news.set(key, kind === "put" ? put(kv.key, kv.value) : remove(kv.key));
-        }
-        if (!isFragment) this.#told = revision;
-        this.#heard();
-      }
-    } catch (error) {
-      this.#failure = error as Error;
-      this.#heard();
-    }
-  }
-
-  async #page({ start, end }: Extent, most: number): Promise<RangeResult> {
-    for (;;) {
-      const limit = Math.min(most, this.#fittingKeys);
-      try {
-        return await this.#source!.range(keysBetween(start, end), { limit });
-      } catch (error) {
-        const isTooLarge = error instanceof KvError && error.code === "result-too-large";
-        if (!isTooLarge || limit === 1) throw error;
-        this.#fittingKeys = Math.ceil(limit / 4);
-      }
-    }
-  }
-
-  /** @param unread keys of pages that are not asked for yet, which will have what was told of them so far */
-  #takeNews(unread?: Extent): void {
-    if (this.#failure) throw this.#failure;
-    for (const [key, change] of this.#news) {
-      if (!unread || !isWithin(key, unread.start, unread.end)) this.#due.set(key, change);
-    }
-    this.#news = new Map();
-  }
-
-  #takeDue(most: number): Change[] {
-    const taken: Change[] = [];
-    for (const [key, change] of this.#due) {
-      if (taken.length === most) break;
-      taken.push(change);
-      this.#due.delete(key);
-    }
-    return taken;
-  }
-
-  #more(): Promise<void> {
-    return new Promise((resolve) => (this.#heard = resolve));
-  }
-
-  get #keys() {
-    return keysBetween(this.#start, this.#importing.end);
-  }
-
-  /** In any order: no two are of one key, and the call before is over. @throws {GivenUp}. */
-  async #write(changes: readonly Change[]): Promise<void> {
-    const record = encodeOwnership(this.#importing);
-    const left = parts(changes);
-    const writer = async (): Promise<void> => {
-      for (const part of left) {
-        if (!(await written(this.#target, this.#start, record, part))) throw new GivenUp();
-      }
-    };
-    await Promise.all(Array.from({ length: WINDOW }, writer));
+  constructor(result: CopyResult) {
+    super(result.kind);
+    this.result = result;
   }
 }
 
-function* parts(changes: readonly Change[]): Generator<readonly Change[]> {
-  let [part, bytes] = [[] as Change[], 0];
+/**
+ * Copies a range and its concurrent changes to the target of a move. Every write requires the
+ * target's `importing` record. At most one change per key is buffered.
+ */
+export class Copy {
+  readonly #options: CopyOptions;
+  readonly #source: GroupKv;
+  readonly #watch: KvWatch;
+  readonly #watching: Promise<void>;
+  /** The changes that the watch has reported since the last call of `#queueChanges`. */
+  #received = new Map<Key, Change>();
+  /** The changes that must still be written. */
+  readonly #queued = new Map<Key, Change>();
+  /** The watch has reported every change up to this revision. */
+  #watchedRevision = 0;
+  #watchFailure: { readonly error: unknown } | undefined;
+  #onWatchProgress: () => void = () => {};
+  /** Lowered if a page was too large for the store. */
+  #maxPageKeys = MAX_PAGE_KEYS;
+  #copiedKeys = 0;
+
+  constructor(options: CopyOptions) {
+    this.#options = options;
+    this.#source = groupOf(options.groups, options.source);
+    // The watch covers all keys, because the move's own metadata writes mark its progress.
+    this.#watch = this.#source.watch(ALL_KEYS, { startRevision: options.claimRevision + 1 });
+    this.#watching = this.#receiveChanges();
+  }
+
+  /** Copies all keys, then follows the changes until the target is nearly current. */
+  start(keysPerSecond: number): Promise<CopyResult> {
+    const { clock } = this.#options;
+    return this.#resultOf(async () => {
+      await this.#copyPages(keysPerSecond);
+      for (let round = 0; round < MAX_CATCH_UPS; round++) {
+        const startMs = clock.now();
+        await this.#catchUp(await this.#writeMarker());
+        if (clock.now() - startMs <= MAX_LAG_MS) break;
+      }
+    });
+  }
+
+  /** Copies the remaining changes of a frozen range. */
+  finish(frozenRevision: number): Promise<CopyResult> {
+    return this.#resultOf(() => this.#catchUp(frozenRevision));
+  }
+
+  async stop(): Promise<void> {
+    await this.#watch.return?.();
+    await this.#watching;
+  }
+
+  async #resultOf(phase: () => Promise<void>): Promise<CopyResult> {
+    try {
+      await phase();
+      return { kind: "copied", keys: this.#copiedKeys };
+    } catch (error) {
+      if (error instanceof Interruption) return error.result;
+      throw error;
+    }
+  }
+
+  /** Copies the range in pages. Changes to earlier pages go with each, so few remain at the end. */
+  async #copyPages(keysPerSecond: number): Promise<void> {
+    const { clock, importing } = this.#options;
+    const startMs = clock.now();
+    // The pages stop at the current last key, or they might never catch up with ascending inserts.
+    // Later keys arrive as changes.
+    const lastKeyOnly = { ...LAST_KEY, keysOnly: true };
+    const [last] = (await this.#source.range(userKeys(importing), lastKeyOnly)).kvs;
+    if (!last) return;
+    const end = successor(keyOf(last.key));
+    let writing = Promise.resolve();
+    for (let { start } = importing; start !== end;) {
+      const lateMs = clock.now() - startMs - (1_000 * this.#copiedKeys) / keysPerSecond;
+      if (lateMs < 0) await pause(clock, -lateMs);
+      const overdueKeys = lateMs > 0 ? Math.floor((lateMs * keysPerSecond) / 1_000) : 0;
+      const limit = Math.min(Math.max(overdueKeys, MIN_PAGE_KEYS), MAX_PAGE_KEYS);
+      const { kvs, more } = await this.#readPage({ start, end }, limit);
+      start = more ? successor(keyOf(kvs.at(-1)!.key)) : end;
+      await writing;
+      this.#queueChanges({ start, end });
+      const page = kvs.filter(({ key }) => !this.#queued.has(keyOf(key))).map(copyOf);
+      writing = this.#write([...page, ...this.#dequeue(MAX_CHANGES_PER_KEY * limit)]);
+      writing.catch(() => {}); // It is awaited after the next page has been read.
+      this.#copiedKeys += kvs.length;
+    }
+    await writing;
+  }
+
+  #readPage(extent: Extent, maxKeys: number) {
+    const wanted = Math.min(maxKeys, this.#maxPageKeys);
+    return readFitting(wanted, (limit) => {
+      if (limit < wanted) this.#maxPageKeys = limit;
+      return this.#source.range(userKeys(extent), { limit });
+    });
+  }
+
+  /** Rewrites a metadata key of the source with its current value, and returns the revision. */
+  async #writeMarker(): Promise<number> {
+    const { groups, source, clock } = this.#options;
+    const success = [put(ADMISSION_KEY, "", { ignoreValue: true })];
+    const transaction = { compares: [], success, failure: [] };
+    return (await commitMetadata(groups, source, transaction, clock)).revision;
+  }
+
+  /** Writes the changes up to at least `revision`. Under load, the buffer may never be empty. */
+  async #catchUp(revision: number): Promise<void> {
+    for (;;) {
+      const isComplete = this.#watchedRevision >= revision;
+      this.#queueChanges();
+      await this.#write(this.#dequeue(Infinity));
+      if (isComplete) return;
+      const isIdle = this.#received.size === 0 && !this.#watchFailure;
+      if (isIdle && this.#watchedRevision < revision) await this.#waitForWatch();
+    }
+  }
+
+  async #waitForWatch(): Promise<void> {
+    const { clock, source } = this.#options;
+    const hasProgress = await new Promise<boolean>((resolve) => {
+      const timer = clock.setTimer(STEP_TIMEOUT_MS, () => resolve(false));
+      this.#onWatchProgress = () => {
+        timer.cancel();
+        resolve(true);
+      };
+    });
+    if (hasProgress) return;
+    const message = `the watch of ${source} reported nothing for ${STEP_TIMEOUT_MS} ms`;
+    throw new ShardingError("unavailable", message);
+  }
+
+  async #receiveChanges(): Promise<void> {
+    const { importing, source } = this.#options;
+    try {
+      for await (const { revision, events, isFragment } of this.#watch) {
+        for (const { kind, kv } of events) {
+          const key = keyOf(kv.key);
+          if (key < FIRST_USER_KEY || !contains(importing, key)) continue;
+          this.#received.set(key, kind === "put" ? copyOf(kv) : remove(kv.key));
+        }
+        if (!isFragment) this.#watchedRevision = revision;
+        this.#onWatchProgress();
+      }
+      throw new ShardingError("unavailable", `the watch of ${source} has ended`);
+    } catch (error) {
+      this.#watchFailure = { error };
+      this.#onWatchProgress();
+    }
+  }
+
+  /** @param unread The pages that have not been requested yet. They will include these changes. */
+  #queueChanges(unread?: Extent): void {
+    if (this.#watchFailure) throw this.#watchFailure.error;
+    for (const [key, change] of this.#received) {
+      if (!unread || !contains(unread, key)) this.#queued.set(key, change);
+    }
+    this.#received = new Map();
+  }
+
+  #dequeue(maxChanges: number): Change[] {
+    const changes: Change[] = [];
+    for (const [key, change] of this.#queued) {
+      if (changes.length === maxChanges) break;
+      changes.push(change);
+      this.#queued.delete(key);
+    }
+    return changes;
+  }
+
+  /**
+   * Writes changes to distinct keys, in any order. A write with an unknown outcome fails the copy,
+   * because it could still be applied after a newer change to the same key.
+   */
+  async #write(changes: readonly Change[]): Promise<void> {
+    const { groups, importing } = this.#options;
+    const target = groupOf(groups, importing.group);
+    const compares = [recordExists(importing)];
+    const batches = batchesOf(changes);
+    const writeBatches = async (): Promise<void> => {
+      for (const success of batches) {
+        const outcome = await target.transaction({ compares, success, failure: [] });
+        if (outcome.kind === "committed") {
+          if (!outcome.result.succeeded) throw new Interruption({ kind: "import-gone" });
+        } else if (outcome.reason === "no-space") throw new Interruption({ kind: "target-full" });
+        else throw writeFailed(importing.group, outcome);
+      }
+    };
+    await Promise.all(Array.from({ length: MAX_WRITES_IN_FLIGHT }, writeBatches));
+  }
+}
+
+/** A lease exists in one store only, so the copy of a leased key would never expire. */
+function copyOf({ key, value, lease }: KeyValue): Put {
+  if (lease !== 0) throw new Interruption({ kind: "leased", key: keyOf(key) });
+  return put(key, value);
+}
+
+function* batchesOf(changes: readonly Change[]): Generator<readonly Change[]> {
+  let batch: Change[] = [];
+  let bytes = 0;
   for (const change of changes) {
     const size = change.key.length + (change.kind === "put" ? change.value.length : 0);
-    if (part.length === MAX_OPERATIONS || bytes + size > MAX_BYTES) {
-      yield part;
-      [part, bytes] = [[], 0];
+    if (batch.length === MAX_OPERATIONS || (batch.length > 0 && bytes + size > MAX_BATCH_BYTES)) {
+      yield batch;
+      batch = [];
+      bytes = 0;
     }
-    part.push(change);
+    batch.push(change);
     bytes += size;
   }
-  if (part.length > 0) yield part;
+  if (batch.length > 0) yield batch;
 }

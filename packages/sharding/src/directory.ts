@@ -1,127 +1,158 @@
-import { modRevision } from "@quorate/kv";
-import { type Clock, pause, timeOrderedId } from "@quorate/runtime";
-import {
-  type Groups,
-  groupOf,
-  LAST_KEY,
-  type OwnedRange,
-  type Place,
-  type Said,
-  saidIn,
-  swap,
-} from "./groups.ts";
-import { areApart, isWithin, type Key, ownershipKey, ownershipsUpTo } from "./ownership.ts";
+import { type Compare, modRevision } from "@quorate/kv";
+import { type Clock, pause, type Timer } from "@quorate/runtime";
+import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import { contains, describeKey, type Key, overlaps, type Ownership } from "./core/ownership.ts";
+import { abortMove, activate } from "./core/recovery.ts";
+import { execute } from "./executor.ts";
+import { groupOf, type Groups, LAST_KEY } from "./groups.ts";
+import { decodeRecord, recordKey, recordsUpTo } from "./records.ts";
 import { ShardingError } from "./sharding-error.ts";
 
-/** What is said of a range, and by whom. */
-export type Answer = Said & Pick<OwnedRange, "group">;
+/** A range that a group was seen to serve. */
+export interface ServedRange extends Ownership {
+  /** True as long as the group's record is unchanged. */
+  readonly guard: Compare;
+}
 
-const RETRY_MS = 10;
-/** A move that has frozen a range for so long is taken for dead, and given up. */
-const FROZEN_MS = 1_000;
+/** One search for the owner of a key. */
+interface Search {
+  readonly key: Key;
+  isFinished: boolean;
+  /** The last error of each group that is currently failing. */
+  readonly failures: Map<string, unknown>;
+}
+
+const POLL_INTERVAL_MS = 10;
+/** A move that keeps a range frozen for this long is presumed dead, and is aborted. */
+const MAX_FROZEN_MS = 1_000;
+/** Maximum time that calls wait for a shared search before each searches for its own key. */
+const SHARED_SEARCH_MS = 100;
 
 /**
- * Who serves which keys, as this process knows it. It may be old: each call compares it with what the group says, and
- * `renew` has the groups asked again. What a move has left behind when it died is ended here, by whoever needs the keys.
+ * A cache of which group serves which range. An entry may be outdated, so every request includes
+ * the entry's guard. A search that finds an interrupted move completes or aborts it.
  */
 export class Directory {
-  readonly groups: Groups;
+  readonly #groups: Groups;
   readonly #clock: Clock;
-  /** Rising, and apart from each other. */
-  #ranges: OwnedRange[] = [];
-  readonly #renewed = new WeakMap<OwnedRange, Promise<unknown>>();
-  /** By the record of a frozen range: when it was first seen. */
-  readonly #frozen = new Map<string, number>();
+  /** Sorted and disjoint. */
+  #ranges: ServedRange[] = [];
+  readonly #refreshes = new WeakMap<ServedRange, Promise<unknown>>();
+  /** When a frozen range was first seen, by its first key. */
+  readonly #frozenSince = new Map<Key, { readonly id: string; readonly ms: number }>();
 
   constructor(groups: Groups, clock: Clock) {
-    this.groups = groups;
+    this.#groups = groups;
     this.#clock = clock;
   }
 
-  /** The range that has the key. @throws {ShardingError} `unavailable`: nobody serves it before `atMs`. */
-  async find(key: Key, atMs: number): Promise<OwnedRange> {
-    for (;;) {
-      const known = this.known(key);
-      if (known) return known;
-      const said = await this.#ask(key);
-      if (this.known(key)) continue;
-      await this.#end(said);
-      if (this.#clock.now() >= atMs) {
-        throw new ShardingError("unavailable", "no group serves the key now");
-      }
-      await pause(this.#clock, RETRY_MS, []);
+  /** Returns the cached range that contains `key`. */
+  cached(key: Key): ServedRange | undefined {
+    let low = 0;
+    let high = this.#ranges.length;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (this.#ranges[middle]!.start <= key) low = middle + 1;
+      else high = middle;
     }
+    const range = this.#ranges[low - 1];
+    return range && contains(range, key) ? range : undefined;
   }
 
-  /** Forgets a range that may be old, and asks whose it is: once for all who find that out together. */
-  async renew(old: OwnedRange): Promise<void> {
-    if (this.#ranges.includes(old)) {
-      this.#ranges = this.#ranges.filter((range) => range !== old);
-      this.#renewed.set(old, this.#ask(old.start));
+  /**
+   * Returns the range that contains `key`, from the cache or from the groups.
+   *
+   * @throws {ShardingError} `unavailable` if no group serves it by the deadline; `corrupt`.
+   */
+  async find(key: Key, deadlineMs: number): Promise<ServedRange> {
+    return this.cached(key) ?? this.#search(key, deadlineMs);
+  }
+
+  /** Evicts a range whose guard has failed. All calls that report it share one search. */
+  async refresh(stale: ServedRange, deadlineMs: number): Promise<void> {
+    if (this.#ranges.includes(stale)) {
+      this.#ranges = this.#ranges.filter((range) => range !== stale);
+      const sharedUntilMs = Math.min(deadlineMs, this.#clock.now() + SHARED_SEARCH_MS);
+      // If this search fails, each caller's own `find` reports the reason.
+      this.#refreshes.set(
+        stale,
+        this.#search(stale.start, sharedUntilMs).catch(() => {}),
+      );
     }
-    await this.#renewed.get(old);
+    await this.#refreshes.get(stale);
   }
 
-  /** The range that has the key, if it was found before. */
-  known(key: Key): OwnedRange | undefined {
-    let [from, to] = [0, this.#ranges.length];
-    while (from < to) {
-      const middle = (from + to) >> 1;
-      if (this.#ranges[middle]!.start <= key) from = middle + 1;
-      else to = middle;
-    }
-    const range = this.#ranges[from - 1];
-    return range && isWithin(key, range.start, range.end) ? range : undefined;
-  }
-
-  #learn({ group, start, end, record, revision }: Answer): void {
-    // Shorter than to compare what it says, and as good: it has said it since.
-    const guard = modRevision(ownershipKey(start), "=", revision);
-    const learned: OwnedRange = { group, start, end, record, guard };
-    const others = this.#ranges.filter((range) => areApart(range, learned));
-    const at = others.findIndex((range) => range.start > start);
-    others.splice(at < 0 ? others.length : at, 0, learned);
-    this.#ranges = others;
-  }
-
-  /** Learns who serves the key, and waits for no other group then. If none does: what those say that can be reached. */
-  #ask(key: Key): Promise<readonly Answer[]> {
-    return new Promise((resolve, reject) => {
-      const answers = Object.entries(this.groups).map(async ([group, kv]) => {
-        const found = await kv.range(ownershipsUpTo(key), LAST_KEY).catch(() => undefined);
-        const said = found?.kvs[0] && { ...saidIn(found.kvs[0]), group };
-        if (!said || !isWithin(key, said.start, said.end)) return [];
-        if (said.state === "serving") {
-          this.#learn(said);
-          resolve([said]);
+  /** Polls every group independently, so that an unresponsive one delays no other. */
+  async #search(key: Key, deadlineMs: number): Promise<ServedRange> {
+    const search: Search = { key, isFinished: false, failures: new Map() };
+    let timer: Timer | undefined;
+    try {
+      return await new Promise<ServedRange>((resolve, reject) => {
+        const timeoutMs = Math.max(0, deadlineMs - this.#clock.now());
+        timer = this.#clock.setTimer(timeoutMs, () => reject(notServed(search)));
+        for (const group of Object.keys(this.#groups)) {
+          this.#poll(group, search).then((range) => range && resolve(range), reject);
         }
-        return [said];
       });
-      Promise.all(answers).then((said) => resolve(said.flat()), reject);
-    });
+    } finally {
+      search.isFinished = true;
+      timer?.cancel();
+    }
   }
 
-  /** Goes on where a move has ended in the middle. */
-  async #end(said: readonly Answer[]): Promise<void> {
-    for (const { state, group, start, end, record, id, to } of said) {
-      const own = { group: groupOf(this.groups, group), clock: this.#clock };
-      if (state === "moved" && to !== undefined) {
-        await activate({ group: groupOf(this.groups, to), clock: this.#clock }, start, end, id);
-      } else if (state === "frozen") {
-        const sinceMs = this.#frozen.get(record) ?? this.#clock.now();
-        this.#frozen.set(record, sinceMs);
-        if (this.#clock.now() - sinceMs < FROZEN_MS) continue;
-        this.#frozen.delete(record);
-        await swap(own, start, [record, { state: "serving", end, id: timeOrderedId() }]);
+  async #poll(group: string, search: Search): Promise<ServedRange | undefined> {
+    const { key, failures } = search;
+    while (!search.isFinished) {
+      try {
+        const [stored] = (await groupOf(this.#groups, group).range(recordsUpTo(key), LAST_KEY)).kvs;
+        failures.delete(group);
+        const record = stored && decodeRecord(group, stored);
+        if (record && contains(record, key)) {
+          if (record.state === "serving") return this.#remember(record, stored.modRevision);
+          if (!search.isFinished) await this.#recover(record);
+        }
+      } catch (error) {
+        if (isProgrammingError(error)) throw error;
+        failures.set(group, error);
       }
+      if (!search.isFinished) await pause(this.#clock, POLL_INTERVAL_MS);
     }
+    return undefined;
+  }
+
+  #remember(record: Ownership, revision: number): ServedRange {
+    // Comparing the revision is equivalent to comparing the record, and makes requests smaller.
+    const range = { ...record, guard: modRevision(recordKey(record.start), "=", revision) };
+    const others = this.#ranges.filter((other) => !overlaps(other, range));
+    const at = others.findIndex(({ start }) => start > range.start);
+    others.splice(at < 0 ? others.length : at, 0, range);
+    this.#ranges = others;
+    this.#frozenSince.delete(range.start);
+    return range;
+  }
+
+  /** Completes a decided move, and aborts one that has kept its range frozen for too long. */
+  async #recover(record: Ownership): Promise<void> {
+    const options = { groups: this.#groups, clock: this.#clock };
+    if (record.state === "moved") await execute(activate(record), options);
+    if (record.state !== "frozen") return;
+    const nowMs = this.#clock.now();
+    const since = this.#frozenSince.get(record.start);
+    if (since?.id !== record.id) this.#frozenSince.set(record.start, { id: record.id, ms: nowMs });
+    else if (nowMs - since.ms >= MAX_FROZEN_MS) await execute(abortMove(record), options);
   }
 }
 
-/** Once the one group has said that the range moved: has the other serve it. */
-export async function activate(target: Place, start: Key, end: Key, move: string): Promise<void> {
-  await swap(target, start, [
-    { state: "importing", end, id: move },
-    { state: "serving", end, id: move },
-  ]);
+function notServed({ key, failures }: Search): ShardingError {
+  const errors = [...failures.values()];
+  const corrupt = errors.find(
+    (error) => error instanceof ShardingError && error.code === "corrupt",
+  );
+  if (corrupt) return corrupt as ShardingError;
+  const reasons = [...failures].map(([group, error]) => `${group}: ${messageOf(error)}`);
+  const hint = "check that initialize was called and that every group is configured and reachable";
+  return new ShardingError(
+    "unavailable",
+    `no group served the key ${describeKey(key)} in time (${reasons.join("; ") || hint})`,
+  );
 }

@@ -1,19 +1,25 @@
+import { is } from "@quorate/runtime/options";
+import { validate } from "./sharding-error.ts";
+
 const SLOTS = 16_384;
-/** So many bits, one after the other, of x^16 + x^12 + x^5 + 1. */
+/** The CRC-16 (XMODEM) polynomial, x^16 + x^12 + x^5 + 1. */
 const POLYNOMIAL = 0x1021;
 
 /**
- * The key with its slot in front, so that keys spread evenly over ranges, whatever they are. Keys that have the same part
- * in braces, as `order/{7}/soup` and `order/{7}/tea`, are beside each other: in one range, and so in one transaction.
- * Slots are those of Redis Cluster.
+ * Prefixes a key with its hash slot, so that any set of keys spreads evenly over the ranges. Keys
+ * with the same tag in braces, such as `order/{7}/soup` and `order/{7}/tea`, get the same slot. They
+ * stay in one range unless it is split inside that slot, so one transaction can write them all. The
+ * slots are those of Redis Cluster.
  */
 export function hashed(key: string): string {
-  return `${slot(slotOf(key))}/${key}`;
+  validate.argument("key", key, is.string);
+  return `${slotPrefix(slotOf(key))}/${key}`;
 }
 
-/** Where to split for so many ranges of hashed keys, of the same size. */
+/** Returns the split points that divide the hashed keys into this many ranges of equal size. */
 export function hashedSplits(ranges: number): string[] {
-  return Array.from({ length: ranges - 1 }, (_, at) => slot(((at + 1) * SLOTS) / ranges));
+  validate.argument("ranges", ranges, is.integer({ min: 1 }));
+  return Array.from({ length: ranges - 1 }, (_, at) => slotPrefix(((at + 1) * SLOTS) / ranges));
 }
 
 /** Source: Redis Cluster specification, "Key distribution model". */
@@ -31,6 +37,6 @@ export function slotOf(key: string): number {
   return crc % SLOTS;
 }
 
-function slot(number: number): string {
-  return Math.floor(number).toString(16).padStart(4, "0");
+function slotPrefix(slot: number): string {
+  return Math.floor(slot).toString(16).padStart(4, "0");
 }

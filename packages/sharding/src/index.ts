@@ -1,14 +1,20 @@
 /**
- * One ordered key space over many replicated stores of `@quorate/kv`: its ranges split, merge and move while they are
- * read and written.
+ * One ordered key space over many replicated stores of `@quorate/kv`. Its ranges split, merge and
+ * move while they are read and written.
  *
  * @packageDocumentation
  */
+export type { MoveOutcome } from "./core/move.ts";
 export type { GroupKv, Groups } from "./groups.ts";
 export { hashed, hashedSplits } from "./hashed.ts";
 export { inNamespace } from "./namespace.ts";
-export type { MoveOptions, MoveOutcome } from "./move.ts";
-export { createShardAdmin, type ShardAdmin, type ShardRange } from "./shard-admin.ts";
+export {
+  createShardAdmin,
+  type MoveOptions,
+  type ShardAdmin,
+  type ShardRange,
+  type TidyResult,
+} from "./shard-admin.ts";
 export {
   createShardedKv,
   type Entry,

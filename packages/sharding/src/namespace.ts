@@ -5,24 +5,31 @@ import {
   type KvWatch,
   type Operation,
   type OperationResult,
+  QUOTA_EXEMPT,
   type Transaction,
   type TransactionResult,
   withPrefix,
 } from "@quorate/kv";
-import type { GroupKv, Groups } from "./groups.ts";
+import { type GroupKv, type Groups, validateGroups } from "./groups.ts";
+import { BYTES_LIKE } from "./keys.ts";
+import { validate } from "./sharding-error.ts";
 
 type Keys = { readonly key: BytesLike; readonly rangeEnd?: BytesLike };
 
 /**
- * The same stores for a key space that is not alone in them: its keys begin with `prefix` there, and it reaches no others.
- * So what else is in a store stays where it is, whatever ranges move.
+ * Confines a key space to the keys that start with `prefix`, so that its stores can hold other data
+ * too. Moves never touch the keys outside the prefix.
  *
- * @param prefix of no other key in any of the stores; the same in all processes
+ * @param prefix No other key in any of the stores may start with it, and all processes must use the
+ *   same one.
+ * @throws {ShardingError} `invalid-option`.
  */
 export function inNamespace(groups: Groups, prefix: string): Groups {
+  validateGroups(groups);
+  validate.argument("prefix", prefix, BYTES_LIKE);
   const namespace = new Namespace(prefix);
   return Object.fromEntries(
-    Object.entries(groups).map(([name, group]) => [name, namespace.of(group)]),
+    Object.entries(groups).map(([name, group]) => [name, namespace.wrap(group)]),
   );
 }
 
@@ -35,87 +42,91 @@ class Namespace {
     this.#end = withPrefix(prefix).rangeEnd;
   }
 
-  of(group: GroupKv): GroupKv {
+  wrap(group: GroupKv): GroupKv {
     return {
+      ...(group.compact && { compact: group.compact.bind(group) }),
+      ...(group.disarm && { disarm: group.disarm.bind(group) }),
       transaction: async (transaction, options) => {
-        const outcome = await group.transaction(this.#stored(transaction), options);
+        const outcome = await group.transaction(this.#prefixedTransaction(transaction), options);
         if (outcome.kind !== "committed") return outcome;
-        return { ...outcome, result: this.#result(outcome.result) };
+        return { ...outcome, result: this.#unprefixedResult(outcome.result) };
       },
       read: async (transaction, options) =>
-        this.#result(await group.read(this.#stored(transaction), options)),
+        this.#unprefixedResult(await group.read(this.#prefixedTransaction(transaction), options)),
       range: async (keys, options) => {
-        const found = await group.range(this.#keys(keys), options);
-        return { ...found, kvs: found.kvs.map((kv) => this.#own(kv)) };
+        const found = await group.range(this.#prefixedRange(keys), options);
+        return { ...found, kvs: found.kvs.map((kv) => this.#unprefixed(kv)) };
       },
       watch: (keys, options) => {
         const range = typeof keys === "string" || keys instanceof Uint8Array ? { key: keys } : keys;
-        return this.#watch(group.watch({ rangeEnd: "", ...this.#keys(range) }, options));
+        return this.#unprefixedWatch(
+          group.watch({ rangeEnd: "", ...this.#prefixedRange(range) }, options),
+        );
       },
     };
   }
 
-  /** As the store has them. */
-  #keys<K extends Keys>(keys: K): K {
+  #prefixedRange<K extends Keys>(keys: K): K {
     const { key, rangeEnd = "" } = keys;
-    const stored = { ...keys, key: this.#key(key) };
+    const stored = { ...keys, key: this.#prefixedKey(key) };
     if (rangeEnd.length === 0) return stored;
     const isOpen = rangeEnd.length === 1 && Buffer.from(rangeEnd as string)[0] === 0;
-    return { ...stored, rangeEnd: isOpen ? this.#end : this.#key(rangeEnd) };
+    return { ...stored, rangeEnd: isOpen ? this.#end : this.#prefixedKey(rangeEnd) };
   }
 
-  #key(key: BytesLike): Uint8Array {
+  #prefixedKey(key: BytesLike): Uint8Array {
     return Buffer.concat([this.#prefix, Buffer.from(key as string)]);
   }
 
-  #stored<T extends Omit<Transaction, "kind">>(transaction: T): T {
+  #prefixedTransaction<T extends Omit<Transaction, "kind">>(transaction: T): T {
     const operation = (each: Operation): Operation =>
-      each.kind === "transaction" ? this.#stored(each) : this.#keys(each);
+      each.kind === "transaction" ? this.#prefixedTransaction(each) : this.#prefixedRange(each);
     return {
       ...transaction,
-      compares: transaction.compares.map((each): Compare => this.#keys(each)),
+      compares: transaction.compares.map((each): Compare =>
+        each === QUOTA_EXEMPT ? each : this.#prefixedRange(each),
+      ),
       success: transaction.success.map(operation),
       failure: transaction.failure.map(operation),
     };
   }
 
-  /** As the key space has it. */
-  #own(kv: KeyValue): KeyValue {
+  #unprefixed(kv: KeyValue): KeyValue {
     return { ...kv, key: kv.key.subarray(this.#prefix.length) };
   }
 
-  #result(transaction: TransactionResult): TransactionResult {
+  #unprefixedResult(transaction: TransactionResult): TransactionResult {
     const results = transaction.results.map((result): OperationResult => {
       switch (result.kind) {
         case "transaction":
-          return this.#result(result);
+          return this.#unprefixedResult(result);
         case "range":
-          return { ...result, kvs: result.kvs.map((kv) => this.#own(kv)) };
+          return { ...result, kvs: result.kvs.map((kv) => this.#unprefixed(kv)) };
         case "put":
-          return { ...result, prevKv: result.prevKv && this.#own(result.prevKv) };
+          return { ...result, prevKv: result.prevKv && this.#unprefixed(result.prevKv) };
         case "delete":
-          return { ...result, prevKvs: result.prevKvs.map((kv) => this.#own(kv)) };
+          return { ...result, prevKvs: result.prevKvs.map((kv) => this.#unprefixed(kv)) };
       }
     });
     return { ...transaction, results };
   }
 
-  #watch(watch: KvWatch): KvWatch {
-    const own: KvWatch = {
+  #unprefixedWatch(watch: KvWatch): KvWatch {
+    const wrapped: KvWatch = {
       started: watch.started,
       next: async () => {
-        const told = await watch.next();
-        if (told.done === true) return told;
-        const events = told.value.events.map((event) => {
+        const step = await watch.next();
+        if (step.done === true) return step;
+        const events = step.value.events.map((event) => {
           const { kv, prevKv } = event;
-          return { ...event, kv: this.#own(kv), prevKv: prevKv && this.#own(prevKv) };
+          return { ...event, kv: this.#unprefixed(kv), prevKv: prevKv && this.#unprefixed(prevKv) };
         });
-        return { ...told, value: { ...told.value, events } };
+        return { ...step, value: { ...step.value, events } };
       },
       return: async () => (await watch.return?.()) ?? { value: undefined, done: true },
-      [Symbol.asyncIterator]: () => own,
+      [Symbol.asyncIterator]: () => wrapped,
       [Symbol.asyncDispose]: () => watch[Symbol.asyncDispose](),
     };
-    return own;
+    return wrapped;
   }
 }

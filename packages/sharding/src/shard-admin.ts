@@ -1,47 +1,75 @@
-import { type BytesLike, put, remove } from "@quorate/kv";
-import { type Clock, systemClock, timeOrderedId } from "@quorate/runtime";
-import { adopt } from "./adopt.ts";
-import { nextStep } from "./balance.ts";
-import { GivenUp } from "./copy.ts";
-import { activate, type Answer, Directory } from "./directory.ts";
-import { discard } from "./discard.ts";
+import type { BytesLike } from "@quorate/kv";
+import { type Clock, systemClock } from "@quorate/runtime";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { adopt } from "./core/adopt.ts";
+import { nextStep } from "./core/balance.ts";
+import { drain } from "./core/drain.ts";
+import { MAX_CONFLICTS, type Procedure } from "./core/effects.ts";
+import { type MoveOutcome, moveRange } from "./core/move.ts";
+import type { Key, Ownership } from "./core/ownership.ts";
+import { initialize, listRanges, merge, split } from "./core/ranges.ts";
+import { tidy } from "./core/tidy.ts";
+import { Directory } from "./directory.ts";
+import { execute, type ExecutorOptions } from "./executor.ts";
 import {
-  create,
-  type Groups,
+  CLOCK,
   groupOf,
-  type OwnedRange,
-  type Place,
-  saidBy,
-  saying,
-  swap,
+  GROUPS,
+  type Groups,
+  readFitting,
+  STEP_TIMEOUT_MS,
+  validateGroups,
 } from "./groups.ts";
-import { type MoveOptions, type MoveOutcome, moveRange } from "./move.ts";
-import {
-  bytesOf,
-  CREATED,
-  encodeOwnership,
-  type Key,
-  keyOf,
-  keysBetween,
-  type Ownership,
-  ownershipKey,
-} from "./ownership.ts";
-import { ShardingError } from "./sharding-error.ts";
+import { bytesOf, keyArgument, keyOf, requireUserKey, userKeys } from "./keys.ts";
+import { ShardedKv } from "./sharded-kv.ts";
+import { ShardingError, validate } from "./sharding-error.ts";
 
-/** A range of keys that a group serves. */
+/** A range of keys, and the group that owns it. */
 export interface ShardRange {
-  /** Its first key; empty for the first range. */
+  /** The first key. Empty for the first range. */
   readonly start: Uint8Array;
-  /** The first key behind it; empty for the last range. */
+  /** The exclusive end. Empty for the last range. */
   readonly end: Uint8Array;
   readonly group: string;
+  /** The number of keys in the range. */
   readonly keys: number;
 }
 
-const TIMEOUT_MS = 10_000;
-/** Keys that are read at once to find the middle of a range. */
-const MAX_LISTED = 50_000;
+/** Options for `ShardAdmin.move`. */
+export interface MoveOptions {
+  /** The name of the target group. */
+  readonly to: string;
+  /**
+   * Maximum number of keys copied per second, which limits the load on both stores.
+   *
+   * @default 10_000
+   */
+  readonly keysPerSecond?: number;
+}
 
+/** The result of `ShardAdmin.tidy`. */
+export interface TidyResult {
+  /**
+   * The copies of ranges that were not deleted, because their move may still be running or because
+   * no configured group proves that they are obsolete.
+   */
+  readonly kept: readonly Omit<ShardRange, "keys">[];
+}
+
+/** Maximum number of keys that `balance` lists to find a split point. */
+const MAX_LISTED_KEYS = 50_000;
+
+const MOVE_RULES: OptionRules<MoveOptions> = {
+  to: required(is.string),
+  keysPerSecond: is.number({ min: Number.MIN_VALUE, max: Infinity }),
+};
+
+/**
+ * Creates an admin for a key space. It holds no resources and needs no `stop`.
+ *
+ * @param options.groups A client for each store, by group name.
+ * @throws {ShardingError} `invalid-option`.
+ */
 export function createShardAdmin(
   options: { readonly groups: Groups },
   dependencies: { readonly clock?: Clock } = {},
@@ -49,199 +77,193 @@ export function createShardAdmin(
   return new ShardAdmin(options, dependencies);
 }
 
-/** Says which group has which keys. Any number of these may work at once, and each may die at any time. */
+/**
+ * Assigns ranges of keys to groups. Any number of admins can run concurrently, and each can crash
+ * at any time without losing data.
+ *
+ * Every method can reject with `invalid-option`, with `unavailable`, or with the `KvError` of a
+ * store's client. It is safe to call the method again.
+ */
 export class ShardAdmin {
   readonly #groups: Groups;
   readonly #clock: Clock;
 
-  constructor(
-    { groups }: { readonly groups: Groups },
-    { clock = systemClock }: { readonly clock?: Clock },
-  ) {
+  constructor(options: { readonly groups: Groups }, dependencies: { readonly clock?: Clock }) {
+    // Programs share one options object between the admin and `createShardedKv`.
+    const rules = { groups: GROUPS, timeoutMs: is.anything };
+    const { groups } = validate.options("createShardAdmin", options, rules);
+    validateGroups(groups);
+    const { clock = systemClock } = dependencies ?? {};
+    validate.argument("clock", clock, CLOCK);
     this.#groups = groups;
     this.#clock = clock;
   }
 
   /**
-   * Gives all keys to one group, with those that its store has already. Once for each key space; again it does nothing,
-   * also when the keys have moved since.
+   * Creates the key space, and assigns all keys to one group. The keys that its store already has
+   * become part of the key space. The first call needs every group to be reachable. Later calls do
+   * nothing, even if the ranges have moved since.
    *
-   * @throws {ShardingError} `invalid-option`, when another group has keys.
+   * @throws {ShardingError} `invalid-option` if the key space was initialized with another group.
+   *   Of several concurrent calls with different groups, only one succeeds.
    */
-  async found(group: string): Promise<void> {
-    const place = this.#at(group);
-    const said = await this.#said();
-    if (said.some((each) => each.group !== group)) {
-      // What was its own may have moved there since.
-      const own = await place.group.range({ key: CREATED, rangeEnd: "" }, { countOnly: true });
-      if (own.count > 0) return;
-      throw new ShardingError("invalid-option", "another group has keys already");
-    }
-    if (said.length > 0) return;
-    const onlyFirst = async (isFirst: boolean): Promise<boolean> => {
-      if (!isFirst) throw new GivenUp();
-      return true;
-    };
-    await create(place, "", serving(""), onlyFirst).catch((error: unknown) => {
-      if (!(error instanceof GivenUp)) throw error; // somebody else has done it in this moment
-    });
+  async initialize(group: string): Promise<void> {
+    groupOf(this.#groups, group);
+    await this.#execute(initialize(this.#names, group));
+  }
+
+  /** @deprecated Use `initialize`. */
+  found(group: string): Promise<void> {
+    return this.initialize(group);
   }
 
   /**
-   * Takes over a store that was filled by itself: its keys move to the groups that serve them. Only this key space may
-   * write to it meanwhile. A call that was broken off is made again.
+   * Adds the keys of a store that was filled outside the key space: each is written to the group
+   * that serves it, and then deleted from the store. Do not write or delete these keys until a call
+   * has resolved. If a call is interrupted, call it again.
    *
-   * @returns how many keys moved
-   * @throws {ShardingError} `invalid-option` for a key that is there already with another value; `unavailable`.
+   * @returns The number of keys that this call transferred.
+   * @throws {ShardingError} `invalid-option` if a key has a lease or already exists with another
+   *   value. That key stays where it is.
    */
   async adopt(group: string): Promise<number> {
-    return adopt(this.#groups, group, this.#clock);
+    groupOf(this.#groups, group);
+    const db = new ShardedKv({ groups: this.#groups }, { clock: this.#clock });
+    return this.#execute(adopt(group), { route: (transaction) => db.transaction(transaction) });
   }
 
-  /** All ranges, in the order of their keys. @throws {KvError} `unavailable`. */
+  /** Returns all ranges in key order, including those that are being moved. */
   async ranges(): Promise<readonly ShardRange[]> {
-    const served = (await this.#said()).filter(({ state }) => state === "serving");
-    const sorted = served.toSorted((a, b) => (a.start < b.start ? -1 : 1));
+    const ranges = await this.#execute(listRanges(this.#names));
     return Promise.all(
-      sorted.map(async ({ start, end, group }) => {
-        const count = { countOnly: true };
-        const { count: keys } = await this.#groups[group]!.range(keysBetween(start, end), count);
-        return { start: bytesOf(start), end: bytesOf(end), group, keys };
+      ranges.map(async (range) => {
+        const kv = groupOf(this.#groups, range.group);
+        const { count } = await kv.range(userKeys(range), { countOnly: true });
+        return { ...publicRange(range), keys: count };
       }),
     );
   }
 
-  /** Has a range begin at the key; false when somebody else has changed the range meanwhile. */
+  /**
+   * Splits a range so that a new one starts at the key `at`.
+   *
+   * @returns False if another process changed the range concurrently.
+   */
   async split(at: BytesLike): Promise<boolean> {
-    const key = keyOf(at);
-    const { group, start, end, record } = await this.#find(key);
-    if (start === key) return true;
-    const second = put(ownershipKey(key), encodeOwnership(serving(end)));
-    return (await swap(this.#at(group), start, [record, serving(key)], [second])) !== undefined;
+    const key = keyArgument("at", at);
+    if (key !== "") requireUserKey(key);
+    return this.#execute(split(await this.#find(key), key));
   }
 
   /**
-   * Joins the range that begins at the key to the one before it; false as `split`.
+   * Joins the range that starts at the key `at` to the range before it. Does nothing if no range
+   * starts there.
    *
-   * @throws {ShardingError} `cross-shard` when these are of two groups: move one first.
+   * @returns False if another process changed one of the ranges concurrently.
+   * @throws {ShardingError} `cross-shard` if the two ranges are in different groups.
    */
   async merge(at: BytesLike): Promise<boolean> {
-    const key = keyOf(at);
-    const second = await this.#find(key);
-    if (second.start !== key || key === "") return true;
-    const said = await saidBy(groupOf(this.#groups, second.group));
-    const first = said.find(({ state, end }) => state === "serving" && end === key);
-    if (!first) {
-      throw new ShardingError("cross-shard", "the range before it is another group's: move one");
-    }
-    const joined = encodeOwnership(serving(second.end));
-    const outcome = await groupOf(this.#groups, second.group).transaction({
-      compares: [saying(first.start, first.record), second.guard],
-      success: [put(ownershipKey(first.start), joined), remove(ownershipKey(key))],
-      failure: [],
-    });
-    return outcome.kind === "committed" && outcome.result.succeeded;
+    const key = keyArgument("at", at);
+    const range = await this.#find(key);
+    return range.start !== key || key === "" || this.#execute(merge(range));
   }
 
   /**
-   * Moves the range that has the key to another group, while it is read and written.
+   * Moves the range that contains `key` to another group, while it is read and written.
    *
-   * @throws as `moveRange`.
+   * @throws {ShardingError} `invalid-option` if a key in the range has a lease, or if the target has
+   *   keys in the range that were not adopted. `no-space` if the range does not fit into the target;
+   *   if the copy filled the target, it is deleted, and the target is compacted and disarmed. After
+   *   `unavailable`, the range may be in either group.
    */
   async move(key: BytesLike, options: MoveOptions): Promise<MoveOutcome> {
-    const { to, keysPerSecond = 1 } = options;
-    if (!(keysPerSecond > 0)) {
-      throw new ShardingError("invalid-option", "keysPerSecond must be above 0");
-    }
-    const range = await this.#find(keyOf(key));
+    const { to, keysPerSecond } = validate.options("move", options, MOVE_RULES);
+    groupOf(this.#groups, to);
+    const range = await this.#find(keyArgument("key", key));
     if (range.group === to) return { kind: "moved", keys: 0, frozenMs: 0 };
-    return moveRange(this.#groups, range, options, this.#clock);
+    return this.#execute(moveRange(this.#names, range, to), { keysPerSecond });
   }
 
-  /** Moves all ranges of a group to the others, the largest first, each to whoever has the fewest keys. */
+  /**
+   * Moves all ranges of a group to the others: the largest first, each to the group with the fewest
+   * keys that has space. Interrupted moves from or to the group are completed or aborted. Once this
+   * resolves, the store can be shut down, provided that no other process moves ranges to it.
+   *
+   * @throws Same as `move`. The store must then keep running.
+   */
   async drain(group: string): Promise<void> {
-    const others = Object.keys(this.#groups).filter((name) => name !== group);
-    if (others.length === 0) throw new ShardingError("invalid-option", "there is no other group");
-    for (;;) {
-      const ranges = await this.ranges();
-      const keysOf = (name: string): number =>
-        ranges.filter((range) => range.group === name).reduce((sum, { keys }) => sum + keys, 0);
-      const [largest] = ranges
-        .filter((range) => range.group === group)
-        .toSorted((a, b) => b.keys - a.keys);
-      if (!largest) return;
-      const [to] = others.toSorted((a, b) => keysOf(a) - keysOf(b));
-      await this.move(largest.start, { to: to! });
+    groupOf(this.#groups, group);
+    if (this.#names.length === 1) {
+      throw new ShardingError("invalid-option", `cannot drain ${group}: it is the only group`);
     }
+    await this.#execute(drain(this.#names, group));
   }
 
   /**
-   * Makes the groups' shares more equal: splits ranges of more than `maxKeys`, and moves some, until nothing more is
-   * worth it. To be called now and then, by one process: two would undo each other's work.
+   * Splits large ranges and moves ranges until the groups have similar numbers of keys. Call it
+   * periodically from one process; concurrent calls undo each other's work.
    *
-   * @throws as `move`.
+   * @param options.maxKeys Ranges with more keys are split. At least 2; the default is 100,000.
+   * @throws Same as `move`.
    */
-  async balance({ maxKeys = 100_000 }: { readonly maxKeys?: number } = {}): Promise<void> {
-    if (!(maxKeys >= 2)) throw new ShardingError("invalid-option", "maxKeys must be 2 or more");
-    for (;;) {
-      const step = nextStep(await this.ranges(), Object.keys(this.#groups), maxKeys);
+  async balance(options: { readonly maxKeys?: number } = {}): Promise<void> {
+    const rules = { maxKeys: is.number({ min: 2, max: Infinity }) };
+    const { maxKeys = 100_000 } = validate.options("balance", options, rules);
+    for (let conflicts = 0; conflicts <= MAX_CONFLICTS;) {
+      const step = nextStep(await this.ranges(), this.#names, maxKeys);
       if (!step) return;
-      const { start, end, group, keys } = step.range;
-      if (step.kind === "move") {
-        await this.move(start, { to: step.to });
-        continue;
-      }
-      const half = { keysOnly: true, limit: Math.min(MAX_LISTED, Math.ceil(keys / 2)) + 1 };
-      const span = keysBetween(keyOf(start), keyOf(end));
-      const { kvs } = await groupOf(this.#groups, group).range(span, half);
-      const middle = kvs.at(-1);
-      if (middle) await this.split(middle.key);
+      const isDone =
+        step.kind === "move"
+          ? (await this.move(step.range.start, { to: step.to })).kind === "moved"
+          : await this.#splitInHalf(step.range);
+      conflicts = isDone ? 0 : conflicts + 1;
     }
+    throw new ShardingError(
+      "unavailable",
+      "cannot balance: other processes keep changing the ranges",
+    );
   }
 
   /**
-   * Removes what moves have left behind whose process has died.
+   * Completes decided moves, and deletes the copies that interrupted moves left behind. A copy is
+   * deleted only if another group proves that it is obsolete. If a store is unreachable, the others
+   * are tidied before the call rejects.
    *
-   * @param endsMoves whether moves that may still be under way are given up, since nobody can tell them from others
-   * @throws as `ranges`.
+   * @param options.endsMoves Also aborts undecided moves. A running move cannot be distinguished
+   *   from a crashed one, so it is aborted too. The default is false.
    */
-  async tidy({ endsMoves = false }: { readonly endsMoves?: boolean } = {}): Promise<void> {
-    const said = await this.#said();
-    // A move says so at its source before it does at its target: what was begun is in a second look.
-    const later = await this.#said();
-    for (const { state, group, start, end, id, to, record } of said) {
-      const own = this.#at(group);
-      if (state === "moved") await activate(this.#at(to!), start, end, id);
-      if (state === "serving" || state === "frozen") continue;
-      const source = later.find((each) => each.id === id && each.group !== group);
-      if (state === "importing" && source) {
-        if (!endsMoves || source.state === "moved") continue;
-        const at = this.#at(source.group);
-        if ((await swap(at, source.start, [source.record, serving(source.end)])) === undefined)
-          continue;
-      }
-      await discard(own, start, record);
-    }
+  async tidy(options: { readonly endsMoves?: boolean } = {}): Promise<TidyResult> {
+    const { endsMoves = false } = validate.options("tidy", options, { endsMoves: is.boolean });
+    const kept = await this.#execute(tidy(this.#names, endsMoves));
+    return { kept: kept.map(publicRange) };
   }
 
-  #at(group: string): Place {
-    return { group: groupOf(this.#groups, group), clock: this.#clock };
-  }
-
-  /** As it is now: nothing that was known before is gone by. */
-  #find(key: Key): Promise<OwnedRange> {
-    const directory = new Directory(this.#groups, this.#clock);
-    return directory.find(key, this.#clock.now() + TIMEOUT_MS);
-  }
-
-  async #said(): Promise<readonly Answer[]> {
-    const all = Object.entries(this.#groups).map(async ([group, kv]) =>
-      (await saidBy(kv)).map((said) => ({ ...said, group })),
+  async #splitInHalf({ start, end, group, keys }: ShardRange): Promise<boolean> {
+    const range = userKeys({ start: keyOf(start), end: keyOf(end) });
+    const { kvs } = await readFitting(Math.min(MAX_LISTED_KEYS, Math.ceil(keys / 2)) + 1, (limit) =>
+      groupOf(this.#groups, group).range(range, { keysOnly: true, limit }),
     );
-    return (await Promise.all(all)).flat();
+    const middle = kvs.slice(1).at(-1);
+    return middle !== undefined && this.split(middle.key);
+  }
+
+  get #names(): string[] {
+    return Object.keys(this.#groups);
+  }
+
+  #execute<Result>(
+    procedure: Procedure<Result>,
+    options?: Partial<ExecutorOptions>,
+  ): Promise<Result> {
+    return execute(procedure, { groups: this.#groups, clock: this.#clock, ...options });
+  }
+
+  /** Finds the range that contains `key`, without a cache. */
+  #find(key: Key): Promise<Ownership> {
+    return new Directory(this.#groups, this.#clock).find(key, this.#clock.now() + STEP_TIMEOUT_MS);
   }
 }
 
-function serving(end: Key): Ownership {
-  return { state: "serving", end, id: timeOrderedId() };
+function publicRange({ start, end, group }: Ownership): Omit<ShardRange, "keys"> {
+  return { start: bytesOf(start), end: bytesOf(end), group };
 }

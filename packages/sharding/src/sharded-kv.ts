@@ -13,47 +13,65 @@ import {
   type WriteOutcome,
 } from "@quorate/kv";
 import { type Clock, systemClock } from "@quorate/runtime";
-import { Directory } from "./directory.ts";
-import { type Groups, groupOf, type OwnedRange } from "./groups.ts";
-import { after, isWithin, type Key, keyOf, keysBetween } from "./ownership.ts";
-import { holdsForAll, type SentWrite, SharedWrites } from "./shared-writes.ts";
-import { ShardingError } from "./sharding-error.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { contains, describeKey, type Extent, type Key, successor } from "./core/ownership.ts";
+import { Directory, type ServedRange } from "./directory.ts";
+import {
+  CLOCK,
+  entriesOf,
+  groupOf,
+  GROUPS,
+  type Groups,
+  readFitting,
+  validateGroups,
+} from "./groups.ts";
+import { BYTES_LIKE, keyOf, userKeys } from "./keys.ts";
+import { ShardingError, validate } from "./sharding-error.ts";
+import { confine, extentOf } from "./user-operations.ts";
+import { appliesToWholeBatch, type SentWrite, WriteBatcher } from "./write-batcher.ts";
 
+/** Options for `createShardedKv`. */
 export interface ShardedKvOptions {
-  /** A client of each group's store, by the group's name; the same groups in all processes. */
+  /** A client for each store, by group name. All processes must use the same names. */
   readonly groups: Groups;
   /**
-   * Milliseconds that a call may take.
+   * Timeout for one call, or for one page of a scan, in ms.
    *
    * @default 10_000
    */
   readonly timeoutMs?: number;
 }
 
-/** A key and what it holds. */
+/** A key and its value. */
 export interface Entry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
 
-/** As of a store; its compares are of values, and of versions with 0: whether a key is there. */
+/**
+ * Same as a store's transaction, except that a compare can test only a value, or whether a key
+ * exists: `version(key, "=", 0)`.
+ */
 export interface ShardedTransaction {
   readonly compares: readonly Compare[];
   readonly success: readonly Operation[];
   readonly failure: readonly Operation[];
 }
 
-/** A first key and the one behind the last; empty: there is none. */
-interface Span {
-  readonly first: Key;
-  readonly end: Key;
-}
-
-type ResultOf<Done extends Operation> = Extract<OperationResult, Pick<Done, "kind">>;
+type ResultOf<Write extends Operation> = Extract<OperationResult, Pick<Write, "kind">>;
 
 const PAGE_KEYS = 1_000;
+const RULES: OptionRules<ShardedKvOptions> = { groups: GROUPS, timeoutMs: is.positiveNumber };
+const RANGE = is.object("a range such as withPrefix(prefix)");
+const KEY_OR_RANGE = is.either(BYTES_LIKE, RANGE);
+const TRANSACTION = is.object("an object with compares, success and failure");
+const UNAVAILABLE = { kind: "rejected", reason: "unavailable" } as const;
 
-/** @throws {ShardingError} `invalid-option`. */
+/**
+ * Creates a client for a key space. It holds no resources and needs no `stop`.
+ *
+ * @throws {ShardingError} `invalid-option`.
+ */
 export function createShardedKv(
   options: ShardedKvOptions,
   dependencies: { readonly clock?: Clock } = {},
@@ -61,217 +79,211 @@ export function createShardedKv(
   return new ShardedKv(options, dependencies);
 }
 
-/** One ordered key space over several groups. */
+/**
+ * Reads and writes one ordered key space that spans several groups. A key must not be empty or
+ * start with a zero byte; every method rejects such a key with `invalid-option`.
+ */
 export class ShardedKv {
+  readonly #groups: Groups;
   readonly #directory: Directory;
-  readonly #shared: SharedWrites;
+  readonly #batcher: WriteBatcher;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
 
-  constructor(
-    { groups, timeoutMs = 10_000 }: ShardedKvOptions,
-    { clock = systemClock }: { readonly clock?: Clock },
-  ) {
-    if (Object.keys(groups).length === 0) {
-      throw new ShardingError("invalid-option", "there must be a group");
-    }
+  constructor(options: ShardedKvOptions, dependencies: { readonly clock?: Clock }) {
+    const { groups, timeoutMs = 10_000 } = validate.options("createShardedKv", options, RULES);
+    validateGroups(groups);
+    const { clock = systemClock } = dependencies ?? {};
+    validate.argument("clock", clock, CLOCK);
+    this.#groups = groups;
     this.#directory = new Directory(groups, clock);
-    this.#shared = new SharedWrites(groups, timeoutMs);
+    this.#batcher = new WriteBatcher(groups, timeoutMs);
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
   }
 
   /**
-   * What a key holds; undefined when it is not there. Linearizable.
+   * Returns a key's value, or undefined if the key does not exist. The read is linearizable.
    *
-   * @throws {ShardingError} `unavailable`; {KvError} as its store.
+   * @throws {ShardingError} `unavailable`.
+   * @throws {KvError} Same as `KvClient.read`.
    */
   async get(key: BytesLike): Promise<Uint8Array | undefined> {
-    const { results } = await this.#read(spanOf(key), [range(key)]);
-    return results[0]?.kind === "range" ? results[0].kvs[0]?.value : undefined;
+    const { result } = await this.#read(extentOf({ key }).start, () => range(key));
+    return entriesOf(result)[0]?.value;
   }
 
+  /** Sets a key's value. A failure of the stores is reported in the outcome, as by `KvClient`. */
   put(key: BytesLike, value: BytesLike): Promise<WriteOutcome<PutResult>> {
     return this.#write(put(key, value));
   }
 
-  delete(key: BytesLike): Promise<WriteOutcome<DeleteResult>> {
+  /**
+   * Deletes a key, or a range of keys that are all in one group.
+   *
+   * @throws {ShardingError} `cross-shard`.
+   */
+  async delete(key: BytesLike | KeyRange): Promise<WriteOutcome<DeleteResult>> {
+    validate.argument("key", key, KEY_OR_RANGE);
     return this.#write(remove(key));
   }
 
   /**
-   * Does the operations of one branch at once, or none of them. All keys must be in one group.
+   * Atomically runs the operations of one branch. All keys must be in one group.
    *
-   * @throws {ShardingError} `cross-shard`; `invalid-option` for a compare of revisions, which a move changes.
+   * @throws {ShardingError} `cross-shard`; `invalid-option` for a compare of revisions or leases.
    */
-  transaction(transaction: ShardedTransaction): Promise<WriteOutcome<TransactionResult>> {
-    return this.#write({ kind: "transaction", ...transaction });
+  async transaction(transaction: ShardedTransaction): Promise<WriteOutcome<TransactionResult>> {
+    validate.argument("transaction", transaction, TRANSACTION);
+    return this.#write({ ...transaction, kind: "transaction" });
   }
 
   /**
-   * All keys of a range in their order, however many, whoever serves them: none is skipped or repeated while ranges
-   * split, merge and move. Each page is as it is when it is read.
+   * Iterates over a range of any size in key order, across all groups. No key is skipped or
+   * repeated while ranges split, merge or move. Each page is read at its own point in time.
    *
-   * @param options.limit the most keys
-   * @throws as `get`.
+   * @param options.limit Maximum number of keys.
+   * @throws Same as `get`.
    */
-  async *scan(
-    keys: KeyRange,
-    { limit = Infinity }: { readonly limit?: number } = {},
-  ): AsyncGenerator<Entry> {
-    let { first, end } = spanOf(keys.key, keys.rangeEnd);
-    for (let left = limit; left > 0;) {
-      const page = await this.#page(first, end, Math.min(left, PAGE_KEYS));
-      yield* page.kvs;
-      left -= page.kvs.length;
-      if (page.next === undefined || !isWithin(page.next, first, end)) return;
-      first = page.next;
+  async *scan(keys: KeyRange, options: { readonly limit?: number } = {}): AsyncGenerator<Entry> {
+    validate.argument("keys", keys, RANGE);
+    const rules = { limit: is.integer({ min: 0, max: Infinity }) };
+    const { limit = Infinity } = validate.options("scan", options, rules);
+    let rest = extentOf(keys);
+    for (let remaining = limit; remaining > 0;) {
+      const { kvs, next } = await this.#readPage(rest, Math.min(remaining, PAGE_KEYS));
+      yield* kvs;
+      remaining -= kvs.length;
+      if (next === "" || !contains(rest, next)) return;
+      rest = { start: next, end: rest.end };
     }
   }
 
-  async #page(
-    first: Key,
-    end: Key,
-    most: number,
-  ): Promise<{ kvs: readonly Entry[]; next: Key | undefined }> {
-    const atMs = this.#clock.now() + this.#timeoutMs;
-    for (let limit = most; ;) {
-      const owned = await this.#directory.find(first, atMs);
-      const upTo = owned.end === "" || (end !== "" && end < owned.end) ? end : owned.end;
-      const pages = [range(keysBetween(first, upTo), { limit })];
-      const read = await this.#readOf(owned, pages).catch((error: { readonly code?: string }) => {
-        if (error.code !== "result-too-large" || limit === 1) throw error;
-        limit = Math.ceil(limit / 4);
-      });
-      if (!read?.succeeded || read.results[0]?.kind !== "range") continue;
-      const { kvs, more } = read.results[0];
-      if (more) return { kvs, next: after(kvs.at(-1)!.key) };
-      return { kvs, next: upTo === end ? undefined : upTo };
+  /** Reads the first keys of an extent from one range. `next` is empty at the end of all keys. */
+  async #readPage(extent: Extent, maxKeys: number): Promise<{ kvs: readonly Entry[]; next: Key }> {
+    const endIn = (served: Extent): Key => (reachesEndOf(served, extent) ? extent.end : served.end);
+    const { result, served } = await readFitting(maxKeys, (limit) =>
+      this.#read(extent.start, (owner) =>
+        range(userKeys({ start: extent.start, end: endIn(owner) }), { limit }),
+      ),
+    );
+    const kvs = entriesOf(result);
+    const last = result?.kind === "range" && result.more ? kvs.at(-1) : undefined;
+    return { kvs, next: last ? successor(keyOf(last.key)) : endIn(served) };
+  }
+
+  /** Runs a read in the group that serves `key`, and follows the range if it has changed. */
+  async #read(
+    key: Key,
+    operationFor: (served: ServedRange) => Operation,
+  ): Promise<{ result: OperationResult | undefined; served: ServedRange }> {
+    const deadlineMs = this.#clock.now() + this.#timeoutMs;
+    do {
+      const served = await this.#directory.find(key, deadlineMs);
+      const read = { compares: [served.guard], success: [operationFor(served)], failure: [] };
+      const kv = groupOf(this.#groups, served.group);
+      const { succeeded, results } = await kv.read(read, this.#timeoutUntil(deadlineMs));
+      if (succeeded) return { result: results[0], served };
+      await this.#directory.refresh(served, deadlineMs);
+    } while (this.#clock.now() < deadlineMs);
+    const message = `no group served the key ${describeKey(key)} within ${this.#timeoutMs} ms`;
+    throw new ShardingError("unavailable", message);
+  }
+
+  async #write<Write extends Operation>(write: Write): Promise<WriteOutcome<ResultOf<Write>>> {
+    const extents: Extent[] = [];
+    const operation = confine(write, extents);
+    const [first] = extents;
+    if (!first)
+      throw new ShardingError("invalid-option", "a transaction must name at least one key");
+    const deadlineMs = this.#clock.now() + this.#timeoutMs;
+    const cached = extents.length === 1 ? this.#directory.cached(first.start) : undefined;
+    let ranges: readonly ServedRange[] | undefined;
+    let batched: SentWrite | undefined;
+    if (cached && reachesEndOf(cached, first)) {
+      ranges = [cached];
+      batched = this.#batcher.add(cached, first.start, operation);
     }
-  }
-
-  async #read({ first }: Span, success: readonly Operation[]): Promise<TransactionResult> {
-    const atMs = this.#clock.now() + this.#timeoutMs;
-    for (;;) {
-      const read = await this.#readOf(await this.#directory.find(first, atMs), success);
-      if (read.succeeded) return read;
-    }
-  }
-
-  /** Without success when the range is somebody else's by now. */
-  async #readOf(owned: OwnedRange, success: readonly Operation[]): Promise<TransactionResult> {
-    const compares = [owned.guard];
-    const group = groupOf(this.#directory.groups, owned.group);
-    const read = await group.read({ compares, success, failure: [] });
-    if (!read.succeeded) await this.#directory.renew(owned);
-    return read;
-  }
-
-  async #write<Done extends Operation>(operation: Done): Promise<WriteOutcome<ResultOf<Done>>> {
-    const spans = spansOf(operation);
-    if (spans.length === 0) throw new ShardingError("invalid-option", "it names no key");
-    const atMs = this.#clock.now() + this.#timeoutMs;
-    const { first } = spans[0]!;
-    const known = this.#directory.known(first);
-    let shared = known && this.#shared.join(known, first, operation);
-    for (; ; shared = undefined) {
-      const owned = shared
-        ? [known!]
-        : (this.#known(spans) ?? (await this.#inOneGroup(spans, atMs)));
-      if (!owned) return { kind: "rejected", reason: "unavailable" };
-      const sent = shared ?? this.#alone(owned, operation, atMs);
+    do {
+      ranges ??= await this.#rangesInOneGroup(extents, deadlineMs);
+      if (!ranges) break;
+      const sent = batched ?? this.#send(ranges, operation, deadlineMs);
       const outcome = await sent.outcome;
-      if (outcome.kind !== "committed") {
-        if (!shared || holdsForAll(outcome)) return outcome;
-        continue;
-      }
-      const { kind, index, result } = outcome;
-      const own = result.results[sent.at] as ResultOf<Done>;
-      if (result.succeeded) return { kind, index, result: own };
-      // It was surely not done, since a range is somebody else's by now.
-      await this.#renew(owned);
-    }
+      if (outcome.kind === "committed") {
+        const { kind, index, result } = outcome;
+        if (result.succeeded) {
+          return { kind, index, result: result.results[sent.position] as ResultOf<Write> };
+        }
+        // A guard failed, so nothing was written, and it is safe to retry.
+        await this.#refresh(ranges, deadlineMs);
+        ranges = undefined;
+      } else if (!batched || appliesToWholeBatch(outcome)) return outcome;
+      batched = undefined;
+    } while (this.#clock.now() < deadlineMs);
+    return UNAVAILABLE;
   }
 
-  #alone(owned: readonly OwnedRange[], operation: Operation, atMs: number): SentWrite {
-    const group = groupOf(this.#directory.groups, owned[0]!.group);
-    const timeoutMs = Math.max(1, atMs - this.#clock.now());
-    const compares = owned.map(({ guard }) => guard);
+  #send(ranges: readonly ServedRange[], operation: Operation, deadlineMs: number): SentWrite {
+    const kv = groupOf(this.#groups, ranges[0]!.group);
+    const compares = ranges.map(({ guard }) => guard);
     const transaction = { compares, success: [operation], failure: [] };
-    return { outcome: group.transaction(transaction, { timeoutMs }), at: 0 };
+    return { outcome: kv.transaction(transaction, this.#timeoutUntil(deadlineMs)), position: 0 };
   }
 
-  async #renew(owned: readonly OwnedRange[]): Promise<void> {
-    await Promise.all(owned.map((each) => this.#directory.renew(each)));
+  /** Rounded, because a store's client combines only calls with equal timeouts in one message. */
+  #timeoutUntil(deadlineMs: number): { timeoutMs: number } {
+    const remainingMs = Math.max(1, Math.ceil(deadlineMs - this.#clock.now()));
+    return { timeoutMs: Math.min(remainingMs, this.#timeoutMs) };
   }
 
-  /** The common case, at once: one key, whose range was found before. */
-  #known(spans: readonly Span[]): readonly OwnedRange[] | undefined {
-    const span = spans[0];
-    const known = spans.length === 1 ? this.#directory.known(span!.first) : undefined;
-    return known && (known.end === "" || (span!.end !== "" && span!.end <= known.end))
-      ? [known]
-      : undefined;
+  async #refresh(ranges: readonly ServedRange[], deadlineMs: number): Promise<void> {
+    await Promise.all(ranges.map((stale) => this.#directory.refresh(stale, deadlineMs)));
   }
 
-  /** As `#owners`. @throws {ShardingError} `cross-shard`. */
-  async #inOneGroup(
-    spans: readonly Span[],
-    atMs: number,
-  ): Promise<readonly OwnedRange[] | undefined> {
-    for (let isAskedAgain = false; ; isAskedAgain = true) {
-      const owned = await this.#owners(spans, atMs);
-      const names = [...new Set(owned?.map(({ group }) => group))];
-      if (!owned || names.length === 1) return owned;
-      const message = `its keys are in ${names.join(" and ")}: @quorate/transactions writes to several`;
-      if (isAskedAgain) throw new ShardingError("cross-shard", message);
-      // One may have moved to the other since.
-      await this.#renew(owned);
+  /** Same as `#rangesOf`. @throws {ShardingError} `cross-shard`. */
+  async #rangesInOneGroup(
+    extents: readonly Extent[],
+    deadlineMs: number,
+  ): Promise<readonly ServedRange[] | undefined> {
+    for (let isRefreshed = false; ; isRefreshed = true) {
+      const ranges = await this.#rangesOf(extents, deadlineMs);
+      const names = [...new Set(ranges?.map(({ group }) => group))];
+      if (!ranges || names.length === 1) return ranges;
+      if (isRefreshed) {
+        throw new ShardingError(
+          "cross-shard",
+          `the keys of one write are in ${names.join(" and ")}; use @quorate/transactions to write to several groups`,
+        );
+      }
+      // The ranges may have moved to one group since they were cached.
+      await this.#refresh(ranges, deadlineMs);
     }
   }
 
-  /** The ranges that have these keys; undefined when nobody serves one in time. */
-  async #owners(spans: readonly Span[], atMs: number): Promise<readonly OwnedRange[] | undefined> {
-    const owned = new Map<Key, OwnedRange>();
+  /** Returns the ranges that cover the extents, or undefined if one is not served in time. */
+  async #rangesOf(
+    extents: readonly Extent[],
+    deadlineMs: number,
+  ): Promise<readonly ServedRange[] | undefined> {
+    // A range found later may start at the same key. Both guards are needed, so both are kept.
+    const ranges = new Map<string, ServedRange>();
     try {
-      for (const { first, end } of spans) {
-        for (let next = first; ;) {
-          const found = await this.#directory.find(next, atMs);
-          owned.set(found.start, found);
-          if (found.end === "" || (end !== "" && end <= found.end)) break;
-          next = found.end;
+      for (const extent of extents) {
+        for (let key = extent.start; ;) {
+          const served = await this.#directory.find(key, deadlineMs);
+          ranges.set(`${served.group} ${served.id}`, served);
+          if (reachesEndOf(served, extent)) break;
+          key = served.end;
         }
       }
     } catch (error) {
       if (error instanceof ShardingError && error.code === "unavailable") return undefined;
       throw error;
     }
-    return [...owned.values()];
+    return [...ranges.values()];
   }
 }
 
-function spanOf(key: BytesLike, rangeEnd: BytesLike = ""): Span {
-  const first = keyOf(key);
-  const end = keyOf(rangeEnd);
-  if (first === "" || (first.startsWith("\0") && end === "")) {
-    throw new ShardingError("invalid-option", "a key has a first byte, and that is not zero");
-  }
-  // As stores have it: without an end it is one key, and with a zero byte all from the first on.
-  if (end === "") return { first, end: `${first}\0` };
-  return { first: first === "\0" ? "\u0001" : first, end: end === "\0" ? "" : end };
-}
-
-function spansOf(part: Compare | Operation): readonly Span[] {
-  if ("kind" in part && part.kind === "transaction") {
-    for (const compare of part.compares) requireStable(compare);
-    return [...part.compares, ...part.success, ...part.failure].flatMap(spansOf);
-  }
-  return [spanOf(part.key, "rangeEnd" in part ? part.rangeEnd : "")];
-}
-
-/** A move gives keys other revisions and versions, but that something is there stays so. */
-function requireStable({ target, operand }: Compare): void {
-  if (target === "value" || (target !== "lease" && operand === 0)) return;
-  const message = `compare values, or whether a key is there: a move changes each ${target}`;
-  throw new ShardingError("invalid-option", message);
+function reachesEndOf(served: Extent, extent: Extent): boolean {
+  return served.end === "" || (extent.end !== "" && extent.end <= served.end);
 }

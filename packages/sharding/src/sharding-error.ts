@@ -1,12 +1,22 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
- * - `invalid-option`: what was asked for can never be.
- * - `cross-shard`: the keys of a transaction are in several groups; `@quorate/transactions` does such ones.
- * - `unavailable`: in time, no group was found that serves a key.
+ * - `invalid-option`: an argument is invalid, or the stored keys do not allow the operation. The
+ *   message says what to change.
+ * - `cross-shard`: the keys of a transaction, or the two ranges of a merge, are in different groups.
+ * - `unavailable`: a store did not respond in time, or no store serves a key. Retry the call.
+ * - `no-space`: a store is over its quota.
+ * - `corrupt`: an ownership record is invalid, or contradicts another one.
  */
-export type ShardingErrorCode = "invalid-option" | "cross-shard" | "unavailable";
+export type ShardingErrorCode =
+  | "invalid-option"
+  | "cross-shard"
+  | "unavailable"
+  | "no-space"
+  | "corrupt";
 
+/** The error class of this package. Check `code` to tell the cases apart. */
 export class ShardingError extends QuorateError<ShardingErrorCode> {
   static {
     brandError(this, "ShardingError");
@@ -14,3 +24,7 @@ export class ShardingError extends QuorateError<ShardingErrorCode> {
 
   override readonly name = "ShardingError";
 }
+
+export const validate: Validator = new Validator(
+  (message) => new ShardingError("invalid-option", message),
+);

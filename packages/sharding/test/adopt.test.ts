@@ -3,7 +3,7 @@ import { startLocalKv } from "@quorate/kv/local";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
 
-describe("a store that was filled by itself", () => {
+describe("adopting a store that was filled outside the key space", () => {
   let stores;
   let groups;
   let admin;
@@ -34,17 +34,17 @@ describe("a store that was filled by itself", () => {
     return expected;
   };
 
-  it("is taken over whole, whoever serves its keys, and can be moved to afterwards", async () => {
+  it("transfers every key to its owner, and makes the store a valid target of moves", async () => {
     const expected = {
       ...(await fill("g1", 0)),
       ...(await fill("g2", 1)),
       ...(await fill("g3", 2)),
     };
-    await admin.found("g1");
+    await admin.initialize("g1");
     expect(await admin.adopt("g2")).toBe(333);
     await admin.split("order/5");
     await admin.move("order/5", { to: "g2" });
-    // It serves some of its keys by now, and has others of which it says nothing.
+    // The keys of g3 now belong to two different groups.
     expect(await admin.adopt("g3")).toBe(333);
     expect(await admin.adopt("g1")).toBe(0);
     expect(await all()).toEqual(expected);
@@ -53,10 +53,10 @@ describe("a store that was filled by itself", () => {
     expect((await groups.g3.range(withPrefix("order/"))).kvs.length).toBeGreaterThan(0);
   });
 
-  it("is taken over by a second call when the first was broken off", async () => {
+  it("completes an interrupted call", async () => {
     const expected = await fill("g2", 0);
-    await admin.found("g1");
-    // As if it had ended between its two writes of a key.
+    await admin.initialize("g1");
+    // The state after a crash between inserting a key and deleting the original.
     await db.put("order/0", expected["order/0"]);
     await db.put("order/3", expected["order/3"]);
     expect(await admin.adopt("g2")).toBe(334);
@@ -64,13 +64,13 @@ describe("a store that was filled by itself", () => {
     expect((await groups.g2.range(withPrefix("order/"))).kvs).toEqual([]);
   });
 
-  it("keeps a key that is there already with another value, and names it", async () => {
-    await admin.found("g1");
+  it("keeps a key that already exists with another value, and names it", async () => {
+    await admin.initialize("g1");
     await db.put("order/7", "soup");
     await groups.g2.put("order/7", "noodles");
     await expect(admin.adopt("g2")).rejects.toMatchObject({
       code: "invalid-option",
-      message: '"order/7" is there already, with another value than g2 has',
+      message: 'cannot adopt the key "order/7" of g2: it already exists with another value',
     });
     expect(utf8(await db.get("order/7"))).toBe("soup");
     expect(utf8((await groups.g2.get("order/7")).value)).toBe("noodles");

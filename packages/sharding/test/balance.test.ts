@@ -1,18 +1,19 @@
 import { integerBetween, pick, seededRandom } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
-import { nextStep } from "../src/balance.ts";
+import { nextStep } from "../src/core/balance.ts";
 import { hashed, hashedSplits } from "../src/index.ts";
 import { slotOf } from "../src/hashed.ts";
 
 describe("balancing", () => {
-  it("comes to an end, and leaves no group with much more than another", () => {
+  it("terminates, and leaves no group with many more keys than another", () => {
     for (let seed = 0; seed < 200; seed++) {
       const random = seededRandom(seed);
       const groups = ["g1", "g2", "g3", "g4"].slice(0, integerBetween(random, 2, 4));
-      const drawn = Array.from({ length: integerBetween(random, 1, 30) }, () => ({
-        ...{ group: pick(random, groups), keys: integerBetween(random, 0, 5_000) },
+      let ranges = Array.from({ length: integerBetween(random, 1, 30) }, () => ({
+        group: pick(random, groups),
+        keys: integerBetween(random, 0, 5_000),
       }));
-      let [ranges, steps] = [drawn, 0];
+      let steps = 0;
       for (let step; (step = nextStep(ranges, groups, 1_000)); steps++) {
         const others = ranges.filter((range) => range !== step.range);
         const { group, keys } = step.range;
@@ -34,14 +35,14 @@ describe("balancing", () => {
 });
 
 describe("hashed keys", () => {
-  it("are in the slots of Redis Cluster, and together where their tags are", () => {
+  it("use the slots of Redis Cluster, and share a slot if they share a tag", () => {
     expect(slotOf("123456789")).toBe(0x31c3);
     expect(slotOf("{user1000}.following")).toBe(slotOf("{user1000}.followers"));
-    expect(slotOf("foo{}{bar}")).toBe(slotOf("foo{}{bar}"));
+    expect(slotOf("foo{}{bar}")).not.toBe(slotOf("bar"));
     expect(hashed("foo")).toBe(`${(12_182).toString(16)}/foo`);
   });
 
-  it("fill ranges of the same size", () => {
+  it("spread evenly over the ranges of hashedSplits", () => {
     const splits = hashedSplits(4);
     const counts = [0, 0, 0, 0];
     for (let at = 0; at < 10_000; at++) {

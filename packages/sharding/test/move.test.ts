@@ -1,15 +1,16 @@
 import { put, scan, utf8, withPrefix } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
 import { integerBetween, seededRandom, systemClock } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
-import { encodeOwnership, ownershipKey } from "../src/ownership.ts";
+import { encodeRecord, recordKey } from "../src/records.ts";
 import { replaced } from "./replaced.ts";
 
 const keyAt = (at) => `order/${String(at).padStart(5, "0")}`;
 const isPage = (options) => options?.limit > 1 && !options.keysOnly;
 
-describe("a range that moves", () => {
+describe("a move", () => {
   let stores;
   let g1;
   let g2;
@@ -21,8 +22,8 @@ describe("a range that moves", () => {
     [g1, g2] = await Promise.all(stores.map((store) => store.client()));
     db = createShardedKv({ groups: { g1, g2 } });
     admin = createShardAdmin({ groups: { g1, g2 } });
-    await admin.found("g1");
-    await db.get(keyAt(0)); // writes to a range that is known go together
+    await admin.initialize("g1");
+    await db.get(keyAt(0)); // Writes are batched only once their range is cached.
   });
 
   afterEach(() => Promise.all(stores.map((store) => store[Symbol.asyncDispose]())));
@@ -38,7 +39,7 @@ describe("a range that moves", () => {
     return held;
   }
 
-  /** Moves all to g2; `change` is called before each page is read, and before it is handed over. */
+  /** Moves all keys to g2, and calls `change` before and after each page is read. */
   function moveWhile(change, target = g2) {
     const range = async (keys, options) => {
       if (isPage(options)) await change();
@@ -51,7 +52,7 @@ describe("a range that moves", () => {
   }
 
   it.each([1, 2, 3])(
-    "arrives as it is, whatever is put and deleted before, within and behind its pages (seed %i)",
+    "copies every put and delete before, within and after the current page (seed %i)",
     async (seed) => {
       const random = seededRandom(seed);
       await fill(100, 800);
@@ -72,7 +73,7 @@ describe("a range that moves", () => {
     },
   );
 
-  it("comes to its end although new keys rise faster than the pages go", async () => {
+  it("finishes although ascending keys are inserted faster than they are copied", async () => {
     await fill(0, 300);
     let count = 300;
     const outcome = await moveWhile(async () => {
@@ -83,14 +84,16 @@ describe("a range that moves", () => {
     expect((await heldBy(g2)).size).toBe(count);
   });
 
-  it("takes changes along with its pages, and does not keep them for the end", async () => {
+  it("copies changes along with the pages instead of deferring them to the end", async () => {
     await fill(0, 6_000);
     let pages = 0;
     let pagesAtChange;
-    const transaction = (asked) => {
-      const isChange = asked.success.some(({ value }) => value && utf8(Buffer.from(value)) === "1");
+    const transaction = (request) => {
+      const isChange = request.success.some(
+        ({ value }) => value && utf8(Buffer.from(value)) === "1",
+      );
       if (isChange) pagesAtChange ??= pages;
-      return g2.transaction(asked);
+      return g2.transaction(request);
     };
     const change = async () => {
       pages += 0.5;
@@ -100,7 +103,7 @@ describe("a range that moves", () => {
     expect(pagesAtChange).toBeLessThan(pages);
   });
 
-  it("is read in larger pages where small ones cannot keep the pace", async () => {
+  it("reads larger pages if small ones cannot sustain the rate", async () => {
     await fill(0, 3_000);
     let pages = 0;
     // Each page takes 50 ms by this clock, in which 500 keys are due.
@@ -111,7 +114,7 @@ describe("a range that moves", () => {
     expect(pages).toBe(7);
   });
 
-  it("arrives whole, at any pace, when a page of its values is more than a store answers with", async () => {
+  it("copies a range whose pages exceed a store's result limit", async () => {
     const large = "x".repeat(500_000);
     for (let at = 0; at < 60; at++) await db.put(keyAt(at), large);
     await expect(g1.range(withPrefix("order/"))).rejects.toMatchObject({
@@ -122,19 +125,20 @@ describe("a range that moves", () => {
     expect(held.map((value) => value === large)).toEqual(Array(60).fill(true));
   });
 
-  it("is looked for once by all writes that have missed it together", async () => {
-    let looks = 0;
-    const range = (keys, options) => (looks++, g2.range(keys, options));
-    db = createShardedKv({ groups: { g1, g2: replaced(g2, { range }) } });
+  it("causes one lookup for all concurrent writes that miss the range", async () => {
+    let lookups = 0;
+    const range = (keys, options) => (lookups++, g2.range(keys, options));
+    const groups = { g1, g2: replaced(g2, { range }) };
+    db = createShardedKv({ groups }, { clock: new VirtualClock() });
     await fill(0, 1);
     await admin.move(keyAt(0), { to: "g2" });
-    looks = 0;
+    lookups = 0;
     await fill(0, 50, "1");
-    expect(looks).toBe(1);
+    expect(lookups).toBe(1);
     expect([...(await heldBy(g2)).values()]).toEqual(Array(50).fill("1"));
   });
 
-  it("is found at once while a store that has nothing to do with it is silent", async () => {
+  it("is followed by clients while an unrelated store does not respond", async () => {
     await fill(0, 1);
     const silent = replaced(g2, { range: () => new Promise(() => {}) });
     const other = createShardedKv({ groups: { g0: silent, g1, g2 } });
@@ -143,13 +147,19 @@ describe("a range that moves", () => {
     expect(await other.put(keyAt(0), "1")).toMatchObject({ kind: "committed" });
   });
 
-  it("keeps its keys when what is tidied lies over it, and the rest of that goes", async () => {
+  it("keeps its keys when tidy deletes a leftover that overlaps its range", async () => {
     await fill(0, 30);
     await admin.split(keyAt(10));
     await admin.split(keyAt(20));
     await admin.move(keyAt(10), { to: "g2" });
-    const left = encodeOwnership({ state: "dropped", end: keyAt(25), id: "of a dead process" });
-    const success = [put(ownershipKey(keyAt(5)), left), put(keyAt(6), "x"), put(keyAt(24), "x")];
+    const left = encodeRecord({
+      group: "g2",
+      start: keyAt(5),
+      state: "dropped",
+      end: keyAt(25),
+      id: "of a dead process",
+    });
+    const success = [put(recordKey(keyAt(5)), left), put(keyAt(6), "x"), put(keyAt(24), "x")];
     await g2.transaction({ compares: [], success, failure: [] });
     await admin.tidy();
     expect([...(await heldBy(g2)).keys()]).toEqual(

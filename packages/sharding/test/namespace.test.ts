@@ -3,7 +3,7 @@ import { startLocalKv } from "@quorate/kv/local";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createShardAdmin, createShardedKv, inNamespace } from "../src/index.ts";
 
-describe("a key space in stores that have other keys, too", () => {
+describe("a key space in a namespace", () => {
   let stores;
   let groups;
   let db;
@@ -19,7 +19,7 @@ describe("a key space in stores that have other keys, too", () => {
     for (const key of ["a", "menus", "menus0", "z"]) {
       for (const [name, group] of Object.entries(groups)) await group.put(key, name);
     }
-    await admin.found("g1");
+    await admin.initialize("g1");
   });
 
   afterEach(() => Promise.all(stores.map((store) => store[Symbol.asyncDispose]())));
@@ -30,7 +30,7 @@ describe("a key space in stores that have other keys, too", () => {
     return keys;
   };
 
-  it("splits, moves and drains its own ranges, written to meanwhile, and leaves all else where it is", async () => {
+  it("splits, moves and drains its ranges under writes, and touches no other key", async () => {
     const names = Array.from({ length: 200 }, (_, at) => `m${String(at).padStart(3, "0")}`);
     for (const name of names) await db.put(name, "0");
     await admin.split("m100");
@@ -57,12 +57,12 @@ describe("a key space in stores that have other keys, too", () => {
       );
       expect(others).toEqual(["a", "menus", "menus0", "z"]);
     }
-    // But for what it says of ranges.
+    // Only metadata remains in the namespace of g1.
     const left = { key: "menus/\u0001", rangeEnd: withPrefix("menus/").rangeEnd };
     expect((await groups.g1.range(left, counted)).count).toBe(0);
   });
 
-  it("answers with its own keys, also within transactions", async () => {
+  it("returns keys without the prefix, also in nested transactions", async () => {
     const nested = { kind: "transaction", compares: [], success: [range("tea")], failure: [] };
     for (const key of ["soup", "tea"]) await db.put(key, "1");
     const success = [
@@ -79,9 +79,9 @@ describe("a key space in stores that have other keys, too", () => {
     ]);
   });
 
-  it("is founded once, however many processes do it at the same moment", async () => {
+  it("is initialized once by concurrent calls", async () => {
     const own = { groups: inNamespace(groups, "other/") };
-    await Promise.all([1, 2, 3, 4].map(() => createShardAdmin(own).found("g2")));
+    await Promise.all([1, 2, 3, 4].map(() => createShardAdmin(own).initialize("g2")));
     expect((await createShardAdmin(own).ranges()).map(({ group }) => group)).toEqual(["g2"]);
   });
 });

@@ -7,17 +7,16 @@ import { expect, it } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
 
 it(
-  "moves between groups of three nodes lose nothing that was acknowledged, while leaders of both die",
+  "moves between three-node groups lose no acknowledged write while leaders crash",
   { tags: "long" },
   async () => {
     const clock = new VirtualClock();
     const clusters = [new KvCluster({ kv, raft }, clock), new KvCluster({ kv, raft }, clock)];
-    const [g1, g2] = [await clusters[0].start(), await clusters[1].start()];
-    const groups = { g1, g2 };
+    const groups = { g1: await clusters[0].start(), g2: await clusters[1].start() };
     const settled = (promise) => clock.until(promise, 60_000);
     const admin = createShardAdmin({ groups }, { clock });
     const db = createShardedKv({ groups }, { clock });
-    await settled(admin.found("g1"));
+    await settled(admin.initialize("g1"));
 
     const acknowledged = new Map();
     const ending = new AbortController();
@@ -25,7 +24,7 @@ it(
       for (let value = 0; !ending.signal.aborted; value++) {
         const key = `${name}/${value % 20}`;
         const outcome = await db.put(key, String(value));
-        // Whether one of unknown outcome is there, nobody can say: then the key is not looked at.
+        // A key whose last write has an unknown outcome is not checked.
         if (outcome.kind === "committed") acknowledged.set(key, String(value));
         else acknowledged.delete(key);
         await pause(clock, 3, []);

@@ -1,5 +1,5 @@
-/** A store's client, with some calls replaced. */
-export function replaced(kv, own) {
+/** Wraps a store's client, and overrides some of its methods. */
+export function replaced(kv, overrides) {
   const calls = ["range", "read", "transaction", "watch"];
-  return { ...Object.fromEntries(calls.map((call) => [call, kv[call].bind(kv)])), ...own };
+  return { ...Object.fromEntries(calls.map((call) => [call, kv[call].bind(kv)])), ...overrides };
 }

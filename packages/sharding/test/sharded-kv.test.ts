@@ -2,7 +2,7 @@ import { put, range, utf8, value, version, withPrefix } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
-import { ownershipsUpTo } from "../src/ownership.ts";
+import { ALL_RECORDS } from "../src/records.ts";
 import { replaced } from "./replaced.ts";
 
 describe("a key space over several groups", () => {
@@ -27,10 +27,10 @@ describe("a key space over several groups", () => {
     return found;
   };
 
-  it("takes over the keys that a store has already, and answers as one store does", async () => {
+  it("includes the existing keys of the initial store, and behaves like one store", async () => {
     await groups.g1.put("soup", "2");
-    await admin.found("g1");
-    await admin.found("g1");
+    await admin.found("g1"); // The deprecated alias.
+    await admin.initialize("g1");
     expect(utf8(await db.get("soup"))).toBe("2");
     expect(await db.put("tea", "1")).toMatchObject({ kind: "committed" });
     expect(await db.delete("soup")).toMatchObject({ kind: "committed", result: { deleted: 1 } });
@@ -47,8 +47,8 @@ describe("a key space over several groups", () => {
     ]);
   });
 
-  it("writes that are made together are one transaction, and each has its own result", async () => {
-    await admin.found("g1");
+  it("batches concurrent writes into one transaction, and gives each its own result", async () => {
+    await admin.initialize("g1");
     await db.put("soup", "2");
     const outcomes = await Promise.all([db.put("tea", "1"), db.delete("soup"), db.delete("cake")]);
     const { revision } = stores[0].machine;
@@ -59,8 +59,8 @@ describe("a key space over several groups", () => {
     ]);
   });
 
-  it("of writes that are made together, none fails for another's sake", async () => {
-    await admin.found("g1");
+  it("does not fail a write because of another one in its batch", async () => {
+    await admin.initialize("g1");
     await db.put("soup", "2");
     const outcomes = await Promise.allSettled([
       db.put("tea", "1"),
@@ -76,7 +76,7 @@ describe("a key space over several groups", () => {
     ]);
     await using full = await startLocalKv({ quotaBytes: 1_000 });
     const small = { g1: await full.client() };
-    await createShardAdmin({ groups: small }).found("g1");
+    await createShardAdmin({ groups: small }).initialize("g1");
     const tight = createShardedKv({ groups: small });
     await tight.put("soup", "2");
     expect(
@@ -87,8 +87,8 @@ describe("a key space over several groups", () => {
     ]);
   });
 
-  it("many writes at once, also of one key and to a range that has moved, are each done once", async () => {
-    await admin.found("g1");
+  it("applies each of many concurrent writes once, also after their range has moved", async () => {
+    await admin.initialize("g1");
     await db.put("soup", "2");
     for (const to of ["g2", "g3"]) {
       const keys = Array.from({ length: 450 }, (_, at) => `${to}/${at % 150}`);
@@ -98,12 +98,12 @@ describe("a key space over several groups", () => {
       expect(new Set(outcomes.map(({ kind }) => kind))).toEqual(new Set(["committed"]));
       const { kvs } = await groups[to].range(withPrefix(`${to}/`));
       expect(kvs.map((kv) => kv.version)).toEqual(Array(150).fill(6));
-      expect(stores[0].machine.size).toBe(1);
+      expect((await groups.g1.range({ key: "\u0001", rangeEnd: "\0" })).count).toBe(0);
     }
   });
 
   it("moves a range with all of its keys, and leaves none behind", async () => {
-    await admin.found("g1");
+    await admin.initialize("g1");
     const keys = Array.from({ length: 300 }, (_, at) => `order/${String(at).padStart(3, "0")}`);
     for (const key of keys) await db.put(key, key);
     expect(await admin.split("order/1")).toBe(true);
@@ -119,12 +119,12 @@ describe("a key space over several groups", () => {
     expect((await all()).length).toBe(300);
   });
 
-  it("a move comes to its end although the range changes again during each of its writes", async () => {
-    await admin.found("g1");
+  it("finishes a move although the range changes during each write of the copy", async () => {
+    await admin.initialize("g1");
     await db.put("soup", "0");
     let changes = 0;
     const isServed = async () => {
-      const [{ value: record }] = (await groups.g1.range(ownershipsUpTo())).kvs;
+      const [{ value: record }] = (await groups.g1.range(ALL_RECORDS)).kvs;
       return JSON.parse(utf8(record)).state === "serving";
     };
     const outrun = replaced(groups.g2, {
@@ -143,8 +143,8 @@ describe("a key space over several groups", () => {
     expect(utf8(await db.get("soup"))).toBe(`${changes}`);
   });
 
-  it("a move that was overtaken leaves alone what the newer one has copied", async () => {
-    await admin.found("g1");
+  it("does not let an overtaken move delete the copy of a newer one", async () => {
+    await admin.initialize("g1");
     await db.put("soup", "2");
     let newer;
     let older;
@@ -152,21 +152,19 @@ describe("a key space over several groups", () => {
     const isDecided = new Promise((resolve) => (decided = resolve));
     const clients = (name, own) => ({ groups: { ...groups, [name]: replaced(groups[name], own) } });
     const stopsWhenDecided = clients("g1", {
-      async transaction(asked) {
-        const outcome = await groups.g1.transaction(asked);
-        if (!JSON.stringify(asked.success).includes("moved")) return outcome;
+      async transaction(request) {
+        const outcome = await groups.g1.transaction(request);
+        if (!JSON.stringify(request.success).includes("moved")) return outcome;
         decided();
         await older; // All keys are in g2, which does not serve them yet.
         return outcome;
       },
     });
     const isOvertaken = clients("g2", {
-      async range(keys, options) {
-        if (keys.rangeEnd === ownershipsUpTo().rangeEnd) {
-          newer ??= createShardAdmin(stopsWhenDecided).move("soup", { to: "g2" });
-          await isDecided;
-        }
-        return groups.g2.range(keys, options);
+      async read(request) {
+        newer ??= createShardAdmin(stopsWhenDecided).move("soup", { to: "g2" });
+        await isDecided;
+        return groups.g2.read(request);
       },
     });
     older = createShardAdmin(isOvertaken).move("soup", { to: "g2" });
@@ -175,8 +173,8 @@ describe("a key space over several groups", () => {
     expect(await all()).toEqual([["soup", "2"]]);
   });
 
-  it("splits and merges, and says when a transaction would need two groups", async () => {
-    await admin.found("g1");
+  it("splits and merges ranges, and rejects a transaction that spans two groups", async () => {
+    await admin.initialize("g1");
     await admin.split("m");
     const both = { compares: [], success: [put("a", "1"), put("z", "1")], failure: [] };
     expect(await db.transaction(both)).toMatchObject({ kind: "committed" });
@@ -190,7 +188,7 @@ describe("a key space over several groups", () => {
   });
 
   it("spreads the keys over all groups", async () => {
-    await admin.found("g2");
+    await admin.initialize("g2");
     for (let at = 0; at < 300; at++) await db.put(`key/${at}`, "x");
     await admin.balance({ maxKeys: 50 });
     const held = new Map();
@@ -202,8 +200,8 @@ describe("a key space over several groups", () => {
     for (const keys of held.values()) expect(Math.abs(keys - 100)).toBeLessThan(50);
   });
 
-  it("refuses compares that would match by accident after a move", async () => {
-    await admin.found("g1");
+  it("rejects compares that could match by accident after a move", async () => {
+    await admin.initialize("g1");
     const compares = [version("a", "=", 3)];
     const transaction = { compares, success: [put("a", "1")], failure: [] };
     await expect(db.transaction(transaction)).rejects.toMatchObject({ code: "invalid-option" });

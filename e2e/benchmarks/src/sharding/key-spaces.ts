@@ -60,7 +60,7 @@ async function sharded(
   groups: Groups,
   moveTo: (group: string) => Promise<MoveOutcome>,
 ): Promise<Omit<KeySpace, "stop">> {
-  await createShardAdmin({ groups }).found("g1");
+  await createShardAdmin({ groups }).initialize("g1");
   const db = createShardedKv({ groups });
   let moves = 0;
   return {

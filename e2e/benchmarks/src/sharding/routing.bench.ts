@@ -23,7 +23,7 @@ const bench: Bench = defineBench(async (options) => {
   const slices = options.quick ? { count: 1, requests: 200 } : { count: 10, requests: 2_000 };
   const { runs } = alternating(works, slices);
   try {
-    await admin.found("g1");
+    await admin.initialize("g1");
     for (const work of Object.values(works)) await work(keys);
     const writes = await measured(options, {
       case: `writes of ${VALUE.length} bytes, ${CLIENTS} clients, one group`,
