@@ -1,4 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
  * Why a cluster cannot start or go on. A closed list:
@@ -30,3 +31,8 @@ export class ClusterError extends QuorateError<ClusterErrorCode> {
 
   override readonly name = "ClusterError";
 }
+
+/** @internal */
+export const validate: Validator = new Validator(
+  (message) => new ClusterError("invalid-option", message),
+);

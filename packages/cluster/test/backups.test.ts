@@ -240,7 +240,7 @@ describe("backups of single shards", () => {
     await restoreBackups(copy.stores, folder);
     expect(printed).toMatch(/Not restored:\n {2}- coordination, settings, list, /);
     expect(await copy.all()).toEqual(["{}", "stock: tea = one"]);
-    await expect(restoreBackups(copy.stores, folder, NaN)).rejects.toThrow(/got NaN/);
+    await expect(restoreBackups(copy.stores, folder, NaN)).rejects.toThrow(/atMs.*NaN/);
   });
 });
 

@@ -89,8 +89,8 @@ export interface ClusterOptions {
   /** Whether a new cluster has a message queue between its orders and their counts and couriers. @default false */
   readonly queue?: boolean;
   /**
-   * Restores the newest backup in this directory or `s3://BUCKET/PREFIX` into a new cluster. `shards`
-   * and `queue` default to those of the backup.
+   * Restores the newest backup in this directory or `s3://BUCKET/PREFIX` into a new cluster.
+   * `shards` and `queue` default to those of the backup.
    */
   readonly restore?: string;
   /** With `restore`, selects the last backup made by this time, in ms since 1970. */

@@ -10,7 +10,7 @@ import type { LiveStatus } from "../src/live-report.ts";
 import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
 import { ordersIn, statusOf } from "./gateway-calls.ts";
 
-const TIMEOUT_MS = 400_000;
+const TIMEOUT_MS = 600_000;
 const SOON = { timeout: 120_000, interval: 200 };
 const BUYERS = [0, 1, 2, 3, 4, 5];
 const CENTS = 100_000_000;

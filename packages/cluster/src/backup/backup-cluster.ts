@@ -11,7 +11,7 @@ export interface ClusterLayout {
   readonly notIncluded: readonly string[];
 }
 
-/** Data that is not backed up as a key-value store: settings, queue, files or a leaderless store. */
+/** Data other than key-value stores: the settings, the queue, files or a leaderless store. */
 export interface SectionLayout {
   readonly name: string;
   /** Whether a restore point may use an older state of the section if the export fails. */

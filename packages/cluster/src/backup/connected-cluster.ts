@@ -1,6 +1,12 @@
 import { ALL_KEYS, consistentCut, type ExtendedKvClient, type KvClient } from "@quorate/kv";
-import { isProgrammingError, messageOf } from "@quorate/runtime/options";
-import { ClusterError } from "../cluster-error.ts";
+import {
+  critical,
+  is,
+  isProgrammingError,
+  messageOf,
+  type OptionRules,
+} from "@quorate/runtime/options";
+import { ClusterError, validate } from "../cluster-error.ts";
 import { COORDINATION } from "../nodes/coordination.ts";
 import type {
   BackupCluster,
@@ -48,6 +54,12 @@ export interface ClusterData {
   readonly knowsLeaderless?: boolean;
 }
 
+const RULES: OptionRules<BackupOptions> = {
+  placement: critical(is.anything, ["ring"]),
+  derivedPrefixes: critical(is.arrayOf(is.nonEmptyString)),
+  notIncluded: is.arrayOf(is.string),
+  highestToken: critical(is.function),
+};
 const NOT_INCLUDED = [
   "locks, service registrations and other leased keys of the coordination store",
   "the list of nodes",
@@ -62,9 +74,9 @@ export class ConnectedCluster implements BackupCluster {
   readonly #data: ClusterData;
   readonly #options: BackupOptions;
 
-  constructor(data: ClusterData, options: BackupOptions = {}) {
+  constructor(data: ClusterData, options?: BackupOptions) {
     this.#data = data;
-    this.#options = options;
+    this.#options = validate.options("backup", options, RULES);
   }
 
   async layout(): Promise<ClusterLayout> {

@@ -1,8 +1,14 @@
 import { KvStateMachine } from "@quorate/kv";
 import type { Moment } from "@quorate/kv/archive";
-import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import {
+  critical,
+  is,
+  isProgrammingError,
+  messageOf,
+  type OptionRules,
+} from "@quorate/runtime/options";
 import { isDeepStrictEqual } from "node:util";
-import { ClusterError } from "../cluster-error.ts";
+import { ClusterError, validate } from "../cluster-error.ts";
 import { Progress } from "../commands/progress.ts";
 import { grouped } from "../commands/terminal.ts";
 import { COORDINATION } from "../nodes/coordination.ts";
@@ -20,6 +26,11 @@ export interface RestoreOptions {
   /** The directory of the keys, if the backups are encrypted. */
   readonly keys?: string | undefined;
 }
+
+const RULES: OptionRules<RestoreOptions> = {
+  atMs: critical(is.number({ max: Infinity }), ["at", "time", "timeMs"]),
+  keys: is.nonEmptyString,
+};
 
 /** Everything that a backup without a restore point lacks. */
 const ONLY_SHARDS = [
@@ -42,12 +53,10 @@ export class Restore {
    * @param location A directory, or `s3://BUCKET/PREFIX`.
    * @throws {ClusterError} `invalid-option`; `bad-input` if there is no such backup.
    */
-  static open(location: string, { atMs, keys }: RestoreOptions = {}): Promise<Restore> {
+  static open(location: string, options?: RestoreOptions): Promise<Restore> {
     return withClusterErrors(async () => {
-      if (atMs !== undefined && (typeof atMs !== "number" || Number.isNaN(atMs))) {
-        const message = `the time to restore must be in ms since 1970, got ${String(atMs)}`;
-        throw new ClusterError("invalid-option", message);
-      }
+      validate.argument("location", location, is.nonEmptyString);
+      const { atMs, keys } = validate.options("Restore.open", options, RULES);
       const place = await openPlace(location, keys);
       const catalog = await Catalog.of(place.reading);
       const untilMs = atMs ?? Infinity;
