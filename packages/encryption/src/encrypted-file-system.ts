@@ -225,7 +225,12 @@ export class EncryptedFileSystem implements FileSystem {
       const plain = await this.#disk.open(path).catch(ignoreNotFound);
       if (!plain) return false;
       try {
-        if ((await FileHeader.read(plain, path)).isEncrypted) return false;
+        if ((await FileHeader.read(plain, path)).isEncrypted) {
+          // An earlier call may have died after its rename. A power loss would then restore the
+          // plaintext and lose every later write.
+          await this.#disk.syncDirectory(dirname(path));
+          return false;
+        }
         if (this.#open.has(name)) {
           throw new FileSystemError("in-use", path, `cannot encrypt ${path} while it is open`);
         }
