@@ -224,6 +224,13 @@ const mutants: MutantsOfTarget = {
       planted: "retained.has(part);",
     },
     {
+      bug: "prune assumes that a later full part contains a retained position",
+      file: "packages/kv/src/archive/retention.ts",
+      original: "return first <= revision;",
+      planted: "return true;",
+      firstSeed: 16,
+    },
+    {
       bug: "prune removes an intact chain in favor of a corrupt full part",
       file: "packages/kv/src/archive/retention.ts",
       original: "if (await isCorrupt(objects, part)) corrupt.add(part);",

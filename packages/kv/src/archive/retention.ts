@@ -2,7 +2,7 @@ import { emitWarning } from "@quorate/runtime";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
 import { Chains } from "./chains.ts";
-import { checkPart, isEncrypted } from "./check-part.ts";
+import { checkPart, firstRevisionOf, isEncrypted } from "./check-part.ts";
 import type { ObjectStore } from "./object-store.ts";
 
 const DAY_MS = 86_400_000;
@@ -33,7 +33,8 @@ export async function prunable(
   const corrupt = new Set<ArchivedPart>();
   // Each further iteration has found another corrupt part, so the loop ends.
   for (;;) {
-    const removed = unneededParts(all, corrupt, retention, nowMs);
+    const parts = all.filter((part) => !corrupt.has(part));
+    const removed = await unneededParts(objects, parts, retention, nowMs);
     const known = corrupt.size;
     for (const part of replacementsOf(new Set(removed), all)) {
       if (checked.has(part)) continue;
@@ -65,10 +66,12 @@ function replacementsOf(
 }
 
 /** Pruning needs neither keys nor read access, so a part that cannot be read is trusted. */
+function ignoreUnreadable(error: unknown): undefined {
+  if (error instanceof KvError && error.code === "unavailable") throw error;
+}
+
 async function isCorrupt(objects: ObjectStore, part: ArchivedPart): Promise<boolean> {
-  const fault = await checkPart(objects, part).catch((error: unknown) => {
-    if (error instanceof KvError && error.code === "unavailable") throw error;
-  });
+  const fault = await checkPart(objects, part).catch(ignoreUnreadable);
   if (!fault || (await isEncrypted(objects, part))) return false;
   const message = `Retaining the backup parts that ${part.name} replaces: ${fault.error.message}`;
   emitWarning("QUORATE_BACKUP_CORRUPT", message);
@@ -76,26 +79,34 @@ async function isCorrupt(objects: ObjectStore, part: ArchivedPart): Promise<bool
 }
 
 /**
- * Applies the policy to the names of the parts. If a retained state has no chain, the listing may be
- * incomplete or the missing object may yet be recovered, so its whole history is retained.
- *
- * @param corrupt Parts that no chain may rely on. They are retained too.
+ * Applies the policy. If a retained state has no chain, the listing may be incomplete or the
+ * missing object may yet be recovered, so its whole history is retained.
  */
-function unneededParts(
-  all: readonly ArchivedPart[],
-  corrupt: ReadonlySet<ArchivedPart>,
+async function unneededParts(
+  objects: ObjectStore,
+  parts: readonly ArchivedPart[],
   retention: Retention,
   nowMs: number,
-): readonly ArchivedPart[] {
+): Promise<readonly ArchivedPart[]> {
   const { positions = [] } = retention;
-  const parts = all.filter((part) => !corrupt.has(part));
   const chains = new Chains(parts);
   const wanted = retainedByTime(parts, chains, retention, nowMs);
   const brokenHistories = new Set<string>();
   const covering = chains.covering(positions);
+  const firstRevisions = new Map<ArchivedPart, number>();
+  // The name of a full part does not show how many earlier revisions it contains.
+  const contains = async (part: ArchivedPart, revision: number): Promise<boolean> => {
+    if (!isFull(part) || revision === part.revision) return true;
+    const first =
+      firstRevisions.get(part) ??
+      (await firstRevisionOf(objects, part).catch(ignoreUnreadable)) ??
+      0;
+    firstRevisions.set(part, first);
+    return first <= revision;
+  };
   for (const [index, { history, revision }] of positions.entries()) {
     const part = covering[index];
-    const last = part && chains.lastFor(part, revision);
+    const last = part && (await contains(part, revision)) && chains.lastFor(part, revision);
     if (last) wanted.push(last);
     else brokenHistories.add(history);
   }
