@@ -37,6 +37,12 @@ export const GOOD_WEATHER: LinkWeather = {
 /** Short enough that decisions are pruned during a run. */
 const SHORT_KEEP_MS = 60_000;
 
+export interface LoggedDecision {
+  readonly keys: readonly string[];
+  readonly decision: string;
+  readonly atMs: number;
+}
+
 /** The databases and settings that all processes of one seed share. */
 export class Environment {
   readonly world: Simulation;
@@ -54,6 +60,8 @@ export class Environment {
   /** If absent, the default applies, and nothing is pruned during a run. */
   readonly keepMs: number | undefined;
   weather: LinkWeather = GOOD_WEATHER;
+  /** For each node, the last decision that the log on its disk acknowledged. */
+  readonly lastLogged: Map<string, LoggedDecision> = new Map();
   readonly #awaitingStep: (() => void)[] = [];
 
   constructor(seed: string | number) {

@@ -1,10 +1,11 @@
 import { pause, pick } from "@quorate/runtime";
 import type { NodeEnvironment } from "@quorate/simulation";
+import type { Decisions } from "../src/decisions.ts";
 import { logDecisions } from "../src/log-decisions.ts";
 import type { Participant } from "../src/participant.ts";
 import { createTransactions, type Transactions } from "../src/transactions.ts";
 import { CheckedSource } from "./checked-source.ts";
-import type { Environment, ParticipantName } from "./environment.ts";
+import type { Environment, LoggedDecision, ParticipantName } from "./environment.ts";
 import type { Link } from "./simulated-connection.ts";
 import type { SimulatedDatabase } from "./simulated-database.ts";
 import {
@@ -40,7 +41,7 @@ export class SimulatedProcess {
 
   constructor(environment: Environment, node: NodeEnvironment, poolSettings: PoolSettings) {
     const { world, databases, decisionStore, keepMs } = environment;
-    const { clock, random, fileSystem } = node;
+    const { clock, random } = node;
     this.node = node;
     this.#environment = environment;
     this.#poolSettings = poolSettings;
@@ -52,7 +53,7 @@ export class SimulatedProcess {
       name: "shop",
       decisions: decisionStore
         ? simulatedDecisions(this.#source(decisionStore))
-        : logDecisions("/decisions", { clock, fileSystem, random: random.fork("log") }),
+        : this.#checkedLog(),
       participants: {
         a: simulatedParticipant(this.#source(databases.a)),
         b: simulatedParticipant(this.#source(databases.b)),
@@ -114,6 +115,29 @@ export class SimulatedProcess {
 
   checkNoLeaks(): void {
     for (const source of this.#sources.values()) source.checkNoLeaks();
+  }
+
+  /** Opens the decision log, which must still have the last decision that it acknowledged. */
+  #checkedLog(): Decisions {
+    const environment = this.#environment;
+    const { clock, fileSystem, random, name } = this.node;
+    const log = logDecisions("/decisions", { clock, fileSystem, random: random.fork("log") });
+    const { lastLogged, keepMs = Infinity, world } = environment;
+    const check = async ({ keys, decision, atMs }: LoggedDecision): Promise<void> => {
+      const found = await log.find(keys).catch(() => decision);
+      if (found === decision || world.clock.now() - atMs > keepMs / 2) return;
+      environment.fail(`the acknowledged decision for ${keys[0]} was lost`);
+    };
+    const last = lastLogged.get(name);
+    if (last) void check(last);
+    return {
+      ...log,
+      decide: async (keys, proposed) => {
+        const decision = await log.decide(keys, proposed);
+        lastLogged.set(name, { keys, decision, atMs: world.clock.now() });
+        return decision;
+      },
+    };
   }
 
   #source(database: SimulatedDatabase): CheckedSource {
