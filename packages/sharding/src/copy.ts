@@ -243,7 +243,10 @@ export class Copy {
         if (outcome.kind === "committed") {
           if (!outcome.result.succeeded) throw new Interruption({ kind: "import-gone" });
         } else if (outcome.reason === "no-space") throw new Interruption({ kind: "target-full" });
-        else throw writeFailed(importing.group, outcome);
+        else {
+          const largest = success.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a));
+          throw writeFailed(importing.group, outcome, keyOf(largest.key));
+        }
       }
     };
     await Promise.all(Array.from({ length: MAX_WRITES_IN_FLIGHT }, writeBatches));
@@ -256,11 +259,15 @@ function copyOf({ key, value, lease }: KeyValue): Put {
   return put(key, value);
 }
 
+function sizeOf(change: Change): number {
+  return change.key.length + (change.kind === "put" ? change.value.length : 0);
+}
+
 function* batchesOf(changes: readonly Change[]): Generator<readonly Change[]> {
   let batch: Change[] = [];
   let bytes = 0;
   for (const change of changes) {
-    const size = change.key.length + (change.kind === "put" ? change.value.length : 0);
+    const size = sizeOf(change);
     if (batch.length === MAX_OPERATIONS || (batch.length > 0 && bytes + size > MAX_BATCH_BYTES)) {
       yield batch;
       batch = [];

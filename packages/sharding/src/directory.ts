@@ -1,11 +1,19 @@
-import { type Compare, modRevision } from "@quorate/kv";
+import { type Compare, type KeyValue, modRevision } from "@quorate/kv";
 import { type Clock, pause, type Timer } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
-import { contains, describeKey, type Key, overlaps, type Ownership } from "./core/ownership.ts";
+import {
+  contains,
+  describeKey,
+  type Extent,
+  type Key,
+  KEY_SPACE,
+  overlaps,
+  type Ownership,
+} from "./core/ownership.ts";
 import { abortMove, activate } from "./core/recovery.ts";
 import { execute } from "./executor.ts";
-import { groupOf, type Groups, LAST_KEY } from "./groups.ts";
-import { decodeRecord, recordKey, recordsUpTo } from "./records.ts";
+import { groupOf, type Groups, LAST_KEY, readFitting } from "./groups.ts";
+import { decodeRecord, recordKey, recordsUpTo, startOf } from "./records.ts";
 import { ShardingError } from "./sharding-error.ts";
 
 /** A range that a group was seen to serve. */
@@ -14,30 +22,37 @@ export interface ServedRange extends Ownership {
   readonly guard: Compare;
 }
 
-/** One search for the owner of a key. */
-interface Search {
+/** A call that waits for the owner of a key. */
+interface Lookup {
   readonly key: Key;
-  isFinished: boolean;
-  /** The last error of each group that is currently failing. */
-  readonly failures: Map<string, unknown>;
+  readonly timer: Timer;
+  readonly resolve: (range: ServedRange) => void;
+  readonly reject: (error: unknown) => void;
 }
 
 const POLL_INTERVAL_MS = 10;
 /** A move that keeps a range frozen for this long is presumed dead, and is aborted. */
 const MAX_FROZEN_MS = 1_000;
-/** Maximum time that calls wait for a shared search before each searches for its own key. */
-const SHARED_SEARCH_MS = 100;
+/** Maximum number of ownership records per read. */
+const MAX_PAGE_RECORDS = 100;
 
 /**
  * A cache of which group serves which range. An entry may be outdated, so every request includes
- * the entry's guard. A search that finds an interrupted move completes or aborts it.
+ * the entry's guard. All calls that miss the cache share one poll per group, which also completes
+ * or aborts the interrupted moves of their keys.
  */
 export class Directory {
   readonly #groups: Groups;
   readonly #clock: Clock;
   /** Sorted and disjoint. */
   #ranges: ServedRange[] = [];
-  readonly #refreshes = new WeakMap<ServedRange, Promise<unknown>>();
+  readonly #lookups = new Set<Lookup>();
+  /** The groups that are being polled, each with a function that skips its next pause. */
+  readonly #polls = new Map<string, () => void>();
+  /** The last error of each group or move that is currently failing. */
+  readonly #failures = new Map<string, unknown>();
+  /** The IDs of the moves that are being completed or aborted. */
+  readonly #recovering = new Set<string>();
   /** When a frozen range was first seen, by its first key. */
   readonly #frozenSince = new Map<Key, { readonly id: string; readonly ms: number }>();
 
@@ -65,62 +80,101 @@ export class Directory {
    * @throws {ShardingError} `unavailable` if no group serves it by the deadline; `corrupt`.
    */
   async find(key: Key, deadlineMs: number): Promise<ServedRange> {
-    return this.cached(key) ?? this.#search(key, deadlineMs);
+    return this.cached(key) ?? this.#lookUp(key, deadlineMs);
   }
 
-  /** Evicts a range whose guard has failed. All calls that report it share one search. */
-  async refresh(stale: ServedRange, deadlineMs: number): Promise<void> {
-    if (this.#ranges.includes(stale)) {
-      this.#ranges = this.#ranges.filter((range) => range !== stale);
-      const sharedUntilMs = Math.min(deadlineMs, this.#clock.now() + SHARED_SEARCH_MS);
-      // If this search fails, each caller's own `find` reports the reason.
-      this.#refreshes.set(
-        stale,
-        this.#search(stale.start, sharedUntilMs).catch(() => {}),
-      );
-    }
-    await this.#refreshes.get(stale);
+  /** Evicts a range that may be outdated. */
+  evict(stale: ServedRange): void {
+    if (this.cached(stale.start) !== stale) return;
+    this.#ranges = this.#ranges.filter((range) => range !== stale);
   }
 
-  /** Polls every group independently, so that an unresponsive one delays no other. */
-  async #search(key: Key, deadlineMs: number): Promise<ServedRange> {
-    const search: Search = { key, isFinished: false, failures: new Map() };
-    let timer: Timer | undefined;
-    try {
-      return await new Promise<ServedRange>((resolve, reject) => {
-        const timeoutMs = Math.max(0, deadlineMs - this.#clock.now());
-        timer = this.#clock.setTimer(timeoutMs, () => reject(notServed(search)));
-        for (const group of Object.keys(this.#groups)) {
-          this.#poll(group, search).then((range) => range && resolve(range), reject);
-        }
+  #lookUp(key: Key, deadlineMs: number): Promise<ServedRange> {
+    if (this.#lookups.size === 0) this.#failures.clear();
+    return new Promise((resolve, reject) => {
+      const timer = this.#clock.setTimer(Math.max(0, deadlineMs - this.#clock.now()), () => {
+        this.#lookups.delete(lookup);
+        reject(notServed(key, this.#failures));
       });
-    } finally {
-      search.isFinished = true;
-      timer?.cancel();
-    }
-  }
-
-  async #poll(group: string, search: Search): Promise<ServedRange | undefined> {
-    const { key, failures } = search;
-    while (!search.isFinished) {
-      try {
-        const [stored] = (await groupOf(this.#groups, group).range(recordsUpTo(key), LAST_KEY)).kvs;
-        failures.delete(group);
-        const record = stored && decodeRecord(group, stored);
-        if (record && contains(record, key)) {
-          if (record.state === "serving") return this.#remember(record, stored.modRevision);
-          if (!search.isFinished) await this.#recover(record);
-        }
-      } catch (error) {
-        if (isProgrammingError(error)) throw error;
-        failures.set(group, error);
+      const lookup: Lookup = { key, timer, resolve, reject };
+      this.#lookups.add(lookup);
+      // Every group is polled independently, so that an unresponsive one delays no other.
+      for (const group of Object.keys(this.#groups)) {
+        const skipPause = this.#polls.get(group);
+        if (skipPause) skipPause();
+        else void this.#poll(group);
       }
-      if (!search.isFinished) await pause(this.#clock, POLL_INTERVAL_MS);
-    }
-    return undefined;
+    });
   }
 
-  #remember(record: Ownership, revision: number): ServedRange {
+  async #poll(group: string): Promise<void> {
+    while (this.#lookups.size > 0) {
+      const newLookup = new Promise<void>((resolve) => this.#polls.set(group, resolve));
+      await this.#search(group).catch((error: unknown) => this.#onFailure(group, error));
+      if (this.#lookups.size > 0) await pause(this.#clock, POLL_INTERVAL_MS, [], newLookup);
+    }
+    this.#polls.delete(group);
+  }
+
+  /** Reads the group's records of all keys that are being looked up, from the last key down. */
+  async #search(group: string): Promise<void> {
+    const kv = groupOf(this.#groups, group);
+    const keys = Array.from(this.#lookups, ({ key }) => key).toSorted();
+    while (keys.length > 0 && this.#lookups.size > 0) {
+      const { kvs, more } = await readFitting(Math.min(keys.length, MAX_PAGE_RECORDS), (limit) =>
+        kv.range(recordsUpTo(keys.at(-1)!), { ...LAST_KEY, limit }),
+      );
+      this.#failures.delete(group);
+      for (const stored of kvs) {
+        const start = startOf(stored);
+        const [first] = keys.splice(keys.findLastIndex((key) => key < start) + 1);
+        if (first !== undefined) this.#onRecord(group, stored, first);
+      }
+      if (!more) return;
+    }
+  }
+
+  /** @param key The first key that is being looked up at or after the record's start. */
+  #onRecord(group: string, stored: KeyValue, key: Key): void {
+    let record: Ownership;
+    try {
+      record = decodeRecord(group, stored);
+    } catch (error) {
+      // A corrupt record must not hide the group's other ranges.
+      return this.#onFailure(`a record of ${group}`, error);
+    }
+    if (!contains(record, key) || this.#lookups.size === 0) return;
+    if (record.state === "serving") return this.#remember(record, stored.modRevision);
+    if (
+      (record.state !== "moved" && record.state !== "frozen") ||
+      this.#recovering.has(record.id)
+    ) {
+      return;
+    }
+    // Recovery may wait for another group, so the poll continues without it.
+    this.#recovering.add(record.id);
+    void this.#recover(record)
+      .catch((error: unknown) => this.#onFailure(`a move from ${group}`, error))
+      .finally(() => this.#recovering.delete(record.id));
+  }
+
+  #onFailure(source: string, error: unknown): void {
+    this.#failures.set(source, error);
+    if (!isProgrammingError(error)) return;
+    for (const { reject } of this.#takeLookups(KEY_SPACE)) reject(error);
+  }
+
+  /** Removes and returns the lookups of the keys in an extent. */
+  #takeLookups(extent: Extent): Lookup[] {
+    const taken = [...this.#lookups].filter(({ key }) => contains(extent, key));
+    for (const lookup of taken) {
+      lookup.timer.cancel();
+      this.#lookups.delete(lookup);
+    }
+    return taken;
+  }
+
+  #remember(record: Ownership, revision: number): void {
     // Comparing the revision is equivalent to comparing the record, and makes requests smaller.
     const range = { ...record, guard: modRevision(recordKey(record.start), "=", revision) };
     const others = this.#ranges.filter((other) => !overlaps(other, range));
@@ -128,7 +182,7 @@ export class Directory {
     others.splice(at < 0 ? others.length : at, 0, range);
     this.#ranges = others;
     this.#frozenSince.delete(range.start);
-    return range;
+    for (const { resolve } of this.#takeLookups(range)) resolve(range);
   }
 
   /** Completes a decided move, and aborts one that has kept its range frozen for too long. */
@@ -143,14 +197,15 @@ export class Directory {
   }
 }
 
-function notServed({ key, failures }: Search): ShardingError {
+function notServed(key: Key, failures: ReadonlyMap<string, unknown>): ShardingError {
   const errors = [...failures.values()];
   const corrupt = errors.find(
     (error) => error instanceof ShardingError && error.code === "corrupt",
   );
   if (corrupt) return corrupt as ShardingError;
   const reasons = [...failures].map(([group, error]) => `${group}: ${messageOf(error)}`);
-  const hint = "check that initialize was called and that every group is configured and reachable";
+  const hint =
+    "check that every group is configured and reachable, that no store has lost its data, and that initialize was called";
   return new ShardingError(
     "unavailable",
     `no group served the key ${describeKey(key)} in time (${reasons.join("; ") || hint})`,

@@ -26,6 +26,7 @@ import { bytesOf, keyOf, userKeys } from "./keys.ts";
 import {
   ADMISSION_KEY,
   ALL_RECORDS,
+  CANDIDATE_KEY,
   decodeRecord,
   encodeRecord,
   lastAdmissionIs,
@@ -104,12 +105,20 @@ class StoreEffects implements AsyncEffects {
   }
 
   async read(group: string): Promise<GroupState> {
-    const success = [range(ALL_RECORDS), range(ADMISSION_KEY)];
+    const success = [
+      range(ALL_RECORDS),
+      range(ADMISSION_KEY),
+      range(VOTE_KEY),
+      range(CANDIDATE_KEY),
+    ];
     const { results } = await this.#kv(group).read({ compares: [], success, failure: [] });
     const [admission] = entriesOf(results[1]);
+    const [vote] = entriesOf(results[2]);
     return {
       records: entriesOf(results[0]).map((stored) => decodeRecord(group, stored)),
       lastAdmission: admission && utf8(admission.value),
+      vote: vote && utf8(vote.value),
+      isCandidate: entriesOf(results[3]).length > 0,
     };
   }
 
@@ -148,6 +157,10 @@ class StoreEffects implements AsyncEffects {
     const success = [putRecord(record), put(ADMISSION_KEY, record.id)];
     const transaction = { compares, success, failure: [] };
     return (await commitMetadata(groups, record.group, transaction, clock, !isImport)).succeeded;
+  }
+
+  async nominate(group: string): Promise<void> {
+    await this.#commit(group, { compares: [], success: [put(CANDIDATE_KEY, "")], failure: [] });
   }
 
   async vote(group: string, initial: string): Promise<string> {
@@ -236,7 +249,9 @@ class StoreEffects implements AsyncEffects {
         success: [put(key, stray.value)],
         failure: [range(key)],
       });
-      if (outcome.kind !== "committed") throw writeFailed("the owner of an adopted key", outcome);
+      if (outcome.kind !== "committed") {
+        throw writeFailed("the owner of an adopted key", outcome, stray.key);
+      }
       if (outcome.result.succeeded) return [stray];
       // An interrupted call may have inserted the key already.
       const [existing] = entriesOf(outcome.result.results[0]);

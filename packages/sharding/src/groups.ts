@@ -10,6 +10,7 @@ import {
 } from "@quorate/kv";
 import { type Clock, pause } from "@quorate/runtime";
 import { describeValue, is, required, type Rule } from "@quorate/runtime/options";
+import { describeKey, type Key } from "./core/ownership.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
 
 /**
@@ -92,8 +93,19 @@ export async function commitMetadata(
   }
 }
 
-/** Returns a `no-space` or `unavailable` error for a write that did not commit. */
-export function writeFailed(group: string, { kind, reason }: Failure): ShardingError {
+/**
+ * Returns a `no-space`, `invalid-option` or `unavailable` error for a write that did not commit.
+ *
+ * @param key The user key with the largest value in the write.
+ */
+export function writeFailed(group: string, { kind, reason }: Failure, key?: Key): ShardingError {
+  if (reason === "request-too-large") {
+    const message =
+      key === undefined
+        ? `an ownership record is too large for ${group}; use shorter keys as range boundaries`
+        : `cannot copy the key ${describeKey(key)} to ${group}: the request would be too large; shorten its value or delete it`;
+    return new ShardingError("invalid-option", message);
+  }
   if (reason === "no-space") {
     const message = `${group} is over its quota; compact and disarm it, or raise quotaBytes`;
     return new ShardingError("no-space", message);

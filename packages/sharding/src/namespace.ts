@@ -21,7 +21,7 @@ type Keys = { readonly key: BytesLike; readonly rangeEnd?: BytesLike };
  * too. Moves never touch the keys outside the prefix.
  *
  * @param prefix No other key in any of the stores may start with it, and all processes must use the
- *   same one.
+ *   same one. End it with a separator: `order` would include the keys of the namespace `orders`.
  * @throws {ShardingError} `invalid-option`.
  */
 export function inNamespace(groups: Groups, prefix: string): Groups {

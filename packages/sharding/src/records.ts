@@ -10,11 +10,18 @@ const RECORD_PREFIX = "\0shards/";
 export const ADMISSION_KEY = "\0created";
 /** Holds the name of the group that `initialize` chose. */
 export const VOTE_KEY = "\0initial";
+/** Exists in a group that `initialize` was called for. It is written before any vote. */
+export const CANDIDATE_KEY = "\0candidate";
 
 export const ALL_RECORDS: KeyRange = { key: RECORD_PREFIX, rangeEnd: "\0shards0" };
 
 export function recordKey(start: Key): Uint8Array {
   return bytesOf(RECORD_PREFIX + start);
+}
+
+/** Returns the first key of a stored record's range. */
+export function startOf(stored: Pick<KeyValue, "key">): Key {
+  return keyOf(stored.key).slice(RECORD_PREFIX.length);
 }
 
 /** Returns the keys of the records whose ranges start at or before `key`. */
@@ -29,7 +36,7 @@ export function encodeRecord({ state, end, id, to }: Ownership): string {
 
 /** @throws {ShardingError} `corrupt`. */
 export function decodeRecord(group: string, stored: Pick<KeyValue, "key" | "value">): Ownership {
-  const start = keyOf(stored.key).slice(RECORD_PREFIX.length);
+  const start = startOf(stored);
   const { state, end, id, to } = parseFields(utf8(stored.value));
   const known = STATES.find((each) => each === state);
   if (known && typeof end === "string" && (end === "" || end > start) && typeof id === "string") {

@@ -7,7 +7,7 @@ import { drain } from "./core/drain.ts";
 import { MAX_CONFLICTS, type Procedure } from "./core/effects.ts";
 import { type MoveOutcome, moveRange } from "./core/move.ts";
 import type { Key, Ownership } from "./core/ownership.ts";
-import { initialize, listRanges, merge, split } from "./core/ranges.ts";
+import { initialize, listRanges, merge, requireNotLost, split } from "./core/ranges.ts";
 import { tidy } from "./core/tidy.ts";
 import { Directory } from "./directory.ts";
 import { execute, type ExecutorOptions } from "./executor.ts";
@@ -61,7 +61,10 @@ const MAX_LISTED_KEYS = 50_000;
 
 const MOVE_RULES: OptionRules<MoveOptions> = {
   to: required(is.string),
-  keysPerSecond: is.number({ min: Number.MIN_VALUE, max: Infinity }),
+  keysPerSecond: {
+    expected: "a number above 0",
+    accepts: (rate) => typeof rate === "number" && rate > 0,
+  },
 };
 
 /**
@@ -104,8 +107,9 @@ export class ShardAdmin {
    * become part of the key space. The first call needs every group to be reachable. Later calls do
    * nothing, even if the ranges have moved since.
    *
-   * @throws {ShardingError} `invalid-option` if the key space was initialized with another group.
-   *   Of several concurrent calls with different groups, only one succeeds.
+   * @throws {ShardingError} `invalid-option` if the key space was initialized with another group,
+   *   or if another store shows that this group has lost its data. Of several concurrent calls with
+   *   different groups, only one succeeds.
    */
   async initialize(group: string): Promise<void> {
     groupOf(this.#groups, group);
@@ -132,7 +136,11 @@ export class ShardAdmin {
     return this.#execute(adopt(group), { route: (transaction) => db.transaction(transaction) });
   }
 
-  /** Returns all ranges in key order, including those that are being moved. */
+  /**
+   * Returns all ranges in key order, including those that are being moved.
+   *
+   * @throws {ShardingError} `unavailable` if some keys have no owner among the groups.
+   */
   async ranges(): Promise<readonly ShardRange[]> {
     const ranges = await this.#execute(listRanges(this.#names));
     return Promise.all(
@@ -171,10 +179,10 @@ export class ShardAdmin {
   /**
    * Moves the range that contains `key` to another group, while it is read and written.
    *
-   * @throws {ShardingError} `invalid-option` if a key in the range has a lease, or if the target has
-   *   keys in the range that were not adopted. `no-space` if the range does not fit into the target;
-   *   if the copy filled the target, it is deleted, and the target is compacted and disarmed. After
-   *   `unavailable`, the range may be in either group.
+   * @throws {ShardingError} `invalid-option` if a key in the range has a lease or is too large to
+   *   copy, or if the target has keys in the range that were not adopted. `no-space` if the range
+   *   does not fit into the target; if the copy filled the target, it is deleted, and the target is
+   *   compacted and disarmed. After `unavailable`, the range may be in either group.
    */
   async move(key: BytesLike, options: MoveOptions): Promise<MoveOutcome> {
     const { to, keysPerSecond } = validate.options("move", options, MOVE_RULES);
@@ -196,6 +204,7 @@ export class ShardAdmin {
     if (this.#names.length === 1) {
       throw new ShardingError("invalid-option", `cannot drain ${group}: it is the only group`);
     }
+    await this.#execute(requireNotLost(this.#names, group));
     await this.#execute(drain(this.#names, group));
   }
 

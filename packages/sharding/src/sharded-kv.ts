@@ -27,7 +27,7 @@ import {
 } from "./groups.ts";
 import { BYTES_LIKE, keyOf, userKeys } from "./keys.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
-import { confine, extentOf } from "./user-operations.ts";
+import { confine, extentOf, rejectOptions } from "./user-operations.ts";
 import { appliesToWholeBatch, type SentWrite, WriteBatcher } from "./write-batcher.ts";
 
 /** Options for `createShardedKv`. */
@@ -81,7 +81,9 @@ export function createShardedKv(
 
 /**
  * Reads and writes one ordered key space that spans several groups. A key must not be empty or
- * start with a zero byte; every method rejects such a key with `invalid-option`.
+ * start with a zero byte; every method rejects such a key with `invalid-option`. The options of a
+ * store's client are not supported: those that would change the result, such as `lease`, are
+ * rejected too, and the others cause a warning.
  */
 export class ShardedKv {
   readonly #groups: Groups;
@@ -97,7 +99,7 @@ export class ShardedKv {
     validate.argument("clock", clock, CLOCK);
     this.#groups = groups;
     this.#directory = new Directory(groups, clock);
-    this.#batcher = new WriteBatcher(groups, timeoutMs);
+    this.#batcher = new WriteBatcher(groups, (deadlineMs) => this.#timeoutUntil(deadlineMs));
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
   }
@@ -108,14 +110,15 @@ export class ShardedKv {
    * @throws {ShardingError} `unavailable`.
    * @throws {KvError} Same as `KvClient.read`.
    */
-  async get(key: BytesLike): Promise<Uint8Array | undefined> {
+  async get(key: BytesLike, ...unsupported: []): Promise<Uint8Array | undefined> {
+    rejectOptions("get", unsupported);
     const { result } = await this.#read(extentOf({ key }).start, () => range(key));
     return entriesOf(result)[0]?.value;
   }
 
   /** Sets a key's value. A failure of the stores is reported in the outcome, as by `KvClient`. */
-  put(key: BytesLike, value: BytesLike): Promise<WriteOutcome<PutResult>> {
-    return this.#write(put(key, value));
+  put(key: BytesLike, value: BytesLike, ...unsupported: []): Promise<WriteOutcome<PutResult>> {
+    return this.#write(put(key, value), unsupported);
   }
 
   /**
@@ -123,9 +126,9 @@ export class ShardedKv {
    *
    * @throws {ShardingError} `cross-shard`.
    */
-  async delete(key: BytesLike | KeyRange): Promise<WriteOutcome<DeleteResult>> {
+  async delete(key: BytesLike | KeyRange, ...unsupported: []): Promise<WriteOutcome<DeleteResult>> {
     validate.argument("key", key, KEY_OR_RANGE);
-    return this.#write(remove(key));
+    return this.#write(remove(key), unsupported);
   }
 
   /**
@@ -133,9 +136,12 @@ export class ShardedKv {
    *
    * @throws {ShardingError} `cross-shard`; `invalid-option` for a compare of revisions or leases.
    */
-  async transaction(transaction: ShardedTransaction): Promise<WriteOutcome<TransactionResult>> {
+  async transaction(
+    transaction: ShardedTransaction,
+    ...unsupported: []
+  ): Promise<WriteOutcome<TransactionResult>> {
     validate.argument("transaction", transaction, TRANSACTION);
-    return this.#write({ ...transaction, kind: "transaction" });
+    return this.#write({ ...transaction, kind: "transaction" }, unsupported);
   }
 
   /**
@@ -184,13 +190,17 @@ export class ShardedKv {
       const kv = groupOf(this.#groups, served.group);
       const { succeeded, results } = await kv.read(read, this.#timeoutUntil(deadlineMs));
       if (succeeded) return { result: results[0], served };
-      await this.#directory.refresh(served, deadlineMs);
+      this.#directory.evict(served);
     } while (this.#clock.now() < deadlineMs);
     const message = `no group served the key ${describeKey(key)} within ${this.#timeoutMs} ms`;
     throw new ShardingError("unavailable", message);
   }
 
-  async #write<Write extends Operation>(write: Write): Promise<WriteOutcome<ResultOf<Write>>> {
+  async #write<Write extends Operation>(
+    write: Write,
+    unsupported: [],
+  ): Promise<WriteOutcome<ResultOf<Write>>> {
+    rejectOptions(write.kind, unsupported);
     const extents: Extent[] = [];
     const operation = confine(write, extents);
     const [first] = extents;
@@ -198,15 +208,15 @@ export class ShardedKv {
       throw new ShardingError("invalid-option", "a transaction must name at least one key");
     const deadlineMs = this.#clock.now() + this.#timeoutMs;
     const cached = extents.length === 1 ? this.#directory.cached(first.start) : undefined;
-    let ranges: readonly ServedRange[] | undefined;
-    let batched: SentWrite | undefined;
-    if (cached && reachesEndOf(cached, first)) {
-      ranges = [cached];
-      batched = this.#batcher.add(cached, first.start, operation);
-    }
+    let ranges: readonly ServedRange[] | undefined =
+      cached && reachesEndOf(cached, first) ? [cached] : undefined;
+    let mayBatch = true;
     do {
       ranges ??= await this.#rangesInOneGroup(extents, deadlineMs);
       if (!ranges) break;
+      const batched = mayBatch
+        ? this.#batcher.add(ranges[0]!, first.start, operation, deadlineMs)
+        : undefined;
       const sent = batched ?? this.#send(ranges, operation, deadlineMs);
       const outcome = await sent.outcome;
       if (outcome.kind === "committed") {
@@ -215,10 +225,10 @@ export class ShardedKv {
           return { kind, index, result: result.results[sent.position] as ResultOf<Write> };
         }
         // A guard failed, so nothing was written, and it is safe to retry.
-        await this.#refresh(ranges, deadlineMs);
+        for (const stale of ranges) this.#directory.evict(stale);
         ranges = undefined;
       } else if (!batched || appliesToWholeBatch(outcome)) return outcome;
-      batched = undefined;
+      else mayBatch = false;
     } while (this.#clock.now() < deadlineMs);
     return UNAVAILABLE;
   }
@@ -234,10 +244,6 @@ export class ShardedKv {
   #timeoutUntil(deadlineMs: number): { timeoutMs: number } {
     const remainingMs = Math.max(1, Math.ceil(deadlineMs - this.#clock.now()));
     return { timeoutMs: Math.min(remainingMs, this.#timeoutMs) };
-  }
-
-  async #refresh(ranges: readonly ServedRange[], deadlineMs: number): Promise<void> {
-    await Promise.all(ranges.map((stale) => this.#directory.refresh(stale, deadlineMs)));
   }
 
   /** Same as `#rangesOf`. @throws {ShardingError} `cross-shard`. */
@@ -256,7 +262,7 @@ export class ShardedKv {
         );
       }
       // The ranges may have moved to one group since they were cached.
-      await this.#refresh(ranges, deadlineMs);
+      for (const stale of ranges) this.#directory.evict(stale);
     }
   }
 

@@ -13,6 +13,40 @@ interface Keys {
 const OPERATIONS: Rule = is.arrayOf(is.object("an operation such as put(key, value)"));
 const COMPARES: Rule = is.arrayOf(is.object("a compare such as value(key, relation, operand)"));
 
+/** A call that ignored one of these options would return or store something else. */
+const RESULT_OPTIONS = [
+  "lease",
+  "ttl",
+  "ttlMs",
+  "ttlSeconds",
+  "ignoreValue",
+  "ignoreLease",
+  "prevKv",
+  "revision",
+];
+
+/**
+ * Checks the surplus arguments of a method, which may be the options of a store's client. Warns
+ * about those that do not affect the result.
+ *
+ * @throws {ShardingError} `invalid-option`.
+ */
+export function rejectOptions(method: string, surplus: readonly unknown[]): void {
+  const options = surplus[0];
+  if (!is.object().accepts(options)) return;
+  const name = RESULT_OPTIONS.find((each) => (options as Record<string, unknown>)[each]);
+  if (name === undefined)
+    return void validate.options(`a sharded ${method}`, { ...(options as object) }, {});
+  const advice =
+    name === "prevKv"
+      ? "read the key in a transaction instead"
+      : "use a store's own client for keys that need it";
+  throw new ShardingError(
+    "invalid-option",
+    `a sharded ${method} does not support the option ${name}; ${advice}`,
+  );
+}
+
 /**
  * Returns the user keys that a key or a store's range selects.
  *

@@ -8,6 +8,8 @@ import { groupOf, type Groups, MAX_OPERATIONS } from "./groups.ts";
  * this is far below a store's limit.
  */
 const MAX_BATCH_LENGTH = 128 * 1_024;
+/** A batch has the deadline of its first write. The others' may be later by this much. */
+const MAX_DEADLINE_SPREAD_MS = 20;
 
 /** The transaction that carries a write, and the write's position in it. */
 export interface SentWrite {
@@ -20,6 +22,7 @@ interface Batch {
   readonly keys: Set<Key>;
   readonly operations: Operation[];
   length: number;
+  readonly deadlineMs: number;
   readonly outcome: Promise<WriteOutcome<TransactionResult>>;
 }
 
@@ -29,36 +32,42 @@ interface Batch {
  */
 export class WriteBatcher {
   readonly #groups: Groups;
-  readonly #timeoutMs: number;
+  readonly #timeoutUntil: (deadlineMs: number) => { timeoutMs: number };
   /** The batches that have not been sent yet. */
   readonly #open = new Map<ServedRange, Batch>();
 
-  constructor(groups: Groups, timeoutMs: number) {
+  constructor(groups: Groups, timeoutUntil: (deadlineMs: number) => { timeoutMs: number }) {
     this.#groups = groups;
-    this.#timeoutMs = timeoutMs;
+    this.#timeoutUntil = timeoutUntil;
   }
 
   /** Adds a write to a batch. Returns undefined if it must be sent alone. */
-  add(range: ServedRange, key: Key, operation: Operation): SentWrite | undefined {
+  add(
+    range: ServedRange,
+    key: Key,
+    operation: Operation,
+    deadlineMs: number,
+  ): SentWrite | undefined {
     const length = key.length + valueLength(operation);
     if (length > MAX_BATCH_LENGTH) return undefined;
     const open = this.#open.get(range);
-    const batch = open && fits(open, key, length) ? open : this.#startBatch(range);
+    const batch =
+      open && fits(open, key, length, deadlineMs) ? open : this.#startBatch(range, deadlineMs);
     const position = batch.operations.push(operation) - 1;
     batch.keys.add(key);
     batch.length += length;
     return { outcome: batch.outcome, position };
   }
 
-  #startBatch(range: ServedRange): Batch {
+  #startBatch(range: ServedRange, deadlineMs: number): Batch {
     const success: Operation[] = [];
     const outcome = Promise.resolve().then(() => {
       if (this.#open.get(range) === batch) this.#open.delete(range);
       const transaction = { compares: [range.guard], success, failure: [] };
-      const options = { timeoutMs: this.#timeoutMs };
+      const options = this.#timeoutUntil(deadlineMs);
       return groupOf(this.#groups, range.group).transaction(transaction, options);
     });
-    const batch: Batch = { keys: new Set(), operations: success, length: 0, outcome };
+    const batch: Batch = { keys: new Set(), operations: success, length: 0, deadlineMs, outcome };
     this.#open.set(range, batch);
     return batch;
   }
@@ -75,7 +84,10 @@ function valueLength(operation: Operation): number {
   return typeof value === "string" || value instanceof Uint8Array ? value.length : Infinity;
 }
 
-function fits({ keys, length }: Batch, key: Key, addedLength: number): boolean {
+function fits(batch: Batch, key: Key, addedLength: number, deadlineMs: number): boolean {
+  const { keys, length } = batch;
+  const spreadMs = deadlineMs - batch.deadlineMs;
+  if (spreadMs < 0 || spreadMs > MAX_DEADLINE_SPREAD_MS) return false;
   return keys.size < MAX_OPERATIONS && length + addedLength <= MAX_BATCH_LENGTH && !keys.has(key);
 }
 

@@ -13,6 +13,10 @@ export interface GroupState {
   readonly records: readonly Ownership[];
   /** The ID of the last admission. Undefined if the group has never had a range. */
   readonly lastAdmission: string | undefined;
+  /** The initial group that this group has voted for. */
+  readonly vote: string | undefined;
+  /** Whether this group has been nominated as the initial group. */
+  readonly isCandidate: boolean;
 }
 
 /** A key that a store holds outside all of its ranges. */
@@ -55,6 +59,8 @@ export interface Effects {
    * `importing` record also requires that the group has no keys in the range.
    */
   admit(record: Ownership, lastAdmission: string | undefined): boolean;
+  /** Records in `group` that votes for it are about to be collected. */
+  nominate(group: string): void;
   /** Stores the name of the initial group unless `group` has one. Returns the stored name. */
   vote(group: string, initial: string): string;
   /** Copies the range and its changes until the target is nearly current. */

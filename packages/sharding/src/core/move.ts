@@ -107,7 +107,15 @@ function* startImport({ claim, importing }: Move): Procedure<boolean> {
   for (let conflicts = 0; conflicts <= MAX_CONFLICTS; conflicts++) {
     const { records, lastAdmission } = yield* perform("read", group);
     const obstacles = records.filter((record) => overlaps(record, importing));
-    if (obstacles.some(({ id }) => id === importing.id)) return true;
+    const own = obstacles.find(({ id }) => id === importing.id);
+    // Before the decision, only the source has a serving record with the move's ID.
+    if (own?.state === "serving") {
+      throw new ShardingError(
+        "invalid-option",
+        `cannot move the range at ${describeKey(start)}: ${claim.group} and ${group} are the same store; give each store one name`,
+      );
+    }
+    if (own) return true;
     // Evidence: the claim still exists after the obstacles were read, so it supersedes them.
     // Without this check, an obstacle could be the copy of a newer move.
     const source = yield* perform("read", claim.group);

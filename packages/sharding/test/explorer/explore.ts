@@ -50,7 +50,7 @@ class Position {
       for (const input of inputs) {
         step = input === FAILURE ? procedure.throw(new Error(FAILURE)) : procedure.next(input);
       }
-      this.effect = step.done ? undefined : (step.value as Effect);
+      this.effect = step.done ? undefined : step.value;
       this.hasReturned = step.done === true;
     } catch (error) {
       const isExpected = error.message === FAILURE || (error.code && error.code !== "corrupt");
@@ -79,7 +79,7 @@ function* storeEffectsOf(procedure: Procedure<unknown>, name: string): Procedure
   let copy: Effect;
   let step = procedure.next();
   while (!step.done) {
-    const effect = step.value as Effect;
+    const effect = step.value;
     let result: unknown = 0;
     try {
       if (effect.kind === "copy") copy = effect;
@@ -189,7 +189,7 @@ function recoveryFailure({ recover }: Scenario, json: string): string | undefine
   const model = JSON.parse(json);
   const procedure = storeEffectsOf(recover(), "R");
   let step = procedure.next();
-  while (!step.done) step = procedure.next(apply(model, step.value as Effect));
+  while (!step.done) step = procedure.next(apply(model, step.value));
   const failure = violationIn(model) ?? leftoverIn(model);
   return failure && `after a crash and a tidy, ${failure}`;
 }

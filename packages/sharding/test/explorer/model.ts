@@ -13,6 +13,7 @@ export interface Store {
   records: Ownership[];
   lastAdmission?: string;
   vote?: string;
+  isCandidate?: boolean;
   data: Record<string, number>;
 }
 
@@ -48,8 +49,8 @@ export function apply(model: Model, effect: Effect): unknown {
     stores[record.group].records.some((each) => isSame(each, record));
   switch (effect.kind) {
     case "read": {
-      const { records, lastAdmission } = stores[effect.args[0]];
-      return { records, lastAdmission };
+      const { records, lastAdmission, vote, isCandidate } = stores[effect.args[0]];
+      return { records, lastAdmission, vote, isCandidate };
     }
     case "count":
       return keysIn(stores[effect.args[0]], effect.args[1]).length;
@@ -71,6 +72,9 @@ export function apply(model: Model, effect: Effect): unknown {
       store.lastAdmission = record.id;
       return true;
     }
+    case "nominate":
+      stores[effect.args[0]].isCandidate = true;
+      return undefined;
     case "vote":
       return (stores[effect.args[0]].vote ??= effect.args[1]);
     case "copy": {
