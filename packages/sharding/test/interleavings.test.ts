@@ -108,7 +108,7 @@ const core = await loadCore(join(SRC, "core"));
 
 describe("in every interleaving, no key is lost or owned twice, and a crash is recoverable", () => {
   for (const [name, scenario] of Object.entries(scenarios(core, 0))) {
-    it(`${name}`, () => {
+    it(`${name}, without faults`, () => {
       const states = explore(scenario);
       if (process.env.STATES) console.log(name, states);
       expect(states).toBeGreaterThan(10);

@@ -66,8 +66,8 @@ describe("an initialized key space", () => {
   it("shares the lookups and batches the writes of a burst on a new client", async () => {
     for (const key of ["k3", "k6"]) await admin.split(key);
     await admin.move("k3", { to: "g2" });
-    const range = vi.fn((...args) => g1.range(...args));
-    const transaction = vi.fn((...args) => g1.transaction(...args));
+    const range = vi.fn<(...args) => unknown>((...args) => g1.range(...args));
+    const transaction = vi.fn<(...args) => unknown>((...args) => g1.transaction(...args));
     const clock = { now: () => 0, setTimer: (ms, run) => systemClock.setTimer(ms, run) };
     const groups = { g1: replaced(g1, { range, transaction }), g2 };
     const cold = createShardedKv({ groups }, { clock });
