@@ -1,4 +1,4 @@
-import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
 import {
   critical,
   describeValue,
@@ -149,6 +149,7 @@ export class LeaderlessClient {
   readonly #clock: Clock;
   /** Nodes whose last request failed. Writes try them last. */
   readonly #unresponsive = new Set<string>();
+  readonly #warnings = new Set<string>();
 
   constructor(
     options: LeaderlessClientOptions,
@@ -209,7 +210,9 @@ export class LeaderlessClient {
   /** Deletes the values that the read with this `context` returned. Concurrent writes survive. */
   async delete(key: string, options: CallOptions & { readonly context: string }): Promise<Written> {
     const checked = validate.options<WriteOptions>("delete", options, CALL_RULES);
-    validate.argument("context", checked.context, { ...is.string, expected: "that of a get" });
+    if (checked.context === undefined) {
+      this.#warnOnce("delete without a context deletes nothing; pass the context of a get");
+    }
     return this.#write(key, undefined, checked);
   }
 
@@ -222,6 +225,7 @@ export class LeaderlessClient {
     copies: number,
     request: (node: string) => Promise<Response>,
   ): Promise<readonly From<Response>[]> {
+    copies = this.#atLeastOne(copies);
     const deadline = this.#clock.now() + this.#options.timeoutMs;
     for (;;) {
       const nodes = this.remote.names;
@@ -269,6 +273,18 @@ export class LeaderlessClient {
     return { responses: [...responses], failure };
   }
 
+  /** With no copies, a read that no node responds to would report the key as missing. */
+  #atLeastOne(copies: number): number {
+    if (copies === 0) this.#warnOnce("copies must be at least 1, so 0 is treated as 1");
+    return Math.max(1, copies);
+  }
+
+  #warnOnce(message: string): void {
+    if (this.#warnings.has(message)) return;
+    this.#warnings.add(message);
+    emitWarning("QUORATE_LEADERLESS_MISTAKE", message);
+  }
+
   get #defaultCopies(): number {
     return this.#options.copies ?? majorityOf(this.remote.names.length);
   }
@@ -297,7 +313,11 @@ export class LeaderlessClient {
         if (response.kind === "full") {
           return { kind: "rejected", reason: response.isTooLarge ? "too-large" : "full" };
         }
-        const isWritten = response.copies >= Math.max(1, copies);
+        const isWritten = response.copies >= this.#atLeastOne(copies);
+        // This is no error, because the client may list only some of the nodes.
+        if (!isWritten && copies > this.remote.names.length) {
+          this.#warnOnce("a write is unknown because copies exceeds the number of nodes; lower it");
+        }
         return { kind: isWritten ? "written" : "unknown", copies: response.copies };
       } catch (error) {
         const code = error instanceof TransportError ? error.code : "";

@@ -1,24 +1,10 @@
-import { systemClock, timeOrderedId } from "@quorate/runtime";
-import {
-  describeValue,
-  is,
-  isProgrammingError,
-  type OptionRules,
-  type Rule,
-} from "@quorate/runtime/options";
-import { mergeSets, type StoredSet, updateSet } from "./core/stored-set.ts";
+import { describeValue, is, isProgrammingError } from "@quorate/runtime/options";
+import { mergeSets, type StoredSet } from "./core/stored-set.ts";
 import type { LeaderlessClient, Written } from "./leaderless-client.ts";
 import { LeaderlessError, UnavailableError, validate } from "./leaderless-error.ts";
+import { applyEdits, type Edit, editOf, type Elements, type SetChange } from "./set-edits.ts";
 
-/** The elements of a set by their unique IDs, in the order in which they were added. */
-export type Elements<T> = ReadonlyMap<string, T>;
-
-/** The elements to add to a set and to remove from it. */
-export interface SetChange<T> {
-  readonly add?: readonly T[];
-  /** IDs of the elements to remove. */
-  readonly remove?: readonly string[];
-}
+export type { Elements, SetChange };
 
 /** The result of `LeaderlessSets.update`. */
 export interface UpdatedSet<T> {
@@ -28,19 +14,32 @@ export interface UpdatedSet<T> {
   readonly elements: Elements<T>;
 }
 
+/** A call of `update`. */
+interface Update<T> {
+  readonly change: (elements: Elements<T>) => SetChange<T>;
+  /** IDs of the added elements. */
+  readonly ids: string[];
+  readonly resolve: (result: UpdatedSet<T>) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** One write of a set, and the result for each update in it. */
+interface Attempt<T> {
+  readonly written: Written;
+  readonly results: ReadonlyMap<Update<T>, UpdatedSet<T>>;
+}
+
+/** Maximum number of updates that share one write. Each takes time in proportion to the set. */
+const MAX_BATCH_UPDATES = 100;
+/** Maximum number of a client's updates that wait for one key. */
+const MAX_QUEUED_UPDATES = 10_000;
 /** Attempts of an update that no node confirms. The client sends each to a different node. */
 const MAX_ATTEMPTS = 3;
 
 const CLIENT = is.object("a LeaderlessClient", ["get", "put"]);
-const IDS = is.arrayOf({ ...is.string, expected: "the ID of an element" });
-const ITERABLE: Rule = {
-  expected: "an array",
-  accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
-};
-const CHANGE_RULES: OptionRules<SetChange<unknown>> = {
-  add: is.arrayOf(is.anything),
-  remove: ITERABLE,
-};
+
+/** The waiting updates of each client by key. A key is present while a batch is in flight. */
+const QUEUES = new WeakMap<object, Map<string, unknown>>();
 
 /**
  * Stores a set of JSON elements under each key. Clients may update a set concurrently, also during
@@ -51,11 +50,14 @@ const CHANGE_RULES: OptionRules<SetChange<unknown>> = {
  */
 export class LeaderlessSets<T> {
   readonly #client: Pick<LeaderlessClient, "get" | "put">;
+  readonly #queues: Map<string, Update<T>[]>;
 
   /** @param client A client without `resolve`. Do not write other values to the keys of sets. */
   constructor(client: Pick<LeaderlessClient, "get" | "put">) {
     validate.argument("client", client, CLIENT);
     this.#client = client;
+    if (!QUEUES.has(client)) QUEUES.set(client, new Map());
+    this.#queues = QUEUES.get(client) as Map<string, Update<T>[]>;
   }
 
   /**
@@ -69,55 +71,105 @@ export class LeaderlessSets<T> {
   }
 
   /**
-   * Reads a set, calls `change` with its elements, and writes the result.
+   * Reads a set, calls `change` with its elements, and writes the result. A client's concurrent
+   * updates of one key are applied in order, and share reads and writes.
    *
-   * @param change Called again if no node confirmed the previous attempt. Nothing is written if it
-   * adds and removes nothing.
-   * @throws Same as `get`. After an `UnavailableError`, nothing was written.
+   * @param change Called again if no node confirmed the previous attempt, or if a shared write was
+   * too large. Nothing is written if it adds and removes nothing.
+   * @throws Same as `get`, and `UnavailableError` if 10,000 updates are waiting for the key. After
+   * an `UnavailableError`, nothing was written.
    */
   async update(
     key: string,
     change: (elements: Elements<T>) => SetChange<T>,
   ): Promise<UpdatedSet<T>> {
     validate.argument("change", change, is.function);
-    const ids: string[] = [];
-    let result = await this.#attempt(key, change, ids);
-    for (let attempt = 1; attempt < MAX_ATTEMPTS && isUnconfirmed(result.written); attempt++) {
+    return new Promise((resolve, reject) => {
+      const update: Update<T> = { change, ids: [], resolve, reject };
+      const queue = this.#queues.get(key);
+      if (!queue) void this.#drain(key, [update]);
+      else if (queue.length < MAX_QUEUED_UPDATES) queue.push(update);
+      else {
+        const message = `${MAX_QUEUED_UPDATES} updates of the set ${describeValue(key)} are already waiting; await some of them first`;
+        reject(new UnavailableError(message));
+      }
+    });
+  }
+
+  /** Writes one batch at a time. Concurrent writes would each add the whole set as a sibling. */
+  async #drain(key: string, queue: Update<T>[]): Promise<void> {
+    this.#queues.set(key, queue);
+    while (queue.length > 0) await this.#settle(key, queue.splice(0, MAX_BATCH_UPDATES));
+    this.#queues.delete(key);
+  }
+
+  /** Writes a batch, and resolves or rejects each of its updates. */
+  async #settle(key: string, batch: readonly Update<T>[]): Promise<void> {
+    try {
+      const { written, results } = await this.#write(key, batch);
+      // A single large update must not fail the others.
+      const isTooLarge = written.kind === "rejected" && written.reason !== "unavailable";
+      for (const [update, result] of results) {
+        if (isTooLarge && results.size > 1) await this.#settle(key, [update]);
+        else update.resolve(result);
+      }
+    } catch (error) {
+      for (const { reject } of batch) reject(error);
+    }
+  }
+
+  async #write(key: string, batch: readonly Update<T>[]): Promise<Attempt<T>> {
+    let last = await this.#attempt(key, batch);
+    for (let attempt = 1; attempt < MAX_ATTEMPTS && isUnconfirmed(last.written); attempt++) {
       // The earlier attempt may have been applied, so a failed retry leaves the outcome unknown.
       try {
-        const retried = await this.#attempt(key, change, ids);
+        const retried = await this.#attempt(key, [...last.results.keys()]);
         if (retried.written.kind === "rejected") break;
-        result = retried;
+        last = retried;
       } catch (error) {
         if (error instanceof UnavailableError) break;
         throw error;
       }
     }
-    return result;
+    return last;
   }
 
-  /** @param ids IDs of the added elements. All attempts share them, so nothing is added twice. */
-  async #attempt(
-    key: string,
-    change: (elements: Elements<T>) => SetChange<T>,
-    ids: string[],
-  ): Promise<UpdatedSet<T>> {
+  /** Rejects the updates whose `change` fails, and writes the others. */
+  async #attempt(key: string, batch: readonly Update<T>[]): Promise<Attempt<T>> {
     const { set, context } = await this.#read(key);
-    const ownIds = new Set(ids);
-    const before = new Map(set.elements.filter(([id]) => !ownIds.has(id)));
-    const requested = change(before);
-    validate.argument("the result of change", requested, is.options(CHANGE_RULES));
-    const { add = [], remove = [] } = requested;
-    // Removing an ID that was looked up and not found has no effect.
-    const removed = [...remove, ...ids.slice(add.length)].filter((id) => id !== undefined);
-    validate.argument("remove", removed, IDS);
-    if (add.length + removed.length === 0) {
-      return { written: { kind: "written", copies: 0 }, elements: before };
+    const elements = new Map(set.elements);
+    // An earlier attempt may have added these.
+    for (const id of batch.flatMap(({ ids }) => ids)) elements.delete(id);
+    const updates: Update<T>[] = [];
+    const edits: Edit<T>[] = [];
+    for (const update of batch) {
+      try {
+        const { change, ids } = update;
+        const edit = editOf(change(new Map(elements)), elements, ids);
+        for (const [id, element] of edit.added) elements.set(id, element);
+        for (const id of edit.removed) elements.delete(id);
+        updates.push(update);
+        edits.push(edit);
+      } catch (error) {
+        update.reject(error);
+      }
     }
-    const added = add.map((element, at) => [(ids[at] ??= timeOrderedId()), element] as const);
-    const next = updateSet(set, added, removed, systemClock.wallTime());
-    const written = await this.#client.put(key, JSON.stringify(next), { context });
-    return { written, elements: new Map(next.elements) };
+    const next = applyEdits(set, edits);
+    const written: Written = edits.some(({ added, removed }) => added.length + removed.length > 0)
+      ? await this.#client.put(key, JSON.stringify(next), { context })
+      : { kind: "written", copies: 0 };
+    const resultAt = (at: number): UpdatedSet<T> => {
+      if (at === edits.length - 1) return { written, elements: new Map(next.elements) };
+      // Computed on demand, or a burst would hold one copy of the set per update.
+      let after: Elements<T> | undefined;
+      return {
+        written,
+        get elements() {
+          return (after ??= new Map(applyEdits(set, edits.slice(0, at + 1)).elements));
+        },
+      };
+    };
+    return { written, results: new Map(updates.map((update, at) => [update, resultAt(at)])) };
   }
 
   async #read(key: string): Promise<{ readonly set: StoredSet<T>; readonly context: string }> {

@@ -1,6 +1,6 @@
 import { seededRandom } from "@quorate/runtime";
 import { openWal } from "@quorate/wal";
-import { beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { NODES, VirtualStore } from "../sim/virtual-store.ts";
 import { decode, encode } from "../src/codec.ts";
 import { FullCopy } from "../src/core/full-copy.ts";
@@ -343,13 +343,26 @@ describe("validation", () => {
       ["value must be", () => client.put("a", undefined)],
       ["value must be", () => client.put("a", new ArrayBuffer(2))],
       ["context must be", () => client.put("a", "soup", { context: "[1]" })],
-      ["context must be", () => client.delete("a", {})],
       ["copies must be", () => client.get("a", { copies: NaN })],
       ['mean "context"', () => client.put("a", "soup", { contxt: "{}" })],
       ["nodes must be", async () => createLeaderlessClient({ nodes: "n1" }, { transport })],
       ['mean "directory"', () => startLeaderlessNode({ dir: "/a", nodes: NODES }, { transport })],
     ];
     for (const [message, call] of calls) await expect(call()).rejects.toThrow(message);
+  });
+
+  it("warns about a delete without a context, and about impossible copies", async () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const client = store.clientAt("n1");
+    expect(await store.run(client.delete("a", {}))).toMatchObject({ kind: "written" });
+    expect(await put("n1", "a", "soup", { copies: 4 })).toEqual({ kind: "unknown", copies: 3 });
+    await store.stop("n2");
+    const cutOff = store.clientAt("n1", { nodes: ["n2"], copies: 0 });
+    await expect(store.run(cutOff.get("a"))).rejects.toMatchObject({ code: "unavailable" });
+    expect(JSON.stringify(warn.mock.calls)).toMatch(
+      /deletes nothing.*exceeds the number.*at least 1/,
+    );
   });
 
   it.each([
@@ -431,6 +444,44 @@ describe("sets", () => {
       put: async () => outcomes.shift(),
     });
     expect((await sets.update("cart", () => ({ add: ["soup"] }))).written.kind).toBe("unknown");
+  });
+
+  it("apply a client's concurrent updates in order, in a few writes", async () => {
+    const client = store.clientAt("n1");
+    const writes = vi.spyOn(client, "put");
+    const updates = Array.from({ length: 300 }, (_, at) =>
+      new LeaderlessSets(client).update("cart", ({ size }) => ({ add: [size - at] })),
+    );
+    const results = await store.run(Promise.all(updates));
+    expect(writes).toHaveBeenCalledTimes(4);
+    expect(results[7].elements.size).toBe(8);
+    expect(await elementsAt("n2")).toEqual(Array(300).fill(0));
+  });
+
+  it("fail only the invalid or oversized updates of a batch", async () => {
+    const sets = setsAt("n1");
+    const changes = [
+      { add: ["tea"] },
+      { remove: ["tea"] },
+      { add: [1n] },
+      { add: ["x".repeat(MAX_MESSAGE_BYTES)] },
+      { add: ["soup"] },
+    ];
+    const updates = changes.map((change) => sets.update("cart", () => change));
+    expect(await store.run(Promise.allSettled(updates))).toMatchObject([
+      { value: { written: { kind: "written" } } },
+      { reason: { code: "invalid-option" } },
+      { status: "rejected" },
+      { value: { written: { reason: "too-large" } } },
+      { value: { written: { kind: "written" } } },
+    ]);
+    expect(await elementsAt("n2")).toEqual(["tea", "soup"]);
+  });
+
+  it("limit the updates that wait for one key", async () => {
+    const sets = new LeaderlessSets({ get: () => new Promise(() => {}), put: () => {} });
+    for (let at = 0; at <= 10_000; at++) void sets.update("cart", () => ({}));
+    await expect(sets.update("cart", () => ({}))).rejects.toThrow("already waiting");
   });
 
   it("name a key that holds something else", async () => {
