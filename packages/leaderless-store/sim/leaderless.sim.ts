@@ -13,7 +13,12 @@ import { NODES, VirtualStore } from "./virtual-store.ts";
 const KEYS = ["", "a", "b", "c", "d", "e", "f", "g"];
 /** Small enough that pages, compactions, fragments and oversized keys occur in every run. */
 const MAX_MESSAGE_BYTES = 12_000;
-const SIZES = { pageBytes: 2_500, minCompactionBytes: 1_000, fragmentBytes: 4_000 };
+const SIZES = {
+  pageBytes: 2_500,
+  minCompactionBytes: 1_000,
+  fragmentBytes: 4_000,
+  segmentBytes: 16_384,
+};
 const LARGE_VALUE_BYTES = 7_000;
 const SYNC_EVERY_MS = 300;
 const TIMEOUT_MS = 200;

@@ -21,12 +21,15 @@ export interface Sizes {
   readonly minCompactionBytes: number;
   /** A larger record is split into fragments. */
   readonly fragmentBytes: number;
+  /** Size of one log file. */
+  readonly segmentBytes: number;
 }
 
 export const DEFAULT_SIZES: Sizes = {
   pageBytes: PAGE_BYTES,
   minCompactionBytes: 16 * MIB,
   fragmentBytes: 32 * MIB,
+  segmentBytes: 64 * MIB,
 };
 
 interface Dependencies {
@@ -75,8 +78,9 @@ export class StoredReplica {
     directory: string,
     { clock, fileSystem, random, sizes }: Dependencies,
   ): Promise<StoredReplica> {
+    const { segmentBytes } = sizes;
     // The replica changes before the append, so the log must not reject one. See `whenWritable`.
-    const options = { directory, maxQueuedBytes: Number.MAX_SAFE_INTEGER };
+    const options = { directory, segmentBytes, maxQueuedBytes: Number.MAX_SAFE_INTEGER };
     const wal = await openWal(options, { fileSystem, random });
     try {
       const replica = new Replica(timeOrderedId().slice(-12));

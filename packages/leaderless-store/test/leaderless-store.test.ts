@@ -15,7 +15,12 @@ import {
 import { protocolOf } from "../src/protocol.ts";
 
 /** Two keys per page, and a compaction after a few writes. */
-const SIZES = { pageBytes: 3_000, minCompactionBytes: 20_000, fragmentBytes: 10_000 };
+const SIZES = {
+  pageBytes: 3_000,
+  minCompactionBytes: 20_000,
+  fragmentBytes: 10_000,
+  segmentBytes: 2 ** 20,
+};
 const MAX_MESSAGE_BYTES = 200_000;
 const FULL = { kind: "rejected", reason: "full" };
 

@@ -38,6 +38,7 @@ const mutants: MutantsOfTarget = {
       file: `${REPLICATION}/session-table.ts`,
       original: "if (sequence - discardedBelow <= results.size) {",
       planted: "if (results.size > 0) {",
+      hangs: true,
     },
     {
       bug: "a re-elected leader sends a second snapshot concurrently with the first",

@@ -19,9 +19,7 @@ export class MemoryDiskFile {
   }
 
   read(into: Uint8Array, position: number): number {
-    const found = this.#visible.bytes().subarray(position, position + into.length);
-    into.set(found);
-    return found.length;
+    return this.#visible.read(into, position);
   }
 
   write(bytes: Uint8Array, position: number): void {
@@ -74,9 +72,9 @@ export class MemoryDiskFile {
   /** Simulates corruption by flipping bit `bit` (0 to 7) of the byte at `position`, if it exists. */
   flipBit(position: number, bit: number): void {
     for (const content of [this.#visible, this.#durable]) {
-      const bytes = content.bytes();
-      const value = bytes[position];
-      if (value !== undefined) bytes[position] = value ^ (1 << bit);
+      const byte = new Uint8Array(1);
+      if (content.read(byte, position) === 0) continue;
+      content.write(Uint8Array.of(byte[0]! ^ (1 << bit)), position);
     }
   }
 
@@ -97,7 +95,7 @@ export class MemoryDiskFile {
   }
 }
 
-/** A growable byte array whose unwritten gaps read as zeros. */
+/** A growable byte array whose unwritten parts read as zeros. A preallocated end takes no memory. */
 class Content {
   #memory = new Uint8Array(0);
   #size = 0;
@@ -106,8 +104,12 @@ class Content {
     return this.#size;
   }
 
-  bytes(): Uint8Array {
-    return this.#memory.subarray(0, this.#size);
+  read(into: Uint8Array, position: number): number {
+    const length = Math.max(0, Math.min(into.length, this.#size - position));
+    const stored = this.#memory.subarray(position, position + length);
+    into.set(stored);
+    into.fill(0, stored.length, length);
+    return length;
   }
 
   write(bytes: Uint8Array, position: number): void {
@@ -121,12 +123,11 @@ class Content {
   truncate(size: number): void {
     // Bytes beyond the end must read as zeros if the file grows again.
     this.#memory.fill(0, Math.min(size, this.#size), this.#size);
-    if (size > this.#memory.length) this.#grow(size);
     this.#size = size;
   }
 
   copyFrom(other: Content): void {
-    this.#memory = new Uint8Array(other.bytes());
+    this.#memory = other.#memory.slice(0, other.#size);
     this.#size = other.#size;
   }
 
