@@ -6,8 +6,10 @@ import type { Hunt, HuntNews } from "./hunt.ts";
 import type { Mutant } from "./mutant.ts";
 import { plant } from "./plant.ts";
 
-/** Real time that one seed may take: a planted bug may make the program run in a circle. */
+/** Deadline for one seed in real time, because a planted bug may cause an endless loop. */
 const MAX_SEED_MS = 180_000;
+/** The same for a bug that is expected to cause one. */
+const MAX_HANGING_SEED_MS = 20_000;
 
 /** How the hunt for one mutant ended. */
 export type Hunted =
@@ -20,13 +22,13 @@ export async function huntFor(targetFile: string, mutant: Mutant, seeds: Hunt): 
   try {
     const program = join(folder, "hunt.mjs");
     await plant(targetFile, mutant, program);
-    return await hunt(program, seeds);
+    return await hunt(program, seeds, mutant.hangs ? MAX_HANGING_SEED_MS : MAX_SEED_MS);
   } finally {
     await rm(folder, { recursive: true });
   }
 }
 
-async function hunt(program: string, workerData: Hunt): Promise<Hunted> {
+async function hunt(program: string, workerData: Hunt, maxSeedMs: number): Promise<Hunted> {
   // Without this process's flags: the bundle needs no loader.
   const worker = new Worker(program, { workerData, execArgv: [] });
   let seeds = 0;
@@ -39,7 +41,7 @@ async function hunt(program: string, workerData: Hunt): Promise<Hunted> {
         if (news.kind === "escaped") return resolve({ found: false, seeds });
         seeds = news.seed - workerData.firstSeed + 1;
         clearTimeout(watchdog);
-        watchdog = setTimeout(() => found("the run does not end"), MAX_SEED_MS);
+        watchdog = setTimeout(() => found("the run does not end"), maxSeedMs);
       });
       worker.on("error", (error) => {
         if (seeds === 0) reject(error); // the hunt itself, not what is hunted

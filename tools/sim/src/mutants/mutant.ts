@@ -17,6 +17,8 @@ export interface Mutant {
    * @default 1
    */
   readonly firstSeed?: number;
+  /** Whether the bug shows as an endless loop. Its seeds then get a shorter deadline. */
+  readonly hangs?: boolean;
 }
 
 /** The mutants of a file `packages/<any>/sim/<target>.mutants.ts`, to be found by that target. */
