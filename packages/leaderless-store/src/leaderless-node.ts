@@ -11,7 +11,7 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { lockFolder } from "@quorate/runtime/folder-lock";
+import { lockDataDirectory } from "@quorate/runtime/folder-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { AntiEntropy } from "./anti-entropy.ts";
@@ -169,8 +169,8 @@ async function start(
   const remote = new RemoteNodes(options, transport, { timeoutMs: SYNC_TIMEOUT_MS, signal });
 
   await makeDurableDirectory(fileSystem, directory);
-  const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
-  cleanup.add(() => lock?.[Symbol.asyncDispose]());
+  const lock = await lockDataDirectory(fileSystem, directory);
+  cleanup.add(() => lock[Symbol.asyncDispose]());
   const stored = await StoredReplica.open(`${directory}/log`, dependencies);
   // Every acknowledged write is already on disk, so a failure to close loses nothing.
   cleanup.add(() => stored.close().catch(() => {}));

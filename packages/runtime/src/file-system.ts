@@ -19,6 +19,11 @@ export interface FileSystem {
   makeDirectory(path: string): Promise<void>;
   /** Makes the creations, renames and removals in a directory durable. */
   syncDirectory(path: string): Promise<void>;
+  /**
+   * For a wrapper, the file system that stores its files under the same paths. Logs and nodes lock
+   * their directories only if this leads to `systemFileSystem`.
+   */
+  readonly underlying?: FileSystem;
 }
 
 /** Options for `FileSystem.open`. */

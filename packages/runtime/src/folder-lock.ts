@@ -6,8 +6,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { CleanupStack } from "./cleanup-stack.ts";
+import { emitWarning } from "./emit-warning.ts";
 import { FileSystemError } from "./file-system-error.ts";
+import type { FileSystem } from "./file-system.ts";
+import { usesSystemPaths } from "./layered-files.ts";
 import { fileSystemError, translateErrors } from "./system-error.ts";
+import { systemFileSystem } from "./system-file-system.ts";
 
 /** A lock that is held until it is disposed of or its process exits, however that happens. */
 export type FolderLock = AsyncDisposable;
@@ -44,6 +48,36 @@ export async function lockFolder(folder: string, scope = ""): Promise<FolderLock
     throw error instanceof FileSystemError ? error : fileSystemError("lock", folder, error);
   }
   return { [Symbol.asyncDispose]: () => lock.run() };
+}
+
+/**
+ * Locks the data directory of a node or store. Does nothing unless the file system stores its files
+ * on the system's, directly or through wrappers.
+ *
+ * @throws {FileSystemError} `in-use`. On `systemFileSystem`, also the other errors of `lockFolder`.
+ * @internal
+ */
+export async function lockDataDirectory(
+  fileSystem: FileSystem,
+  directory: string,
+): Promise<FolderLock> {
+  // Earlier releases take only the unscoped lock, and none through a wrapper. Programs that use a
+  // wrapper may therefore hold the unscoped lock themselves, or run where locks are unavailable.
+  const isWrapped = fileSystem !== systemFileSystem;
+  const scopes = isWrapped ? ["data"] : ["", "data"];
+  const locks = new CleanupStack();
+  try {
+    for (const scope of usesSystemPaths(fileSystem) ? scopes : []) {
+      const lock = await lockFolder(directory, scope);
+      locks.add(() => lock[Symbol.asyncDispose]());
+    }
+  } catch (error) {
+    await locks.run();
+    if (!isWrapped || !(error instanceof FileSystemError) || error.code === "in-use") throw error;
+    const message = `${directory} is not locked against other processes: ${error.message}`;
+    emitWarning("QUORATE_DATA_NOT_LOCKED", message);
+  }
+  return { [Symbol.asyncDispose]: () => locks.run() };
 }
 
 async function addressesOf(key: string): Promise<readonly string[]> {

@@ -21,6 +21,7 @@ export type { Clock, Timer } from "./clock.ts";
 export { makeDurableDirectory } from "./durable-directory.ts";
 export { emitWarning } from "./emit-warning.ts";
 export { inTime } from "./in-time.ts";
+export { ENCRYPTED_HEAD_BYTES, rejectEncrypted, usesSystemPaths } from "./layered-files.ts";
 export { Listeners } from "./listeners.ts";
 export { type Abortable, pause } from "./pause.ts";
 export { systemClock } from "./system-clock.ts";

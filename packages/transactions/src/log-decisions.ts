@@ -6,7 +6,7 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { type FolderLock, lockFolder } from "@quorate/runtime/folder-lock";
+import { type FolderLock, lockDataDirectory } from "@quorate/runtime/folder-lock";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { LogCleaner, makeDurableDirectory, openWal, type Wal, WalError } from "@quorate/wal";
 import imported from "sorted-btree";
@@ -34,7 +34,7 @@ export interface LogDecisions extends Decisions, AsyncDisposable {
 export interface LogDecisionsDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
-  /** The directory is locked only on the system's file system. @default systemFileSystem */
+  /** The directory is locked only on the real disk, encrypted or not. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
   /** @default systemRandom */
   readonly random?: Random;
@@ -94,7 +94,7 @@ export function logDecisions(
   const open = async (): Promise<DecisionLog> => {
     await last?.close();
     await makeDurableDirectory(fileSystem, directory);
-    if (fileSystem === systemFileSystem) lock ??= await lockFolder(directory);
+    lock ??= await lockDataDirectory(fileSystem, directory);
     const options = { directory, segmentBytes: SEGMENT_BYTES };
     last = await DecisionLog.read(await openWal(options, { fileSystem, random }), clock);
     return last;

@@ -1,4 +1,5 @@
 import { crc32 } from "node:zlib";
+import { rejectEncrypted } from "@quorate/runtime";
 import { segmentName } from "./segment-name.ts";
 import { readUint53, writeUint53 } from "./uint53.ts";
 import { damaged, WalError } from "./wal-error.ts";
@@ -60,6 +61,7 @@ export function decodeSegmentHeader(bytes: Uint8Array, number: number): SegmentH
   if (bytes.length < SEGMENT_HEADER_BYTES) throw damaged(at, "the segment header is incomplete");
   const view = new DataView(bytes.buffer, bytes.byteOffset, SEGMENT_HEADER_BYTES);
   if (MAGIC.some((byte, index) => bytes[index] !== byte)) {
+    rejectEncrypted(name, bytes);
     throw damaged(at, "the file is not a log segment, or its header is corrupt");
   }
   if (view.getUint32(12, true) !== checksum(bytes))

@@ -1,4 +1,4 @@
-import { makeDurableDirectory, systemFileSystem } from "@quorate/runtime";
+import { makeDurableDirectory, systemFileSystem, usesSystemPaths } from "@quorate/runtime";
 import { openExclusively } from "./exclusive-open.ts";
 import type { IndexedRecord } from "./log-reader.ts";
 import { LogWriter } from "./log-writer.ts";
@@ -104,8 +104,8 @@ export interface Wal {
  * Opens the log in `options.directory`, or creates one. Verifies every record, discards a write
  * that a crash interrupted, and makes the remaining records durable.
  *
- * On the default file system the directory is locked against other processes. If this process
- * already has the log open, the earlier `Wal` finishes its pending writes and is closed first.
+ * On the real disk, encrypted or not, the directory is locked against other processes. If this
+ * process already has the log open, the earlier `Wal` finishes its pending writes and closes first.
  *
  * @throws {WalError} `invalid-option`; `damaged` or `unsupported-version`, with nothing changed on
  * disk; `failed` if the file system fails or another process has the log open (see `cause`).
@@ -115,9 +115,11 @@ export async function openWal(options: WalOptions, dependencies?: WalDependencie
   const { fileSystem, directory } = settings;
   try {
     await makeDurableDirectory(fileSystem, directory);
-    if (fileSystem !== systemFileSystem) return await openLog(settings);
+    if (!usesSystemPaths(fileSystem)) return await openLog(settings);
+    // A wrapper may identify open files by path, so it must see the paths that its owner uses.
+    const isWrapped = fileSystem !== systemFileSystem;
     return await openExclusively(directory, (realPath, unlock) =>
-      openLog({ ...settings, directory: realPath }, unlock),
+      openLog(isWrapped ? settings : { ...settings, directory: realPath }, unlock),
     );
   } catch (error) {
     throw openError(error, directory);

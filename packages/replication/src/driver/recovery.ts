@@ -4,8 +4,9 @@ import {
   type Random,
   systemFileSystem,
   systemRandom,
+  usesSystemPaths,
 } from "@quorate/runtime";
-import { lockFolder } from "@quorate/runtime/folder-lock";
+import { lockDataDirectory, lockFolder } from "@quorate/runtime/folder-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
@@ -23,7 +24,7 @@ export interface RecoverOptions {
 
 /** Dependencies of a recovery. */
 export interface RecoverDependencies {
-  /** A running node is detected only with the default. @default systemFileSystem */
+  /** A running node is detected only on the real disk. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
   /** @default systemRandom */
   readonly random?: Random;
@@ -94,12 +95,12 @@ export async function withStoppedNode<R>(
   if (!(await hasFiles(fileSystem, `${directory}/log`))) {
     throw new ReplicationError("wrong-directory", `${directory} does not contain a node's data`);
   }
-  const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
+  const lock = await lockDataDirectory(fileSystem, directory);
   try {
-    if (lock) await requireClosedLog(`${directory}/log`);
+    if (usesSystemPaths(fileSystem)) await requireClosedLog(`${directory}/log`);
     return await recover({ fileSystem, random });
   } finally {
-    await lock?.[Symbol.asyncDispose]();
+    await lock[Symbol.asyncDispose]();
   }
 }
 

@@ -1,5 +1,10 @@
 import { crc32 } from "node:zlib";
-import { type File, FileSystemError } from "@quorate/runtime";
+import {
+  ENCRYPTED_HEAD_BYTES,
+  type File,
+  FileSystemError,
+  rejectEncrypted,
+} from "@quorate/runtime";
 import { ReplicationError } from "../replication-error.ts";
 
 const MAGIC = new TextEncoder().encode("QRSNAP01");
@@ -75,8 +80,9 @@ export class SnapshotFile {
   }
 
   static async open(path: string, file: File): Promise<SnapshotFile> {
-    const magic = new Uint8Array(MAGIC.length);
-    await file.read(magic, 0);
+    const head = new Uint8Array(Math.max(MAGIC.length, ENCRYPTED_HEAD_BYTES));
+    await file.read(head, 0);
+    const magic = head.subarray(0, MAGIC.length);
     const members = isSame(magic, MAGIC_WITH_MEMBERS) ? await readMembers(file) : undefined;
     const footer = new Uint8Array(FOOTER_BYTES);
     const bodyBytes = (await file.size()) - headBytes(members) - FOOTER_BYTES;
@@ -85,6 +91,7 @@ export class SnapshotFile {
     const isWhole = view.getFloat64(0, true) === bodyBytes && (members || isSame(magic, MAGIC));
     if (!isWhole) {
       await file.close();
+      rejectEncrypted(path, head);
       throw new ReplicationError(
         "damaged",
         `${path} is not a complete snapshot: its header or footer is invalid`,

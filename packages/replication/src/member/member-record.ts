@@ -1,4 +1,4 @@
-import type { FileSystem } from "@quorate/runtime";
+import { type FileSystem, rejectEncrypted } from "@quorate/runtime";
 import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
 import { isAddress, isAddressList, LOCAL_ADDRESS } from "./member-options.ts";
 import { parseObject } from "./member-protocol.ts";
@@ -60,6 +60,7 @@ export async function readRecord(
 }
 
 function decodeRecord(path: string, bytes: Uint8Array): MemberRecord {
+  rejectEncrypted(path, bytes);
   const { version, ...record } = parseObject(bytes) ?? {};
   if (typeof version === "number" && version > FORMAT_VERSION) {
     const message = `${path} has format ${version}, which needs a newer version of Quorate`;

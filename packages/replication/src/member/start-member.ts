@@ -7,6 +7,7 @@ import {
   systemClock,
   systemFileSystem,
   systemRandom,
+  usesSystemPaths,
 } from "@quorate/runtime";
 import { lockFolder } from "@quorate/runtime/folder-lock";
 import { is, type OptionRules, required } from "@quorate/runtime/options";
@@ -174,7 +175,7 @@ async function openDirectory(
 ): Promise<{ settings: MemberSettings; stored: MemberRecord | undefined }> {
   const { directory } = requested;
   await makeDurableDirectory(fileSystem, directory);
-  if (fileSystem === systemFileSystem) {
+  if (usesSystemPaths(fileSystem)) {
     const lock = await lockFolder(directory, "member");
     cleanup.add(() => lock[Symbol.asyncDispose]());
   }

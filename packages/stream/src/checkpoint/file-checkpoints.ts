@@ -1,6 +1,11 @@
 import { setImmediate } from "node:timers/promises";
-import { type FileSystem, FileSystemError, systemFileSystem } from "@quorate/runtime";
-import { lockFolder } from "@quorate/runtime/folder-lock";
+import {
+  type FileSystem,
+  FileSystemError,
+  rejectEncrypted,
+  systemFileSystem,
+} from "@quorate/runtime";
+import { lockDataDirectory } from "@quorate/runtime/folder-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
 import { StreamError, validate } from "../stream-error.ts";
@@ -40,8 +45,7 @@ export interface FileCheckpointsOptions {
   /**
    * Locks the directory. It must reject with the `FileSystemError` code `in-use` if it is taken.
    *
-   * @default `lockFolder` from `@quorate/runtime/folder-lock`, or no lock with a
-   * custom `fileSystem`
+   * @default a lock like `lockFolder` on the real disk, encrypted or not, and otherwise none
    */
   readonly lock?: (dir: string) => Promise<AsyncDisposable>;
   /** Yields to other work while layers are merged. @default one turn of the event loop */
@@ -70,7 +74,7 @@ export function fileCheckpoints(options: FileCheckpointsOptions): CheckpointStor
   const { retain = 3, maxLayers = MAX_LAYERS, fileSystem = systemFileSystem } = given;
   return new FileCheckpoints({
     codec: v8Codec,
-    ...(fileSystem === systemFileSystem && { lock: lockFolder }),
+    lock: (dir) => lockDataDirectory(fileSystem, dir),
     ...given,
     fileSystem,
     retain,
@@ -78,8 +82,8 @@ export function fileCheckpoints(options: FileCheckpointsOptions): CheckpointStor
   });
 }
 
-type CheckedOptions = Required<Omit<FileCheckpointsOptions, "giveWay" | "lock">> &
-  Pick<FileCheckpointsOptions, "giveWay" | "lock">;
+type CheckedOptions = Required<Omit<FileCheckpointsOptions, "giveWay">> &
+  Pick<FileCheckpointsOptions, "giveWay">;
 
 class FileCheckpoints implements CheckpointStore {
   readonly #options: CheckedOptions;
@@ -97,7 +101,7 @@ class FileCheckpoints implements CheckpointStore {
     await this.#names();
     const { dir, lock } = this.#options;
     try {
-      const dirLock = await lock?.(dir);
+      const dirLock = await lock(dir);
       return { [Symbol.asyncDispose]: async () => this.#release(dirLock) };
     } catch (cause) {
       if (!(cause instanceof FileSystemError && cause.code === "in-use")) throw cause;
@@ -217,6 +221,7 @@ class FileCheckpoints implements CheckpointStore {
 
   async #readManifest(id: number): Promise<Manifest | undefined> {
     const bytes = await readWhole(this.#options.fileSystem, this.#path(nameOf(MANIFEST, id)));
+    if (bytes) rejectEncrypted(this.#path(nameOf(MANIFEST, id)), bytes);
     return bytes && decodeManifest(bytes, this.#options.codec);
   }
 

@@ -1,5 +1,10 @@
 import { setImmediate } from "node:timers/promises";
-import { type FileSystem, systemFileSystem } from "@quorate/runtime";
+import {
+  ENCRYPTED_HEAD_BYTES,
+  type FileSystem,
+  rejectEncrypted,
+  systemFileSystem,
+} from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import type { StateCodec, StoredLayer } from "../core/state/layer.ts";
 import { StreamError, validate } from "../stream-error.ts";
@@ -42,8 +47,9 @@ export function savepointFolder(dir: string, options?: SavepointFolderOptions): 
   const open = async (): Promise<readonly StoredLayer[]> => {
     const layer = await openLayer(fileSystem, path);
     if (layer && (await isWhole(layer))) return [layer];
-    const exists = await readPart(fileSystem, path, () => 0, 0);
-    const problem = exists ? "is damaged" : "does not exist";
+    const head = await readPart(fileSystem, path, () => 0, ENCRYPTED_HEAD_BYTES);
+    if (head) rejectEncrypted(path, head.bytes);
+    const problem = head ? "is damaged" : "does not exist";
     throw new StreamError("damaged-checkpoint", `the savepoint ${path} ${problem}`);
   };
   return {

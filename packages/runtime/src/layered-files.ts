@@ -1,0 +1,32 @@
+/** Support for a file system that is layered over another one, as the encrypting one is. */
+import { FileSystemError } from "./file-system-error.ts";
+import type { FileSystem } from "./file-system.ts";
+import { systemFileSystem } from "./system-file-system.ts";
+
+/** The start of every file that `@quorate/encryption` writes. */
+const ENCRYPTED_MAGIC = "quorate-encrypted-";
+/** The number of bytes that `rejectEncrypted` examines. @internal */
+export const ENCRYPTED_HEAD_BYTES: number = ENCRYPTED_MAGIC.length;
+
+/**
+ * Whether the paths of a file system are those of the operating system.
+ *
+ * @internal
+ */
+export function usesSystemPaths(fileSystem: FileSystem): boolean {
+  const { underlying } = fileSystem;
+  return underlying ? usesSystemPaths(underlying) : fileSystem === systemFileSystem;
+}
+
+/**
+ * Call this before reporting a file as corrupt, because callers replace or delete corrupt files.
+ *
+ * @param head The start of the file: at least `ENCRYPTED_HEAD_BYTES`, if it has that many.
+ * @throws {FileSystemError} `io-error` if the file is encrypted and was read without decryption.
+ * @internal
+ */
+export function rejectEncrypted(path: string, head: Uint8Array): void {
+  if (String.fromCharCode(...head.subarray(0, ENCRYPTED_HEAD_BYTES)) !== ENCRYPTED_MAGIC) return;
+  const message = `${path} is encrypted; pass an EncryptedFileSystem with its key as fileSystem`;
+  throw new FileSystemError("io-error", path, message);
+}
