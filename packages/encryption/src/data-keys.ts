@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { FileSystemError, inTime, systemClock } from "@quorate/runtime";
-import { is, messageOf } from "@quorate/runtime/options";
+import { describeValue, is, messageOf } from "@quorate/runtime/options";
 import type { FileHeader } from "./file-header.ts";
 import type { KeysByNumber } from "./frame.ts";
 import {
@@ -45,6 +45,24 @@ export async function generateKey(service: KeyService, path: string): Promise<Ge
   });
 }
 
+/**
+ * Checks a new key before it replaces a readable file. A key service may permit only wrapping.
+ *
+ * @throws {FileSystemError} `io-error` unless the key service unwraps the key.
+ */
+export async function verifyKey(
+  service: KeyService,
+  path: string,
+  { key, keyId, wrapped }: GeneratedKey,
+): Promise<void> {
+  const verb = `encrypted with the key ${describeValue(keyId)}, which fails to unwrap`;
+  await callService(path, verb, async () => {
+    const unwrapped = await service.unwrap({ keyId, wrapped });
+    if (is.bytes.accepts(unwrapped) && Buffer.compare(unwrapped, key) === 0) return;
+    throw new Error("unwrap() must return the bytes that were passed to wrap()");
+  });
+}
+
 /** @throws {FileSystemError} `io-error` if the key service fails or returns a wrong key. */
 export function unwrapSlot(
   service: KeyService,
@@ -65,8 +83,7 @@ export function unwrapSlot(
 }
 
 /** Generates the keys of a new file. */
-export async function createDataKeys(service: KeyService, path: string): Promise<DataKeys> {
-  const ringKey = await generateKey(service, path);
+export function createDataKeys(ringKey: GeneratedKey, path: string): DataKeys {
   const byNumber = new Map([[0, randomBytes(KEY_BYTES)]]);
   const keys = sealDataKeys(ringKey, 1, { byNumber, hasSyncMark: true });
   if (!keys) throw wrappedKeyTooLong(path, ringKey);

@@ -1,20 +1,30 @@
 import assert from "node:assert/strict";
+import { lstat, realpath } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import {
   type File,
   type FileSystem,
   FileSystemError,
+  fileSystemError,
   type OpenOptions,
   systemFileSystem,
+  usesSystemPaths,
 } from "@quorate/runtime";
-import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { critical, is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { ClosedFiles } from "./closed-files.ts";
-import { createDataKeys, openDataKeys } from "./data-keys.ts";
+import {
+  createDataKeys,
+  generateKey,
+  type GeneratedKey,
+  openDataKeys,
+  verifyKey,
+} from "./data-keys.ts";
 import { EncryptedFile } from "./encrypted-file.ts";
 import { FileHandle } from "./file-handle.ts";
 import { FileHeader } from "./file-header.ts";
 import { rotateFile } from "./key-rotation.ts";
 import { KEY_SERVICE, type KeyService } from "./key-service.ts";
+import { isTruncatedSlot } from "./key-slots.ts";
 import { PathLocks } from "./path-locks.ts";
 import { recoverFile } from "./recovery.ts";
 import { validate } from "./validate.ts";
@@ -44,6 +54,10 @@ const OPEN_RULES: OptionRules<OpenOptions> = { create: critical(is.oneOf("existi
 const COPY_BYTES = 1_048_576;
 /** The number of files that `rotateAll` rotates concurrently. */
 const ROTATE_CONCURRENCY = 4;
+const PATHS: Rule = {
+  expected: "an array of paths",
+  accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
+};
 /** The lock that `rotateAll` holds. No resolved path is empty. */
 const ROTATE_ALL_LOCK = "";
 
@@ -86,12 +100,18 @@ export class EncryptedFileSystem implements FileSystem {
     this.#disk = checked.fileSystem ?? systemFileSystem;
   }
 
+  /** The file system that stores the encrypted files. */
+  get underlying(): FileSystem {
+    return this.#disk;
+  }
+
   /** Opens or creates a file. Opening and reading never modify the stored file. */
   async open(path: string, options?: OpenOptions): Promise<File> {
     const name = nameOf(path);
     if (validate.options("open", options, OPEN_RULES).create === "new") {
       return this.#changeNames(name, [name], async () => {
-        const file = await this.#create(path);
+        // The key comes first, so that a failing key service leaves no empty file.
+        const file = await this.#create(path, await generateKey(this.#keys, path));
         return this.#addHandle(path, { name, file, handles: 0 });
       });
     }
@@ -145,7 +165,8 @@ export class EncryptedFileSystem implements FileSystem {
    * A file that is open in another `EncryptedFileSystem` gets its new data key when it is reopened.
    *
    * @returns False if the file already has the current key, or is not encrypted.
-   * @throws {FileSystemError} Same as `open`.
+   * @throws {FileSystemError} Same as `open`. If the key service cannot unwrap the new key, the
+   * code is `io-error` and the file is unchanged.
    */
   async rotate(path: string): Promise<boolean> {
     const name = nameOf(path);
@@ -169,32 +190,51 @@ export class EncryptedFileSystem implements FileSystem {
    * Rotates every file that `list` returns, including those that are concurrently created or
    * renamed through this object. When it resolves, none of them needs an earlier key.
    *
-   * @param list Returns the paths. It is called twice. From the second call until the end,
-   * creations and renames wait, so that no file is missed.
-   * @returns The number of files that were rotated.
-   * @throws {FileSystemError} The first error of `rotate`, after all other files were rotated.
+   * @param list Returns the paths of files, or of directories to rotate recursively. It is called
+   * twice. From the second call until the end, creations and renames wait, so that none is missed.
+   * @returns The number of files that were rotated. Files that already have the current key, are
+   * not encrypted or no longer exist are skipped.
+   * @throws {FileSystemError} The first error of `rotate`, after all other files were rotated;
+   * `not-found` if none of the listed paths exists.
    */
   async rotateAll(list: () => Promise<readonly string[]>): Promise<number> {
     validate.argument("list", list, is.function);
     let rotated = 0;
     const errors = new Map<string, unknown>();
     const visited = new Set<string>();
+    const missing = new Set<string>();
+    let listed: readonly string[] = [];
+    /** Rotates a file, or returns the paths in a directory. */
+    const visit = async (path: string): Promise<string[]> => {
+      errors.delete(path);
+      missing.delete(path);
+      try {
+        if (await this.rotate(path)) rotated++;
+      } catch (error) {
+        // A `FileSystem` can identify a directory only by listing it.
+        const names = await this.#disk.list(path).catch(() => undefined);
+        if (names) return names.map((name) => `${path}/${name}`);
+        if (isNotFound(error)) missing.add(path);
+        else errors.set(path, error);
+      }
+      visited.add(path);
+      return [];
+    };
     const rotateListed = async (newNames: ReadonlySet<string>): Promise<void> => {
-      const paths = [...(await list())].filter(
-        (path) => !visited.has(path) || newNames.has(nameOf(path)),
-      );
-      const work = async (): Promise<void> => {
-        for (let path = paths.pop(); path !== undefined; path = paths.pop()) {
-          errors.delete(path);
-          visited.add(path);
-          try {
-            if (await this.rotate(path).catch(ignoreNotFound)) rotated++;
-          } catch (error) {
-            errors.set(path, error);
+      const result = await list();
+      validate.argument("the result of list()", result, PATHS);
+      listed = [...result];
+      for (let level = listed; level.length > 0;) {
+        const paths = level.filter((path) => !visited.has(path) || newNames.has(nameOf(path)));
+        const children: string[][] = [];
+        const work = async (): Promise<void> => {
+          for (let path = paths.pop(); path !== undefined; path = paths.pop()) {
+            children.push(await visit(path));
           }
-        }
-      };
-      await Promise.all(Array.from({ length: ROTATE_CONCURRENCY }, work));
+        };
+        await Promise.all(Array.from({ length: ROTATE_CONCURRENCY }, work));
+        level = children.flat();
+      }
     };
     await this.#locks.run([ROTATE_ALL_LOCK], async () => {
       const newNames = (this.#newNames = new Set<string>());
@@ -208,20 +248,36 @@ export class EncryptedFileSystem implements FileSystem {
       }
     });
     if (errors.size > 0) throw summarize([...errors.values()]);
+    const [first] = listed;
+    if (
+      first !== undefined &&
+      missing.size === visited.size &&
+      listed.every((path) => missing.has(path))
+    ) {
+      const message = `none of the paths to rotate exists, such as ${first}; list() must return paths, not only names`;
+      throw new FileSystemError("not-found", first, message);
+    }
     return rotated;
   }
 
   /**
    * Encrypts an unencrypted file atomically: after a crash, it is either unchanged or encrypted.
-   * The file must not be open. Its old disk blocks are not wiped.
+   * The file must not be open. Its old disk blocks are not wiped. A symbolic link is followed.
    *
    * @returns False if the file is already encrypted, or does not exist.
-   * @throws {FileSystemError} `in-use` if the file is open in this file system.
+   * @throws {FileSystemError} `in-use` if the file is open in this file system; `io-error` if the
+   * key service cannot unwrap the new key.
    */
   async encrypt(path: string): Promise<boolean> {
     const name = nameOf(path);
+    return this.#encrypt(usesSystemPaths(this.#disk) ? await followLink(path) : path, name);
+  }
+
+  /** @param name The name that the caller used, which may be that of a link to `path`. */
+  async #encrypt(path: string, name: string): Promise<boolean> {
     const draft = `${path}.encrypting`;
-    return this.#changeNames(name, [name, nameOf(draft)], async () => {
+    const names = [...new Set([name, nameOf(path), nameOf(draft)])];
+    return this.#changeNames(nameOf(path), names, async () => {
       const plain = await this.#disk.open(path).catch(ignoreNotFound);
       if (!plain) return false;
       try {
@@ -231,12 +287,14 @@ export class EncryptedFileSystem implements FileSystem {
           await this.#disk.syncDirectory(dirname(path));
           return false;
         }
-        if (this.#open.has(name)) {
+        if (this.#open.has(name) || this.#open.has(nameOf(path))) {
           throw new FileSystemError("in-use", path, `cannot encrypt ${path} while it is open`);
         }
+        const ringKey = await generateKey(this.#keys, path);
+        await verifyKey(this.#keys, path, ringKey);
         // Evidence for removing a leftover draft: its source still exists, and is open here.
         await this.#disk.remove(draft).catch(ignoreNotFound);
-        const encrypted = await this.#create(draft);
+        const encrypted = await this.#create(draft, ringKey);
         try {
           await copyDurably(plain, encrypted);
         } finally {
@@ -265,9 +323,8 @@ export class EncryptedFileSystem implements FileSystem {
     }
   }
 
-  async #create(path: string): Promise<EncryptedFile> {
-    // The keys come first, so that a failing key service leaves no empty file.
-    const keys = await createDataKeys(this.#keys, path);
+  async #create(path: string, ringKey: GeneratedKey): Promise<EncryptedFile> {
+    const keys = createDataKeys(ringKey, path);
     const file = await this.#disk.open(path, { create: "new" });
     try {
       return await EncryptedFile.create(file, path, keys);
@@ -283,8 +340,8 @@ export class EncryptedFileSystem implements FileSystem {
       const [header, storedBytes] = await Promise.all([FileHeader.read(file, path), file.size()]);
       if (!header.isEncrypted) {
         if (this.#allowPlain) return file;
-        // A blank header is reported as corrupt key slots below.
-        if (!header.isBlank) {
+        // A blank or truncated header is reported as corrupt key slots below.
+        if (!header.isBlank && !isTruncatedSlot(header.slotBytes.subarray(0, storedBytes))) {
           const message = `${path} is not encrypted; set allowPlain to open it, or call encrypt()`;
           throw new FileSystemError("io-error", path, message);
         }
@@ -352,6 +409,15 @@ function nameOf(path: string): string {
   return resolve(path);
 }
 
+/** Returns the target of a symbolic link. Renaming a file over the link would not replace it. */
+async function followLink(path: string): Promise<string> {
+  try {
+    return (await lstat(path)).isSymbolicLink() ? await realpath(path) : path;
+  } catch (error) {
+    return ignoreNotFound(fileSystemError("open", path, error)) ?? path;
+  }
+}
+
 /** Skips ranges of zeros, so that a preallocated log segment stays small. */
 async function copyDurably(from: File, to: File): Promise<void> {
   const size = await from.size();
@@ -365,8 +431,12 @@ async function copyDurably(from: File, to: File): Promise<void> {
   await to.sync();
 }
 
+function isNotFound(error: unknown): boolean {
+  return error instanceof FileSystemError && error.code === "not-found";
+}
+
 function ignoreNotFound(error: unknown): undefined {
-  if (error instanceof FileSystemError && error.code === "not-found") return undefined;
+  if (isNotFound(error)) return undefined;
   throw error;
 }
 

@@ -1,7 +1,13 @@
 /** An encrypted object is a key slot, data frames, and a size frame that marks the end. */
 import { FileSystemError } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
-import { generateKey, type GeneratedKey, unwrapSlot, wrappedKeyTooLong } from "./data-keys.ts";
+import {
+  generateKey,
+  type GeneratedKey,
+  unwrapSlot,
+  verifyKey,
+  wrappedKeyTooLong,
+} from "./data-keys.ts";
 import type { EncryptionOptions } from "./encrypted-file-system.ts";
 import {
   corruptFrame,
@@ -67,6 +73,7 @@ export function encryptedObjects<Listed>(
         const slot = requireSlot(name, head);
         const key = await generateKey(keys, name);
         if (key.keyId === slot.keyId) return false;
+        await verifyKey(keys, name, key);
         // Evidence for replacing the object: `put` completes only if all of it was authenticated.
         await objects.put(name, encrypt(name, decryptFrames(name, reader, keys, slot), key));
         return true;

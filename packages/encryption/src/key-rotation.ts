@@ -10,6 +10,7 @@ import {
   generateKey,
   openDataKeys,
   sealDataKeys,
+  verifyKey,
   wrappedKeyTooLong,
 } from "./data-keys.ts";
 import { FileHeader, HEADER_BYTES } from "./file-header.ts";
@@ -47,6 +48,7 @@ export async function rotateFile(
   if (isCurrent && !isRetry) return undefined;
 
   const old = await openDataKeys(service, path, header);
+  await verifyKey(service, path, ringKey);
   const keys = await addDataKey({ file, path, header }, old, ringKey, generation + 1);
   // Evidence for overwriting a slot: the other one is durable, and has every key that is in use.
   const order = slots[0]?.generation === generation ? [1, 0] : [0, 1];

@@ -33,6 +33,11 @@ export function isSlot(bytes: Buffer): boolean {
   return MAGIC.filter((byte, at) => bytes[at] !== byte).length <= MAX_WRONG_MAGIC_BYTES;
 }
 
+/** Whether `bytes` are the start of a slot's magic string, and nothing more. */
+export function isTruncatedSlot(bytes: Buffer): boolean {
+  return bytes.equals(MAGIC.subarray(0, bytes.length));
+}
+
 /** Returns `undefined` if the contents do not fit in a slot. */
 export function encodeSlot({ generation, keyId, wrapped, ring }: KeySlot): Buffer | undefined {
   // Version 2 leaves `wrapped` empty. A reader of version 1 then reports a key that it cannot use,

@@ -4,7 +4,10 @@ import { encryptedObjects, secretKey } from "../src/index.ts";
 
 const KEYS = secretKey("old", Buffer.alloc(32, 1));
 const NEW_KEYS = secretKey("new", Buffer.alloc(32, 2));
-const BOTH_KEYS = { ...KEYS, wrap: (key) => NEW_KEYS.wrap(key) };
+const BOTH_KEYS = {
+  wrap: (key) => NEW_KEYS.wrap(key),
+  unwrap: (wrapped) => (wrapped.keyId === "new" ? NEW_KEYS : KEYS).unwrap(wrapped),
+};
 
 /** Stores whole objects, and returns them with different chunk boundaries. */
 class Bucket {

@@ -1,8 +1,9 @@
+import { Readable } from "node:stream";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { NumberedKeys } from "../sim/numbered-keys.ts";
 import { contentOf, diskWith, flipped, PATH, readAll, storedBytes } from "../sim/stored-files.ts";
-import { EncryptedFileSystem } from "../src/index.ts";
+import { EncryptedFileSystem, encryptedObjects } from "../src/index.ts";
 import { version1File } from "./version-1-file.ts";
 
 /** An open file that contains "one,". */
@@ -98,4 +99,49 @@ it("rotateAll rotates the other files before it reports a corrupt one", async ()
     message: "/corrupt is damaged: its key slots are corrupt or missing",
   });
   expect(await readWithKey(1, storedBytes(disk))).toBe("one,");
+});
+
+it("rotateAll descends into directories, and rejects a list without any existing path", async () => {
+  const { keys, files } = await setUp();
+  await files.makeDirectory("/a/b");
+  await (await files.open("/a/b/c", { create: "new" })).close();
+  keys.current++;
+  await expect(files.rotateAll(async () => ["c"])).rejects.toMatchObject({ code: "not-found" });
+  await expect(files.rotateAll(async () => "/a")).rejects.toMatchObject({ code: "invalid-option" });
+  expect(await files.rotateAll(async () => [])).toBe(0);
+  expect(await files.rotateAll(async () => ["/a", PATH, "/removed"])).toBe(2);
+});
+
+it.each([
+  ["is denied", () => Promise.reject(new Error("denied"))],
+  ["returns another key", async () => Buffer.alloc(32)],
+])("nothing is replaced if unwrapping the new key %s", async (_, unwrapNew) => {
+  const { keys, disk } = await setUp();
+  const broken = {
+    wrap: (key) => keys.wrap(key),
+    unwrap: (wrapped) => (wrapped.keyId === "key-0" ? keys.unwrap(wrapped) : unwrapNew()),
+  };
+  const files = new EncryptedFileSystem({ keys: broken, fileSystem: disk });
+  let object = [];
+  const put = async (_name, chunks) => {
+    const received = [];
+    for await (const chunk of chunks) received.push(chunk);
+    object = received;
+  };
+  const objects = encryptedObjects({ put, get: () => Readable.from(object) }, { keys: broken });
+  await objects.put("object", Readable.from([Buffer.from("one")]));
+  await (await disk.open("/plain", { create: "new" })).write(Buffer.from("one"), 0);
+  const before = [storedBytes(disk), object];
+  keys.current++;
+  await expect(files.rotate(PATH)).rejects.toThrow("fails to unwrap");
+  await expect(files.encrypt("/plain")).rejects.toThrow("fails to unwrap");
+  await expect(objects.rotate("object")).rejects.toThrow("fails to unwrap");
+  expect([storedBytes(disk), object]).toEqual(before);
+  expect(String(await contentOf(await disk.open("/plain")))).toBe("one");
+});
+
+it("a file that is truncated inside its magic string is damaged", async () => {
+  const stored = storedBytes((await setUp()).disk);
+  for (let size = 0; size <= 20; size++)
+    expect(await readWithKey(0, stored.subarray(0, size))).toBe("damaged");
 });
