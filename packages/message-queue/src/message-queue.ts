@@ -9,7 +9,8 @@ import {
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { lockFolder } from "@quorate/runtime/folder-lock";
+import { lockDataDirectory } from "@quorate/runtime/folder-lock";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { Broker } from "./broker.ts";
@@ -20,7 +21,7 @@ import {
   QueueClient,
   validatedClientOptions,
 } from "./client/queue-client.ts";
-import { QueueError, requireWhole } from "./queue-error.ts";
+import { QueueError, requireWhole, validate } from "./queue-error.ts";
 import { QueueMachine } from "./storage/queue-machine.ts";
 import { Upkeep } from "./upkeep.ts";
 
@@ -39,9 +40,16 @@ export interface MessageQueueOptions
 }
 
 export interface MessageQueueDependencies extends Partial<ClientDependencies> {
-  /** @default systemFileSystem, on which the folder is locked */
+  /** The directory is locked only on the real disk, encrypted or not. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
 }
+
+const DEPENDENCY_RULES: OptionRules<MessageQueueDependencies> = {
+  transport: critical(is.object("a Transport", ["request", "onRequest"])),
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next"]),
+  fileSystem: critical(is.object("a FileSystem", ["open", "list"]), ["fs"]),
+};
 
 /** Of a node without a transport. */
 export const ONLY_NODE = "n1";
@@ -60,6 +68,12 @@ export async function createMessageQueue(
 ): Promise<MessageQueue> {
   const cleanup = new CleanupStack();
   try {
+    validate.options("createMessageQueue", dependencies, DEPENDENCY_RULES);
+    // Ignoring a misplaced `fileSystem` could store messages unencrypted.
+    if (Reflect.get(options, "fileSystem") && !dependencies.fileSystem) {
+      const message = "fileSystem is not an option; pass it in the second argument";
+      throw new QueueError("invalid-option", message);
+    }
     const { cleanEveryMs = 60_000 } = options;
     const { clock = systemClock, random = systemRandom } = dependencies;
     const client = validatedClientOptions(options);
@@ -80,8 +94,8 @@ export async function createMessageQueue(
     const { fileSystem = options.directory ? systemFileSystem : new MemoryFileSystem() } =
       dependencies;
     await makeDurableDirectory(fileSystem, directory);
-    const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
-    cleanup.add(() => lock?.[Symbol.asyncDispose]());
+    const lock = await lockDataDirectory(fileSystem, directory);
+    cleanup.add(() => lock[Symbol.asyncDispose]());
 
     const raft = await createLog(
       { ...options, ...client, directory },
@@ -110,6 +124,9 @@ async function createLog(
     voters = [nodeId],
     checkpointBytes = 8 * MIB,
     segmentBytes = 64 * MIB,
+    timeoutMs: _timeoutMs,
+    cleanEveryMs: _cleanEveryMs,
+    ...raftOptions
   } = options;
   requireWhole("checkpointBytes", checkpointBytes, 1_024, 64 * MIB);
   requireWhole("segmentBytes", segmentBytes, 1_024, 256 * MIB);
@@ -126,7 +143,7 @@ async function createLog(
   );
   return createRaftNode(
     {
-      ...options,
+      ...raftOptions,
       ...own,
       group: name,
       snapshotAfterBytes: checkpointBytes,

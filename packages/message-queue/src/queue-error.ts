@@ -1,4 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
 
 /**
  * Of any call:
@@ -74,3 +75,7 @@ export function requireWhole(name: string, value: number, least: number, most?: 
   const range = most === undefined ? `from ${least}` : `from ${least} to ${most}`;
   throw new QueueError("invalid-option", `${name} must be a whole number ${range}, not ${value}`);
 }
+
+export const validate: Validator = new Validator(
+  (message) => new QueueError("invalid-option", message),
+);

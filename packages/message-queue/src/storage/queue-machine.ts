@@ -4,7 +4,7 @@ import {
   type DurableState,
   type StateMachine,
 } from "@quorate/replication";
-import { type FileSystem, makeDurableDirectory } from "@quorate/runtime";
+import { type FileSystem, makeDurableDirectory, rejectEncrypted } from "@quorate/runtime";
 import { crc32 } from "node:zlib";
 import * as commands from "../core/commands.ts";
 import {
@@ -262,6 +262,7 @@ export class QueueMachine implements StateMachine {
       await file.read(all, 0);
       return all;
     });
+    rejectEncrypted(path, bytes);
     const body = bytes.subarray(4);
     if (body.length === 0 || bytes.readUInt32BE() !== crc32(body))
       throw new QueueError("damaged", `${path} is damaged`);
