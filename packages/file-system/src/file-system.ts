@@ -21,7 +21,13 @@ import { alreadyExists, entryAt, fileAt, Names, requireParent } from "./names.ts
 import { NodeCalls } from "./node-calls.ts";
 import type { StorageNodeOptions } from "./node/storage-node.ts";
 import { type FileStatus, type OpenFile, readPieces, statusOf } from "./open-file.ts";
-import { type Dependencies, SHARED_RULES, type SharedOptions, Store } from "./store.ts";
+import {
+  type Dependencies,
+  DEPENDENCY_RULES,
+  SHARED_RULES,
+  type SharedOptions,
+  Store,
+} from "./store.ts";
 
 /** Options for `createFileSystem`. The layout is the default for new files. */
 export interface FileSystemOptions extends SharedOptions, Layout {}
@@ -62,6 +68,7 @@ export function createFileSystem(
   dependencies: Dependencies,
 ): DistributedFileSystem {
   const checked = validate.options<ClientOptions>("createFileSystem", options, RULES);
+  validate.options<Pick<Dependencies, "kv">>("createFileSystem", dependencies, DEPENDENCY_RULES);
   const { copies = 3, blockBytes = 64 * 2 ** 20 } = checked;
   return new DistributedFileSystem(new Store(checked, dependencies), { copies, blockBytes });
 }
@@ -237,6 +244,7 @@ export class DistributedFileSystem {
       }
       if (target.entry && (!replace || target.entry.kind !== entry.kind))
         throw alreadyExists(target);
+      await names.requireDepthFits(source, target);
       const { compares, writes } = await names.free(target, recursive);
       return { compares, writes: [...writes, names.detach(source), ...names.put(target, entry)] };
     });

@@ -15,6 +15,8 @@ export interface NodeHealth extends Member {
    * after a restore. Absent if there are none. See `purgeOrphans`.
    */
   readonly orphans?: number;
+  /** Why the node cannot store replicas, such as a full disk or a deleted directory. */
+  readonly problem?: string;
 }
 
 /** Block counts, which include removed files until their blocks are freed, and the nodes. */
@@ -35,7 +37,8 @@ export async function healthOf(store: Store, calls: NodeCalls): Promise<Health> 
   const probes = (await store.members()).map(async (member) => {
     const status = await calls.statusOf(member.name);
     const node = { ...member, isDead: !status, isFull: status?.isFull ?? false, bytes: 0 };
-    return status?.orphans ? { ...node, orphans: status.orphans } : node;
+    const { orphans = 0, problem } = status ?? {};
+    return { ...node, ...(orphans > 0 && { orphans }), ...(problem !== undefined && { problem }) };
   });
   const health = { blocks: 0, missing: 0, tooFew: 0, corrupt: 0, nodes: await Promise.all(probes) };
   for await (const { value: block } of store.blocks.all()) {

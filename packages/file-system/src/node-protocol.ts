@@ -25,6 +25,8 @@ export type Request =
 export interface NodeStatus {
   readonly isFull: boolean;
   readonly orphans: number;
+  /** The reason for `isFull`. */
+  readonly problem?: string | undefined;
 }
 
 /** Consecutive frames of a block, starting with chunk number `chunk`. */
@@ -67,9 +69,15 @@ export function decodeRequest(message: Uint8Array): readonly [Request, frames: B
 
 /** @throws {SyntaxError} If the response is not JSON. */
 export function decodeStatus(response: Uint8Array): NodeStatus {
-  // Nodes of earlier versions do not report orphans.
-  const { isFull, orphans } = JSON.parse(asBuffer(response).toString()) as Partial<NodeStatus>;
-  return { isFull: isFull === true, orphans: isCount(orphans) ? orphans : 0 };
+  // Nodes of earlier versions report neither orphans nor a problem.
+  const { isFull, orphans, problem } = JSON.parse(
+    asBuffer(response).toString(),
+  ) as Partial<NodeStatus>;
+  return {
+    isFull: isFull === true,
+    orphans: isCount(orphans) ? orphans : 0,
+    problem: typeof problem === "string" ? problem : undefined,
+  };
 }
 
 /** `BlockFiles` validates block IDs and tokens, when it turns them into a path. */

@@ -15,11 +15,11 @@ import {
   withPrefix,
 } from "@quorate/kv";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { type Entry, isEntry, type Unused } from "./core/entries.ts";
 import { type Block, isBlock, type Member } from "./core/placement.ts";
-import { DfsError, validate } from "./dfs-error.ts";
+import { DfsError } from "./dfs-error.ts";
 
 /** Options that must be the same for all nodes and clients of a file system. */
 export interface SharedOptions {
@@ -53,6 +53,18 @@ export interface Dependencies {
   /** @default systemRandom */
   readonly random?: Random;
 }
+
+/** A client ignores `fileSystem` without a warning, so that it can share a node's dependencies. */
+export const DEPENDENCY_RULES: OptionRules<
+  Pick<Dependencies, "kv"> & Partial<Dependencies> & { readonly fileSystem?: unknown }
+> = {
+  kv: required(is.object("a KvClient", ["read"])),
+  // A client that uses only the metadata works without a transport.
+  transport: critical(is.anything),
+  clock: is.object("a Clock", ["now", "setTimer"]),
+  random: is.object("a Random", ["next"]),
+  fileSystem: is.anything,
+};
 
 /** Data that is no longer reachable, and that the collector frees after the grace period. */
 export interface Trash {
@@ -182,14 +194,10 @@ export class Store {
   readonly options: Required<SharedOptions>;
   readonly dependencies: Required<Dependencies>;
 
-  /** @param options Already validated against `SHARED_RULES`. */
+  /** The caller validates the arguments against `SHARED_RULES` and `DEPENDENCY_RULES`. */
   constructor(options: SharedOptions, dependencies: Dependencies) {
-    validate.argument("dependencies", dependencies, is.object("an object with kv and transport"));
     const { prefix = "fs/", timeoutMs = 10_000, graceMs = 600_000 } = options;
     const { kv, transport, clock = systemClock, random = systemRandom } = dependencies;
-    validate.argument("kv", kv, is.object("a KvClient", ["read"]));
-    validate.argument("clock", clock, is.object("a Clock", ["now", "setTimer"]));
-    validate.argument("random", random, is.object("a Random", ["next"]));
     this.options = { prefix, timeoutMs, graceMs };
     this.dependencies = { kv, transport, clock, random };
     this.entries = new Table(kv, `${prefix}entries/`, isEntry);

@@ -1,8 +1,11 @@
 import { EncryptedFileSystem, secretKey } from "@quorate/encryption";
+import { systemClock } from "@quorate/runtime";
 import { expect, it } from "vitest";
 import { FRAME_BYTES } from "../src/chunks.ts";
 import { ranked } from "../src/core/placement.ts";
 import { encodeRequest, protocolOf } from "../src/node-protocol.ts";
+import { createStorageNode } from "../src/index.ts";
+import { BlockFiles } from "../src/node/block-files.ts";
 import { bytesOf, inMemory, until } from "./fixtures.ts";
 
 const CONTENT = bytesOf(200_000);
@@ -87,6 +90,50 @@ it("reports and retains the only replica while its encryption key is missing", a
   await nodes.n0.start();
   await untilHealthy(fs);
   await expectIntact(fs);
+});
+
+it.each(["new", "migrated"])(
+  "a node does not start unencrypted on a %s encrypted disk",
+  async (kind) => {
+    const { fs, nodes } = await inMemory(1, { copies: 1 }, kind === "new" ? encrypted : undefined);
+    const { disk, node, start, files } = nodes.n0;
+    if (kind === "migrated") await fs.writeFile("/f", CONTENT);
+    await node.stop();
+    for (const name of await files()) await encrypted(disk).encrypt(`/b/${name}`);
+    await expect(start({ fileSystem: disk })).rejects.toThrow("is encrypted; pass an Encrypted");
+  },
+);
+
+it("a node that finds an encrypted replica does not call it corrupt, and stops writing", async () => {
+  const { fs, nodes } = await inMemory(1, { copies: 1 }, encrypted);
+  await fs.writeFile("/f", CONTENT);
+  const names = await nodes.n0.files();
+  const files = new BlockFiles("/b", names, nodes.n0.disk, systemClock);
+  const [block, token] = names[0].split(".");
+  expect(await files.verify({ block, token }, CONTENT.length)).toBe("unreadable");
+  const write = files.write({ block, token: "ff" }, { chunk: 0, bytes: Buffer.alloc(0) }, true);
+  await expect(write).rejects.toThrow("is encrypted");
+});
+
+it("a misspelled or misplaced fileSystem is an error", async () => {
+  const { kv, transport, fileSystem } = (await inMemory(0)).world;
+  const options = { directory: "/b" };
+  expect(() => createStorageNode(options, { kv, transport, filesystem: fileSystem })).toThrow(
+    'did you mean "fileSystem"?',
+  );
+  expect(() => createStorageNode({ ...options, fileSystem }, { kv, transport })).toThrow(
+    "pass it in the second argument",
+  );
+});
+
+it("reports a directory that is emptied under a running node, and its lost replicas", async () => {
+  const { fs, nodes } = await inMemory(2, { copies: 2 });
+  await fs.writeFile("/f", CONTENT);
+  const { disk, node } = nodes.n0;
+  for (const name of await disk.list("/b")) await disk.remove(`/b/${name}`);
+  await until(async () => expect(await fs.health()).toMatchObject({ tooFew: 1 }));
+  expect(node.explain().join()).toContain("n0 cannot store replicas: /b was deleted");
+  expect((await fs.health()).nodes[0].problem).toContain("/b was deleted");
 });
 
 it("keeps an acknowledged file through a power loss on every node", async () => {

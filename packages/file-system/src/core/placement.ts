@@ -23,7 +23,7 @@ export interface Member {
   readonly zone: string;
   readonly isDraining: boolean;
   readonly isDead?: boolean;
-  /** Whether a write to the node's disk has failed recently. */
+  /** Whether the node cannot store replicas, for lack of space or for any other reason. */
   readonly isFull?: boolean;
 }
 

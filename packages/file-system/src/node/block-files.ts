@@ -1,4 +1,11 @@
-import { type Clock, type File, type FileSystem, FileSystemError } from "@quorate/runtime";
+import {
+  type Clock,
+  type File,
+  type FileSystem,
+  FileSystemError,
+  ENCRYPTED_HEAD_BYTES,
+  rejectEncrypted,
+} from "@quorate/runtime";
 import { FRAME_BYTES, framedLength, intactPrefix, PACKET_CHUNKS } from "../chunks.ts";
 import { uploadOf } from "../core/entries.ts";
 import type { Packet, ReplicaId } from "../node-protocol.ts";
@@ -25,6 +32,8 @@ const FILE_NAME = /^([\da-f]+-\d+)\.([\da-f]+)$/;
 const MAX_RECEIVING = 1_000;
 /** After a failed write, the node reports itself as full for this long, so repairs go elsewhere. */
 const FULL_MS = 10_000;
+/** Maximum number of blocks that a starting node checks for encryption. */
+const SAMPLED_BLOCKS = 32;
 /** A large replica is synced at this interval, so that its final sync is short. */
 const SYNC_BYTES = 8 * 1_024 * 1_024;
 
@@ -37,7 +46,10 @@ export class BlockFiles {
   readonly #byUpload = new Map<string, Map<string, Set<string>>>();
   /** By path. Not persisted: a restart may lose unsynced data, so its writers must not resume. */
   readonly #receiving = new Map<string, Receiving>();
-  #failedAtMs = -Infinity;
+  #lastFailure: { readonly atMs: number; readonly message: string } | undefined;
+  /** Set once a file turns out to be encrypted. Writing would then store plaintext next to it. */
+  #missingEncryption: FileSystemError | undefined;
+  #missingMarker: FileSystemError | undefined;
 
   /** @param names The directory's entries. */
   constructor(directory: string, names: readonly string[], fileSystem: FileSystem, clock: Clock) {
@@ -50,8 +62,57 @@ export class BlockFiles {
     }
   }
 
-  get isFull(): boolean {
-    return this.#clock.now() < this.#failedAtMs + FULL_MS;
+  /** The reason why the node cannot store replicas, if there is one. */
+  get problem(): string | undefined {
+    const failure = this.#lastFailure;
+    const isRecent = failure && this.#clock.now() < failure.atMs + FULL_MS;
+    const lasting = this.#missingEncryption ?? this.#missingMarker;
+    return lasting?.message ?? (isRecent ? failure.message : undefined);
+  }
+
+  /**
+   * Checks the marker and a sample of the replicas. The marker is not enough: it stays unencrypted
+   * when a directory migrates with `allowPlain`. `read` detects what the sample misses.
+   *
+   * @throws {FileSystemError} `io-error` if a file is encrypted and is read without decryption.
+   */
+  async requireDecrypted(marker: string): Promise<void> {
+    const blocks = this.blocks();
+    const step = Math.ceil(blocks.length / SAMPLED_BLOCKS);
+    const replicas = blocks
+      .filter((_, at) => at % step === 0)
+      .flatMap((block) => this.tokensOf(block).map((token) => this.#pathOf({ block, token })));
+    for (const path of [marker, ...replicas]) {
+      const file = await this.#fileSystem.open(path).catch((error: unknown) => {
+        // Repair handles the replicas that cannot be opened.
+        if (!(error instanceof FileSystemError)) throw error;
+      });
+      if (!file) continue;
+      try {
+        const head = Buffer.alloc(ENCRYPTED_HEAD_BYTES);
+        await readAvailable(file, head, 0);
+        rejectEncrypted(path, head);
+      } finally {
+        await file.close();
+      }
+    }
+  }
+
+  /** Returns true if the directory's marker has disappeared since the previous call. */
+  async detectDeletion(marker: string): Promise<boolean> {
+    try {
+      await (await this.#fileSystem.open(marker)).close();
+    } catch (error) {
+      if (!(error instanceof FileSystemError)) throw error;
+      if (error.code === "not-found") {
+        if (this.#missingMarker) return false;
+        const message = `${this.#directory} was deleted, emptied or unmounted; restore it, or restart the node with an empty directory`;
+        this.#missingMarker = new FileSystemError("not-found", this.#directory, message);
+        return true;
+      }
+    }
+    this.#missingMarker = undefined;
+    return false;
   }
 
   /** Lists the blocks that have a file here. */
@@ -74,6 +135,9 @@ export class BlockFiles {
   async write(replica: ReplicaId, { chunk, bytes }: Packet, isLast: boolean): Promise<void> {
     const path = this.#pathOf(replica);
     try {
+      // Replicas without a marker would prevent the next start.
+      const obstacle = this.#missingEncryption ?? this.#missingMarker;
+      if (obstacle) throw obstacle;
       if (intactPrefix(replica.block, chunk, bytes).length < bytes.length)
         throw new Error(`a packet of block ${replica.block} was corrupted in transit`);
       const receiving = chunk === 0 ? await this.#create(replica) : this.#receiving.get(path);
@@ -96,7 +160,8 @@ export class BlockFiles {
       await this.syncDirectory();
       await this.#close(path);
     } catch (error) {
-      if (error instanceof FileSystemError) this.#failedAtMs = this.#clock.now();
+      if (error instanceof FileSystemError)
+        this.#lastFailure = { atMs: this.#clock.now(), message: error.message };
       await this.#close(path);
       throw error;
     }
@@ -106,7 +171,7 @@ export class BlockFiles {
    * Reads frames without verifying their checksums. The result stops before the first frame that
    * the disk cannot deliver, and is empty if the file is missing or its header is corrupt.
    *
-   * @throws {FileSystemError} If the file cannot be opened for another reason.
+   * @throws {FileSystemError} If the file cannot be opened for another reason, or is not decrypted.
    */
   async read(replica: ReplicaId, chunk: number, chunks: number): Promise<Buffer> {
     let file: File;
@@ -118,7 +183,9 @@ export class BlockFiles {
     }
     try {
       const bytes = Buffer.allocUnsafe(Math.min(chunks, PACKET_CHUNKS) * FRAME_BYTES);
-      return bytes.subarray(0, await readAvailable(file, bytes, chunk * FRAME_BYTES));
+      const frames = bytes.subarray(0, await readAvailable(file, bytes, chunk * FRAME_BYTES));
+      if (chunk === 0) this.#rejectEncrypted(replica, frames);
+      return frames;
     } finally {
       await file.close();
     }
@@ -162,6 +229,14 @@ export class BlockFiles {
   /** Closes the replicas that are still being written. Their writers cannot resume them. */
   async closeAll(): Promise<void> {
     for (const path of this.#receiving.keys()) await this.#close(path);
+  }
+
+  #rejectEncrypted(replica: ReplicaId, frames: Buffer): void {
+    try {
+      rejectEncrypted(this.#pathOf(replica), frames);
+    } catch (error) {
+      throw (this.#missingEncryption = error as FileSystemError);
+    }
   }
 
   async #create(replica: ReplicaId): Promise<Receiving> {

@@ -11,7 +11,7 @@ const MARKER = "blocks-of-";
  * Marks an empty directory as belonging to this node and file system, or checks the existing mark.
  * The first node also generates the file system's identity.
  *
- * @returns A comparison that holds while the metadata store has that identity.
+ * @returns The marker's path, and a comparison that holds while the store has that identity.
  * @throws {DfsError} `wrong-folder`, `unavailable`, `unknown`.
  */
 export async function claimDirectory(
@@ -19,7 +19,7 @@ export async function claimDirectory(
   fileSystem: FileSystem,
   directory: string,
   hasReplicas: boolean,
-): Promise<Compare> {
+): Promise<{ marker: string; isSameFileSystem: Compare }> {
   const { nodeId } = store.dependencies.transport;
   const found = (await fileSystem.list(directory)).find((name) => name.startsWith(MARKER));
   const isEmpty = found === undefined && !hasReplicas;
@@ -36,7 +36,7 @@ export async function claimDirectory(
     if (isEmpty) await (await fileSystem.open(`${directory}/${marker}`, { create: "new" })).close();
     else if (found !== marker) break;
     await fileSystem.syncDirectory(directory);
-    return store.identity.exists(name);
+    return { marker: `${directory}/${marker}`, isSameFileSystem: store.identity.exists(name) };
   }
   throw new DfsError(
     "wrong-folder",

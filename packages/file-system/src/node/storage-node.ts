@@ -6,13 +6,19 @@ import {
   pause,
   systemFileSystem,
 } from "@quorate/runtime";
-import { lockFolder } from "@quorate/runtime/folder-lock";
+import { lockDataDirectory } from "@quorate/runtime/folder-lock";
 import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
-import { hasCode, validate } from "../dfs-error.ts";
+import { DfsError, hasCode, validate } from "../dfs-error.ts";
 import type { Layout } from "../file-options.ts";
 import { NodeCalls } from "../node-calls.ts";
 import { decodeRequest, type NodeStatus, protocolOf } from "../node-protocol.ts";
-import { type Dependencies, SHARED_RULES, type SharedOptions, Store } from "../store.ts";
+import {
+  type Dependencies,
+  DEPENDENCY_RULES,
+  SHARED_RULES,
+  type SharedOptions,
+  Store,
+} from "../store.ts";
 import { BlockFiles } from "./block-files.ts";
 import { claimDirectory } from "./claim-directory.ts";
 import { Collector } from "./collector.ts";
@@ -39,13 +45,15 @@ export interface StorageNodeOptions extends SharedOptions {
 
 /** Dependencies of `createStorageNode`. */
 export interface StorageNodeDependencies extends Dependencies {
-  /** The directory is locked only on the default file system. @default systemFileSystem */
+  /** The directory is locked only on the real disk, encrypted or not. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
 }
 
 /** The parts of a node that exist once it has claimed its directory. */
 interface Parts {
   readonly files: BlockFiles;
+  /** Path of the file that marks the directory as this node's. */
+  readonly marker: string;
   readonly reclaimer: Reclaimer;
   readonly repairer: Repairer;
   readonly isSameFileSystem: Compare;
@@ -61,6 +69,11 @@ const RULES: OptionRules<StorageNodeOptions & Layout> = {
   scrubEveryMs: is.integer({ min: 1 }),
   copies: is.anything,
   blockBytes: is.anything,
+};
+const NODE_DEPENDENCY_RULES: OptionRules<StorageNodeDependencies> = {
+  ...DEPENDENCY_RULES,
+  transport: required(is.object("a Transport", ["request", "onRequest"])),
+  fileSystem: critical(is.object("a FileSystem", ["open", "list"]), ["fs"]),
 };
 /**
  * A peer is declared dead after more than this many failed probes in a row. Counting probes instead
@@ -107,18 +120,23 @@ export class StorageNode implements AsyncDisposable {
   /** Aborted to wake the repair loop. */
   #wake = new AbortController();
   #orphans: ReadonlySet<string> = new Set();
+  #files: BlockFiles | undefined;
   #starting: Promise<void> | undefined;
 
   constructor(options: StorageNodeOptions, dependencies: StorageNodeDependencies) {
+    // Ignoring a misplaced `fileSystem` could store blocks unencrypted.
+    if (Reflect.get(Object(options), "fileSystem") && !dependencies?.fileSystem) {
+      const message = "fileSystem is not an option; pass it in the second argument";
+      throw new DfsError("invalid-option", message);
+    }
     const checked = validate.options<StorageNodeOptions & Layout>(
       "createStorageNode",
       options,
       RULES,
     );
+    validate.options("createStorageNode", dependencies, NODE_DEPENDENCY_RULES);
     this.#store = new Store(checked, dependencies);
     const { transport, fileSystem = systemFileSystem } = dependencies;
-    validate.argument("transport", transport, is.object("a Transport", ["request", "onRequest"]));
-    validate.argument("fileSystem", fileSystem, is.object("a FileSystem", ["open", "list"]));
     this.#name = transport.nodeId;
     const {
       directory,
@@ -137,7 +155,8 @@ export class StorageNode implements AsyncDisposable {
    * until `stop` is called, and `explain` reports the reason.
    *
    * @throws {DfsError} `wrong-folder`.
-   * @throws {FileSystemError} `in-use` if another node has locked the directory.
+   * @throws {FileSystemError} `in-use` if another node has locked the directory; `io-error` if the
+   * directory is encrypted and `fileSystem` does not decrypt it.
    */
   start(): Promise<void> {
     return (this.#starting ??= this.#start().catch(async (error: unknown) => {
@@ -151,6 +170,8 @@ export class StorageNode implements AsyncDisposable {
     const problems = [...this.#failures].map(
       ([task, reason]) => `${this.#name} cannot ${task}: ${reason}`,
     );
+    const problem = this.#files?.problem;
+    if (problem) problems.push(`${this.#name} cannot store replicas: ${problem}`);
     for (const [name, missed] of this.#missedProbes)
       if (missed > 0) problems.push(`${name} does not respond`);
     if (this.#orphans.size > 0) {
@@ -176,6 +197,7 @@ export class StorageNode implements AsyncDisposable {
     const { signal } = this.#stopping;
     const parts = await this.#openDirectory();
     this.#orphans = parts.reclaimer.orphans;
+    this.#files = parts.files;
     this.#serve(parts);
     await this.#retryJoin(() => this.#register(parts));
     const collector = new Collector(this.#store, this.#calls);
@@ -183,6 +205,7 @@ export class StorageNode implements AsyncDisposable {
       parts.repairer.members.find(({ isDead }) => !isDead)?.name === this.#name;
     const loops = Promise.all([
       this.#repeat("probe the other nodes", () => this.#probe(parts)),
+      this.#repeat("check its directory", () => this.#checkDirectory(parts)),
       this.#repeat("collect garbage", async () => isCollector() && collector.collect(signal)),
       this.#repeat(
         "repair all blocks",
@@ -198,14 +221,15 @@ export class StorageNode implements AsyncDisposable {
     const fileSystem = this.#fileSystem;
     const { directory } = this.#options;
     await makeDurableDirectory(fileSystem, directory);
-    const lock = fileSystem === systemFileSystem ? await lockFolder(directory) : undefined;
-    this.#cleanup.add(() => lock?.[Symbol.asyncDispose]());
+    const lock = await lockDataDirectory(fileSystem, directory);
+    this.#cleanup.add(() => lock[Symbol.asyncDispose]());
     const names = await fileSystem.list(directory);
     const files = new BlockFiles(directory, names, fileSystem, store.dependencies.clock);
     this.#cleanup.add(() => files.closeAll());
-    const isSameFileSystem = await this.#retryJoin(() =>
+    const { marker, isSameFileSystem } = await this.#retryJoin(() =>
       claimDirectory(store, fileSystem, directory, files.blocks().length > 0),
     );
+    await files.requireDecrypted(marker);
     const reclaimer = new Reclaimer(store, files, isSameFileSystem);
     const repairer = new Repairer({
       store,
@@ -215,7 +239,7 @@ export class StorageNode implements AsyncDisposable {
       isSameFileSystem,
       signal: this.#stopping.signal,
     });
-    return { files, reclaimer, repairer, isSameFileSystem };
+    return { files, marker, reclaimer, repairer, isSameFileSystem };
   }
 
   async #register({ isSameFileSystem }: Parts): Promise<void> {
@@ -248,7 +272,8 @@ export class StorageNode implements AsyncDisposable {
     const [request, bytes] = decodeRequest(message);
     switch (request.kind) {
       case "status": {
-        const status: NodeStatus = { isFull: files.isFull, orphans: reclaimer.orphans.size };
+        const { problem } = files;
+        const status: NodeStatus = { isFull: !!problem, orphans: reclaimer.orphans.size, problem };
         return Buffer.from(JSON.stringify(status));
       }
       case "read":
@@ -280,6 +305,13 @@ export class StorageNode implements AsyncDisposable {
   #enqueue(blocks: Iterable<string>, isSuspect = false): void {
     for (const block of blocks)
       if (isSuspect || !this.#queue.has(block)) this.#queue.set(block, isSuspect);
+  }
+
+  /** After a deletion, verifies every replica, so that the lost ones are re-created elsewhere. */
+  async #checkDirectory({ files, marker }: Parts): Promise<void> {
+    if (!(await files.detectDeletion(marker))) return;
+    this.#enqueue(files.blocks(), true);
+    this.#wake.abort();
   }
 
   /** Probes every node, and triggers a scan of all blocks if the membership has changed. */
