@@ -54,9 +54,12 @@ export interface Dependencies {
   readonly random?: Random;
 }
 
-/** A client ignores `fileSystem` without a warning, so that it can share a node's dependencies. */
+/**
+ * `fileSystem` and `name` cause no warning, so that a client can take a node's dependencies or a
+ * simulation's environment.
+ */
 export const DEPENDENCY_RULES: OptionRules<
-  Pick<Dependencies, "kv"> & Partial<Dependencies> & { readonly fileSystem?: unknown }
+  Pick<Dependencies, "kv"> & Partial<Dependencies> & { fileSystem?: unknown; name?: unknown }
 > = {
   kv: required(is.object("a KvClient", ["read"])),
   // A client that uses only the metadata works without a transport.
@@ -64,6 +67,7 @@ export const DEPENDENCY_RULES: OptionRules<
   clock: is.object("a Clock", ["now", "setTimer"]),
   random: is.object("a Random", ["next"]),
   fileSystem: is.anything,
+  name: is.anything,
 };
 
 /** Data that is no longer reachable, and that the collector frees after the grace period. */

@@ -44,11 +44,13 @@ export interface MessageQueueDependencies extends Partial<ClientDependencies> {
   readonly fileSystem?: FileSystem;
 }
 
-const DEPENDENCY_RULES: OptionRules<MessageQueueDependencies> = {
+/** `name` causes no warning, so that a simulation's environment can be passed. */
+const DEPENDENCY_RULES: OptionRules<MessageQueueDependencies & { name?: unknown }> = {
   transport: critical(is.object("a Transport", ["request", "onRequest"])),
   clock: is.object("a Clock", ["now", "setTimer"]),
   random: is.object("a Random", ["next"]),
   fileSystem: critical(is.object("a FileSystem", ["open", "list"]), ["fs"]),
+  name: is.anything,
 };
 
 /** Of a node without a transport. */
