@@ -37,12 +37,6 @@ const mutants: MutantsOfTarget = {
       planted: "{ ...claim, to }",
     },
     {
-      bug: "two moves import overlapping ranges",
-      file: `${SRC}/executor.ts`,
-      original: "[lastAdmissionIs(lastAdmission), version(recordKey",
-      planted: "[version(recordKey",
-    },
-    {
       bug: "an overtaken move deletes the copy of a newer one",
       file: `${SRC}/core/move.ts`,
       original: "!source.records.some(({ id }) => id === claim.id) || ",

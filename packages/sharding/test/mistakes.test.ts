@@ -88,6 +88,21 @@ describe("an initialized key space", () => {
     await expect(admin.move("a", { to: "g2", keysPerSecond: 0 })).rejects.toThrow("above 0");
   });
 
+  it("rejects a late import that overlaps a range admitted in the meantime", async () => {
+    let isAdmitted;
+    const transaction = async (request) => {
+      if (isAdmitted !== undefined) return g2.transaction(request);
+      await admin.split("m");
+      await admin.move("m", { to: "g2" });
+      const outcome = await g2.transaction(request);
+      isAdmitted = outcome.result.succeeded;
+      return outcome;
+    };
+    const late = createShardAdmin({ groups: { g1, g2: replaced(g2, { transaction }) } });
+    expect(await late.move("a", { to: "g2" })).toEqual({ kind: "given-up" });
+    expect(isAdmitted).toBe(false);
+  });
+
   it("names a key that is too large to move", async () => {
     expect(await db.put("big", new Uint8Array(1_572_800))).toMatchObject({ kind: "committed" });
     await expect(admin.drain("g1")).rejects.toMatchObject(invalid('the key "big"'));
