@@ -18,7 +18,7 @@ interface Link {
 export class Chains {
   readonly #parts: readonly ArchivedPart[];
   readonly #links = new Map<ArchivedPart, Link>();
-  /** For each `endOf` key, the cheapest link that ends there. */
+  /** For each `endOf` key, the newest full part that ends there, or else the cheapest link. */
   readonly #ends = new Map<string, Link>();
   /** For each history, the sorted last revisions of its parts. Built on demand. */
   #revisions: Map<string, number[]> | undefined;
@@ -32,7 +32,10 @@ export class Chains {
       const link = { part, previous, cost: part.bytes + OBJECT_BYTES + (previous?.cost ?? 0) };
       this.#links.set(part, link);
       const end = endOf(part);
-      if (link.cost < (this.#ends.get(end)?.cost ?? Infinity)) this.#ends.set(end, link);
+      const other = this.#ends.get(end);
+      // The newest full part wins whatever its size: it may replace a chain with a truncated part.
+      const isBetter = !other || isFull(part) || (!isFull(other.part) && link.cost < other.cost);
+      if (isBetter) this.#ends.set(end, link);
     }
   }
 

@@ -1,7 +1,7 @@
 import { emitWarning } from "@quorate/runtime";
 import { KvError } from "../kv-error.ts";
 import { type ArchivedPart, isFull, type Position } from "./archived-part.ts";
-import { Chains } from "./chains.ts";
+import { Chains, endOf } from "./chains.ts";
 import { checkPart, firstRevisionOf, isEncrypted } from "./check-part.ts";
 import type { ObjectStore } from "./object-store.ts";
 
@@ -45,12 +45,16 @@ export async function prunable(
   }
 }
 
-/** Returns the first retained full part of the same history at or after each removed part. */
+/**
+ * Returns the first retained full part of the same history at or after each removed part, and the
+ * retained parts that end in the same state as a removed one.
+ */
 function replacementsOf(
   removed: ReadonlySet<ArchivedPart>,
   all: readonly ArchivedPart[],
 ): Set<ArchivedPart> {
-  const replacements = new Set<ArchivedPart>();
+  const ends = new Set([...removed].map(endOf));
+  const replacements = new Set(all.filter((part) => !removed.has(part) && ends.has(endOf(part))));
   const nextFull = new Map<string, ArchivedPart>();
   // A consolidated part has the time of the last part that it replaces, and must be seen first.
   const newestFirst = all.toSorted(
