@@ -78,7 +78,7 @@ export function addUp(program: Command): void {
     )
     .option("--restore <place>", "restore a backup from a directory, or s3://BUCKET/PREFIX")
     .option("--at <time>", "with --restore: use the last backup made by then", timeOf)
-    .option("--no-workload", "place no orders")
+    .option("--no-workload", "place no orders except one example")
     .option("--rate <orders>", "orders a second of the steady load", wholeNumber(1), 100)
     .option(
       "--once",
