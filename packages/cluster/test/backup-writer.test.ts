@@ -1,12 +1,13 @@
 import { type Clock, systemClock } from "@quorate/runtime";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { BackupWriter, type WriterOptions } from "../src/backup/backup-writer.ts";
 import { Catalog } from "../src/backup/catalog.ts";
 import { openPlace, type Place } from "../src/backup/place.ts";
 import { pruneBackups } from "../src/backup/prune-backups.ts";
+import { Restore } from "../src/backup/restore.ts";
 import { verifyBackups } from "../src/backup/verify-backups.ts";
 import { BackedUpCluster } from "./backed-up-cluster.ts";
 
@@ -28,6 +29,7 @@ beforeEach(async () => {
 });
 
 afterEach(async () => {
+  vi.restoreAllMocks();
   await cluster[Symbol.asyncDispose]();
   await rm(place.name, { recursive: true });
 });
@@ -46,7 +48,47 @@ async function pointTimes(): Promise<readonly number[]> {
   return (await Catalog.of(place.plain)).manifests.map(({ timeMs }) => timeMs);
 }
 
+/** Truncates the newest full part of a store or section. */
+async function truncateFullPart(owner: string): Promise<void> {
+  const parts = await (await Catalog.of(place.plain)).newestFullParts();
+  await truncate(join(place.name, parts.find(({ name }) => name.startsWith(owner))!.name), 10);
+}
+
 describe("a backup writer", () => {
+  it("records the real time after a clock was ahead, and warns", async () => {
+    const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    const timeAt = async (atMs: number) => (await Restore.open(place.name, { atMs })).point?.timeMs;
+    const firstMs = await addChange();
+    nowMs += 400 * DAY_MS;
+    const wrongMs = await addChange();
+    expect(await timeAt(firstMs + DAY_MS)).toBe(firstMs);
+    expect(stderr).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("A clock was wrong"));
+    nowMs = firstMs + HOUR_MS;
+    const onWarning = vi.fn<(message: string) => void>();
+    expect(await addChange({ onWarning })).toBe(nowMs);
+    expect(onWarning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("clocks was wrong"));
+    expect(await timeAt(firstMs + DAY_MS)).toBe(nowMs);
+    expect(await timeAt(wrongMs)).toBe(wrongMs);
+    expect((await verifyBackups(place)).faults).toEqual([]);
+  });
+
+  it.for(["stock", "list"])(
+    "does not extend a truncated full part of %s",
+    { tags: "long" },
+    async (owner) => {
+      await addChange();
+      await truncateFullPart(owner);
+      const onWarning = vi.fn<(message: string) => void>();
+      for (let round = 0; round < 2; round++) {
+        nowMs += DAY_MS;
+        await addChange({ onWarning });
+      }
+      expect(onWarning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("has 10 bytes"));
+      const { restorePoints } = await verifyBackups(place);
+      expect(restorePoints.slice(1).map(({ isBroken }) => isBroken)).toEqual([false, false]);
+    },
+  );
+
   it(
     "starts a new full part when the chain costs more than the last one",
     { tags: "long" },
@@ -93,13 +135,17 @@ describe("pruning", () => {
         nowMs += DAY_MS / 2;
       }
       const before = await place.plain.list();
-      await pruneBackups(place.plain, { days: 0, daily: 0, dryRun: true }, clock);
+      await pruneBackups(place, { days: 0, daily: 0, dryRun: true }, clock);
       expect(await place.plain.list()).toEqual(before);
       const remove = async (name: string): Promise<void> => {
         await place.plain.remove(name);
         expect((await verifyBackups(place)).faults).toEqual([]);
       };
-      await pruneBackups({ ...place.plain, remove }, { days: 1, daily: 2 }, clock);
+      await pruneBackups(
+        { ...place, plain: { ...place.plain, remove } },
+        { days: 1, daily: 2 },
+        clock,
+      );
       expect(await pointTimes()).toEqual(times.slice(5));
       const { sectionParts } = await Catalog.of(place.plain);
       expect(sectionParts.map(({ timeMs }) => timeMs)).not.toContain(times[0]);
@@ -113,11 +159,40 @@ describe("pruning", () => {
       cluster.list.hook = () => {};
       nowMs += 60_000;
       await addChange({ kind: "full" });
-      await pruneBackups(place.plain, { days: 0, daily: 0 }, clock);
+      await pruneBackups(place, { days: 0, daily: 0 }, clock);
     };
     await addChange();
-    expect(await verifyBackups(place)).toMatchObject({ restorePoints: 3, faults: [] });
+    expect(await verifyBackups(place)).toMatchObject({ restorePoints: { length: 3 }, faults: [] });
   });
+
+  it.for(["stock", "list"])(
+    "removes nothing while the newest %s is corrupt",
+    { tags: "long" },
+    async (owner) => {
+      for (const kind of ["full", "full", "incremental"] as const) {
+        await addChange({ kind });
+        nowMs += DAY_MS;
+      }
+      await truncateFullPart(owner);
+      const { restorePoints } = await verifyBackups(place);
+      expect(restorePoints.map(({ isBroken }) => isBroken)).toEqual([false, true, true]);
+      const before = await place.plain.list();
+      const prune = () => pruneBackups(place, { days: 0, daily: 0 }, clock);
+      await expect(prune()).rejects.toThrow(/cannot be restored: .*nothing was removed/);
+      expect(await place.plain.list()).toEqual(before);
+
+      // This full backup ends in the same state as the corrupt chain, which is smaller.
+      await writerOf({ kind: "full" }).add();
+      nowMs += DAY_MS;
+      await addChange();
+      nowMs += DAY_MS;
+      await prune();
+      expect(await verifyBackups(place)).toMatchObject({
+        restorePoints: { length: 1 },
+        faults: [],
+      });
+    },
+  );
 
   it("removes nothing if a retained restore point is broken", async () => {
     await addChange();
@@ -126,7 +201,7 @@ describe("pruning", () => {
     const catalog = await Catalog.of(place.plain);
     await place.plain.remove(catalog.sectionParts.at(-1)!.name);
     nowMs += DAY_MS;
-    const pruning = pruneBackups(place.plain, { days: 0, daily: 0 }, clock);
+    const pruning = pruneBackups(place, { days: 0, daily: 0 }, clock);
     await expect(pruning).rejects.toThrow(/is missing; nothing was removed/);
     expect(await pointTimes()).toHaveLength(2);
   });

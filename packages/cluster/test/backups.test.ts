@@ -28,6 +28,7 @@ beforeEach(async () => {
 afterEach(async () => {
   vi.restoreAllMocks();
   vi.unstubAllEnvs();
+  vi.useRealTimers();
   process.exitCode = undefined;
   await rm(folder, { recursive: true });
 });
@@ -36,6 +37,7 @@ async function run(...args: readonly string[]): Promise<string> {
   printed = "";
   process.exitCode = undefined;
   const program = new Command("shop");
+  program.command("up").option("--restore <place>");
   addClusterCommands(program, { format: FORMAT });
   await runProgram(program, ["node", "shop", "backup", ...args]);
   return printed;
@@ -145,7 +147,9 @@ describe("`backup create` and `backup restore`", () => {
       expect(await restore(copy)).toContain(message);
       expect(await copy.all()).toEqual(["{}"]);
     }
-    expect(await restore(cluster)).toMatch(/already has data in stock, list; /);
+    expect(await restore(cluster)).toMatch(
+      /already has data in stock, list; .*`shop up --restore`/,
+    );
     await using copy = await BackedUpCluster.start({ placement: 1 });
     expect(await restore(copy, "--at", "2001-01-01T00:00Z")).toMatch(/the oldest is from 20/);
     for (const path of pathsOf(/\.(kv|part|json)$/)) {
@@ -155,6 +159,7 @@ describe("`backup create` and `backup restore`", () => {
       for (const output of [await restore(copy), await run("verify", folder)]) {
         expect(output).toContain(name);
       }
+      expect(printed).toContain("Run `backup create --full`");
       expect(process.exitCode).toBe(2);
       writeFileSync(path, bytes);
     }
@@ -205,6 +210,9 @@ describe("`backup create` and `backup restore`", () => {
       await create(cluster, "--keys", keys);
       await change(cluster, "a secret too");
       expect(await create(cluster)).toMatch(/are encrypted: pass the directory of their keys/);
+      const otherKeys = join(folder, "other-keys");
+      await createKey(otherKeys);
+      expect(await create(cluster, "--keys", otherKeys)).toMatch(/cannot be continued with these/);
       await create(cluster, "--keys", keys);
       const stored = pathsOf(/\./).map((path) => readFileSync(path, "latin1"));
       expect(stored.filter((object) => object.includes("a secret"))).toEqual([]);
@@ -213,6 +221,16 @@ describe("`backup create` and `backup restore`", () => {
       expect(await restore(copy)).toMatch(/cannot be decrypted: pass the directory of its key/);
       await restore(copy, "--keys", keys);
       expect(await copy.all()).toEqual(await cluster.all());
+
+      expect(await create(copy, "--keys", keys)).toMatch(
+        /^stock: .*: the last backup is of another/,
+      );
+      vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 86_400_000 });
+      const prune = (...flags: string[]) => run("prune", folder, "--days", "0", ...flags);
+      expect(await prune("--dry-run")).toMatch(/^Warning: .* were not checked; pass --keys/);
+      expect(await prune("--keys", otherKeys)).toMatch(/^shop: .*decrypt/);
+      expect(await prune("--keys", keys)).toMatch(/^3 restore points removed/);
+      expect(await run("verify", folder, "--keys", keys)).toMatch(/All backups can be restored/);
     },
   );
 });
@@ -256,11 +274,18 @@ describe("the other `backup` commands", () => {
     for (const path of pathsOf(/\.(kv|part)$/)) {
       const bytes = readFileSync(path);
       rmSync(path);
-      expect(await run("verify", folder), path).toMatch(/faults? in the backups/);
+      expect(await run("verify", folder), path).toMatch(
+        /cannot be restored:\n {2}- 20[^]*faults? in the backups/,
+      );
       writeFileSync(path, bytes);
     }
     expect(await run("list", folder, "--json")).toMatch(/^{"parts":\[{.*"store":"coordination"/);
     expect(await run("prune", folder, "--days", "0")).toMatch(/^0 restore points removed\n/);
+    expect(await run("prune", join(folder, "typo"), "--days", "0")).toMatch(
+      /No backups were found/,
+    );
+    writeFileSync(pathsOf(/\.json$/)[0]!, "{}");
+    expect(await run("list", folder)).toMatch(/B {2}its manifest is corrupt\n.*B\n$/);
   });
 
   it("report wrong options in one line", async () => {

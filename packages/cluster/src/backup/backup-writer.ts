@@ -4,6 +4,7 @@ import {
   type BackupKind,
   type CreatedBackup,
   type Position,
+  type StoredObject,
 } from "@quorate/kv/archive";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
@@ -17,12 +18,14 @@ import {
   startName,
   type StoredSectionPart,
 } from "./catalog.ts";
-import { needsKeys, type Place } from "./place.ts";
+import { isoTime } from "./output.ts";
+import { type Place, requireKeys } from "./place.ts";
 import { GRACE_MS } from "./prune-backups.ts";
 import {
   readManifest,
   type RestorePoint,
   type SavedSection,
+  unlessBroken,
   writeManifest,
 } from "./restore-point.ts";
 
@@ -34,6 +37,8 @@ export interface WriterOptions {
   readonly onProgress?: (name: string, bytes: number, about: number) => void;
   /** Called when a consolidation fails in the background. */
   readonly onFailure?: (error: unknown) => void;
+  /** Called when a clock is wrong, or an earlier part is corrupt. */
+  readonly onWarning?: (message: string) => void;
 }
 
 /** The result of `BackupWriter.add`. */
@@ -71,6 +76,8 @@ const MIN_BUDGET_BYTES = 1_048_576;
 const REST_FACTOR = 9;
 /** Well below `GRACE_MS`, so that `prune` retains the restore point that the next one extends. */
 const RELOAD_AFTER_MS = GRACE_MS / 6;
+/** A restore point may be dated this much later than the clock, to keep the times in order. */
+const CLOCK_TOLERANCE_MS = 1_000;
 
 /** Adds restore points to a place, one at a time. */
 export class BackupWriter implements AsyncDisposable {
@@ -87,7 +94,12 @@ export class BackupWriter implements AsyncDisposable {
   #last: RestorePoint | undefined;
   /** The identity of the cluster that `#chains` belong to. */
   #identity: string | undefined;
+  /** The time in the names of the newest objects. It never decreases, even if the clock does. */
   #newestMs = 0;
+  #isClockBehind = false;
+  /** The kind of the next backup. */
+  #kind: BackupKind;
+  #fullPartBytes: Readonly<Record<string, number>> = {};
 
   constructor(
     cluster: BackupCluster,
@@ -99,6 +111,7 @@ export class BackupWriter implements AsyncDisposable {
     this.#place = place;
     this.#options = options;
     this.#clock = clock;
+    this.#kind = options.kind ?? "incremental";
   }
 
   /** Adds a restore point, unless nothing has changed. If it throws, none was added. */
@@ -106,14 +119,12 @@ export class BackupWriter implements AsyncDisposable {
     const isStale = this.#clock.wallTime() - this.#loadedAtMs > RELOAD_AFTER_MS;
     const layout = this.#layout && !isStale ? this.#layout : await this.#load();
     const cut = await this.#cluster.cut();
-    // The order of restore points must survive a clock that is set back.
-    const timeMs = Math.max(this.#clock.wallTime(), this.#newestMs + 1);
-    this.#newestMs = timeMs;
+    const timeMs = this.#nextTime();
     if (cut.identity !== this.#identity) this.#chains.clear();
     this.#identity = cut.identity;
     // All exports start now, before the stores compact the revisions of the cut.
     const addingStores = Object.entries(cut.revisions).map(
-      async ([name, revision]) => [name, await this.#addStore(name, revision)] as const,
+      async ([name, revision]) => [name, await this.#addStore(name, revision, cut)] as const,
     );
     const addingSections = layout.sections.map(
       async (section) => [section.name, await this.#addSection(section, cut, timeMs)] as const,
@@ -121,6 +132,11 @@ export class BackupWriter implements AsyncDisposable {
     await Promise.allSettled([...addingStores, ...addingSections]);
     const stores = new Map(await Promise.all(addingStores));
     const sections = new Map(await Promise.all(addingSections));
+    const added = [...stores.values(), ...sections.values()];
+    if (added.some(({ part }) => part && part.after === undefined)) {
+      // Only a listing has the sizes after encryption.
+      this.#fullPartBytes = sizesOf(await (await Catalog.of(this.#place.plain)).newestFullParts());
+    }
     const { placement, notIncluded } = layout;
     const point: RestorePoint = {
       timeMs,
@@ -129,14 +145,17 @@ export class BackupWriter implements AsyncDisposable {
       stores: Object.fromEntries([...stores].map(([name, { atCut }]) => [name, atCut])),
       sections: Object.fromEntries([...sections].map(([name, { saved }]) => [name, saved])),
       notIncluded,
+      fullPartBytes: this.#fullPartBytes,
     };
     const last = this.#last;
     const hasNewParts = [...stores.values()].some(({ part }) => part);
-    if (last && !hasNewParts && hasSameData(last, point)) {
+    // A restore point that is dated in the future cannot stand for the present.
+    if (last && last.timeMs <= timeMs && !hasNewParts && hasSameData(last, point)) {
       return { point: last, isNew: false, notIncluded, stores, sections };
     }
     if (this.#clock.wallTime() - this.#loadedAtMs > GRACE_MS / 2) await this.#requireParts(point);
-    await writeManifest(this.#place.plain, newManifestName(timeMs), point);
+    await writeManifest(this.#place.plain, newManifestName(this.#newestMs, timeMs), point);
+    this.#kind = this.#options.kind ?? "incremental";
     this.#last = point;
     return { point, isNew: true, notIncluded, stores, sections };
   }
@@ -158,15 +177,16 @@ export class BackupWriter implements AsyncDisposable {
     const catalog = await Catalog.of(this.#place.plain);
     const storeParts = await catalog.storeParts();
     const [newestPart] = storeParts.toSorted((one, other) => other.madeAtMs - one.madeAtMs);
-    if (newestPart && this.#options.kind !== "full") await this.#requireKeys(newestPart.name);
+    const newest = catalog.manifests.at(-1);
+    // A corrupt manifest or an incomplete chain is not extended: a full part is written instead.
+    this.#last = newest && (await unlessBroken(() => readManifest(this.#place.plain, newest.name)));
+    if (this.#kind !== "full") await this.#checkChains(catalog, newestPart);
     if (catalog.startMs === Infinity) {
       const startMs = Math.max(loadedAtMs, (newestPart?.madeAtMs ?? 0) + 1);
       await this.#place.plain.put(startName(startMs), (async function* () {})());
     }
-    const newest = catalog.manifests.at(-1);
     this.#newestMs = Math.max(this.#newestMs, newest?.timeMs ?? 0, newestPart?.madeAtMs ?? 0);
     this.#chains.clear();
-    this.#last = newest && (await unlessBroken(() => readManifest(this.#place.plain, newest.name)));
     this.#identity = this.#last?.identity;
     for (const [name, saved] of Object.entries(this.#last?.sections ?? {})) {
       const parts = await unlessBroken(async () => catalog.chainTo(saved.part));
@@ -178,13 +198,41 @@ export class BackupWriter implements AsyncDisposable {
     return layout;
   }
 
-  async #requireKeys(part: string): Promise<void> {
-    if (!(await needsKeys(this.#place, part))) return;
-    throw new ClusterError(
-      "invalid-option",
-      `the backups in ${this.#place.name} are encrypted: pass the directory of their keys with ` +
-        `--keys, or start an unencrypted backup with --full`,
-    );
+  /** Checks the keys, and requests a full backup if a full part has changed in size. */
+  async #checkChains(catalog: Catalog, newestPart: StoredObject | undefined): Promise<void> {
+    const fullParts = await catalog.newestFullParts();
+    const recorded = this.#last?.fullPartBytes ?? {};
+    const isIntact = ({ name, bytes }: StoredObject): boolean =>
+      bytes === (recorded[name] ?? bytes);
+    const newest = newestPart ? [newestPart] : [];
+    const { hasKeys } = this.#place;
+    await requireKeys(this.#place, hasKeys ? [...newest, ...fullParts].filter(isIntact) : newest);
+    for (const { name, bytes } of fullParts.filter((part) => !isIntact(part))) {
+      this.#kind = "full";
+      this.#options.onWarning?.(
+        `${name} has ${bytes} bytes instead of ${recorded[name]}, so a full backup is made. ` +
+          "Run `backup verify` to see which restore points are affected.",
+      );
+    }
+    this.#fullPartBytes = sizesOf(fullParts);
+  }
+
+  /** Returns the time of a new restore point, and advances the time that orders the objects. */
+  #nextTime(): number {
+    const nowMs = this.#clock.wallTime();
+    const newestMs = this.#newestMs;
+    this.#newestMs = Math.max(nowMs, newestMs + 1);
+    const wasBehind = this.#isClockBehind;
+    this.#isClockBehind = newestMs - nowMs > CLOCK_TOLERANCE_MS;
+    if (!this.#isClockBehind) return this.#newestMs;
+    if (!wasBehind) {
+      this.#options.onWarning?.(
+        `This machine's clock shows ${isoTime(nowMs)}, but an earlier backup is dated ` +
+          `${isoTime(newestMs)}. One of the clocks was wrong. \`backup prune\` retains all ` +
+          "newer backups until that date; to avoid this, back up to a new place.",
+      );
+    }
+    return nowMs;
   }
 
   async #chainToExtend(
@@ -193,7 +241,7 @@ export class BackupWriter implements AsyncDisposable {
     [full, ...later]: readonly StoredSectionPart[],
     { manifests }: Catalog,
   ): Promise<Chain | undefined> {
-    const { kind } = this.#options;
+    const kind = this.#kind;
     if (!full || kind === "full") return undefined;
     const budgetBytes = Math.max(full.bytes, MIN_BUDGET_BYTES);
     if (kind !== "differential" || later.length === 0) {
@@ -207,8 +255,12 @@ export class BackupWriter implements AsyncDisposable {
     return base?.part === full.name ? { saved: base, last: full, budgetBytes } : undefined;
   }
 
-  async #addStore(name: string, revision: number): Promise<CreatedBackup & { atCut: Position }> {
-    const { kind = "incremental", isFollowing, onProgress, onFailure } = this.#options;
+  async #addStore(
+    name: string,
+    revision: number,
+    { identity }: Cut,
+  ): Promise<CreatedBackup & { atCut: Position }> {
+    const { isFollowing, onProgress, onFailure } = this.#options;
     const archive = new Archive(
       { objects: this.#place.writing, store: name },
       { clock: this.#clock },
@@ -221,7 +273,7 @@ export class BackupWriter implements AsyncDisposable {
       });
     this.#writers.set(name, writer);
     const created = await writer.add({
-      kind,
+      kind: this.#kind,
       onProgress: (bytes, about) => onProgress?.(name, bytes, about),
     });
     if (created.position.revision < revision) {
@@ -232,7 +284,10 @@ export class BackupWriter implements AsyncDisposable {
     if (created.part?.fromRevision === 0 && created.position.revision > revision) {
       await archive.locate(atCut);
     }
-    return { ...created, atCut };
+    // A restored store also starts with a compacted history, but that is not the cause.
+    const isReplaced =
+      created.fullSince === "forgotten" && identity !== (this.#last?.identity ?? identity);
+    return { ...created, atCut, ...(isReplaced && { fullSince: "another-store" }) };
   }
 
   /** While following, a section that fails or is slow must not delay the others' backups. */
@@ -273,7 +328,7 @@ export class BackupWriter implements AsyncDisposable {
     const exported = await this.#cluster.exportSection(name, position, base?.saved.position);
     if (base && exported.isEmpty) return this.#keep(name, base, position, timeMs);
     const before = exported.isFull ? undefined : base;
-    const named = newSectionPart(name, timeMs, before?.last.id);
+    const named = newSectionPart(name, this.#newestMs, before?.last.id);
     const { onProgress } = this.#options;
     let bytes = 0;
     async function* counted(): AsyncGenerator<Uint8Array> {
@@ -315,12 +370,6 @@ function hasSameData(one: RestorePoint, other: RestorePoint): boolean {
   return isDeepStrictEqual([one.stores, parts(one)], [other.stores, parts(other)]);
 }
 
-/** A corrupt manifest or an incomplete chain is not extended: a full part is written instead. */
-async function unlessBroken<T>(read: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await read();
-  } catch (error) {
-    if (error instanceof ClusterError && error.code === "bad-input") return undefined;
-    throw error;
-  }
+function sizesOf(objects: readonly StoredObject[]): Record<string, number> {
+  return Object.fromEntries(objects.map(({ name, bytes }) => [name, bytes]));
 }

@@ -1,7 +1,8 @@
 /**
  * The objects of a cluster's backups. Names hold all that a listing needs:
  *
- * - `cluster_TIME_ID.json`: the manifest of a restore point.
+ * - `cluster_TIME_ID.json`: the manifest of a restore point. `TIME` orders the objects, so it never
+ *   decreases. If the clock showed an earlier time, the name is `cluster_TIME_ID_CLOCK.json`.
  * - `SECTION_TIME_AFTER_ID.part`: a part of a section. `AFTER` is its predecessor's ID, or `full`.
  * - `cluster_TIME.start`: written before the first part. Later parts count only if a manifest names
  *   them. Earlier parts are backups of single shards, made before restore points existed.
@@ -22,6 +23,11 @@ export interface DatedObject extends StoredObject {
   readonly timeMs: number;
 }
 
+export interface StoredManifest extends DatedObject {
+  /** Same as `RestorePoint.timeMs`. It is before `timeMs` if a clock was wrong. */
+  readonly madeAtMs: number;
+}
+
 export interface StoredSectionPart extends DatedObject {
   readonly section: string;
   readonly id: string;
@@ -30,12 +36,13 @@ export interface StoredSectionPart extends DatedObject {
 }
 
 const TIME = String.raw`\d{8}T\d{6}\.\d{3}Z`;
-const MANIFEST = new RegExp(String.raw`^cluster_(${TIME})_[0-9a-f]{16}\.json$`);
+const MANIFEST = new RegExp(String.raw`^cluster_(${TIME})_[0-9a-f]{16}(?:_(${TIME}))?\.json$`);
 const START = new RegExp(String.raw`^cluster_(${TIME})\.start$`);
 const PART = new RegExp(String.raw`^(.+)_(${TIME})_([0-9a-f]{16}|full)_([0-9a-f]{16})\.part$`);
 
-export function newManifestName(timeMs: number): string {
-  return `cluster_${compactTime(timeMs)}_${newId()}.json`;
+export function newManifestName(timeMs: number, madeAtMs: number): string {
+  const clock = madeAtMs === timeMs ? "" : `_${compactTime(madeAtMs)}`;
+  return `cluster_${compactTime(timeMs)}_${newId()}${clock}.json`;
 }
 
 export function startName(timeMs: number): string {
@@ -56,7 +63,7 @@ export function newSectionPart(
 /** One listing of a directory or bucket. */
 export class Catalog {
   /** Oldest first. */
-  readonly manifests: readonly DatedObject[];
+  readonly manifests: readonly StoredManifest[];
   /** Oldest first. */
   readonly sectionParts: readonly StoredSectionPart[];
   /** The time at which the first restore point was started, or `Infinity`. */
@@ -77,7 +84,10 @@ export class Catalog {
       put: (name, chunks) => objects.put(name, chunks),
       remove: (name) => objects.remove(name),
     };
-    this.manifests = dated(listing, MANIFEST);
+    this.manifests = dated(listing, MANIFEST).map((manifest) => {
+      const clockMs = parseTime(MANIFEST.exec(manifest.name)?.[2]);
+      return { ...manifest, madeAtMs: Number.isNaN(clockMs) ? manifest.timeMs : clockMs };
+    });
     this.sectionParts = listing.flatMap(parseSectionPart).toSorted(byTime);
     const [start] = dated(listing, START);
     this.startMs = Math.min(start?.timeMs ?? Infinity, this.manifests[0]?.timeMs ?? Infinity);
@@ -98,6 +108,16 @@ export class Catalog {
   async storeParts(): Promise<readonly ArchivedPart[]> {
     const stores = await this.stores();
     return (await Promise.all(stores.map((store) => this.archive(store).parts()))).flat();
+  }
+
+  /** Returns the newest full part of each store and section. */
+  async newestFullParts(): Promise<readonly StoredObject[]> {
+    const stores = (await this.storeParts()).filter(({ after }) => after === undefined);
+    const sections = this.sectionParts.filter(({ after }) => after === undefined);
+    return [
+      ...new Map(stores.map((part) => [part.store, part])).values(),
+      ...new Map(sections.map((part) => [part.section, part])).values(),
+    ];
   }
 
   /** Returns the backups of single shards that were made before the first restore point. */

@@ -179,7 +179,7 @@ export class ConnectedCluster implements BackupCluster {
       if (!(await this.#withSection(name, (section) => section.isEmpty()))) used.push(name);
     }
     if (used.length === 0) return;
-    const message = `the cluster already has data in ${used.join(", ")}; restore into a new cluster`;
+    const message = `the cluster already has data in ${used.join(", ")}; restore into a new cluster that was never written to`;
     throw new ClusterError("bad-input", message);
   }
 

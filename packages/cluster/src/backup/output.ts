@@ -7,6 +7,10 @@ export function print(line: string): void {
   process.stdout.write(`${printable(line)}\n`);
 }
 
+export function printWarning(message: string): void {
+  process.stderr.write(`Warning: ${printable(message)}\n`);
+}
+
 export function printList(heading: string, items: readonly string[]): void {
   print(`${heading}:`);
   for (const item of items) print(`  - ${item}`);

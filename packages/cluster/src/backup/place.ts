@@ -1,6 +1,7 @@
 import { encryptedObjects, KeyFolder } from "@quorate/encryption";
-import { objectsAt, type ObjectStore } from "@quorate/kv/archive";
+import { objectsAt, type ObjectStore, type StoredObject } from "@quorate/kv/archive";
 import { FileSystemError } from "@quorate/runtime";
+import { ClusterError } from "../cluster-error.ts";
 
 /** A directory or bucket of backups. */
 export interface Place {
@@ -33,17 +34,33 @@ export async function openPlace(name: string, keys?: string): Promise<Place> {
 
 const NEEDS_KEYS = "pass the directory of its key with --keys";
 
-/** Whether an object is encrypted although `place` was opened without keys. */
-export async function needsKeys(place: Place, name: string): Promise<boolean> {
-  if (place.hasKeys) return false;
-  const chunks = place.reading.get(name)[Symbol.asyncIterator]();
-  try {
-    await chunks.next();
-    return false;
-  } catch (error) {
-    if (!(error instanceof FileSystemError)) throw error;
-    return error.code === "damaged" || error.message.includes(NEEDS_KEYS);
-  } finally {
-    await chunks.return?.();
+/** Whether `error` means that an object is encrypted and that no keys were given. */
+export function isMissingKeys(error: unknown): boolean {
+  return error instanceof FileSystemError && error.message.includes(NEEDS_KEYS);
+}
+
+/**
+ * Checks that the start of each part can be decrypted. No single key directory could restore a
+ * chain that was continued with unrelated keys.
+ *
+ * @throws {ClusterError} `invalid-option`.
+ */
+export async function requireKeys(place: Place, parts: readonly StoredObject[]): Promise<void> {
+  for (const { name } of parts) {
+    const chunks = place.reading.get(name)[Symbol.asyncIterator]();
+    try {
+      await chunks.next();
+    } catch (cause) {
+      if (!(cause instanceof FileSystemError)) throw cause;
+      if (!place.hasKeys && cause.code !== "damaged" && !isMissingKeys(cause)) continue;
+      const message = place.hasKeys
+        ? `the backups in ${place.name} cannot be continued with these keys: ${cause.message}; ` +
+          `pass their keys with --keys, or start a new backup with --full`
+        : `the backups in ${place.name} are encrypted: pass the directory of their keys with ` +
+          `--keys, or start an unencrypted backup with --full`;
+      throw new ClusterError("invalid-option", message, { cause });
+    } finally {
+      await chunks.return?.();
+    }
   }
 }

@@ -1,9 +1,12 @@
-import { KvError } from "@quorate/kv";
+import { KvError, KvStateMachine } from "@quorate/kv";
 import type { ObjectStore, Position, StoredObject } from "@quorate/kv/archive";
-import { type Clock, systemClock } from "@quorate/runtime";
+import { type Clock, FileSystemError, systemClock } from "@quorate/runtime";
 import { ClusterError } from "../cluster-error.ts";
-import { Catalog, type DatedObject } from "./catalog.ts";
+import { Catalog, type DatedObject, type StoredManifest } from "./catalog.ts";
+import { isoTime } from "./output.ts";
+import { isMissingKeys, type Place } from "./place.ts";
 import { readManifest } from "./restore-point.ts";
+import { checkSectionPart } from "./verify-backups.ts";
 
 export interface PruneOptions {
   /** Retains every restore point of this many past days. */
@@ -19,6 +22,8 @@ export interface Pruned {
   readonly manifests: readonly StoredObject[] | undefined;
   /** By the name of the store or section. */
   readonly parts: ReadonlyMap<string, readonly StoredObject[]>;
+  /** Whether restore points were removed although encrypted parts could not be checked. */
+  readonly isUnchecked: boolean;
 }
 
 /** This period is always retained, because a running backup may extend any restore point in it. */
@@ -33,12 +38,13 @@ const CONCURRENT_READS = 16;
  * @throws {ClusterError} `bad-input` if a retained restore point is broken. Nothing was removed.
  */
 export async function pruneBackups(
-  objects: ObjectStore,
+  place: Place,
   { days, daily, dryRun = false }: PruneOptions,
   clock: Clock = systemClock,
 ): Promise<Pruned> {
   const nowMs = clock.wallTime();
-  const catalog = await Catalog.of(objects);
+  const objects = place.plain;
+  const catalog = await Catalog.of(place.hasKeys ? place.reading : objects);
   const hasPoints = catalog.startMs !== Infinity;
   const windowMs = Math.max(days * DAY_MS, hasPoints ? GRACE_MS : 0);
   // The state at the start of the period is in the last restore point before it.
@@ -51,8 +57,10 @@ export async function pruneBackups(
     for (const { name } of dryRun ? [] : unneeded.toReversed()) await objects.remove(name);
   };
 
-  // Evidence: the policy does not retain it, and the newest restore point has all of its parts.
+  // Evidence: the policy does not retain it, and the newest restore point was read and is intact.
   const manifests = catalog.manifests.filter((manifest) => !retained.has(manifest));
+  const newest = catalog.manifests.at(-1);
+  const isUnchecked = !!newest && manifests.length > 0 && !(await checkPoint(place, newest));
   await remove(manifests);
 
   // Evidence: the part is older than a retained restore point that is itself past the grace period,
@@ -69,7 +77,45 @@ export async function pruneBackups(
     const policy = { days: windowMs / DAY_MS, daily, dryRun, positions };
     parts.set(store, [...(await catalog.archive(store, clock).prune(policy))]);
   }
-  return { manifests: hasPoints ? manifests : undefined, parts };
+  return { manifests: hasPoints ? manifests : undefined, parts, isUnchecked };
+}
+
+/**
+ * Reads all parts of a restore point. Returns false if some were skipped because they need keys.
+ *
+ * @throws {ClusterError} `bad-input` if it cannot be restored.
+ */
+async function checkPoint(place: Place, { name, madeAtMs }: StoredManifest): Promise<boolean> {
+  const catalog = await Catalog.of(place.reading);
+  const { stores, sections } = await readManifest(place.plain, name);
+  let isChecked = true;
+  const onError = (cause: unknown): void => {
+    if (isMissingKeys(cause)) {
+      isChecked = false;
+      return;
+    }
+    if (!isBroken(cause)) throw cause;
+    const problem = `the newest restore point, ${isoTime(madeAtMs)}, cannot be restored`;
+    const advice = "nothing was removed; run `backup create --full`, and prune again";
+    throw new ClusterError("bad-input", `${problem}: ${cause.message}; ${advice}`, { cause });
+  };
+  for (const { part: last } of Object.values(sections)) {
+    for (const part of catalog.chainTo(last)) {
+      await checkSectionPart(place.reading, part.name).catch(onError);
+    }
+  }
+  for (const [store, position] of Object.entries(stores)) {
+    const moment = { ...position, keepsPast: false };
+    await catalog.archive(store).restore(new KvStateMachine(), moment).catch(onError);
+  }
+  return isChecked;
+}
+
+/** Whether an error is about the contents of the backups, and not a transient failure. */
+function isBroken(error: unknown): error is Error {
+  if (error instanceof KvError) return error.code !== "unavailable";
+  if (error instanceof FileSystemError) return error.code === "damaged";
+  return error instanceof ClusterError;
 }
 
 function retainedManifests(
@@ -111,9 +157,7 @@ async function neededBy(
         positions.set(store, list);
       }
     } catch (cause) {
-      const isBroken =
-        cause instanceof ClusterError || (cause instanceof KvError && cause.code !== "unavailable");
-      if (!isBroken) throw cause;
+      if (!isBroken(cause)) throw cause;
       const advice = `nothing was removed; delete ${name} to give up that restore point`;
       throw new ClusterError("bad-input", `${cause.message}; ${advice}`, { cause });
     }

@@ -14,6 +14,8 @@ export interface RestorePoint {
   readonly stores: Readonly<Record<string, Position>>;
   readonly sections: Readonly<Record<string, SavedSection>>;
   readonly notIncluded: readonly string[];
+  /** The stored sizes of the newest full parts by name. The next backup compares them. */
+  readonly fullPartBytes?: Readonly<Record<string, number>>;
 }
 
 /** The state of a section in a restore point. */
@@ -64,6 +66,16 @@ export async function readManifest(objects: ObjectStore, name: string): Promise<
   }
   if (format !== FORMAT || !point || sha256 !== checksumOf(point)) throw corrupt(name);
   return point as RestorePoint;
+}
+
+/** Returns undefined if `read` finds a corrupt manifest or an incomplete chain. */
+export async function unlessBroken<T>(read: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (error instanceof ClusterError && error.code === "bad-input") return undefined;
+    throw error;
+  }
 }
 
 function checksumOf(point: unknown): string {

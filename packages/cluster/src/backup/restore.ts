@@ -1,5 +1,6 @@
 import { KvStateMachine } from "@quorate/kv";
 import type { Moment } from "@quorate/kv/archive";
+import { systemClock } from "@quorate/runtime";
 import {
   critical,
   is,
@@ -13,8 +14,15 @@ import { Progress } from "../commands/progress.ts";
 import { grouped } from "../commands/terminal.ts";
 import { COORDINATION } from "../nodes/coordination.ts";
 import type { BackupCluster, ClusterLayout, RestoredStore } from "./backup-cluster.ts";
-import { Catalog } from "./catalog.ts";
-import { describeCounts, isoTime, print, printList, withClusterErrors } from "./output.ts";
+import { Catalog, type StoredManifest } from "./catalog.ts";
+import {
+  describeCounts,
+  isoTime,
+  print,
+  printList,
+  printWarning,
+  withClusterErrors,
+} from "./output.ts";
 import { openPlace, type Place } from "./place.ts";
 import { readManifest, type RestorePoint } from "./restore-point.ts";
 import { checkSectionPart, noBackups } from "./verify-backups.ts";
@@ -31,6 +39,9 @@ const RULES: OptionRules<RestoreOptions> = {
   atMs: critical(is.number({ max: Infinity }), ["at", "time", "timeMs"]),
   keys: is.nonEmptyString,
 };
+
+/** A restore point that is dated further in the future than this causes a warning. */
+const MAX_CLOCK_SKEW_MS = 60_000;
 
 /** Everything that a backup without a restore point lacks. */
 const ONLY_SHARDS = [
@@ -60,13 +71,13 @@ export class Restore {
       const place = await openPlace(location, keys);
       const catalog = await Catalog.of(place.reading);
       const untilMs = atMs ?? Infinity;
-      const manifest = catalog.manifests.findLast(({ timeMs }) => timeMs <= untilMs);
+      const manifest = manifestAt(catalog.manifests, untilMs);
       if (manifest) {
         const point = await readManifest(place.plain, manifest.name);
         return new Restore(place, catalog, new Map(Object.entries(point.stores)), point);
       }
       const parts = await catalog.shardBackups();
-      const times = [...parts.map(({ madeAtMs }) => madeAtMs), ...catalog.manifests.map(timeOf)];
+      const times = [...parts, ...catalog.manifests].map(({ madeAtMs }) => madeAtMs);
       if (times.length === 0) throw noBackups(place);
       const oldestMs = times.reduce((one, other) => Math.min(one, other));
       if (untilMs < oldestMs) {
@@ -206,8 +217,27 @@ export class Restore {
   }
 }
 
-function timeOf({ timeMs }: { readonly timeMs: number }): number {
-  return timeMs;
+/** Returns the last restore point made by a time, and warns if a wrong clock affects that. */
+function manifestAt(
+  manifests: readonly StoredManifest[],
+  atMs: number,
+): StoredManifest | undefined {
+  if (atMs === Infinity) return manifests.at(-1);
+  const exact = manifests.findLast(({ madeAtMs }) => madeAtMs === atMs);
+  if (exact) return exact;
+  const index = manifests.findLastIndex(({ madeAtMs }) => madeAtMs <= atMs);
+  const nowMs = systemClock.wallTime();
+  const suspect = manifests
+    .slice(Math.max(index, 0))
+    .find(({ timeMs, madeAtMs }) => madeAtMs !== timeMs || madeAtMs > nowMs + MAX_CLOCK_SKEW_MS);
+  if (suspect) {
+    printWarning(
+      `A clock was wrong: a backup is dated ${isoTime(suspect.timeMs)}, but a clock showed an ` +
+        "earlier time after that. The time may therefore select the wrong restore point. " +
+        "`backup list` prints them in their real order, and each of its times selects exactly one.",
+    );
+  }
+  return manifests[index];
 }
 
 function sorted(names: readonly string[]): string {

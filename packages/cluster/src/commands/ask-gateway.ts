@@ -28,6 +28,8 @@ export interface GatewayCall {
   readonly bytes?: () => AsyncIterable<Uint8Array>;
   /** Until the answer begins. @default 10_000, which is above what a gateway itself needs for most answers */
   readonly timeoutMs?: number;
+  /** The request fails if no byte is sent or received for this long, in ms. @default no limit */
+  readonly idleTimeoutMs?: number;
   /** Whether 404 means that what the user has named is not there. @default false */
   readonly namesResource?: boolean;
 }
@@ -165,7 +167,7 @@ async function sendToFirst(
 
 /** By Node's own client: another one would take longer to load than most answers take. */
 function send(url: string, { token, ca }: Gateways, options: GatewayCall): Promise<GatewayAnswer> {
-  const { method = "GET", body, bytes, timeoutMs = TIMEOUT_MS } = options;
+  const { method = "GET", body, bytes, timeoutMs = TIMEOUT_MS, idleTimeoutMs = 0 } = options;
   const request = url.startsWith("https:") ? requestHttps : requestHttp;
   return new Promise((resolve, reject) => {
     const call = request(url, {
@@ -180,8 +182,11 @@ function send(url: string, { token, ca }: Gateways, options: GatewayCall): Promi
         ...(token !== undefined && { authorization: `Bearer ${token}` }),
       },
     });
-    call.on("socket", (socket) => socket.once("connect", () => socket.setTimeout(0)));
+    call.on("socket", (socket) => socket.once("connect", () => socket.setTimeout(idleTimeoutMs)));
     call.on("timeout", () => {
+      if (call.socket?.connecting === false) {
+        return void call.destroy(new Error(`no data for ${idleTimeoutMs / 1_000} s`));
+      }
       const message = `no connection within ${CONNECT_TIMEOUT_MS / 1_000} s`;
       call.destroy(Object.assign(new Error(message), { code: "unreachable" }));
     });

@@ -56,12 +56,12 @@ ${S3_HELP}`,
       run(({ verify }) => verify(place, options)),
     );
   gatewayCommand(backup, "restore")
-    .description("Restore a backup into a new, running cluster.")
+    .description("Restore a backup into a new, running cluster that was never written to.")
     .argument(...PLACE)
     .option("--at <time>", "use the last backup made by then (default: the newest)", timeOf)
     .option(...KEYS)
     .action((place: string, options: Backups.RestoreOptions) =>
-      run(({ restore }) => restore(format, place, options)),
+      run(({ restore }) => restore(format, place, options, restoringCommand(program))),
     );
   backup
     .command("prune")
@@ -70,7 +70,18 @@ ${S3_HELP}`,
     .requiredOption("--days <number>", "retain all backups of this many days", wholeNumber(0))
     .option("--daily <number>", "retain one backup a day for this many days", wholeNumber(0), 0)
     .option("--dry-run", "only print what would be removed")
-    .action((place: string, options: PruneOptions) => run(({ prune }) => prune(place, options)));
+    .option(...KEYS)
+    .action((place: string, options: PruneOptions & Backups.KeyOptions) =>
+      run(({ prune }) => prune(place, options)),
+    );
+}
+
+/** Returns the program's command that creates a cluster from a backup, if it has one. */
+function restoringCommand(program: Command): string | undefined {
+  const found = program.commands.find(({ options }) =>
+    options.some(({ long }) => long === "--restore"),
+  );
+  return found && `${program.name()} ${found.name()} --restore`;
 }
 
 /** Loads the actions only when one runs, so that `--help` stays fast. */

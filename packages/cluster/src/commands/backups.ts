@@ -4,14 +4,15 @@ import { pause, systemClock } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
 import { type AddedBackup, type AddedSection, BackupWriter } from "../backup/backup-writer.ts";
 import { Catalog } from "../backup/catalog.ts";
-import { isoTime, print, printList } from "../backup/output.ts";
-import { openPlace, type Place } from "../backup/place.ts";
+import { isoTime, print, printList, printWarning } from "../backup/output.ts";
+import { openPlace, type Place, requireKeys } from "../backup/place.ts";
 import { pruneBackups, type PruneOptions } from "../backup/prune-backups.ts";
 import { Restore } from "../backup/restore.ts";
-import { verifyBackups } from "../backup/verify-backups.ts";
+import { readManifest, unlessBroken } from "../backup/restore-point.ts";
+import { type Verified, verifyBackups } from "../backup/verify-backups.ts";
 import { ClusterError } from "../cluster-error.ts";
 import type { FileFormat } from "../cluster-file.ts";
-import { stopSignal } from "../stop-signal.ts";
+import { EXIT_INTERRUPTED, stopSignal } from "../stop-signal.ts";
 import type { GatewayOptions } from "./ask-gateway.ts";
 import { GatewayCluster } from "./gateway-cluster.ts";
 import type { GatewayStore } from "./gateway-store.ts";
@@ -39,6 +40,12 @@ const FOLLOW_INTERVAL_MS = 1_000;
 const FOLLOWING = "Backing up every change, until Ctrl-C.";
 /** A section that lags less than this is not reported while following. */
 const REPORTED_LAG_MS = 5_000;
+/** While following, a restore point that takes longer than this is reported. */
+const REPORTED_WAIT_MS = 10_000;
+/** After Ctrl-C, the backup in progress has this long to finish. */
+const STOP_TIMEOUT_MS = 10_000;
+/** `list` reads only this many of the newest manifests. A day of following adds 86,400. */
+const MAX_CHECKED_MANIFESTS = 100;
 /** The reasons for a full backup that was not requested. */
 const FULL_REASONS: Readonly<Record<string, string>> = {
   forgotten: ": the store has compacted the revisions after the last backup",
@@ -61,7 +68,11 @@ export async function create(
   if (shards) return backUpShards(shards, place, follow ? "follow" : kind);
   if (follow) return untilStopped((signal) => followCluster(cluster, place, signal));
   const progress = await Progress.on(process.stderr);
-  await using writer = new BackupWriter(cluster, place, { kind, onProgress: progress.report });
+  await using writer = new BackupWriter(cluster, place, {
+    kind,
+    onProgress: progress.report,
+    onWarning: printWarning,
+  });
   const { point, isNew, stores, sections, notIncluded } = await writer
     .add()
     .finally(() => progress.end());
@@ -77,7 +88,22 @@ async function untilStopped(work: (signal: AbortSignal) => Promise<unknown>): Pr
   const stopping = new AbortController();
   void stop.received.then(() => stopping.abort());
   print(FOLLOWING);
-  await work(stopping.signal).finally(() => stop.ignore());
+  const finished = new AbortController();
+  void stop.received.then(async () => {
+    await pause(systemClock, STOP_TIMEOUT_MS, [finished.signal]);
+    if (finished.signal.aborted) return;
+    // This is safe at any moment, because an object is stored either completely or not at all.
+    print(
+      `The backup in progress did not finish in ${STOP_TIMEOUT_MS / 1_000} s, and is abandoned.`,
+    );
+    process.exit(EXIT_INTERRUPTED);
+  });
+  try {
+    await work(stopping.signal);
+  } finally {
+    finished.abort();
+    stop.ignore();
+  }
 }
 
 /** Adds restore points until the signal aborts. A failure is printed once, and retried. */
@@ -87,13 +113,22 @@ async function followCluster(
   signal: AbortSignal,
 ): Promise<void> {
   const onFailure = (error: unknown): void => print(`A consolidation failed: ${messageOf(error)}`);
-  await using writer = new BackupWriter(cluster, place, { isFollowing: true, onFailure });
+  await using writer = new BackupWriter(cluster, place, {
+    isFollowing: true,
+    onFailure,
+    onWarning: printWarning,
+  });
   const reportedLags = new Map<string, string>();
   let failure: string | undefined;
   let isFirst = true;
   while (!signal.aborted) {
+    const slow = systemClock.setTimer(REPORTED_WAIT_MS, () => {
+      if (failure !== undefined) return;
+      failure = `still waiting for the gateway or the storage after ${REPORTED_WAIT_MS / 1_000} s`;
+      print(`No restore point was added yet: ${failure}`);
+    });
     try {
-      const added = await writer.add();
+      const added = await writer.add().finally(() => slow.cancel());
       printNews(added, reportedLags);
       if (isFirst || failure) print(`Restore point ${isoTime(added.point.timeMs)} is current.`);
       if (isFirst) printList("Not included", added.notIncluded);
@@ -128,10 +163,12 @@ async function backUpShards(
   place: Place,
   kind: BackupKind | "follow",
 ): Promise<void> {
-  if ((await Catalog.of(place.plain)).startMs !== Infinity) {
+  const catalog = await Catalog.of(place.plain);
+  if (catalog.startMs !== Infinity) {
     const message = `${place.name} holds restore points, but this gateway cannot add any`;
     throw new ClusterError("bad-input", `${message}; upgrade it, or choose another place`);
   }
+  if (place.hasKeys && kind !== "full") await requireKeys(place, await catalog.newestFullParts());
   const all = [...shards].map(([name, source]) => {
     return { name, source, archive: new Archive({ objects: place.writing, store: name }) };
   });
@@ -165,7 +202,16 @@ function describeSection({ part }: AddedSection): string {
 }
 
 export async function list(location: string, json: boolean | undefined): Promise<void> {
-  const catalog = await Catalog.of((await openPlace(location)).plain);
+  const { plain } = await openPlace(location);
+  const catalog = await Catalog.of(plain);
+  const corrupt = new Set<string>();
+  await Promise.all(
+    catalog.manifests.slice(-MAX_CHECKED_MANIFESTS).map(async ({ name }) => {
+      // Listing needs no read access, so a failed read proves nothing.
+      if (!(await unlessBroken(() => readManifest(plain, name)).catch(() => true)))
+        corrupt.add(name);
+    }),
+  );
   const parts = await catalog.storeParts();
   const { sectionParts, startMs } = catalog;
   const added = [
@@ -173,10 +219,16 @@ export async function list(location: string, json: boolean | undefined): Promise
     ...sectionParts,
   ].toSorted((one, other) => one.timeMs - other.timeMs);
   // Each part is counted for the last restore point that was started before it.
-  const restorePoints = catalog.manifests.toReversed().map(({ name, timeMs, bytes }) => {
+  const restorePoints = catalog.manifests.toReversed().map(({ name, timeMs, madeAtMs, bytes }) => {
     let addedBytes = bytes;
     while ((added.at(-1)?.timeMs ?? -Infinity) >= timeMs) addedBytes += added.pop()?.bytes ?? 0;
-    return { name, time: isoTime(timeMs), timeMs, addedBytes };
+    return {
+      name,
+      time: isoTime(madeAtMs),
+      timeMs: madeAtMs,
+      addedBytes,
+      ...(corrupt.has(name) && { isCorrupt: true }),
+    };
   });
   restorePoints.reverse();
   show(json, { parts, restorePoints }, () => {
@@ -189,8 +241,9 @@ export async function list(location: string, json: boolean | undefined): Promise
         inBytes(bytes),
       ]);
     // Plain lines, because laying out a table of a week of restore points takes too long.
-    const pointLines = restorePoints.map(({ time, addedBytes }) => {
-      return `${time}  ${inBytes(addedBytes).padStart(12)}`;
+    const pointLines = restorePoints.map(({ time, addedBytes, isCorrupt }) => {
+      const note = isCorrupt ? "  its manifest is corrupt" : "";
+      return `${time}  ${inBytes(addedBytes).padStart(12)}${note}`;
     });
     const shardTable = (): string => tableOf(["shard", "time", "revisions", "size"], shardRows);
     const blocks = [
@@ -210,27 +263,64 @@ export async function verify(location: string, { keys }: KeyOptions): Promise<vo
   ).finally(() => progress.end());
   for (const fault of faults) print(fault);
   if (faults.length > 0) {
+    const spans = brokenSpans(restorePoints);
+    if (spans.length > 0) printList("Restore points that cannot be restored", spans);
+    if (restorePoints.at(-1)?.isBroken ?? true) {
+      print("Run `backup create --full`, so that new backups do not depend on these parts.");
+    }
     const count = faults.length === 1 ? "1 fault" : `${grouped(faults.length)} faults`;
     throw new ClusterError("bad-input", `${count} in the backups of ${location}`);
   }
-  if (restorePoints > 0) print(`Restore points checked: ${grouped(restorePoints)}.`);
+  if (restorePoints.length > 0) print(`Restore points checked: ${grouped(restorePoints.length)}.`);
   if (shardBackups > 0) print(`Backups of single shards checked: ${grouped(shardBackups)}.`);
   print("All backups can be restored.");
 }
 
+/** Describes each run of consecutive broken restore points in one line. */
+function brokenSpans(points: Verified["restorePoints"]): readonly string[] {
+  const spans: string[] = [];
+  let first: string | undefined;
+  for (const [index, { timeMs, isBroken }] of points.entries()) {
+    if (!isBroken) continue;
+    const time = isoTime(timeMs);
+    first ??= time;
+    if (points[index + 1]?.isBroken) continue;
+    spans.push(first === time ? time : `${first} to ${time}`);
+    first = undefined;
+  }
+  return spans;
+}
+
+/** @param alternative A command that creates a new cluster from a backup. */
 export async function restore(
   format: FileFormat<string>,
   location: string,
   { at, keys, ...gateway }: RestoreOptions,
+  alternative: string | undefined,
 ): Promise<void> {
   const cluster = new GatewayCluster(gateway, format);
   const shards = await cluster.onlyShards();
   const backup = await Restore.open(location, { atMs: at, keys });
-  await (shards ? backup.intoShards(shards) : backup.into(cluster));
+  try {
+    await (shards ? backup.intoShards(shards) : backup.into(cluster));
+  } catch (cause) {
+    const isUsed = cause instanceof ClusterError && cause.message.includes("already has data");
+    if (!isUsed || alternative === undefined) throw cause;
+    const message = `${cause.message}, or create one from the backup with \`${alternative}\``;
+    throw new ClusterError(cause.code, message, { cause });
+  }
 }
 
-export async function prune(location: string, options: PruneOptions): Promise<void> {
-  const { manifests, parts } = await pruneBackups((await openPlace(location)).plain, options);
+export async function prune(
+  location: string,
+  { keys, ...options }: PruneOptions & KeyOptions,
+): Promise<void> {
+  const place = await openPlace(location, keys);
+  const { manifests, parts, isUnchecked } = await pruneBackups(place, options);
+  if (!manifests && parts.size === 0) printWarning(`No backups were found in ${location}.`);
+  if (isUnchecked) {
+    printWarning("The retained backups are encrypted and were not checked; pass --keys.");
+  }
   const removed = options.dryRun ? "would be removed" : "removed";
   if (manifests) print(`${grouped(manifests.length)} restore points ${removed}`);
   for (const [name, objects] of parts) {

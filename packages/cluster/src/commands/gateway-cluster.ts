@@ -10,7 +10,13 @@ import { HEADERS, joinParts } from "../backup/wire-format.ts";
 import { ClusterError } from "../cluster-error.ts";
 import type { FileFormat } from "../cluster-file.ts";
 import { askGateway, type GatewayOptions, sendToGateway } from "./ask-gateway.ts";
-import { download, GatewayStore, headerOf, TRANSFER_TIMEOUT_MS } from "./gateway-store.ts";
+import {
+  download,
+  GatewayStore,
+  headerOf,
+  STALL_TIMEOUT_MS,
+  TRANSFER_TIMEOUT_MS,
+} from "./gateway-store.ts";
 import type { ShownStatus } from "./status-tables.ts";
 
 /** The timeout exceeds the gateway's own for a cut, and for services to pause. */
@@ -54,7 +60,12 @@ export class GatewayCluster implements BackupCluster {
   }
 
   async exportSection(name: string, position: unknown, since?: unknown): Promise<SectionPart> {
-    const call = { method: "POST", body: { position, since }, timeoutMs: TRANSFER_TIMEOUT_MS };
+    const call = {
+      method: "POST",
+      body: { position, since },
+      timeoutMs: TRANSFER_TIMEOUT_MS,
+      idleTimeoutMs: STALL_TIMEOUT_MS,
+    };
     const answer = await sendToGateway(this.#gateway, this.#format, `${pathOf(name)}/export`, call);
     const kind = headerOf(answer, HEADERS.section);
     if (kind === "empty") answer.response.resume();

@@ -14,8 +14,8 @@ import {
 
 /** Timeout for one export or import, which may send a large store over a slow network. */
 export const TRANSFER_TIMEOUT_MS: number = 7 * 24 * 3_600_000;
-/** A download fails if no byte arrives for this long. */
-const STALL_TIMEOUT_MS = 600_000;
+/** An export fails if no byte arrives for this long, before or during the response. */
+export const STALL_TIMEOUT_MS = 600_000;
 
 /** Exports and imports a store of a running cluster through its gateway. */
 export class GatewayStore implements BackupStore {
@@ -35,7 +35,7 @@ export class GatewayStore implements BackupStore {
   }
 
   async exportFrom(revision: number): Promise<BackupPart> {
-    const answer = await this.#request(`?from=${revision}`, {});
+    const answer = await this.#request(`?from=${revision}`, { idleTimeoutMs: STALL_TIMEOUT_MS });
     const { headers } = answer.response;
     const hashes = headers[HEADERS.hashes] as string | undefined;
     const [start, end] = hashes?.split(",").map((hash) => hash || undefined) ?? [];
@@ -82,7 +82,6 @@ export function headerOf({ url, response }: GatewayAnswer, name: string): string
 
 /** Reads a response body. @throws {ClusterError} `not-ready` if it is cut off or stalls. */
 export async function* download({ url, response }: GatewayAnswer): AsyncGenerator<Uint8Array> {
-  response.socket?.setTimeout(STALL_TIMEOUT_MS);
   try {
     yield* response as AsyncIterable<Uint8Array>;
   } catch (cause) {
