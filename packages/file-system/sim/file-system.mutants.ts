@@ -6,7 +6,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a block is acknowledged before it is synced",
-      firstSeed: 5,
+      firstSeed: 14,
       file: "packages/file-system/src/node/block-files.ts",
       original: "syncs ? file.sync() : undefined",
       planted: "undefined",
@@ -26,6 +26,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an aborted upload is still published",
+      firstSeed: 8,
       file: "packages/file-system/src/upload.ts",
       original: "[...compares, uploads.exists(this.#id)]",
       planted: "compares",
@@ -38,7 +39,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a change compares only the last component of its paths",
-      firstSeed: 5,
+      firstSeed: 8,
       file: "packages/file-system/src/names.ts",
       original: "(each) => each.compares)",
       planted: "(each) => each.compares.slice(-1))",
@@ -81,6 +82,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair deletes its new replica even if the copy succeeded",
+      firstSeed: 1,
       file: "packages/file-system/src/node/repairer.ts",
       original: "return this.#withOwn(block, { node: this.#name, token });",
       planted:
@@ -88,7 +90,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair does not compare the block record",
-      firstSeed: 3,
+      firstSeed: 17,
       file: "packages/file-system/src/node/repairer.ts",
       original: "store.commit(compares, ",
       planted: "store.commit([], ",
