@@ -82,7 +82,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair deletes its new replica even if the copy succeeded",
-      firstSeed: 1,
       file: "packages/file-system/src/node/repairer.ts",
       original: "return this.#withOwn(block, { node: this.#name, token });",
       planted:
