@@ -1,5 +1,6 @@
 import { ALL_KEYS, put, range, remove, utf8, version, withPrefix } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
+import { systemClock } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import {
@@ -68,6 +69,14 @@ async function dropImport() {
 
 describe("interrupted and concurrent operations", () => {
   beforeEach(() => setUp());
+
+  it("a client aborts a move that crashed while its range was frozen", async () => {
+    await crashWhileFrozen();
+    let nowMs = 0;
+    const clock = { now: () => (nowMs += 500), setTimer: systemClock.setTimer.bind(systemClock) };
+    const client = createShardedKv({ groups: { g1, g2 }, timeoutMs: 600_000 }, { clock });
+    expect(await client.get("order/1")).toHaveLength(KILOBYTE.length);
+  });
 
   it("ranges lists a frozen range, and drain moves it", async () => {
     await crashWhileFrozen();
