@@ -6,7 +6,7 @@ import { Archive, folderObjects, type Moment } from "@quorate/kv/archive";
 import { startLocalKv } from "@quorate/kv/local";
 import { describe, expect, it } from "vitest";
 import { releases, storedData } from "./releases.ts";
-import { openKv } from "./stored-kv.ts";
+import { contents, openKv } from "./stored-kv.ts";
 
 const FIRST_BACKUP_MS = Date.parse("2025-06-01T00:00:00Z");
 const FIFTY_YEARS_S = 50 * 365 * 86_400;
@@ -56,6 +56,45 @@ describe.each(releases("backups"))("backups written by $release", (recording) =>
       expect(await restored(archive, {})).toEqual(expected);
       expect(await archive.consolidate()).toMatchObject({ fromRevision: 0, revision: 9 });
       expect(await restored(archive, {})).toEqual(expected);
+    });
+  });
+});
+
+describe.each(releases("histories"))("an archive of two histories by $release", (recording) => {
+  const shared = { "order/1": "soup", "order/2": "Käsespätzle" };
+
+  async function restoredValues(archive: Archive, moment: Moment) {
+    await using store = await startLocalKv();
+    const client = await store.client();
+    await archive.restore(client, moment);
+    return await contents(client);
+  }
+
+  it("restores the same revision of each history, and continues the newer one", async () => {
+    const directory = await storedData(recording);
+    const archive = new Archive({ objects: folderObjects(join(directory, "archive")) });
+    expect(await archive.verify()).toEqual([]);
+    const original = await archive.locate({ timeMs: FIRST_BACKUP_MS + 210_000 });
+    const copy = await archive.locate({});
+    expect(await restoredValues(archive, { history: original.history, revision: 5 })).toEqual({
+      ...shared,
+      "order/3": "original",
+      "order/4": "tea",
+    });
+    expect(await restoredValues(archive, { history: copy.history, revision: 5 })).toEqual({
+      ...shared,
+      "order/3": "copy",
+    });
+
+    // The part is incremental only if the store still computes the recorded state hash.
+    const client = await openKv(join(directory, "store"));
+    await client.put("order/2", "bread");
+    const { part } = await archive.create(client);
+    expect(part).toMatchObject({ history: copy.history, fromRevision: 7, revision: 7 });
+    expect(await restoredValues(archive, {})).toEqual({
+      "order/1": "rice",
+      "order/2": "bread",
+      "order/3": "copy",
     });
   });
 });

@@ -1,5 +1,5 @@
 /** @module-tag long */
-import { readdir, rm } from "node:fs/promises";
+import { readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { EncryptedFileSystem, isEncrypted, KeyFolder, secretKey } from "@quorate/encryption";
 import { openWal } from "@quorate/wal";
@@ -48,6 +48,33 @@ describe.each(releases("encryption"))("encrypted files written by $release", (re
       await file.close();
       expect(bytes.toString()).toBe(expected);
     }
+  });
+});
+
+describe.each(releases("rotated-file"))("a rotated file written by $release", (recording) => {
+  const numbers = Array.from({ length: 210 }, (_, at) => `${at},`.padStart(4, "0")).join("");
+  const written = numbers.replace("001,", "new,").replace("100,", "\0\0\0\0");
+  const open = (path: string) =>
+    new EncryptedFileSystem({ keys: secretKey("2023", Buffer.alloc(32, 3)) }).open(path);
+
+  it("has every byte of its three data keys under the newest key, and accepts more", async () => {
+    const path = join(await storedData(recording), "file");
+    for (const expected of [written, written + "!".repeat(70)]) {
+      const file = await open(path);
+      const bytes = Buffer.alloc(await file.size());
+      await file.read(bytes, 0);
+      // Enough frames to extend the chain of index frames.
+      for (let at = 0; at < 70; at++) await file.write(Buffer.from("!"), bytes.length + at);
+      await file.sync();
+      await file.close();
+      expect(bytes.toString()).toBe(expected);
+    }
+  });
+
+  it("is reported as corrupt if it ends before its sync mark", async () => {
+    const path = join(await storedData(recording), "file");
+    await truncate(path, (await stat(path)).size - 1);
+    await expect(open(path)).rejects.toMatchObject({ code: "damaged" });
   });
 });
 

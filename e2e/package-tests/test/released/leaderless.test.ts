@@ -68,6 +68,29 @@ describe.each(releases("leaderless"))("a leaderless store written by $release", 
   });
 });
 
+describe.each(releases("compacted-leaderless"))("a log compacted by $release", (recording) => {
+  const expected = {
+    "siblings/before": ["Käse", "soup"],
+    "siblings/after": ["Käse", "soup"],
+    "deleted/before": [],
+    "deleted/after": [],
+    filler: [],
+  };
+
+  it("has its siblings, deletions and set, sends them to a new node, and accepts more", async () => {
+    await using store = await startNodes(await storedData(recording), ["n1", "n3"]);
+    const { n1, n3 } = store.clients;
+    expect(await contents(n1, expected)).toEqual(expected);
+    await vi.waitFor(async () => expect(await contents(n3, expected)).toEqual(expected), {
+      timeout: 60_000,
+    });
+    const sets = new LeaderlessSets(n1);
+    await sets.update("cart", () => ({ add: ["new"] }));
+    const cart = new Set((await sets.get("cart")).values());
+    expect(cart).toEqual(new Set(["kept before", "kept after", "new"]));
+  });
+});
+
 /** Starts the named nodes, each with a client that uses only that node. */
 async function startNodes(directory: string, names: readonly string[]) {
   const network = createMemoryNetwork();
@@ -91,8 +114,11 @@ async function startNodes(directory: string, names: readonly string[]) {
   };
 }
 
-async function contents(client: LeaderlessClient): Promise<Record<string, string[]>> {
-  const entries = Object.keys(LATEST).map(async (key) => {
+async function contents(
+  client: LeaderlessClient,
+  keys: object = LATEST,
+): Promise<Record<string, string[]>> {
+  const entries = Object.keys(keys).map(async (key) => {
     const { values } = await client.get(key);
     return [key, values.map((value) => Buffer.from(value).toString()).sort()];
   });

@@ -1,12 +1,14 @@
 /** @module-tag long */
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { createFileSystem, createStorageNode } from "@quorate/file-system";
 import { createKvClient, KvStateMachine, serveKv } from "@quorate/kv";
 import { createMessageQueue } from "@quorate/message-queue";
 import { createRaftNode } from "@quorate/raft";
 import { createMemoryNetwork } from "@quorate/transport";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";
+import { contents, openKv } from "./stored-kv.ts";
 
 describe.each(releases("queue-and-files"))("data written by $release", (recording) => {
   it("a queue has every message and its delayed job", async () => {
@@ -38,5 +40,29 @@ describe.each(releases("queue-and-files"))("data written by $release", (recordin
     expect(String(await createFileSystem({}, dependencies).readFile("/logs/today"))).toBe(
       `${"an order\n".repeat(20_000)}one more`,
     );
+  });
+});
+
+describe.each(releases("tombstones"))("a tombstone written by $release", (recording) => {
+  it("makes its node delete the removed file's replica, and no other", async () => {
+    const folder = await storedData(recording);
+    const kv = await openKv(join(folder, "names"));
+    const tombstones = async () => Object.keys(await contents(kv, "fs/tombstones/n2/"));
+    const replicas = async () =>
+      (await readdir(join(folder, "n2"))).filter((name) => !name.startsWith("blocks-of-"));
+    expect(await tombstones()).toHaveLength(1);
+    expect(await replicas()).toHaveLength(2);
+
+    const transport = createMemoryNetwork().transport("n2");
+    await transport.start();
+    const options = { directory: join(folder, "n2"), graceMs: 200 };
+    await using node = createStorageNode(options, { kv, transport });
+    await node.start();
+    await vi.waitFor(async () => expect(await tombstones()).toEqual([]), { timeout: 60_000 });
+    expect(await replicas()).toHaveLength(1);
+    const fs = createFileSystem({ copies: 1 }, { kv, transport });
+    expect(String(await fs.readFile("/kept"))).toBe("kept\n".repeat(20_000));
+    await fs.writeFile("/removed", "again");
+    expect(String(await fs.readFile("/removed"))).toBe("again");
   });
 });

@@ -65,6 +65,34 @@ describe.each(releases("sharding"))("a sharded key space written by $release", (
   });
 });
 
+describe.each(releases("dropped-range"))("a range dropped by $release", (recording) => {
+  it("is served by its target, is deleted from its source, and can move back", async () => {
+    const directory = await storedData(recording);
+    const g1 = await openKv(join(directory, "g1"));
+    const g2 = await openKv(join(directory, "g2"));
+    const admin = createShardAdmin({ groups: { g1, g2 } });
+    // The vote in g2 shows that g1 was initialized.
+    const wiped = createShardAdmin({ groups: { g1: await openKv(join(directory, "empty")), g2 } });
+    await expect(wiped.initialize("g1")).rejects.toThrow("has lost its data");
+    await admin.initialize("g1");
+    expect(await userKeys(g1)).toEqual(written("ab"));
+    await createShardedKv({ groups: { g1, g2 } }).put("b/0", "new");
+    await admin.tidy();
+    expect(await userKeys(g1)).toEqual(written("a"));
+    expect(await userKeys(g2)).toEqual({ ...written("b"), "b/0": "new" });
+
+    // The first move compares the admission that g2 has stored.
+    for (const [start, to] of [
+      ["", "g2"],
+      ["b/", "g1"],
+    ]) {
+      expect(await admin.move(start, { to })).toMatchObject({ kind: "moved", keys: 5 });
+    }
+    expect(await userKeys(g1)).toEqual({ ...written("b"), "b/0": "new" });
+    expect(await userKeys(g2)).toEqual(written("a"));
+  });
+});
+
 /** The keys and values that the writer script stored in the given ranges. */
 function written(ranges: string): Record<string, string> {
   const entries = {};
