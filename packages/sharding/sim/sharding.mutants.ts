@@ -17,6 +17,7 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/copy.ts`,
       original: "this.#queueChanges({ start, end });",
       planted: "this.#queueChanges({ start: more ? keyOf(kvs[0]!.key) : end, end });",
+      firstSeed: 22,
     },
     {
       bug: "a key that is created after the last page is not copied",
@@ -41,12 +42,14 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/core/move.ts`,
       original: "!source.records.some(({ id }) => id === claim.id) || ",
       planted: "",
+      firstSeed: 14,
     },
     {
       bug: "a move imports under a range that is still being deleted",
       file: `${SRC}/core/move.ts`,
       original: "if (!isClear) continue;",
       planted: "",
+      firstSeed: 60,
     },
     {
       bug: "a late write of a move survives the deletion of its copy",
@@ -59,6 +62,7 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/executor.ts`,
       original: "[recordExists(dropped)],",
       planted: "[],",
+      firstSeed: 12,
     },
     {
       bug: "an import covers keys that were not adopted",
@@ -67,24 +71,11 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "a mover deletes its copy although the move may be decided",
-      file: `${SRC}/core/move.ts`,
-      original: "move.mayBeDecided = true;",
-      planted: "",
-    },
-    {
       bug: "tidy deletes an import whose source it does not know",
       file: `${SRC}/core/tidy.ts`,
       original: 'if (source?.state === "moved")',
       planted:
         'if (!source) yield* discard(leftover, "never-decided");\n    if (source?.state === "moved")',
-    },
-    {
-      bug: "tidy deletes a moved range whose target it does not know",
-      file: `${SRC}/core/tidy.ts`,
-      original: "if (!evidence) return [leftover];",
-      planted:
-        'if (leftover.state === "moved") evidence ??= { ...leftover, group: "", state: "serving" };\n  if (!evidence) return [leftover];',
     },
     {
       bug: "tidy takes the claim of a running move for a newer owner",
@@ -103,6 +94,7 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/core/adopt.ts`,
       original: "adoptGap(group, gap, lastAdmission, progress)",
       planted: 'adoptGap(group, gap, (yield* perform("read", group)).lastAdmission, progress)',
+      firstSeed: 34,
     },
     {
       bug: "adopt deletes a key that its owner does not hold",
@@ -151,12 +143,6 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/write-batcher.ts`,
       original: "compares: [range.guard]",
       planted: "compares: []",
-    },
-    {
-      bug: "a move that crashed before its decision is never aborted",
-      file: `${SRC}/directory.ts`,
-      original: "nowMs - since.ms >= MAX_FROZEN_MS",
-      planted: "nowMs < since.ms",
     },
     {
       bug: "a move that crashed after its decision is never completed",

@@ -11,6 +11,26 @@ import type { Model } from "./explorer/model.ts";
 
 const SRC = fileURLToPath(new URL("../src", import.meta.url));
 const GROUPS = ["g1", "g2", "g3"];
+/** This scenario has too many states to be explored with faults. */
+const WITH_SPLIT = "a move, and a split with a move";
+
+/** The simulator's planted bugs, and those that its random runs rarely reach. */
+const BUGS = [
+  ...planted.mutants,
+  {
+    bug: "a mover deletes its copy although the move may be decided",
+    file: `${SRC}/core/move.ts`,
+    original: "move.mayBeDecided = true;",
+    planted: "",
+  },
+  {
+    bug: "tidy deletes a moved range whose target it does not know",
+    file: `${SRC}/core/tidy.ts`,
+    original: "if (!evidence) return [leftover];",
+    planted:
+      'if (leftover.state === "moved") evidence ??= { ...leftover, group: "", state: "serving" };\n  if (!evidence) return [leftover];',
+  },
+];
 
 async function loadCore(directory: string) {
   const names = ["adopt", "drain", "move", "ranges", "recovery", "tidy"];
@@ -18,9 +38,9 @@ async function loadCore(directory: string) {
   return Object.assign({}, ...(await Promise.all(modules)));
 }
 
-/** Loads a copy of the core that has one of the simulator's planted bugs. */
+/** Loads a copy of the core that has a planted bug. */
 async function loadCoreWith(bug: string) {
-  const { file, original, planted: replacement } = planted.mutants.find((each) => each.bug === bug);
+  const { file, original, planted: replacement } = BUGS.find((each) => each.bug === bug);
   const directory = await mkdtemp(join(tmpdir(), "sharding-core-"));
   onTestFinished(() => rm(directory, { recursive: true }));
   await cp(join(SRC, "core"), join(directory, "core"), { recursive: true });
@@ -84,7 +104,7 @@ function scenarios(core, faults: number): Record<string, Scenario> {
     "two moves to one target": scenario("serving", move("g2"), move("g2")),
     "two moves to different targets": scenario("serving", move("g2"), move("g3")),
     "a move and a move back": scenario("serving", move("g2"), move("g1")),
-    "a move, and a split with a move": scenario("serving", move("g2"), move("g2", "m")),
+    [WITH_SPLIT]: scenario("serving", move("g2"), move("g2", "m")),
     "a move and a tidy": scenario("serving", move("g2"), tidy(["g1", "g2"], true)),
     "a move and a tidy of the source only": scenario("serving", move("g2"), tidy(["g1"], true)),
     "a move and a tidy of the target only": scenario("serving", move("g2"), tidy(["g2"], true)),
@@ -92,7 +112,6 @@ function scenarios(core, faults: number): Record<string, Scenario> {
       ...scenario("serving", move("g2"), drain),
       isSequential: true,
     },
-    "TRY a move and a drain": { ...scenario("serving", move("g2"), drain), writes: [] },
     "a drain and a tidy": scenario("serving", drain, tidy(["g1", "g2"], false)),
     "a move and an adopt": scenario("stray", move("g2", "m"), adopt),
     "two adopts": scenario("stray", adopt, adopt),
@@ -108,17 +127,15 @@ const core = await loadCore(join(SRC, "core"));
 
 describe("in every interleaving, no key is lost or owned twice, and a crash is recoverable", () => {
   for (const [name, scenario] of Object.entries(scenarios(core, 0))) {
-    it(`${name}, without faults`, () => {
-      const states = explore(scenario);
-      if (process.env.STATES) console.log(name, states);
-      expect(states).toBeGreaterThan(10);
+    const tags = name === WITH_SPLIT || name.startsWith("two moves") ? ["long"] : [];
+    it(`${name}, without faults`, { tags }, () => {
+      expect(explore(scenario)).toBeGreaterThan(10);
     });
   }
   for (const [name, scenario] of Object.entries(scenarios(core, 1))) {
+    if (name === WITH_SPLIT) continue;
     it(`${name}, with a call that times out or loses its response`, { tags: "long" }, () => {
-      const states = explore(scenario);
-      if (process.env.STATES) console.log(name, states);
-      expect(states).toBeGreaterThan(10);
+      expect(explore(scenario)).toBeGreaterThan(10);
     });
   }
 });
@@ -133,6 +150,11 @@ describe("the explorer finds a planted bug", { tags: "long" }, () => {
     [
       "tidy deletes an import whose source it does not know",
       "a move and a tidy of the target only",
+      0,
+    ],
+    [
+      "tidy deletes a moved range whose target it does not know",
+      "a move and a tidy of the source only",
       0,
     ],
     ["tidy takes the claim of a running move for a newer owner", "a move and a tidy", 0],
