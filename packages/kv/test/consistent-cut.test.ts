@@ -23,7 +23,9 @@ async function busyStores(seed: number) {
   const slow = (client: ExtendedKvClient): Pick<ExtendedKvClient, "range" | "holdWrites"> => ({
     range: async (...args) => {
       await delay();
-      return client.range(...args).finally(delay);
+      const result = await client.range(...args);
+      await delay();
+      return result;
     },
     holdWrites: (holdMs) => client.holdWrites(holdMs),
   });
