@@ -32,7 +32,7 @@ export class KeyFolder implements KeyService {
   readonly #path: string;
   #loaded: LoadedKeys;
 
-  private constructor(path: string, loaded: LoadedKeys) {
+  private constructor({ path, loaded }: { path: string; loaded: LoadedKeys }) {
     this.#path = path;
     this.#loaded = loaded;
   }
@@ -45,7 +45,7 @@ export class KeyFolder implements KeyService {
    */
   static async open(path: string): Promise<KeyFolder> {
     validate.argument("path", path, is.nonEmptyString);
-    return new KeyFolder(path, await loadKeys(path, {}));
+    return new KeyFolder({ path, loaded: await loadKeys(path, {}) });
   }
 
   /** The IDs of the keys in the directory, oldest first. */

@@ -93,7 +93,7 @@ function createLog(
   const own = { directory: join(directory, name), voters };
   const onDisk = { ...own, nodeId, segmentBytes: SEGMENT_BYTES };
   const options = {
-    ...own,
+    voters,
     group: name,
     ...(name === COORDINATION ? COORDINATION_TIMING : TIMING),
     snapshotAfterBytes: Math.ceil(SNAPSHOT_AFTER_BYTES / shards.length),
@@ -105,8 +105,12 @@ function createLog(
     const isNew = bootstrap && !voters.includes(nodeId);
     const all = isNew ? { ...options, bootstrap } : options;
     if (host) return host.createNode(all, machine);
-    return createRaftNode(all, { transport, machine, storage: new WalStorage(onDisk, fileSystem) });
+    const storage = new WalStorage(onDisk, fileSystem);
+    return createRaftNode({ ...all, ...own }, { transport, machine, storage });
   }
   const storage = new LogWalStorage({ ...onDisk, bootstrap, window: WINDOW }, fileSystem);
-  return createPaxosLog({ ...options, bootstrap, window: WINDOW }, { transport, machine, storage });
+  return createPaxosLog(
+    { ...options, ...own, bootstrap, window: WINDOW },
+    { transport, machine, storage },
+  );
 }

@@ -205,13 +205,8 @@ function createConfigNode<C>(options: StoredNode<C>, transport: Transport): Conf
   const { directory, voters: members, bootstrap, fileSystem } = options;
   const { nodeId } = transport;
   const isNew = bootstrap && members.includes(nodeId);
-  const own = { members, bootstrap: isNew };
-  const onDisk = {
-    ...own,
-    nodeId,
-    directory: join(directory, CONFIG),
-    segmentBytes: CONFIG_SEGMENT_BYTES,
-  };
+  const own = { members, directory: join(directory, CONFIG), bootstrap: isNew };
+  const onDisk = { ...own, nodeId, segmentBytes: CONFIG_SEGMENT_BYTES };
   const storage = new LogRegisterStorage(onDisk, fileSystem);
   const register = createRegisterNode({ ...own, name: CONFIG }, { transport, storage });
   const rules = options.config ?? (freeSettings as unknown as ConfigRules<C>);
