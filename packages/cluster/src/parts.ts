@@ -87,7 +87,7 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
     const world = { host: HOST, folder, files, report, warn, fail };
     const program = await part({ id, settings, priority, nodes, coordination, ...world });
     return {
-      ...program,
+      ...hooksOf(program),
       told: nodes.told,
       stop: async () => {
         await program.stop();
@@ -125,12 +125,21 @@ export async function startPart<S>(
       ? await createRegistry(coordination).register(instance, { ttlSeconds: TTL_SECONDS })
       : undefined;
   return {
-    ...program,
+    ...hooksOf(program),
     stop: async () => {
       await registration?.deregister();
       await program.stop();
       await joined.stop();
       await nodes.transport.stop();
     },
+  };
+}
+
+/** Returns a program's optional methods. A spread would drop those of a class instance. */
+function hooksOf(program: SupervisedProgram): Omit<SupervisedProgram, "stop"> {
+  return {
+    ...(program.told && { told: program.told.bind(program) }),
+    ...(program.asked && { asked: program.asked.bind(program) }),
+    ...(program.drain && { drain: program.drain.bind(program) }),
   };
 }
