@@ -199,7 +199,8 @@ describe("a download", () => {
   });
 
   it("is complete even if the reader pauses past the idle timeout", async () => {
-    const content = "0123456789abcdef".repeat(1_048_576);
+    // Encoding a string of this size would block the event loop past the timeout.
+    const content = Buffer.alloc(16 * 1_048_576, "0123456789abcdef");
     let givenUp: Promise<unknown> | undefined;
     const all: Responder = (response, { headers }) => {
       givenUp ??= once(response, "close");
@@ -211,7 +212,7 @@ describe("a download", () => {
       chunks.push(chunk);
       await givenUp;
     }
-    expect(Buffer.concat(chunks).equals(Buffer.from(content))).toBe(true);
+    expect(Buffer.concat(chunks).equals(content)).toBe(true);
     expect(server.seen.length).toBeGreaterThan(1);
   });
 

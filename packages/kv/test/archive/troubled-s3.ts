@@ -94,14 +94,15 @@ export function fails(status: number, code: string, message = "Its words.", more
 export const stored: Responder = respondWith(200, "", { etag: '"stored"' });
 
 /** Declares the length of `content` from offset `from`, and breaks the connection after `bytes`. */
-export function breaks(content: string, etag: string, from: number, bytes: number): Responder {
+export function breaks(content: string | Buffer, etag: string, from: number, bytes: number): Responder {
+  const all = typeof content === "string" ? Buffer.from(content) : content;
   return (response) => {
-    const total = content.length;
+    const total = all.length;
     response.writeHead(from > 0 ? 206 : 200, {
       etag,
       "content-length": total - from,
       ...(from > 0 && { "content-range": `bytes ${from}-${total - 1}/${total}` }),
     });
-    response.write(content.slice(from, from + bytes), () => response.destroy());
+    response.write(all.subarray(from, from + bytes), () => response.destroy());
   };
 }
