@@ -46,7 +46,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a full copy continues after its source has restarted",
       file: `${SOURCE}/core/full-copy.ts`,
-      original: "if (incarnation !== this.#incarnation) return false;",
+      original: "if (incarnation !== this.#source.incarnation) return false;",
       planted: "",
     },
     {

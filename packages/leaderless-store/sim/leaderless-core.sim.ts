@@ -5,7 +5,7 @@ import {
   type TargetResult,
   Trace,
 } from "@quorate/simulation";
-import { FullCopy } from "../src/core/full-copy.ts";
+import { type CopySource, FullCopy } from "../src/core/full-copy.ts";
 import { fillPage } from "../src/core/page.ts";
 import type { RecentWrite } from "../src/core/recent-writes.ts";
 import { type ClockState, Replica } from "../src/core/replica.ts";
@@ -164,18 +164,21 @@ class CoreRun {
   }
 
   *#copy(from: string, target: Replica): Generator<void, boolean> {
-    const copy = new FullCopy(this.#replica(from).clock, this.#replica(from).actor);
+    const copy = new FullCopy(this.#replica(from).clock, sourceOf(this.#replica(from)));
+    this.#replica(from).isBeingCopied = true;
     for (let after: string | undefined; !copy.isComplete;) {
       yield;
       const source = this.#replica(from);
       const page = fillPage(source.scan(after), ONE_KEY);
-      if (!copy.add(page, source.actor)) {
+      if (!copy.add(page, sourceOf(source))) {
         this.#cover("source restarted during a copy");
         return false;
       }
       target.apply(page.changes);
       after = page.changes.at(-1)?.key;
     }
+    // This may end another node's copy too, as a timeout would.
+    this.#replica(from).isBeingCopied = false;
     for (const _ of target.finishCopy(copy)) yield;
     this.#cover("full copy");
     return true;
@@ -227,6 +230,7 @@ class CoreRun {
       }
     }
     for (const node of NODES) {
+      this.#replica(node).isBeingCopied = false;
       this.#forget(node);
       const entries = [...this.#replica(node).scanLogged()];
       if (entries.length > this.#replica(node).size) throw new Error(`${node} retains a tombstone`);
@@ -244,6 +248,10 @@ class CoreRun {
   #cover(name: (typeof COVERAGE)[number]): void {
     this.#coverage[name] = (this.#coverage[name] ?? 0) + 1;
   }
+}
+
+function sourceOf({ actor, evictions }: Replica): CopySource {
+  return { incarnation: actor, evictions };
 }
 
 function textOf({ value }: Sibling): string {

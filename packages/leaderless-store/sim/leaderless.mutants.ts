@@ -37,6 +37,13 @@ const mutants: MutantsOfTarget = {
       planted: "return intact > 0;",
     },
     {
+      bug: "a source evicts deleted keys during a full copy, unnoticed",
+      file: `${SOURCE}/core/replica.ts`,
+      original: "if (!this.isBeingCopied) {\n      this.#evictions++;",
+      planted: "{",
+      firstSeed: 7_200_076,
+    },
+    {
       bug: "a full copy counts as complete after its first page",
       file: `${SOURCE}/core/full-copy.ts`,
       original: "this.#isComplete = isLast;",

@@ -12,6 +12,8 @@ import type { StoredReplica } from "./stored-replica.ts";
 
 /** Longest pause between two syncs while the node is recovering. */
 const RECOVERY_INTERVAL_MS = 100;
+/** A peer that requests no page for this long is assumed to have abandoned its full copy. */
+const COPY_IDLE_MS = 60_000;
 
 interface Dependencies {
   readonly stored: StoredReplica;
@@ -30,6 +32,8 @@ export class AntiEntropy {
   readonly #recovery = new Recovery();
   /** The clock that each peer sent with its last request. */
   readonly #peerClocks = new Map<string, Context>();
+  /** The peers that are copying this node, with the time of their last request. */
+  readonly #copiers = new Map<string, number>();
   #hasWarned = false;
 
   constructor({ stored, remote, clock, signal }: Dependencies) {
@@ -52,6 +56,23 @@ export class AntiEntropy {
     if (this.#remote.peers.includes(peer)) this.#peerClocks.set(peer, clock);
   }
 
+  /** Tracks a peer's full copy of this node. Backups request pages without a `start`. */
+  recordCopyRequest(peer: string, stage: "start" | "page" | "end"): void {
+    const isCopier =
+      stage === "start" ? this.#remote.peers.includes(peer) : this.#copiers.has(peer);
+    if (!isCopier) return;
+    if (stage === "end") this.#copiers.delete(peer);
+    else this.#copiers.set(peer, this.#clock.now());
+    this.#updateCopiers();
+  }
+
+  #updateCopiers(): void {
+    for (const [peer, lastMs] of this.#copiers) {
+      if (this.#clock.now() - lastMs > COPY_IDLE_MS) this.#copiers.delete(peer);
+    }
+    this.#stored.replica.isBeingCopied = this.#copiers.size > 0;
+  }
+
   /** Records that a peer is recovering. Returns whether it created the store with this node. */
   recordRecoveringPeer(peer: string, incarnation: string): boolean {
     this.#observe(peer, incarnation, true);
@@ -68,6 +89,7 @@ export class AntiEntropy {
     if (peer) await this.#syncWith(peer).catch((error) => this.#report(error));
     this.#finishRecoveryIfComplete();
     replica.forget(peers.map((each) => this.#peerClocks.get(each) ?? NO_CONTEXT));
+    this.#updateCopiers();
     for (const _ of replica.prune()) await this.#nextTurn();
   }
 
@@ -103,15 +125,15 @@ export class AntiEntropy {
     }
   }
 
-  async #copyFrom(peer: string, { seen, incarnation }: MissingResponse): Promise<void> {
+  async #copyFrom(peer: string, start: MissingResponse): Promise<void> {
     const stored = this.#stored;
-    const copy = new FullCopy(seen.upTo, incarnation);
+    const copy = new FullCopy(start.seen.upTo, start);
     for (let after: string | undefined; !copy.isComplete;) {
       let page = await this.#remote.copy(peer, after);
       if (page.incarnation === undefined && page.changes.length === 0) {
         page = { ...page, ...(await this.#confirmEnd(peer, after, copy.upTo)) };
       }
-      if (!copy.add(page, page.incarnation)) throw restarted(peer);
+      if (!copy.add(page, page)) throw interrupted(peer);
       await this.#apply(page.changes);
       after = page.changes.at(-1)?.key ?? after;
       await this.#nextTurn();
@@ -135,7 +157,7 @@ export class AntiEntropy {
     const versions = await this.#remote.get(peer, "");
     const { seen, incarnation } = await this.#remote.missing(peer, this.#stored.replica.seen);
     const isUnchanged = incarnation === undefined && coversAll(seen.upTo, upTo);
-    if (!isUnchanged) throw restarted(peer);
+    if (!isUnchanged) throw interrupted(peer);
     return { changes: [{ key: "", dots: [], versions }], isLast: true };
   }
 
@@ -160,6 +182,9 @@ export class AntiEntropy {
   }
 }
 
-function restarted(peer: string): LeaderlessError {
-  return new LeaderlessError("interrupted", `node ${peer} restarted during a full copy`);
+function interrupted(peer: string): LeaderlessError {
+  return new LeaderlessError(
+    "interrupted",
+    `node ${peer} restarted or evicted keys during a full copy`,
+  );
 }

@@ -3,6 +3,7 @@
  * messages from earlier versions, which ignore them.
  */
 import { describeValue, is } from "@quorate/runtime/options";
+import type { CopySource } from "./core/full-copy.ts";
 import type { Page } from "./core/page.ts";
 import type { SeenState } from "./core/seen.ts";
 import type { Change, Context, Dot, Versions } from "./core/versions.ts";
@@ -72,21 +73,18 @@ export type WriteResponse =
   /** Nothing was written. `isTooLarge` (version 2): the value alone exceeds the limit for a key. */
   | { readonly kind: "full"; readonly isTooLarge?: boolean };
 
-export interface MissingResponse {
+export interface MissingResponse extends CopySource {
   /** The writes that the responding node has seen. */
   readonly seen: SeenState;
   /** Undefined if the requester needs a full copy. */
   readonly changes: readonly Change[] | undefined;
-  /** Version 2, like the remaining fields. */
+  /** Version 2, like `recovering`. */
   readonly isLast: boolean;
-  readonly incarnation: string | undefined;
   readonly recovering: boolean;
 }
 
-export interface CopyResponse extends Page {
-  /** Version 2, like `isLast` and `clock`. */
-  readonly incarnation: string | undefined;
-  /** The source's clock when it read the page. */
+export interface CopyResponse extends Page, CopySource {
+  /** The source's clock when it read the page. Version 2, like `isLast`. */
   readonly clock: Context;
 }
 
@@ -159,22 +157,24 @@ export function parseWriteResponse(message: unknown): WriteResponse {
 }
 
 export function parseMissingResponse(message: unknown): MissingResponse {
-  const { seen, changes, isLast, incarnation, recovering } = parseObject("a response", message);
+  const fields = parseObject("a response", message);
+  const { seen, changes, isLast, recovering } = fields;
   return {
     seen: parseSeen(seen),
     changes: changes === undefined ? undefined : parseChanges(changes, true),
     isLast: isLast === true,
-    incarnation: parseIncarnation(incarnation),
+    ...parseCopySource(fields),
     recovering: recovering === true,
   };
 }
 
 export function parseCopyResponse(message: unknown): CopyResponse {
-  const { changes, isLast, incarnation, clock = {} } = parseObject("a response", message);
+  const fields = parseObject("a response", message);
+  const { changes, isLast, clock = {} } = fields;
   return {
     changes: parseChanges(changes, true),
     isLast: isLast === true,
-    incarnation: parseIncarnation(incarnation),
+    ...parseCopySource(fields),
     clock: parseContext(clock),
   };
 }
@@ -196,4 +196,14 @@ function parseKey(key: unknown): string {
 
 function parseIncarnation(value: unknown): string | undefined {
   return value === undefined ? undefined : parseString("incarnation", value);
+}
+
+function parseCopySource({
+  incarnation,
+  evictions,
+}: Readonly<Record<string, unknown>>): CopySource {
+  return {
+    incarnation: parseIncarnation(incarnation),
+    evictions: evictions === undefined ? undefined : parseNumber("evictions", evictions),
+  };
 }

@@ -136,11 +136,13 @@ export class RequestHandler {
     const { replica, isRecovering } = this.#stored;
     this.#antiEntropy.recordPeerClock(from, seen.upTo);
     const page = replica.missing(seen, this.#pageLimit(accepts));
+    if (!page) this.#antiEntropy.recordCopyRequest(from, "start");
     return {
       seen: replica.seen,
       changes: page && this.#pack(page.changes, accepts),
       isLast: page?.isLast,
       incarnation: replica.actor,
+      evictions: replica.evictions,
       recovering: isRecovering,
     };
   }
@@ -161,8 +163,10 @@ export class RequestHandler {
       changes: this.#pack(changes, request),
       isLast: page.isLast,
       incarnation: replica.actor,
+      evictions: replica.evictions,
       clock: replica.clock,
     };
+    this.#antiEntropy.recordCopyRequest(from, page.isLast ? "end" : "page");
     // A page carries no dots, so the effects of a write that a crash then lost would not spread.
     await this.#stored.flush();
     return response;

@@ -21,6 +21,7 @@ const SIZES = {
   fragmentBytes: 10_000,
   segmentBytes: 2 ** 20,
 };
+const sourceOf = ({ actor, evictions }) => ({ incarnation: actor, evictions });
 const MAX_MESSAGE_BYTES = 200_000;
 const FULL = { kind: "rejected", reason: "full" };
 
@@ -236,11 +237,35 @@ describe("a node with an empty disk", () => {
     source.apply([delayed]);
     source.apply([source.prepareWrite("cart", undefined, source.clock)]);
     target.apply([target.prepareWrite("other", Buffer.from("tea"), {})]);
-    const copy = new FullCopy(source.clock, source.actor);
-    copy.add({ changes: [], isLast: true }, source.actor);
+    const copy = new FullCopy(source.clock, sourceOf(source));
+    copy.add({ changes: [], isLast: true }, sourceOf(source));
     for (const _ of target.finishCopy(copy)) target.apply([delayed]);
     expect(target.get("cart").siblings).toEqual([]);
   });
+
+  it.each([true, false])(
+    "never keeps a value whose deletion the source covers during the copy (retained: %s)",
+    (isBeingCopied) => {
+      const source = new Replica("source");
+      const target = new Replica("target");
+      const written = target.prepareWrite("cart", Buffer.from("soup"), {});
+      target.apply([written]);
+      source.apply([source.prepareWrite("cart", undefined, target.clock)]);
+      const copy = new FullCopy(source.clock, sourceOf(source));
+      source.isBeingCopied = isBeingCopied;
+      source.apply([written]);
+
+      const page = { changes: [...source.scan()], isLast: true };
+      expect(copy.add(page, sourceOf(source))).toBe(isBeingCopied);
+      if (!isBeingCopied) return;
+      target.apply(page.changes);
+      for (const _ of target.finishCopy(copy));
+      expect(target.get("cart").siblings).toEqual([]);
+      source.isBeingCopied = false;
+      for (const _ of source.prune());
+      expect([...source.scan()]).toEqual([]);
+    },
+  );
 
   it("does not count for a majority read until it has caught up, across restarts", async () => {
     await sync();

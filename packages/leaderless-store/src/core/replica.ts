@@ -43,6 +43,8 @@ const FREE_KEY_LENGTH = 256;
 export class Replica {
   /** Names this run of the node in the dots of its writes. */
   readonly actor: string;
+  /** Set while a peer copies this replica. Deleted keys are then retained; see `FullCopy`. */
+  isBeingCopied = false;
   readonly #seen = new Seen();
   /** Each entry holds only the part of its context that the clock did not cover. */
   readonly #entries = new KeyTable<Entry>();
@@ -57,6 +59,7 @@ export class Replica {
   #keyCount = 0;
   #valueCount = 0;
   #bytes = 0;
+  #evictions = 0;
 
   /** @param actor Must differ from the actor of every other run of any node. */
   constructor(actor: string) {
@@ -89,6 +92,11 @@ export class Replica {
   /** Sum of `countedBytes` over all keys. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** Number of deleted keys that this run has dropped from memory. */
+  get evictions(): number {
+    return this.#evictions;
   }
 
   get(key: string): Versions {
@@ -262,8 +270,20 @@ export class Replica {
     const context = this.#withoutClock(fullContext, this.clock);
     if (context !== NO_CONTEXT) this.#bucketsWithContexts.add(bucketOf(key));
     // Evidence for dropping a deleted key: the clock covers everything that its context did.
-    if (siblings.length === 0 && context === NO_CONTEXT) this.#entries.delete(key);
+    if (siblings.length === 0 && context === NO_CONTEXT) this.#evict(key);
     else this.#entries.set(key, toEntry(siblings, context, before));
+  }
+
+  #evict(key: string): void {
+    if (!this.#entries.get(key)) return;
+    if (!this.isBeingCopied) {
+      this.#evictions++;
+      return this.#entries.delete(key);
+    }
+    this.#entries.set(key, toEntry([], this.clock, []));
+    // A later `prune` visits the key again.
+    this.#bucketsWithContexts.add(bucketOf(key));
+    this.#prunedAt = NO_CONTEXT;
   }
 }
 
