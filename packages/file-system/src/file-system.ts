@@ -244,7 +244,6 @@ export class DistributedFileSystem {
       }
       if (target.entry && (!replace || target.entry.kind !== entry.kind))
         throw alreadyExists(target);
-      await names.requireDepthFits(source, target);
       const { compares, writes } = await names.free(target, recursive);
       return { compares, writes: [...writes, names.detach(source), ...names.put(target, entry)] };
     });

@@ -1,13 +1,13 @@
 import type { Compare, Operation } from "@quorate/kv";
 import { Backoff, pause } from "@quorate/runtime";
-import { type Attributes, cut, type Entry, MAX_DEPTH, namesOf, pathOf } from "./core/entries.ts";
+import { type Attributes, cut, type Entry, namesOf, pathOf } from "./core/entries.ts";
 import { DfsError } from "./dfs-error.ts";
 import type { Store } from "./store.ts";
 
 /** The result of resolving a path atomically. */
 export interface Found {
   readonly names: readonly string[];
-  /** Entries of the root and of each component, as far as they exist. */
+  /** Enattempt of the root and of each component, as far as they exist. */
   readonly entries: readonly Entry[];
   /** Entry at the full path, if it exists. */
   readonly entry: Entry | undefined;
@@ -39,8 +39,6 @@ const MAX_ATTEMPTS = 200;
 const RETRY_BACKOFF = { minBackoffMs: 1, maxBackoffMs: 500 };
 /** Maximum size of an entry as JSON, which is about 12,000 appends that could not be merged. */
 const MAX_ENTRY_BYTES = 1_000_000;
-/** Maximum number of entries that a move checks for their depth, so that it stays fast. */
-const MAX_DEPTH_CHECKS = 1_000;
 
 /**
  * The directory tree. Each change is one transaction that compares every entry on its paths. So
@@ -138,25 +136,6 @@ export class Names {
     if ((await store.entries.count(`${entry.id}/`)) > 0)
       throw new DfsError("not-empty", `the directory ${pathOf(names)} is not empty`);
     return { compares: [store.entries.isEmpty(`${entry.id}/`)], writes: [] };
-  }
-
-  /** Throws if a move would put an entry out of reach. Checks only part of a large directory. */
-  async requireDepthFits(source: Found, target: Found): Promise<void> {
-    if (source.entry?.kind !== "folder" || target.names.length <= source.names.length) return;
-    const pending = [{ id: source.entry.id, depth: target.names.length }];
-    let checked = 0;
-    for (let parent = pending.pop(); parent; parent = pending.pop()) {
-      for await (const { value } of this.#store.entries.all(`${parent.id}/`)) {
-        if (parent.depth === MAX_DEPTH) {
-          throw new DfsError(
-            "invalid-path",
-            `cannot move ${pathOf(source.names)} to ${pathOf(target.names)}, because a path inside it would have more than ${MAX_DEPTH} components`,
-          );
-        }
-        if (++checked === MAX_DEPTH_CHECKS) return;
-        if (value.kind === "folder") pending.push({ id: value.id, depth: parent.depth + 1 });
-      }
-    }
   }
 
   async #findAll(paths: readonly (readonly string[])[]): Promise<Found[]> {

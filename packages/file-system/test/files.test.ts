@@ -204,12 +204,3 @@ describe("the directory tree", () => {
     expect(await namesIn(fs, "/")).toHaveLength(1);
   });
 });
-
-it("rejects a move that would put a file beyond the depth limit", async () => {
-  const { fs } = await inMemory(0);
-  await fs.writeFile(`${"/x".repeat(58)}/f`, "1");
-  await fs.makeFolder("/y/y");
-  await expect(fs.rename("/x", "/y/y/x")).rejects.toMatchObject({ code: "invalid-path" });
-  await fs.rename("/x", "/y/x");
-  expect(String(await fs.readFile(`/y${"/x".repeat(58)}/f`))).toBe("1");
-});

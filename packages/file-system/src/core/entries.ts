@@ -40,7 +40,7 @@ export type Extent = { readonly from: number; readonly to: number } & (
 export type Unused = readonly [upload: string, firstBlock: number];
 
 /** Maximum path depth. The comparisons for two paths must fit in one metadata transaction. */
-export const MAX_DEPTH = 60;
+const MAX_DEPTH = 60;
 const MAX_NAME_BYTES = 255;
 const MIN_PIECES_TO_MERGE = 16;
 /**
