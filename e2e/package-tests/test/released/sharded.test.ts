@@ -58,7 +58,7 @@ it(
     const keys = status.shards.reduce((sum, shard) => sum + shard.keys, 0);
 
     const objects = folderObjects(backups);
-    const names = await storesIn(objects);
+    const names = (await storesIn(objects)).filter((name) => name !== "coordination");
     const locals = await Promise.all(names.map(() => startLocalKv()));
     const clients = await Promise.all(locals.map((local) => local.client()));
     const groups = Object.fromEntries(names.map((name, at) => [name, clients[at]!]));
