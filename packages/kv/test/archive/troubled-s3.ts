@@ -94,7 +94,12 @@ export function fails(status: number, code: string, message = "Its words.", more
 export const stored: Responder = respondWith(200, "", { etag: '"stored"' });
 
 /** Declares the length of `content` from offset `from`, and breaks the connection after `bytes`. */
-export function breaks(content: string | Buffer, etag: string, from: number, bytes: number): Responder {
+export function breaks(
+  content: string | Buffer,
+  etag: string,
+  from: number,
+  bytes: number,
+): Responder {
   const all = typeof content === "string" ? Buffer.from(content) : content;
   return (response) => {
     const total = all.length;
