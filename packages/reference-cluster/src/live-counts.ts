@@ -20,7 +20,7 @@ import {
 import { DELIVERIES, type Delivery } from "./dispatcher.ts";
 import type { OrderEvents } from "./events.ts";
 import { type Order, ORDERS } from "./orders.ts";
-import { LIVE_PREFIX } from "./settings.ts";
+import { LIVE_PREFIX } from "./live-prefix.ts";
 
 /** Orders and revenue, and couriers, are counted by the minute. */
 export const MINUTE_MS = 60_000;

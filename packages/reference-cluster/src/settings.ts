@@ -17,6 +17,7 @@ import { createKvClient, type KvClient, type KvClientOptions } from "@quorate/kv
 import { systemClock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import { Deliveries, highestToken } from "./dispatcher.ts";
+import { LIVE_PREFIX } from "./live-prefix.ts";
 import { Reviews } from "./reviews.ts";
 import { ORDERS, OrderStore } from "./orders.ts";
 
@@ -48,9 +49,6 @@ export function orderNode(start: OrderNodeStart): NodeOptions<FeatureConfig> {
     files: true,
   };
 }
-
-/** The prefix of the live counts in the coordination store. */
-export const LIVE_PREFIX = "live/";
 
 /** Describes all stores of a cluster, for a gateway. */
 export function storesOf({ ring, queue }: OrderSettings): StoreOptions {
