@@ -3,7 +3,7 @@ import type { RestoredStore } from "../backup/backup-cluster.ts";
 import type { PruneOptions } from "../backup/prune-backups.ts";
 import type { FileFormat } from "../cluster-file.ts";
 import { gatewayCommand, wholeNumber } from "./ask-gateway.ts";
-import type * as Backups from "./backups.ts";
+import type { CreateOptions, KeyOptions, RestoreOptions } from "./backups.ts";
 
 export type { RestoredStore };
 
@@ -36,7 +36,7 @@ ${S3_HELP}`,
     .option("--differential", "copy the changes since the last full backup")
     .option("--follow", "add a restore point every second, until Ctrl-C")
     .option(...KEYS)
-    .action((place: string, options: Backups.CreateOptions) =>
+    .action((place: string, options: CreateOptions) =>
       run(({ create }) => create(format, place, options)),
     );
   backup
@@ -52,15 +52,13 @@ ${S3_HELP}`,
     .description("Read all backups, and report corrupt or missing parts.")
     .argument(...PLACE)
     .option(...KEYS)
-    .action((place: string, options: Backups.KeyOptions) =>
-      run(({ verify }) => verify(place, options)),
-    );
+    .action((place: string, options: KeyOptions) => run(({ verify }) => verify(place, options)));
   gatewayCommand(backup, "restore")
     .description("Restore a backup into a new, running cluster that was never written to.")
     .argument(...PLACE)
     .option("--at <time>", "use the last backup made by then (default: the newest)", timeOf)
     .option(...KEYS)
-    .action((place: string, options: Backups.RestoreOptions) =>
+    .action((place: string, options: RestoreOptions) =>
       run(({ restore }) => restore(format, place, options, restoringCommand(program))),
     );
   backup
@@ -71,7 +69,7 @@ ${S3_HELP}`,
     .option("--daily <number>", "retain one backup a day for this many days", wholeNumber(0), 0)
     .option("--dry-run", "only print what would be removed")
     .option(...KEYS)
-    .action((place: string, options: PruneOptions & Backups.KeyOptions) =>
+    .action((place: string, options: PruneOptions & KeyOptions) =>
       run(({ prune }) => prune(place, options)),
     );
 }
@@ -85,8 +83,11 @@ function restoringCommand(program: Command): string | undefined {
 }
 
 /** Loads the actions only when one runs, so that `--help` stays fast. */
-async function run(action: (backups: typeof Backups) => Promise<void>): Promise<void> {
-  const backups = await import("./backups.ts");
+const loadActions = () => import("./backups.ts");
+type Actions = Awaited<ReturnType<typeof loadActions>>;
+
+async function run(action: (backups: Actions) => Promise<void>): Promise<void> {
+  const backups = await loadActions();
   await backups.withClusterErrors(() => action(backups));
 }
 
