@@ -10,7 +10,7 @@ import {
   systemFileSystem,
   usesSystemPaths,
 } from "@quorate/runtime";
-import { critical, is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { critical, is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import { ClosedFiles } from "./closed-files.ts";
 import {
   createDataKeys,
@@ -54,10 +54,7 @@ const OPEN_RULES: OptionRules<OpenOptions> = { create: critical(is.oneOf("existi
 const COPY_BYTES = 1_048_576;
 /** The number of files that `rotateAll` rotates concurrently. */
 const ROTATE_CONCURRENCY = 4;
-const PATHS: Rule = {
-  expected: "an array of paths",
-  accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
-};
+const PATHS = is.iterable("an array of paths");
 /** The lock that `rotateAll` holds. No resolved path is empty. */
 const ROTATE_ALL_LOCK = "";
 

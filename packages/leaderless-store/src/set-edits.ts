@@ -1,6 +1,6 @@
 /** Applies the changes that users request to a set in memory. */
 import { systemClock, timeOrderedId } from "@quorate/runtime";
-import { describeValue, is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import { type StoredSet, updateSet } from "./core/stored-set.ts";
 import { LeaderlessError, validate } from "./leaderless-error.ts";
 
@@ -21,10 +21,7 @@ export interface Edit<T> {
 }
 
 const IDS = is.arrayOf({ ...is.string, expected: "the ID of an element" });
-const ITERABLE: Rule = {
-  expected: "an array",
-  accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
-};
+const ITERABLE = is.iterable("an array");
 const CHANGE_RULES: OptionRules<SetChange<unknown>> = {
   add: is.arrayOf(is.anything),
   remove: ITERABLE,

@@ -61,6 +61,8 @@ interface CommonRules {
   /** A value that one of `rules` accepts. Elements and nested keys are not checked. */
   either(...rules: readonly Rule[]): Rule;
   arrayOf(items: Rule): Rule;
+  /** An iterable object, such as an array or a set. A string is rejected. */
+  iterable(expected: string): Rule;
   /** An object with the given methods: `is.object("a Clock", ["now", "setTimer"])`. */
   object(expected?: string, methods?: readonly string[]): Rule;
   /** A nested options object. */
@@ -107,6 +109,10 @@ export const is: CommonRules = {
     accepts: (value) => rules.some((rule) => rule.accepts(value)),
   }),
   arrayOf: (items) => ({ expected: "an array", accepts: Array.isArray, items }),
+  iterable: (expected) => ({
+    expected,
+    accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
+  }),
   object: (expected = "an object", methods = []) => ({
     expected,
     accepts: (value) => hasMethods(value, methods),

@@ -1,4 +1,4 @@
-import { critical, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, critical, type OptionRules, required } from "@quorate/runtime/options";
 import { validate } from "./checker-error.ts";
 
 /** The outcomes that clients saw for their requests, and the effects found afterward. */
@@ -29,10 +29,7 @@ export interface EffectsReport<Effect> {
   readonly unknownDone: number;
 }
 
-const LIST: Rule = {
-  expected: "an array or another iterable",
-  accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
-};
+const LIST = is.iterable("an array or another iterable");
 const RULES: OptionRules<Partial<Effects<unknown>>> = {
   acknowledged: required(LIST),
   rejected: LIST,

@@ -1,11 +1,10 @@
-import { describeValue, type Rule } from "@quorate/runtime/options";
+import { is, describeValue, type Rule } from "@quorate/runtime/options";
 import { CheckerError, validate } from "../checker/checker-error.ts";
 import type { Invocation, Operation } from "./operation.ts";
 
-export const OPERATIONS: Rule = {
-  expected: "an array of operations, such as history.operations or the result of parseHistory()",
-  accepts: (value) => typeof value === "object" && value !== null && Symbol.iterator in value,
-};
+export const OPERATIONS: Rule = is.iterable(
+  "an array of operations, such as history.operations or the result of parseHistory()",
+);
 
 /**
  * Returns `operations` as an array, after checking the shape and times of each one.
