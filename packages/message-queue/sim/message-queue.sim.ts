@@ -14,7 +14,7 @@ import { keyOf } from "../src/core/state.ts";
 import { createMessageQueue, type Message, type Topic } from "../src/index.ts";
 import { MessageQueue } from "../src/message-queue.ts";
 import { pack } from "../src/packing.ts";
-import { canPass, hasCode } from "../src/queue-error.ts";
+import { isTransient, hasCode } from "../src/queue-error.ts";
 import { recordsOf } from "../src/records.ts";
 
 const ATTEMPTS = 3;
@@ -131,7 +131,7 @@ class QueueRun implements SwarmRun<MessageQueue> {
       this.#readAll(instance)
         .catch(
           (error: unknown) =>
-            canPass(error) ||
+            isTransient(error) ||
             hasCode(error, "closed", "unknown-group", "out-of-range") ||
             this.#context.world.fail(error),
         )
@@ -151,7 +151,7 @@ class QueueRun implements SwarmRun<MessageQueue> {
       while (
         !(await queue.createTopic(name, settings).then(
           () => true,
-          (error: unknown) => !canPass(error) && Promise.reject(error),
+          (error: unknown) => !isTransient(error) && Promise.reject(error),
         ))
       );
     }

@@ -7,6 +7,7 @@ import * as commands from "../src/core/commands.ts";
 import { type Heartbeat, JOINS, unchangedBy } from "../src/core/consumer-group.ts";
 import { type BatchHeader, encodeBatch, headerOf } from "../src/core/record-batch.ts";
 import {
+  COMMAND_VERSION,
   emptyState,
   keyOf,
   keysOf,
@@ -132,7 +133,7 @@ class CoreRun {
       void this.#stored.push({ ...headerOf(batch), offset });
     try {
       return { ...commands }[name](
-        { state: this.state, atMs: 0, store },
+        { state: this.state, atMs: 0, version: COMMAND_VERSION, store },
         argument as never,
       ) as Result<Name>;
     } catch (error) {

@@ -7,9 +7,9 @@ import * as commands from "./core/commands.ts";
 import { type Assignment, type Heartbeat, unchangedBy } from "./core/consumer-group.ts";
 import { Deadlines } from "./core/deadlines.ts";
 import * as queries from "./core/queries.ts";
-import { type PartitionKey, type QueueState, stableOf } from "./core/state.ts";
+import { COMMAND_VERSION, type PartitionKey, type QueueState, stableOf } from "./core/state.ts";
 import { type Fetched, fetchFrom, findTime, outOfRange, type Timed, type Wanted } from "./fetch.ts";
-import { type Answer, pack, unpack, valueOf } from "./packing.ts";
+import { type CallResponse, pack, unpack, valueOf } from "./packing.ts";
 import { hasCode, QueueError } from "./queue-error.ts";
 import type { Commands, QueueMachine } from "./storage/queue-machine.ts";
 
@@ -26,7 +26,7 @@ export type Calls = Commands &
 export type Argument<Name extends keyof Calls> = Parameters<Calls[Name]>[1];
 export type Result<Name extends keyof Calls> = ReturnType<Calls[Name]>;
 
-export interface World {
+export interface BrokerEnvironment {
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -37,7 +37,7 @@ const TIMEOUT_MS = 5_000;
 const MAX_UNWRITTEN_BYTES = 256 * 1_024 * 1_024;
 
 /** 32 hexadecimal digits. */
-export function drawId(random: Random): string {
+export function randomId(random: Random): string {
   const word = (): string =>
     Math.floor(random.next() * 2 ** 32)
       .toString(16)
@@ -48,7 +48,7 @@ export function drawId(random: Random): string {
 /** One node of the queue, as its clients see it: our own, and Kafka's. */
 export class Broker {
   readonly raft: RaftNode<QueueMachine>;
-  readonly world: World;
+  readonly env: BrokerEnvironment;
   readonly nodeId: string;
   /** Who leads, as far as this node knows. */
   leader: string | undefined;
@@ -58,10 +58,10 @@ export class Broker {
   readonly compactionHolds: CompactionHolds = new CompactionHolds();
   readonly #waiting = new Map<string, Set<() => void>>();
 
-  constructor(raft: RaftNode<QueueMachine>, nodeId: string, world: World) {
+  constructor(raft: RaftNode<QueueMachine>, nodeId: string, env: BrokerEnvironment) {
     this.raft = raft;
     this.nodeId = nodeId;
-    this.world = world;
+    this.env = env;
     raft.machine.onChange = (subject) => this.#wake(subject);
     raft.machine.onUnreadable = (error) => void this.#unreadable(error);
     raft.onLeader((leader) => this.follow(leader));
@@ -127,10 +127,10 @@ export class Broker {
     if (addsMessages && this.raft.machine.unwrittenBytes > MAX_UNWRITTEN_BYTES) {
       throw new QueueError("overloaded", "messages come faster than the disk takes them");
     }
-    const command = [name, Math.floor(this.world.clock.wallTime()), argument];
+    const command = [name, Math.floor(this.env.clock.wallTime()), argument, COMMAND_VERSION];
     const outcome = await this.raft.propose(pack(command), options);
     if (outcome.kind === "committed")
-      return valueOf(unpack(outcome.result) as Answer) as Result<Name>;
+      return valueOf(unpack(outcome.result) as CallResponse) as Result<Name>;
     const { kind, reason } = outcome;
     const refusal = reason === "overloaded" || reason === "too-large" ? reason : "not-leader";
     throw new QueueError(kind === "unknown" ? kind : refusal, `the log says ${reason}`);
@@ -173,7 +173,7 @@ export class Broker {
     const woken = new Promise<void>((resolve) => (wake = resolve));
     for (const subject of subjects)
       this.#waiting.set(subject, (this.#waiting.get(subject) ?? new Set()).add(wake));
-    await pause(this.world.clock, waitMs, [signal], woken);
+    await pause(this.env.clock, waitMs, [signal], woken);
     for (const subject of subjects) {
       const waiting = this.#waiting.get(subject);
       if (waiting?.delete(wake) && waiting.size === 0) this.#waiting.delete(subject);

@@ -21,7 +21,7 @@ import {
   QueueClient,
   validatedClientOptions,
 } from "./client/queue-client.ts";
-import { QueueError, requireWhole, validate } from "./queue-error.ts";
+import { QueueError, requireInteger, validate } from "./queue-error.ts";
 import { QueueMachine } from "./storage/queue-machine.ts";
 import { Upkeep } from "./upkeep.ts";
 
@@ -79,7 +79,7 @@ export async function createMessageQueue(
     const { cleanEveryMs = 60_000 } = options;
     const { clock = systemClock, random = systemRandom } = dependencies;
     const client = validatedClientOptions(options);
-    requireWhole("cleanEveryMs", cleanEveryMs, 1);
+    requireInteger("cleanEveryMs", cleanEveryMs, 1);
     if (options.voters && !(dependencies.transport && options.directory)) {
       throw new QueueError(
         "invalid-option",
@@ -117,9 +117,9 @@ export async function createMessageQueue(
 
 async function createLog(
   options: MessageQueueOptions & { readonly name: string; readonly directory: string },
-  { fileSystem, ...world }: Required<MessageQueueDependencies>,
+  { fileSystem, ...env }: Required<MessageQueueDependencies>,
 ): Promise<RaftNode<QueueMachine>> {
-  const { nodeId } = world.transport;
+  const { nodeId } = env.transport;
   const {
     name,
     directory,
@@ -130,8 +130,8 @@ async function createLog(
     cleanEveryMs: _cleanEveryMs,
     ...raftOptions
   } = options;
-  requireWhole("checkpointBytes", checkpointBytes, 1_024, 64 * MIB);
-  requireWhole("segmentBytes", segmentBytes, 1_024, 256 * MIB);
+  requireInteger("checkpointBytes", checkpointBytes, 1_024, 64 * MIB);
+  requireInteger("segmentBytes", segmentBytes, 1_024, 256 * MIB);
   const machine = await QueueMachine.open({
     directory: `${directory}/topics`,
     segmentBytes,
@@ -141,7 +141,7 @@ async function createLog(
   const storage = new WalStorage(
     { ...own, nodeId, segmentBytes: Math.max(16_384, checkpointBytes) },
     fileSystem,
-    world.random,
+    env.random,
   );
   return createRaftNode(
     {
@@ -153,7 +153,7 @@ async function createLog(
       catchUpEntries: 1_000_000,
       catchUpBytes: checkpointBytes * (voters.length === 1 ? 1 : CATCH_UP_CHECKPOINTS),
     },
-    { ...world, machine, storage },
+    { ...env, machine, storage },
   );
 }
 

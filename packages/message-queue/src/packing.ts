@@ -46,19 +46,19 @@ export function asBuffer(bytes: Uint8Array): Buffer {
 }
 
 /** What came of a call: its value, or why it was refused. */
-export interface Answer {
+export interface CallResponse {
   readonly value?: unknown;
   readonly refusal?: { readonly code: QueueErrorCode; readonly message: string };
 }
 
 /** @throws `error`, unless it is one of ours. */
-export function refusalOf(error: unknown): Answer {
+export function errorResponseOf(error: unknown): CallResponse {
   if (!(error instanceof QueueError)) throw error;
   return { refusal: { code: error.code, message: error.message } };
 }
 
 /** @throws {QueueError} the refusal. */
-export function valueOf({ value, refusal }: Answer): unknown {
+export function valueOf({ value, refusal }: CallResponse): unknown {
   if (refusal) throw new QueueError(refusal.code, refusal.message);
   return value;
 }

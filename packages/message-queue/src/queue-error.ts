@@ -65,12 +65,12 @@ export function hasCode(error: unknown, ...codes: readonly QueueErrorCode[]): bo
 }
 
 /** Whether the same call may succeed a little later. */
-export function canPass(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   return hasCode(error, "unavailable", "overloaded", "not-leader", "unknown");
 }
 
 /** @throws {QueueError} `invalid-option`. */
-export function requireWhole(name: string, value: number, least: number, most?: number): void {
+export function requireInteger(name: string, value: number, least: number, most?: number): void {
   if (Number.isSafeInteger(value) && value >= least && value <= (most ?? value)) return;
   const range = most === undefined ? `from ${least}` : `from ${least} to ${most}`;
   throw new QueueError("invalid-option", `${name} must be a whole number ${range}, not ${value}`);

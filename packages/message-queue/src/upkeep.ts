@@ -3,7 +3,7 @@ import { pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "./broker.ts";
 import { keysOf, type PartitionKey, partitionOf, type Retention, stableOf } from "./core/state.ts";
 import { DEFAULT_TOMBSTONE_MS } from "./core/topics.ts";
-import { canPass, hasCode } from "./queue-error.ts";
+import { isTransient, hasCode } from "./queue-error.ts";
 import { compact } from "./storage/compaction.ts";
 
 const TICK_MS = 250;
@@ -22,7 +22,7 @@ export class Upkeep {
   /** @param fail told when a checkpoint cannot be written */
   constructor(broker: Broker, everyMs: number, fail: (error: Error) => void) {
     this.#broker = broker;
-    this.#ticker = startTicking(broker.world.clock, TICK_MS, (elapsedMs) => this.#tick(elapsedMs));
+    this.#ticker = startTicking(broker.env.clock, TICK_MS, (elapsedMs) => this.#tick(elapsedMs));
     this.#rounds = this.#run(everyMs).catch(fail);
   }
 
@@ -52,10 +52,10 @@ export class Upkeep {
     const { signal } = this.#stopping;
     const {
       raft: { machine },
-      world,
+      env,
     } = this.#broker;
     for (;;) {
-      await pause(world.clock, everyMs, [signal]);
+      await pause(env.clock, everyMs, [signal]);
       if (signal.aborted) return;
       await machine.checkpoint();
       const troubles = new Set<string>();
@@ -63,7 +63,7 @@ export class Upkeep {
         for (const key of keysOf(topic)) {
           if (signal.aborted) return;
           await this.#clean(key, topic.retention).catch((error: Error) => {
-            if (canPass(error) || hasCode(error, "unknown-topic")) return;
+            if (isTransient(error) || hasCode(error, "unknown-topic")) return;
             troubles.add(`"${topic.name}" keeps more than it should: ${error.message}`);
           });
         }
@@ -77,7 +77,7 @@ export class Upkeep {
     const broker = this.#broker;
     const { machine } = broker.raft;
     const { ageMs, bytes, byKey, tombstoneMs = DEFAULT_TOMBSTONE_MS } = retention;
-    const nowMs = broker.world.clock.wallTime();
+    const nowMs = broker.env.clock.wallTime();
     if (broker.leads && (ageMs ?? bytes) !== undefined) {
       const partition = partitionOf(broker.state, key);
       const offset = Math.min(
@@ -87,7 +87,7 @@ export class Upkeep {
       if (offset > partition.start) await broker.command("dropBefore", { key, offset });
     }
     if (!byKey) return;
-    const limit = broker.compactionHolds.limitOf(key, broker.world.clock.now());
+    const limit = broker.compactionHolds.limitOf(key, broker.env.clock.now());
     await compact(machine, key, { nowMs, tombstoneMs, limit, signal: this.#stopping.signal });
   }
 }

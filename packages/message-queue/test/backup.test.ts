@@ -43,11 +43,11 @@ async function publish(queue, name, ...pairs) {
 
 /** Runs a pass as the node's upkeep does. Without `isHeld`, as a node that served no capture. */
 async function compactNow(queue, key, isHeld = true) {
-  const { raft, compactionHolds, world } = brokerOf(queue);
+  const { raft, compactionHolds, env } = brokerOf(queue);
   await raft.machine.checkpoint();
   const log = raft.machine.logOf(key);
   log.compacted = { ...log.compacted, length: 0 };
-  const limit = isHeld ? compactionHolds.limitOf(key, world.clock.now()) : Infinity;
+  const limit = isHeld ? compactionHolds.limitOf(key, env.clock.now()) : Infinity;
   const { signal } = new AbortController();
   await compact(raft.machine, key, { nowMs: 0, tombstoneMs: 0, limit, signal });
 }

@@ -35,7 +35,7 @@ const MAX_CAPTURE_BYTES = 8 * 1_024 * 1_024;
 /** Reads the state atomically and linearizably, and delays compaction for the export. */
 export async function captureBackup(broker: Broker, timeoutMs: number): Promise<Uint8Array> {
   const state = await broker.current(timeoutMs);
-  broker.compactionHolds.add(state, broker.world.clock.now());
+  broker.compactionHolds.add(state, broker.env.clock.now());
   const captured = deflateRawSync(JSON.stringify(captureState(state)), { level: 1 });
   if (captured.length <= MAX_CAPTURE_BYTES) return captured;
   throw new QueueError(

@@ -2,7 +2,7 @@
  * Restores a chain of parts in two passes. The first verifies every part and finds the runs that
  * later ones replace, so a corrupt backup leaves the target untouched. The second sends the data.
  */
-import { drawId } from "../broker.ts";
+import { randomId } from "../broker.ts";
 import type { LeaderLink } from "../client/leader-link.ts";
 import { countOf, headerOf, markerBatch, placeBatch, splitBatches } from "../core/record-batch.ts";
 import { temporaryNameOf } from "../core/restore.ts";
@@ -49,7 +49,7 @@ export async function importParts(
   }
   const { topics, groups } = plan.state;
   // New IDs keep a backup of the copy from continuing a backup of the original.
-  const ids = new Map(topics.map(({ id }) => [id, drawId(link.options.random)]));
+  const ids = new Map(topics.map(({ id }) => [id, randomId(link.options.random)]));
   const targetOf = (key: PartitionKey): PartitionKey => {
     const [id, index] = splitKey(key);
     return keyOf(ids.get(id) ?? id, index);

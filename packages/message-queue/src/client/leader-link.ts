@@ -5,15 +5,15 @@ import {
   type Argument,
   type Broker,
   type Calls,
-  drawId,
+  randomId,
   type Result,
-  type World,
+  type BrokerEnvironment,
 } from "../broker.ts";
 import * as commands from "../core/commands.ts";
-import { type Answer, pack, refusalOf, unpack, valueOf } from "../packing.ts";
-import { canPass, hasCode, QueueError } from "../queue-error.ts";
+import { type CallResponse, pack, errorResponseOf, unpack, valueOf } from "../packing.ts";
+import { isTransient, hasCode, QueueError } from "../queue-error.ts";
 
-export interface LinkOptions extends World {
+export interface LinkOptions extends BrokerEnvironment {
   readonly name: string;
   readonly transport: Transport;
   readonly nodes: () => readonly string[];
@@ -64,7 +64,7 @@ export function serveCalls(broker: Broker, transport: Transport, name: string): 
     const [call, argument] = unpack(request) as [keyof Calls, never];
     const answer = await broker
       .answer(call, argument, signal)
-      .then((value) => ({ value }), refusalOf);
+      .then((value) => ({ value }), errorResponseOf);
     return pack({ ...answer, leader: broker.leader });
   };
   const stopCalls = transport.onRequest(protocolOf(name, false), handle);
@@ -89,7 +89,7 @@ export class LeaderLink {
 
   constructor(options: LinkOptions) {
     this.options = options;
-    this.life = lives.get(options.transport) ?? drawId(options.random);
+    this.life = lives.get(options.transport) ?? randomId(options.random);
     lives.set(options.transport, this.life);
   }
 
@@ -120,7 +120,7 @@ export class LeaderLink {
         const attemptMs = Math.max(1, Math.min(ATTEMPT_MS, Math.ceil(endMs - clock.now())));
         return (await this.#attempt(name, argument as never, attemptMs, signal)) as Result<Name>;
       } catch (error) {
-        if (!canPass(error)) throw error;
+        if (!isTransient(error)) throw error;
         isInDoubt ||= name in commands && hasCode(error, "unknown");
         cause = error as Error;
       }
@@ -159,7 +159,7 @@ export class LeaderLink {
         cause,
       });
     }
-    const answer = unpack(bytes) as Answer & { readonly leader?: string };
+    const answer = unpack(bytes) as CallResponse & { readonly leader?: string };
     this.#leader = answer.leader;
     return valueOf(answer);
   }

@@ -1,8 +1,8 @@
 import { pause } from "@quorate/runtime";
-import { drawId } from "../broker.ts";
+import { randomId } from "../broker.ts";
 import { type Assignment, type Heartbeat, JOINS, LEAVES } from "../core/consumer-group.ts";
 import type { PartitionKey } from "../core/state.ts";
-import { canPass, hasCode, QueueError, requireWhole } from "../queue-error.ts";
+import { isTransient, hasCode, QueueError, requireInteger } from "../queue-error.ts";
 import { Claim } from "./claim.ts";
 import { type LeaderLink, sharedController } from "./leader-link.ts";
 
@@ -70,15 +70,15 @@ export class Membership {
     requireGroupName(group);
     if (!["earliest", "latest"].includes(from))
       throw new QueueError("invalid-option", `from must be "earliest" or "latest", not ${from}`);
-    requireWhole("sessionTimeoutMs", sessionTimeoutMs, 1_000);
-    requireWhole("rebalanceTimeoutMs", rebalanceTimeoutMs, 1_000);
+    requireInteger("sessionTimeoutMs", sessionTimeoutMs, 1_000);
+    requireInteger("rebalanceTimeoutMs", rebalanceTimeoutMs, 1_000);
     this.#link = link;
     this.#role = role;
     this.#from = from;
     this.warn = options.onWarning ?? ((warning) => process.emitWarning(warning));
     this.#beat = {
       group,
-      member: drawId(link.options.random),
+      member: randomId(link.options.random),
       instance: null,
       client: "quorate",
       host: link.options.transport.nodeId,
@@ -131,7 +131,7 @@ export class Membership {
         assignment = await this.#link.call("reconcile", beat, { timeoutMs: sessionMs / 3 });
       } catch (error) {
         const isOut = hasCode(error, "unknown-member", "fenced-member");
-        if (!isOut && !canPass(error)) throw error;
+        if (!isOut && !isTransient(error)) throw error;
         if (isOut || clock.now() - heardAtMs >= sessionMs) await this.#giveUpAll();
         if (isOut) epoch = JOINS;
         continue;
@@ -164,7 +164,7 @@ export class Membership {
     const link = this.#link;
     const { signal } = ending;
     const { group, member } = this.#beat;
-    const lease = { group, member, key, lease: drawId(link.options.random) };
+    const lease = { group, member, key, lease: randomId(link.options.random) };
     try {
       const position = await link.call("take", { ...lease, from: this.#from }, { signal });
       await this.#role.serve(new Claim(link, lease, position, signal, this.warn), () =>
@@ -172,7 +172,7 @@ export class Membership {
       );
     } catch (error) {
       // After these it is taken again, if the next heartbeat says that it is still this member's.
-      if (canPass(error) || hasCode(error, "revoked", "closed", "unknown-topic")) return;
+      if (isTransient(error) || hasCode(error, "revoked", "closed", "unknown-topic")) return;
       this.#failure ??= error;
       this.leave();
     } finally {

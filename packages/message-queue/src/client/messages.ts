@@ -1,7 +1,7 @@
 import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
 import type { JobState } from "../core/state.ts";
 import { asBuffer } from "../packing.ts";
-import { QueueError, requireWhole } from "../queue-error.ts";
+import { QueueError, requireInteger } from "../queue-error.ts";
 
 /** How the values of a topic become bytes. Null stands for no value: a tombstone, which deletes its key. */
 export interface Codec<T> {
@@ -89,8 +89,8 @@ export function recordOf<T>(message: NewMessage<T>, codec: Codec<T>, nowMs: numb
     timestampMs = Math.max(0, nowMs),
     delayMs = 0,
   } = message;
-  requireWhole("timestampMs", timestampMs, 0, LAST_MS);
-  requireWhole("delayMs", Math.ceil(delayMs), 0);
+  requireInteger("timestampMs", timestampMs, 0, LAST_MS);
+  requireInteger("delayMs", Math.ceil(delayMs), 0);
   const all =
     delayMs > 0 ? { ...headers, [DUE_AT]: `${nowMs + delayMs}`, [DELAY]: `${delayMs}` } : headers;
   return { key: copyOf(key), value: codec.encode(value), headers: encodeHeaders(all), timestampMs };

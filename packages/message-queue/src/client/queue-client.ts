@@ -1,10 +1,10 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
-import { drawId } from "../broker.ts";
+import { randomId } from "../broker.ts";
 import type { GroupInfo, PartitionLag, TopicInfo } from "../core/queries.ts";
 import type { TopicSettings } from "../core/state.ts";
 import { requireName, requireSettings } from "../core/topics.ts";
-import { hasCode, QueueError, requireWhole } from "../queue-error.ts";
+import { hasCode, QueueError, requireInteger } from "../queue-error.ts";
 import { LeaderLink } from "./leader-link.ts";
 import { requireGroupName } from "./membership.ts";
 import { type Codec, json } from "./messages.ts";
@@ -31,7 +31,7 @@ export function validatedClientOptions({
   name = "queue",
   timeoutMs = 30_000,
 }: ClientOptions): Required<ClientOptions> {
-  requireWhole("timeoutMs", timeoutMs, 1);
+  requireInteger("timeoutMs", timeoutMs, 1);
   return { name, timeoutMs };
 }
 
@@ -81,7 +81,7 @@ export class QueueClient implements AsyncDisposable {
       await this.#link.call("createTopic", {
         ...settings,
         name,
-        id: drawId(this.#link.options.random),
+        id: randomId(this.#link.options.random),
       });
       this.#publishers.get(name)?.forget();
       return true;

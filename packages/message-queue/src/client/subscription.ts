@@ -1,4 +1,4 @@
-import { canPass, hasCode, requireWhole } from "../queue-error.ts";
+import { isTransient, hasCode, requireInteger } from "../queue-error.ts";
 import type { Claim } from "./claim.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { type GroupOptions, Membership } from "./membership.ts";
@@ -36,7 +36,7 @@ export async function* subscribe<T>(
   options: SubscribeOptions,
 ): AsyncGenerator<MessageBatch<T>, void> {
   const { maxMessages = 500 } = options;
-  requireWhole("maxMessages", maxMessages, 1);
+  requireInteger("maxMessages", maxMessages, 1);
   /** What partitions offer, each with what lets it go on. */
   const offers = new Map<MessageBatch<T>, () => void>();
   let wake: (() => void) | undefined;
@@ -104,7 +104,7 @@ async function* batchesOf<T>(
       await claim.advance({ offset: dealtWith });
       return { kind: "committed" };
     } catch (error) {
-      if (canPass(error)) return { kind: "unknown" };
+      if (isTransient(error)) return { kind: "unknown" };
       if (!hasCode(error, "revoked", "closed")) throw error;
       giveUp();
       return { kind: "rejected" };

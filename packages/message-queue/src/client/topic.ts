@@ -1,6 +1,6 @@
 import { keyOf } from "../core/state.ts";
 import { outOfRange } from "../fetch.ts";
-import { hasCode, QueueError, requireWhole } from "../queue-error.ts";
+import { hasCode, QueueError, requireInteger } from "../queue-error.ts";
 import { readPage } from "./claim.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { type Codec, type Message, messageOf, type NewMessage, recordOf } from "./messages.ts";
@@ -40,7 +40,7 @@ export class Topic<T> {
    * @throws {QueueError} `unknown-topic`, `too-large`, `invalid-option`.
    */
   async publish(message: NewMessage<T>): Promise<PublishOutcome> {
-    requireWhole("partition", message.partition ?? 0, 0);
+    requireInteger("partition", message.partition ?? 0, 0);
     const nowMs = Math.floor(this.#link.options.clock.wallTime());
     return this.#publisher.publish(recordOf(message, this.#codec, nowMs), message.partition);
   }
@@ -78,7 +78,7 @@ export class Topic<T> {
         const key = keyOf(id, partition);
         const { start, end } = offsets[partition]!;
         let offset = from === "earliest" ? start : from === "latest" ? end : Number(from);
-        requireWhole("from", offset, 0);
+        requireInteger("from", offset, 0);
         if (from instanceof Date) {
           const found = await link.call("findTime", { key, timeMs: offset }, patience);
           offset = Math.min(end, found?.offset ?? end);
@@ -102,7 +102,7 @@ export class Topic<T> {
 
 function partitionsFor({ partition, from, follow }: ReadOptions, count: number): number[] {
   if (partition !== undefined) {
-    requireWhole("partition", partition, 0, count - 1);
+    requireInteger("partition", partition, 0, count - 1);
     return [partition];
   }
   if (count > 1 && (follow || typeof from === "number")) {

@@ -1,9 +1,9 @@
 import { pause, type Timer } from "@quorate/runtime";
-import { drawId } from "../broker.ts";
+import { randomId } from "../broker.ts";
 import { encodeBatch, type StoredRecord } from "../core/record-batch.ts";
 import type { JobState } from "../core/state.ts";
 import { requireName } from "../core/topics.ts";
-import { hasCode, QueueError, requireWhole } from "../queue-error.ts";
+import { hasCode, QueueError, requireInteger } from "../queue-error.ts";
 import type { Claim } from "./claim.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { type GroupOptions, Membership } from "./membership.ts";
@@ -69,10 +69,10 @@ export function startWorker<T>(
     maxBackoffMs = 3_600_000,
     deadLetters = `${topic}.dead`,
   } = options;
-  requireWhole("concurrency", concurrency, 1, MAX_CHANGES);
-  requireWhole("attempts", attempts, 1);
-  requireWhole("backoffMs", backoffMs, 0);
-  requireWhole("maxBackoffMs", maxBackoffMs, 0);
+  requireInteger("concurrency", concurrency, 1, MAX_CHANGES);
+  requireInteger("attempts", attempts, 1);
+  requireInteger("backoffMs", backoffMs, 0);
+  requireInteger("maxBackoffMs", maxBackoffMs, 0);
   requireName(deadLetters);
   if (deadLetters === topic)
     throw new QueueError("invalid-option", "deadLetters must be another topic");
@@ -235,7 +235,7 @@ class PartitionJobs {
       { ...record, headers: [...record.headers, ...encodeHeaders(added)] },
     ]);
     await link
-      .call("createTopic", { name: deadLetters, id: drawId(link.options.random) })
+      .call("createTopic", { name: deadLetters, id: randomId(link.options.random) })
       .catch((error: unknown) => {
         if (!hasCode(error, "topic-exists")) throw error;
       });

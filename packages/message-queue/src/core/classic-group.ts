@@ -4,7 +4,7 @@ import {
   type Group,
   groupOf,
   memberAs,
-  requireRoom,
+  requireMemberCapacity,
   type Step,
 } from "./state.ts";
 
@@ -32,7 +32,7 @@ export function joinGroup(
   const { classic } = group;
   const formerId = (isNew ? memberAs(classic, own.instance) : undefined) ?? id;
   const former = isNew ? classic.get(formerId) : requireMember(group, { member: id, ...own });
-  if (!former) requireRoom(group);
+  if (!former) requireMemberCapacity(group);
   const others = [...classic.values()].filter((each) => each !== former);
   const isOfOtherType =
     group.consumers.size > 0 || (others.length > 0 && group.protocolType !== protocolType);

@@ -9,7 +9,7 @@ import {
   memberAs,
   type PartitionKey,
   type QueueState,
-  requireRoom,
+  requireMemberCapacity,
   type Step,
 } from "./state.ts";
 
@@ -100,7 +100,7 @@ function admit(state: QueueState, group: Group, beat: Heartbeat): Consumer {
   const former = consumers.get(formerId);
   if (formerId !== id && former?.epoch !== PAUSES)
     throw new QueueError("instance-in-use", `the instance ${instance} has not left`);
-  if (!former) requireRoom(group);
+  if (!former) requireMemberCapacity(group);
   consumers.delete(formerId);
   // Nobody has to wait for the members of a process that has started again.
   for (const [otherId, other] of consumers) {

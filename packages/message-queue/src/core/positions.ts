@@ -26,7 +26,7 @@ export function commitOffsets({ state }: Step, commit: Commit): void {
   if (commit.epoch >= 0 || sizeOf(group) > 0) requireCommitter(group, commit);
   if (group.phase === "CompletingRebalance")
     throw new QueueError("rebalancing", "the member has no assignment yet");
-  keepPositions(state, group, commit.positions);
+  storePositions(state, group, commit.positions);
 }
 
 export function requireCommitter(group: Group, commit: Commit): void {
@@ -38,13 +38,21 @@ export function requireCommitter(group: Group, commit: Commit): void {
   throw new QueueError("old-epoch", `the member is in epoch ${consumer.epoch}`);
 }
 
-export function keepPositions(
+export function storePositions(
   state: QueueState,
   group: Group,
   positions: Commit["positions"],
 ): void {
   for (const [key, position] of positions)
     if (state.partitions.has(key)) group.positions.set(key, position);
+}
+
+/** Removes a group's positions. The caller has checked that no member reads these partitions. */
+export function deleteOffsets(
+  { state }: Step,
+  { group, keys }: { readonly group: string; readonly keys: readonly PartitionKey[] },
+): void {
+  for (const key of keys) state.groups.get(group)?.positions.delete(key);
 }
 
 /** Returns whether it was there. */

@@ -16,7 +16,7 @@ import {
   type Step,
   topicOf,
 } from "./state.ts";
-import { deleteTopic, requireName, requireSettings, tellGroups } from "./topics.ts";
+import { deleteTopic, requireName, requireSettings, reassignGroups } from "./topics.ts";
 
 /** Returns the name that a topic has until `finishRestore`. */
 export function temporaryNameOf(topicId: string): string {
@@ -112,6 +112,6 @@ export function finishRestore(
     state.names.set(id, name);
     for (const key of keysOf(topic))
       state.partitions.set(key, { ...partitionOf(state, key), topic: name });
-    tellGroups(state, name);
+    reassignGroups(state, name);
   }
 }

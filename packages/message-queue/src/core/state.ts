@@ -22,6 +22,11 @@ export interface Step {
   readonly state: QueueState;
   /** The leader's wall clock when it was proposed. */
   readonly atMs: number;
+  /**
+   * The {@link COMMAND_VERSION} of the leader that proposed the command. A command whose effect has
+   * changed checks it, so that replaying an older log gives the same state as before.
+   */
+  readonly version: number;
   /** Has a batch kept, whose first record has this offset. */
   store(key: PartitionKey, offset: number, batch: Buffer): void;
 }
@@ -56,6 +61,8 @@ export interface TopicState {
   readonly partitions: number;
   readonly retention: Retention;
   readonly maxMessageBytes: number;
+  /** The settings that Kafka clients have set, exactly as given, by name. */
+  readonly kafkaConfigs?: ReadonlyMap<string, string> | undefined;
 }
 
 export interface Partition {
@@ -72,6 +79,8 @@ export interface Partition {
   aborted: Aborted[];
   /** The end after the last `restoreBatches`, by which a duplicate of that command is detected. */
   restoredEnd?: number;
+  /** The jobs that were recently published with an ID, by that ID, oldest first. */
+  jobIds?: Map<string, readonly [offset: number, expiresAtMs: number]>;
 }
 
 export interface Producer {
@@ -162,12 +171,20 @@ export interface Position {
 }
 
 /** It waits until that time, and no longer than its delay: the clock that has set the time may be ahead. */
-export type JobState = readonly [attempts: number, dueAtMs?: number, delayMs?: number];
+export type JobState = readonly [
+  attempts: number,
+  dueAtMs?: number,
+  delayMs?: number,
+  interruptions?: number,
+];
 
 export interface BrokerAddress {
   readonly host: string;
   readonly port: number;
 }
+
+/** Stored with each command. Log entries without a version have version 1. */
+export const COMMAND_VERSION = 2;
 
 const MAX_GROUPS = 100_000;
 const MAX_MEMBERS = 1_000;
@@ -243,7 +260,7 @@ export function sizeOf({ classic, consumers }: Group): number {
   return classic.size + consumers.size;
 }
 
-export function requireRoom(group: Group): void {
+export function requireMemberCapacity(group: Group): void {
   if (sizeOf(group) < MAX_MEMBERS) return;
   throw new QueueError("too-many", `a group has at most ${MAX_MEMBERS} members`);
 }

@@ -1,4 +1,4 @@
-import { QueueError, requireWhole } from "../queue-error.ts";
+import { QueueError, requireInteger } from "../queue-error.ts";
 import { reassign } from "./consumer-group.ts";
 import {
   type BrokerAddress,
@@ -48,10 +48,10 @@ export function requireSettings({
       `a topic has 1 to ${MAX_PARTITIONS} partitions, not ${partitions}`,
     );
   }
-  requireWhole("maxMessageBytes", maxMessageBytes, 1, LARGEST_MESSAGE_BYTES);
+  requireInteger("maxMessageBytes", maxMessageBytes, 1, LARGEST_MESSAGE_BYTES);
   const { ageMs = 0, bytes = 0, tombstoneMs = 0, byKey: _, ...others } = retention;
   for (const [name, value] of Object.entries({ ageMs, bytes, tombstoneMs }))
-    requireWhole(`retention.${name}`, value, 0);
+    requireInteger(`retention.${name}`, value, 0);
   if (typeof retention !== "object" || Object.keys(others).length > 0) {
     throw new QueueError(
       "invalid-option",
@@ -112,7 +112,7 @@ function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicSt
       aborted: [],
     });
   }
-  if (partitions > before.partitions) tellGroups(state, name);
+  if (partitions > before.partitions) reassignGroups(state, name);
   return topic;
 }
 
@@ -127,10 +127,10 @@ export function deleteTopic({ state }: Step, { id }: { readonly id: string }): v
   state.names.delete(id);
   // They go on counting if it is made again.
   state.forgottenProducer = state.lastProducer;
-  tellGroups(state, name);
+  reassignGroups(state, name);
 }
 
-export function tellGroups(state: QueueState, topic: string): void {
+export function reassignGroups(state: QueueState, topic: string): void {
   for (const group of state.groups.values()) {
     if ([...group.consumers.values()].some(({ topics }) => topics.includes(topic)))
       reassign(state, group);

@@ -1,5 +1,5 @@
 import { QueueError } from "../queue-error.ts";
-import { type Commit, keepPositions, requireCommitter } from "./positions.ts";
+import { type Commit, storePositions, requireCommitter } from "./positions.ts";
 import { markerBatch } from "./record-batch.ts";
 import {
   groupOf,
@@ -121,7 +121,7 @@ function end(step: Step, transaction: Transaction, commits: boolean): void {
   }
   for (const [name, positions] of offsets) {
     const group = state.groups.get(name);
-    if (commits && group) keepPositions(state, group, positions);
+    if (commits && group) storePositions(state, group, positions);
   }
   partitions.clear();
   offsets.clear();

@@ -60,7 +60,7 @@ export class Connection {
     const socket = this.#socket;
     const { users, listener } = this.#options;
     const late = (): void => this.#refuse(new Error("it has not signed in"));
-    this.#stranger = users && listener.broker.world.clock.setTimer(STRANGER.withinMs, late);
+    this.#stranger = users && listener.broker.env.clock.setTimer(STRANGER.withinMs, late);
     socket.on("error", () => {}); // it closes
     socket.on("close", () => {
       this.#stranger?.cancel();

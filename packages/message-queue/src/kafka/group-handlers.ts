@@ -1,4 +1,4 @@
-import { drawId } from "../broker.ts";
+import { randomId } from "../broker.ts";
 import { type Identity, requireGeneration, requireMember } from "../core/classic-group.ts";
 import { assignmentOf, ASSIGNORS, JOINS } from "../core/consumer-group.ts";
 import {
@@ -175,7 +175,7 @@ async function join(request: Requests["JoinGroup"], asker: Asker): Promise<Respo
   if (request.groupId === "") return { errorCode: ERROR.INVALID_GROUP_ID };
   if (sessionMs < SESSION_MS.least || sessionMs > SESSION_MS.most)
     return { errorCode: ERROR.INVALID_SESSION_TIMEOUT };
-  const memberId = request.memberId || `${client.slice(0, 255)}-${drawId(broker.world.random)}`;
+  const memberId = request.memberId || `${client.slice(0, 255)}-${randomId(broker.env.random)}`;
   const who = identityOf({ ...request, memberId });
   if (!request.memberId && who.instance === null && version >= 4) {
     // The group learns of it when it is used: one that never is holds up nobody.
@@ -245,7 +245,7 @@ async function heartbeat(
       errorMessage: `there are ${ASSIGNORS.join(" and ")}`,
     };
   }
-  const memberId = request.memberId || drawId(broker.world.random);
+  const memberId = request.memberId || randomId(broker.env.random);
   const owned =
     topicPartitions?.flatMap(({ topicId, partitions }) =>
       partitions.map((index) => keyOf(topicId, index)),

@@ -42,7 +42,7 @@ export const RECORD_HANDLERS: Handlers<"Produce" | "Fetch" | "ListOffsets" | "De
   }),
 
   Fetch: async (request, { broker, signal }) => {
-    const { clock } = broker.world;
+    const { clock } = broker.env;
     const endMs = clock.now() + request.maxWaitMs;
     const fetch = new Fetch(broker, request);
     for (;;) {

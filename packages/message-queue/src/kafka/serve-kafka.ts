@@ -9,7 +9,7 @@ import { createServer as createTlsServer, type TlsOptions } from "node:tls";
 import type { TopicSettings } from "../core/state.ts";
 import { requireSettings } from "../core/topics.ts";
 import { MessageQueue } from "../message-queue.ts";
-import { QueueError, requireWhole } from "../queue-error.ts";
+import { QueueError, requireInteger } from "../queue-error.ts";
 import { Connection } from "./connection.ts";
 import type { Listener } from "./handlers.ts";
 import { Users } from "./sasl.ts";
@@ -127,8 +127,8 @@ function requireSafe(
   host: string,
   { port = 0, advertise, tls, users, insecure }: KafkaOptions,
 ): void {
-  requireWhole("port", port, 0, 65_535);
-  requireWhole("the advertised port", advertise?.port ?? 1, 1, 65_535);
+  requireInteger("port", port, 0, 65_535);
+  requireInteger("the advertised port", advertise?.port ?? 1, 1, 65_535);
   if (!isLoopback(host) && !(tls && users) && !insecure) {
     throw new QueueError(
       "invalid-option",

@@ -1,4 +1,4 @@
-import { drawId } from "../broker.ts";
+import { randomId } from "../broker.ts";
 import { type BrokerAddress, topicOf, type TopicState } from "../core/state.ts";
 import { requireName } from "../core/topics.ts";
 import { QueueError } from "../queue-error.ts";
@@ -70,7 +70,7 @@ export const TOPIC_HANDLERS: Handlers<
       return described(
         await broker.command(
           "createTopic",
-          { ...asker.topicDefaults, name, id: drawId(broker.world.random) },
+          { ...asker.topicDefaults, name, id: randomId(broker.env.random) },
           FORWARD,
         ),
       );
@@ -181,7 +181,7 @@ async function create(
   const settings = { ...configured(topicDefaults, configs), partitions };
   const topic = await broker.command(
     "createTopic",
-    { ...settings, name, id: drawId(broker.world.random), isTrial },
+    { ...settings, name, id: randomId(broker.env.random), isTrial },
     FORWARD,
   );
   return {

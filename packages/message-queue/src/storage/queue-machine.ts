@@ -14,7 +14,7 @@ import {
   stableOf,
   type Step,
 } from "../core/state.ts";
-import { asBuffer, pack, refusalOf, unpack } from "../packing.ts";
+import { asBuffer, pack, errorResponseOf, unpack } from "../packing.ts";
 import { QueueError } from "../queue-error.ts";
 import { PartitionLog, type StoredLog } from "./partition-log.ts";
 import { type Batch, batchAt, inBlocks, lengthOf, SegmentFiles, withFile } from "./segments.ts";
@@ -22,7 +22,12 @@ import { type Batch, batchAt, inBlocks, lengthOf, SegmentFiles, withFile } from 
 export type Commands = typeof commands;
 
 /** As the log has it. */
-type Command = readonly [name: keyof Commands, atMs: number, argument: { readonly group?: string }];
+type Command = readonly [
+  name: keyof Commands,
+  atMs: number,
+  argument: { readonly group?: string },
+  version?: number,
+];
 
 interface Checkpoint {
   readonly format: number;
@@ -114,7 +119,7 @@ export class QueueMachine implements StateMachine {
 
   apply(entries: readonly Committed[]): Uint8Array[] {
     return entries.map(({ command }) => {
-      const [name, atMs, argument] = unpack(command) as Command;
+      const [name, atMs, argument, version = 1] = unpack(command) as Command;
       const store: Step["store"] = (key, offset, bytes) => {
         this.logOf(key).tail.push(batchAt(offset, bytes, atMs));
         this.unwrittenBytes += bytes.length;
@@ -122,11 +127,14 @@ export class QueueMachine implements StateMachine {
       };
       try {
         // oxlint-disable-next-line import/namespace -- its type says that it is one of them
-        const value = commands[name]({ state: this.state, atMs, store }, argument as never);
+        const value = commands[name](
+          { state: this.state, atMs, version, store },
+          argument as never,
+        );
         if (argument.group !== undefined) this.onChange(argument.group);
         return pack({ value });
       } catch (error) {
-        return pack(refusalOf(error));
+        return pack(errorResponseOf(error));
       }
     });
   }
