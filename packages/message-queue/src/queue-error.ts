@@ -2,20 +2,25 @@ import { brandError, QuorateError } from "@quorate/runtime/errors";
 import { Validator } from "@quorate/runtime/options";
 
 /**
- * Of any call:
- * - `invalid-option`, `invalid-name`, `invalid-partitions`: an argument is not as it must be.
- * - `unknown-topic`, `topic-exists`, `unknown-group`.
- * - `group-in-use`: it has members; `other-protocol`: they are of another kind.
- * - `too-large`: a message; `too-many`: partitions, groups, members or transactional ids.
+ * The codes of {@link QueueError}:
+ * - `invalid-option`, `invalid-name`, `invalid-partitions`: an argument is invalid.
+ * - `unknown-topic`, `unknown-group`: the topic or group does not exist.
+ * - `topic-exists`: a topic with this name already exists.
+ * - `group-in-use`: the group has members.
+ * - `other-protocol`: the group has members of another kind, such as workers instead of subscribers.
+ * - `too-large`: a message exceeds its size limit.
+ * - `too-many`: a limit on partitions, groups, members, job IDs or transactional IDs is reached.
  * - `not-empty`: the target of a restore already has messages.
- * - `out-of-range`: the partition has no such offset, or not any more.
- * - `undecodable`: the topic's codec refuses a message; `corrupt`: its batch is not in Kafka's format.
- * - `revoked`: the partition is somebody else's by now.
- * - `unavailable`, `overloaded`, `not-leader`, `closed`: nothing was done.
- * - `unknown`: it may have been done, or be done later.
- * - `damaged`: a file of a node is not as it was written.
+ * - `out-of-range`: the offset is beyond the partition's end, or retention has removed it.
+ * - `undecodable`: the topic's codec cannot decode a message.
+ * - `corrupt`: a batch is not in Kafka's record format.
+ * - `revoked`: the member no longer owns the partition.
+ * - `unavailable`, `overloaded`, `not-leader`, `closed`: the call had no effect.
+ * - `unknown`: the call may have taken effect, or may take effect later.
+ * - `damaged`: a node's file is corrupt.
  *
- * The others are between the queue and its producers and members, and reach Kafka's clients as their error codes.
+ * The other codes are internal to the producer and group protocols. Kafka clients receive them as
+ * Kafka error codes.
  */
 export type QueueErrorCode =
   | "invalid-option"
@@ -51,7 +56,7 @@ export type QueueErrorCode =
   | "fenced-member"
   | "old-epoch";
 
-/** What this package throws. */
+/** The error class of this package. See {@link QueueErrorCode} for the codes. */
 export class QueueError extends QuorateError<QueueErrorCode> {
   static {
     brandError(this, "QueueError");
@@ -64,7 +69,7 @@ export function hasCode(error: unknown, ...codes: readonly QueueErrorCode[]): bo
   return error instanceof QueueError && codes.includes(error.code);
 }
 
-/** Whether the same call may succeed a little later. */
+/** Returns whether a retry of the same call may succeed. */
 export function isTransient(error: unknown): boolean {
   return hasCode(error, "unavailable", "overloaded", "not-leader", "unknown");
 }
@@ -73,7 +78,7 @@ export function isTransient(error: unknown): boolean {
 export function requireInteger(name: string, value: number, least: number, most?: number): void {
   if (Number.isSafeInteger(value) && value >= least && value <= (most ?? value)) return;
   const range = most === undefined ? `from ${least}` : `from ${least} to ${most}`;
-  throw new QueueError("invalid-option", `${name} must be a whole number ${range}, not ${value}`);
+  throw new QueueError("invalid-option", `${name} must be an integer ${range}, not ${value}`);
 }
 
 export const validate: Validator = new Validator(

@@ -1,4 +1,5 @@
 import { QueueError } from "../queue-error.ts";
+import { nextOffsetOf } from "./positions.ts";
 import {
   keysOf,
   partitionOf,
@@ -9,17 +10,20 @@ import {
   type TopicState,
 } from "./state.ts";
 
-// All that our own clients ask of the state. The answers share nothing with it.
+// The read-only calls of Quorate's clients. Results are copies that share no memory with the state.
 
+/** A topic's settings and offsets. */
 export interface TopicInfo extends TopicState {
-  /** Of each partition: the first offset that is kept, and the one behind the last that can be read. */
+  /** For each partition: the first retained offset, and the offset after the last readable one. */
   readonly offsets: readonly { readonly start: number; readonly end: number }[];
 }
 
+/** A summary of a consumer group. */
 export interface GroupInfo {
   readonly name: string;
+  /** Number of current members. */
   readonly members: number;
-  /** Of all its partitions together. */
+  /** The total lag of the group's partitions. */
   readonly lag: number;
 }
 
@@ -27,11 +31,11 @@ export interface GroupInfo {
 export interface PartitionLag {
   readonly topic: string;
   readonly partition: number;
-  /** Where it goes on. */
+  /** The next offset that the group reads. */
   readonly offset: number;
-  /** Jobs before that which run, or wait for their time. */
+  /** Number of running, delayed and retrying jobs before that offset. */
   readonly jobs: number;
-  /** These, and the offsets from there to the end. */
+  /** Those jobs plus the unread offsets. */
   readonly lag: number;
 }
 
@@ -54,10 +58,11 @@ export function groups(state: QueueState, _none: object): GroupInfo[] {
   }));
 }
 
-/** In all partitions of the topics that it reads, also those that it has not come to. */
+/** Returns the lag in every partition of the group's topics, including unread partitions. */
 export function lag(state: QueueState, { name }: { readonly name: string }): PartitionLag[] {
   const group = state.groups.get(name);
-  if (!group) throw new QueueError("unknown-group", `there is no group ${JSON.stringify(name)}`);
+  if (!group)
+    throw new QueueError("unknown-group", `the group ${JSON.stringify(name)} does not exist`);
   const known = [
     ...group.positions.keys(),
     ...[...group.consumers.values()].flatMap(({ target }) => target),
@@ -67,7 +72,7 @@ export function lag(state: QueueState, { name }: { readonly name: string }): Par
   return keys.map((key) => {
     const partition = partitionOf(state, key);
     const position = group.positions.get(key);
-    const offset = Math.max(partition.start, position?.offset ?? 0);
+    const offset = Math.max(partition.start, nextOffsetOf(partition, position));
     const jobs = position?.jobs?.size ?? 0;
     const unread = Math.max(0, stableOf(partition) - offset);
     return { topic: partition.topic, partition: partition.index, offset, jobs, lag: jobs + unread };

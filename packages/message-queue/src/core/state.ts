@@ -1,61 +1,67 @@
 import { QueueError } from "../queue-error.ts";
 
-/** All that the nodes agree on, but for the messages themselves. It is stored as it stands here. */
+/**
+ * The replicated state, except for the messages. Checkpoints and snapshots store it in this shape,
+ * so a field must never be renamed.
+ */
 export interface QueueState {
-  /** By name. */
+  /** Topics by name. */
   readonly topics: Map<string, TopicState>;
-  /** Of the topics, by their ids. */
+  /** Topic names by topic ID. */
   readonly names: Map<string, string>;
   readonly partitions: Map<PartitionKey, Partition>;
   readonly groups: Map<string, Group>;
-  /** By transactional id. */
+  /** Kafka transactions by transactional ID. */
   readonly transactions: Map<string, Transaction>;
-  /** Where Kafka's clients reach each node. */
+  /** The address that each node advertises to Kafka clients. */
   readonly brokers: Map<string, BrokerAddress>;
+  /** The most recently assigned producer ID. */
   lastProducer: number;
-  /** Producers up to this one may have written what no partition remembers. */
+  /** Producers up to this ID may have been evicted from a partition, and may start at any sequence. */
   forgottenProducer: number;
 }
 
-/** What a command is given. It either throws before it has changed anything, or is done whole. */
+/** The context of a command. A command either throws before any change or is applied completely. */
 export interface Step {
   readonly state: QueueState;
-  /** The leader's wall clock when it was proposed. */
+  /** The leader's wall clock when the command was proposed. */
   readonly atMs: number;
   /**
    * The {@link COMMAND_VERSION} of the leader that proposed the command. A command whose effect has
    * changed checks it, so that replaying an older log gives the same state as before.
    */
   readonly version: number;
-  /** Has a batch kept, whose first record has this offset. */
+  /** Stores a batch whose first record has this offset. */
   store(key: PartitionKey, offset: number, batch: Buffer): void;
 }
 
-/** A topic's id, a slash, and the number: a topic that is made again under its name shares nothing with the old one. */
+/** `TOPIC_ID/INDEX`. With the ID, a recreated topic shares nothing with the deleted one. */
 export type PartitionKey = string;
 
-/** What is removed from a topic. Without any of these, nothing ever is. */
+/** Rules for removing a topic's messages. Without a rule, messages are retained forever. */
 export interface Retention {
-  /** Messages that were stored so long ago. */
+  /** Removes messages this many ms after they were stored, regardless of their timestamps. */
   readonly ageMs?: number | undefined;
-  /** The oldest messages of a partition, as long as so many bytes are left. */
+  /** Removes the oldest messages of a partition, leaving at least this many bytes. */
   readonly bytes?: number | undefined;
-  /** Messages whose key has a later one (compaction). */
+  /** Enables compaction, which removes a message once a later one has the same key. */
   readonly byKey?: boolean | undefined;
-  /** With `byKey`: how long readers still find that a key was deleted. @default a day */
+  /** With `byKey`: how long a tombstone (a `null` value) stays readable, in ms. @default a day */
   readonly tombstoneMs?: number | undefined;
 }
 
+/** Settings for `createTopic` and `changeTopic`. */
 export interface TopicSettings {
-  /** 1 to 10,000. @default 1 */
+  /** Number of partitions, from 1 to 10,000. It can be increased but not decreased. @default 1 */
   readonly partitions?: number | undefined;
+  /** @default messages are retained forever */
   readonly retention?: Retention | undefined;
-  /** Of a message, or of a batch of them; up to 8,000,000. @default 1_048_588 */
+  /** Maximum size of a message or a batch, up to 8,000,000 bytes. @default 1_048_588 */
   readonly maxMessageBytes?: number | undefined;
 }
 
 export interface TopicState {
-  /** 32 hexadecimal digits. */
+  /** A random ID of 32 hexadecimal digits. A recreated topic gets a new one. */
   readonly id: string;
   readonly name: string;
   readonly partitions: number;
@@ -68,14 +74,15 @@ export interface TopicState {
 export interface Partition {
   readonly topic: string;
   readonly index: number;
-  /** The first offset that is kept, and the one that the next message gets. */
+  /** The first retained offset. */
   start: number;
+  /** The offset of the next message. */
   end: number;
-  /** By their ids; who wrote longest ago comes first. */
+  /** Idempotent producers by ID, least recently active first. */
   readonly producers: Map<number, Producer>;
-  /** The first offsets of open transactions, by producer, rising. */
+  /** The first offset of each open transaction, by producer ID, in ascending order of offsets. */
   readonly open: Map<number, number>;
-  /** In the order of their markers. */
+  /** Aborted transactions, in the order of their abort markers. */
   aborted: Aborted[];
   /** The end after the last `restoreBatches`, by which a duplicate of that command is detected. */
   restoredEnd?: number;
@@ -86,7 +93,7 @@ export interface Partition {
 export interface Producer {
   readonly epoch: number;
   readonly atMs: number;
-  /** Its last ones. */
+  /** The producer's most recent batches, for detecting retries. */
   readonly batches: (readonly [sequence: number, count: number, offset: number])[];
 }
 
@@ -95,42 +102,46 @@ export interface Aborted {
   readonly producerId: number;
   readonly firstOffset: number;
   readonly marker: number;
-  /** No transaction that is aborted later has begun before this offset. */
+  /** Every transaction that is aborted later began at or after this offset. */
   readonly stable: number;
 }
 
 export interface Transaction {
   readonly producer: number;
   epoch: number;
-  /** Its holder may ask for a new one: it has lost an answer or taken too long, and nobody has taken its place. */
+  /**
+   * A producer with this older epoch may still request a new one: it lost a response or timed out,
+   * and no other producer has replaced it.
+   */
   renewableEpoch: number;
   timeoutMs: number;
   phase: "Empty" | "Ongoing" | "CompleteCommit" | "CompleteAbort";
-  /** How many were begun. */
+  /** Number of transactions begun under this transactional ID. */
   begun: number;
   atMs: number;
   readonly partitions: Map<PartitionKey, true>;
-  /** What it commits, by group. */
+  /** The positions that take effect when the transaction commits, by group. */
   readonly offsets: Map<string, Map<PartitionKey, Position>>;
 }
 
-/** Has members of one of the two protocols at a time. */
+/** A consumer group. Its members all use the classic protocol or all use KIP-848. */
 export interface Group {
-  /** Kafka's generation, or the newer protocol's group epoch. */
+  /** The classic protocol's generation, or the group epoch of KIP-848. */
   epoch: number;
   phase: "Empty" | "PreparingRebalance" | "CompletingRebalance" | "Stable";
   protocolType: string;
-  /** The assignor. */
+  /** The name of the assignor. */
   protocol: string;
   readonly classic: Map<string, ClassicMember>;
-  /** Which of those assigns. */
+  /** The ID of the classic member that computes the assignment. */
   leader: string;
+  /** Members that use KIP-848, which include Quorate's subscribers and workers. */
   readonly consumers: Map<string, Consumer>;
   readonly positions: Map<PartitionKey, Position>;
 }
 
 export interface Member {
-  /** Under which it comes back after a restart (static membership). */
+  /** The instance ID under which a static member rejoins after a restart. */
   readonly instance: string | null;
   readonly client: string;
   readonly host: string;
@@ -139,38 +150,46 @@ export interface Member {
 }
 
 export interface ClassicMember extends Member {
-  /** Its metadata, by the assignors that it knows, the best first. Base64, as is the assignment. */
+  /** The member's metadata in Base64, by assignor, most preferred first. */
   readonly protocols: Map<string, string>;
+  /** The assignment that the group's leader computed, in Base64. */
   assignment: string;
   hasJoined: boolean;
 }
 
 export interface Consumer extends Member {
-  /** Drawn when its process started, if it is one of ours. */
+  /** The random incarnation ID of a Quorate client. Kafka clients have none. */
   readonly life?: string | undefined;
   topics: readonly string[];
   epoch: number;
   previousEpoch: number;
-  /** What it shall have. */
+  /** The target assignment. */
   target: PartitionKey[];
-  /** What nobody else may have, each with the epoch in which it got it. */
+  /** The partitions that the member owns, each with the epoch in which it was assigned. */
   readonly held: Map<PartitionKey, number>;
-  /** Of these, what it was told to give up. */
+  /** The owned partitions that the member must release. */
   revoking: readonly PartitionKey[];
 }
 
-/** How far a group is in a partition. */
+/** A group's progress in a partition. */
 export interface Position {
+  /** The next offset to read. A Kafka client may commit a negative one to reset the group. */
   offset: number;
+  /** With a negative `offset`: the start or end of the partition at the time of the reset. */
+  resetOffset?: number;
   readonly metadata: string;
-  /** Of the last of our members that took the partition, and the number of its last change. */
+  /** The ID of the most recent lease. */
   lease?: string;
+  /** The number of the last `advance` within that lease. */
   change?: number;
-  /** Before `offset`, and not done. */
+  /** The unfinished jobs before `offset`, by their offsets. */
   jobs?: Map<number, JobState>;
 }
 
-/** It waits until that time, and no longer than its delay: the clock that has set the time may be ahead. */
+/**
+ * An unfinished job. It waits until `dueAtMs` but at most `delayMs`, because the clock that set the
+ * time may be ahead. `interruptions` is set for a job that may have crashed its worker.
+ */
 export type JobState = readonly [
   attempts: number,
   dueAtMs?: number,
@@ -217,29 +236,30 @@ export function keysOf({ id, partitions }: TopicState): PartitionKey[] {
 
 export function topicOf(state: QueueState, name: string): TopicState {
   const topic = state.topics.get(name);
-  if (!topic) throw new QueueError("unknown-topic", `there is no topic ${JSON.stringify(name)}`);
+  if (!topic)
+    throw new QueueError("unknown-topic", `the topic ${JSON.stringify(name)} does not exist`);
   return topic;
 }
 
 export function partitionOf(state: QueueState, key: PartitionKey): Partition {
   const partition = state.partitions.get(key);
   if (partition) return partition;
-  throw new QueueError("unknown-topic", "there is no such partition, or its topic was deleted");
+  throw new QueueError("unknown-topic", "the partition does not exist, or its topic was deleted");
 }
 
-/** Before it, every transaction has ended (the last stable offset). */
+/** Returns the last stable offset, before which every transaction has finished. */
 export function stableOf({ open, start, end }: Partition): number {
   return Math.max(start, open.values().next().value ?? end);
 }
 
-/** Makes it if it is not there. */
+/** Returns a group, creating it if necessary. */
 export function groupOf({ groups }: QueueState, name: string): Group {
   let group = groups.get(name);
   if (group) return group;
   if (groups.size >= MAX_GROUPS) {
     throw new QueueError(
       "too-many",
-      `there are ${MAX_GROUPS} groups: delete those that are not used`,
+      `a queue has at most ${MAX_GROUPS} groups; delete unused ones`,
     );
   }
   group = {
@@ -265,7 +285,7 @@ export function requireMemberCapacity(group: Group): void {
   throw new QueueError("too-many", `a group has at most ${MAX_MEMBERS} members`);
 }
 
-/** The id of the member that is this instance. */
+/** Returns the ID of the static member with this instance ID. */
 export function memberAs(
   members: ReadonlyMap<string, Member>,
   instance: string | null,
@@ -274,12 +294,12 @@ export function memberAs(
   return [...members].find(([, member]) => member.instance === instance)?.[0];
 }
 
-/** The index of the first item that is far enough, where all behind it are, too; else the length. */
-export function firstWhere<T>(items: readonly T[], isFarEnough: (item: T) => boolean): number {
+/** Binary search: returns the index of the first matching item, or the length if none matches. */
+export function firstWhere<T>(items: readonly T[], matches: (item: T) => boolean): number {
   let from = 0;
   for (let to = items.length; from < to;) {
     const middle = (from + to) >>> 1;
-    if (isFarEnough(items[middle]!)) to = middle;
+    if (matches(items[middle]!)) to = middle;
     else from = middle + 1;
   }
   return from;

@@ -121,7 +121,7 @@ function end(step: Step, transaction: Transaction, commits: boolean): void {
   }
   for (const [name, positions] of offsets) {
     const group = state.groups.get(name);
-    if (commits && group) storePositions(state, group, positions);
+    if (commits && group) storePositions(step, group, positions);
   }
   partitions.clear();
   offsets.clear();
