@@ -1,8 +1,10 @@
-// All that changes the state. The log has each by this name and with its argument, so neither may change.
+// Every command that changes the state. The log stores a command by its export name and its
+// argument, so neither may be renamed.
 export { joinGroup, syncGroup } from "./classic-group.ts";
 export { reconcile, removeMembers } from "./consumer-group.ts";
+export { resolveDeadLetters } from "./dead-letters.ts";
 export { advance, bury, commitOffsets, deleteGroup, deleteOffsets, take } from "./positions.ts";
-export { append, forgetIdle, newProducer } from "./producers.ts";
+export { append, appendJobs, forgetIdle, newProducer } from "./producers.ts";
 export { finishRestore, restoreBatches, restorePosition } from "./restore.ts";
 export { advertise, changeTopic, createTopic, deleteTopic, dropBefore } from "./topics.ts";
 export {

@@ -1,23 +1,35 @@
+// Idempotent producers, as in Kafka. A producer numbers its records per partition, and the
+// partition remembers its last batches, so a retried batch is stored once and none overtakes another.
 import { QueueError } from "../queue-error.ts";
-import { type BatchHeader, headerOf } from "./record-batch.ts";
+import { DIGEST_BYTES, jobIdsOf, type JobLocation, pruneJobIds, registerJobId } from "./job-ids.ts";
+import {
+  type BatchHeader,
+  decodeRecords,
+  encodeBatch,
+  HEADER_BYTES,
+  headerOf,
+  requireBatch,
+} from "./record-batch.ts";
 import {
   type Partition,
   type PartitionKey,
   partitionOf,
+  type Producer,
   type QueueState,
   sizeOf,
+  splitKey,
   type Step,
   topicOf,
 } from "./state.ts";
 import { requireOngoing } from "./transactions.ts";
 
-/** So many may a producer have under way to a partition. */
+/** Batches that a producer may have in flight to one partition. */
 const REMEMBERED_BATCHES = 5;
-/** Of a partition; beyond it, who wrote longest ago is forgotten. */
+/** Producers per partition. Beyond this, the one that has been idle longest is evicted. */
 const MAX_PRODUCERS = 10_000;
-const PRODUCER_MS = 86_400_000;
-const TRANSACTIONAL_ID_MS = 7 * PRODUCER_MS;
-/** Sequence numbers begin at 0 again there. */
+const PRODUCER_EXPIRY_MS = 86_400_000;
+const TRANSACTIONAL_ID_EXPIRY_MS = 7 * PRODUCER_EXPIRY_MS;
+/** Sequence numbers wrap to 0 at this value. */
 export const SEQUENCES: number = 2 ** 31;
 
 interface Append {
@@ -26,67 +38,177 @@ interface Append {
   readonly transaction?: string | null;
 }
 
+interface AppendJobs {
+  readonly key: PartitionKey;
+  /** An uncompressed batch of an idempotent producer, outside a transaction. */
+  readonly batch: Buffer;
+  /** The deduplication window of each record, or 0 if the record has no job ID. */
+  readonly windowsMs: readonly number[];
+  /** The concatenated digests of the job IDs, in the order of their records. */
+  readonly digests: Buffer;
+}
+
+export interface AppendedJobs {
+  /** Offset of the first stored record. The other stored records follow without gaps. */
+  readonly offset: number;
+  /** The records that were not stored, by index: the earlier job with that ID, or `"full"`. */
+  readonly skipped: ReadonlyMap<number, JobLocation | "full">;
+}
+
+interface JobProducer extends Producer {
+  /** From the result of the last batch, so that a retry of it gets the same result. */
+  readonly skipped?: AppendedJobs["skipped"];
+}
+
+/** Returns an unused producer ID. */
 export function newProducer({ state }: Step, _none: object): number {
   return ++state.lastProducer;
 }
 
-/** Returns the offset of the batch's first record: for one that comes again, that of the first time. */
+/** Stores a batch and returns its first offset. A retried batch gets its original offset. */
 export function append(step: Step, { key, batch, transaction }: Append): number {
   const { state } = step;
   const partition = partitionOf(state, key);
   const header = headerOf(batch);
-  const { producer, epoch, sequence, span, isTransactional } = header;
-  const known = partition.producers.get(producer);
-  const batches = known?.epoch === epoch ? known.batches : [];
-  const earlier = batches.find((each) => each[0] === sequence && each[1] === span);
-  if (earlier) return earlier[2];
+  const { producer, epoch, span, isTransactional } = header;
+  const originalOffset = originalOffsetOf(partition, header);
+  if (originalOffset !== undefined) return originalOffset;
 
-  const { maxMessageBytes } = topicOf(state, partition.topic);
-  if (batch.length > maxMessageBytes) {
-    throw new QueueError(
-      "too-large",
-      `"${partition.topic}" takes ${maxMessageBytes} bytes at once, not ${batch.length}`,
-    );
-  }
+  requireSize(state, partition, batch);
   if (isTransactional) {
     const { partitions } = requireOngoing(state, { id: transaction ?? "", producer, epoch });
     if (!partitions.has(key))
       throw new QueueError("no-transaction", "the partition was not added to the transaction");
   }
-  if (producer >= 0) requireNext(state, partition, header);
+  if (producer >= 0) requireNextSequence(state, partition, header);
 
   const offset = partition.end;
   partition.end += span;
   step.store(key, offset, batch);
   if (producer < 0) return offset;
   if (isTransactional && !partition.open.has(producer)) partition.open.set(producer, offset);
-  if (batches.push([sequence, span, offset]) > REMEMBERED_BATCHES) batches.shift();
-  partition.producers.delete(producer);
-  partition.producers.set(producer, { epoch, batches, atMs: step.atMs });
-  if (partition.producers.size > MAX_PRODUCERS)
-    forgetProducer(state, partition, partition.producers.keys().next().value!);
+  rememberBatch(step, partition, header, offset);
   return offset;
 }
 
-function requireNext(
+/** Same as `append`, but leaves out each record whose job ID is in use in the topic. */
+export function appendJobs(step: Step, request: AppendJobs): AppendedJobs {
+  const { state, atMs } = step;
+  const { key, batch, windowsMs, digests } = request;
+  const partition = partitionOf(state, key);
+  const header = requireJobBatch(request);
+  const originalOffset = originalOffsetOf(partition, header);
+  if (originalOffset !== undefined) {
+    // A publisher has one batch in flight per partition, so it only awaits the last result.
+    const known: JobProducer | undefined = partition.producers.get(header.producer);
+    return { offset: originalOffset, skipped: known?.skipped ?? new Map() };
+  }
+  requireSize(state, partition, batch);
+  requireNextSequence(state, partition, header);
+
+  const table = jobIdsOf(state, splitKey(key)[0], atMs);
+  const offset = partition.end;
+  const skipped = new Map<number, JobLocation | "full">();
+  let digestAt = 0;
+  for (const [index, windowMs] of windowsMs.entries()) {
+    if (windowMs === 0) continue;
+    const digest = digests.subarray(digestAt, (digestAt += DIGEST_BYTES));
+    const location = [partition.index, offset + index - skipped.size] as const;
+    const result = registerJobId(table, digest, location, atMs, windowMs);
+    if (result !== "registered") skipped.set(index, result);
+  }
+  partition.end += header.span - skipped.size;
+  if (partition.end > offset) step.store(key, offset, withoutRecords(batch, skipped));
+  rememberBatch(step, partition, header, offset, skipped);
+  return { offset, skipped };
+}
+
+function requireJobBatch({ batch, windowsMs, digests }: AppendJobs): BatchHeader {
+  const isWellFormed =
+    batch instanceof Uint8Array &&
+    digests instanceof Uint8Array &&
+    Array.isArray(windowsMs) &&
+    windowsMs.every((windowMs) => Number.isSafeInteger(windowMs) && windowMs >= 0) &&
+    windowsMs.filter((windowMs) => windowMs > 0).length * DIGEST_BYTES === digests.length;
+  if (isWellFormed) {
+    requireBatch(batch);
+    const header = headerOf(batch);
+    const isPlain = header.codec === 0 && !header.isTransactional && header.producer >= 0;
+    if (isPlain && header.span === windowsMs.length) return header;
+  }
+  throw new QueueError("corrupt", "the job IDs of the request do not match its batch");
+}
+
+function withoutRecords(batch: Buffer, skipped: AppendedJobs["skipped"]): Buffer {
+  if (skipped.size === 0) return batch;
+  const records = decodeRecords(batch, batch.subarray(HEADER_BYTES));
+  return encodeBatch(records.filter((_, index) => !skipped.has(index)));
+}
+
+function requireSize(state: QueueState, { topic }: Partition, batch: Buffer): void {
+  const { maxMessageBytes } = topicOf(state, topic);
+  if (batch.length > maxMessageBytes) throw tooLarge(topic, maxMessageBytes, batch.length);
+}
+
+/** Returns the error for a message or batch that exceeds its topic's `maxMessageBytes`. */
+export function tooLarge(topic: string, maxBytes: number, bytes: number): QueueError {
+  return new QueueError(
+    "too-large",
+    `topic "${topic}" accepts messages of up to ${maxBytes} bytes (maxMessageBytes), not ${bytes}`,
+  );
+}
+
+/** Returns the offset that the batch got when it first arrived, or `undefined` if it is new. */
+function originalOffsetOf(
+  { producers }: Partition,
+  { producer, epoch, sequence, span }: BatchHeader,
+): number | undefined {
+  const known = producers.get(producer);
+  if (known?.epoch !== epoch) return undefined;
+  return known.batches.find((each) => each[0] === sequence && each[1] === span)?.[2];
+}
+
+function requireNextSequence(
   state: QueueState,
   { producers }: Partition,
   { producer, epoch, sequence }: BatchHeader,
 ): void {
   const known = producers.get(producer);
+  // The producer may have been evicted, in which case its next sequence number is unknown.
   if (!known && producer <= state.forgottenProducer) return;
   if (known && epoch < known.epoch)
-    throw new QueueError("fenced-producer", "the producer has a newer epoch");
+    throw new QueueError("fenced-producer", "the producer was fenced by a newer epoch");
   const last = known?.epoch === epoch ? known.batches.at(-1) : undefined;
   const expected = last ? (last[0] + last[1]) % SEQUENCES : 0;
   if (sequence !== expected)
     throw new QueueError(
       "out-of-sequence",
-      `record ${expected} of the producer is next, not ${sequence}`,
+      `expected sequence number ${expected} from the producer, not ${sequence}`,
     );
 }
 
-function forgetProducer(state: QueueState, partition: Partition, producer: number): void {
+function rememberBatch(
+  { state, atMs }: Step,
+  partition: Partition,
+  { producer, epoch, sequence, span }: BatchHeader,
+  offset: number,
+  skipped?: AppendedJobs["skipped"],
+): void {
+  const { producers } = partition;
+  const known = producers.get(producer);
+  const batches = known?.epoch === epoch ? known.batches : [];
+  if (batches.push([sequence, span, offset]) > REMEMBERED_BATCHES) batches.shift();
+  const updated: JobProducer = skipped?.size
+    ? { epoch, batches, atMs, skipped }
+    : { epoch, batches, atMs };
+  // Reinserting keeps the map ordered by the time of the last write.
+  producers.delete(producer);
+  producers.set(producer, updated);
+  if (producers.size > MAX_PRODUCERS)
+    evictProducer(state, partition, producers.keys().next().value!);
+}
+
+function evictProducer(state: QueueState, partition: Partition, producer: number): void {
   partition.producers.delete(producer);
   state.forgottenProducer = Math.min(
     state.lastProducer,
@@ -94,19 +216,22 @@ function forgetProducer(state: QueueState, partition: Partition, producer: numbe
   );
 }
 
-/** Forgets producers and transactional ids that have long been silent, and groups that have nothing. */
+/** Removes idle producers and transactional IDs, expired job IDs, and empty groups. */
 export function forgetIdle({ state, atMs }: Step, _none: object): void {
   for (const partition of state.partitions.values()) {
+    pruneJobIds(partition, atMs);
     for (const [id, producer] of partition.producers) {
-      if (atMs - producer.atMs > PRODUCER_MS) forgetProducer(state, partition, id);
+      if (atMs - producer.atMs > PRODUCER_EXPIRY_MS) evictProducer(state, partition, id);
     }
   }
-  const awaited = new Set<string>();
+  const groupsInTransactions = new Set<string>();
   for (const [id, { phase, offsets, atMs: usedAtMs }] of state.transactions) {
-    for (const group of offsets.keys()) awaited.add(group);
-    if (phase !== "Ongoing" && atMs - usedAtMs > TRANSACTIONAL_ID_MS) state.transactions.delete(id);
+    for (const group of offsets.keys()) groupsInTransactions.add(group);
+    if (phase !== "Ongoing" && atMs - usedAtMs > TRANSACTIONAL_ID_EXPIRY_MS)
+      state.transactions.delete(id);
   }
   for (const [name, group] of state.groups) {
-    if (sizeOf(group) + group.positions.size === 0 && !awaited.has(name)) state.groups.delete(name);
+    const isEmpty = sizeOf(group) + group.positions.size === 0;
+    if (isEmpty && !groupsInTransactions.has(name)) state.groups.delete(name);
   }
 }

@@ -1,0 +1,141 @@
+// Tracks which dead letters have been resolved, that is, retried or discarded. The letters stay in
+// their topic. The resolved offsets are stored as positions of a reserved group, so backups include
+// them and deleting the topic removes them. Each entry of such a position's `jobs` is one range:
+// its key is the first offset, and its value holds the length.
+import { QueueError } from "../queue-error.ts";
+import { headerOf, requireBatch } from "./record-batch.ts";
+import {
+  firstWhere,
+  groupOf,
+  type JobState,
+  type Partition,
+  type PartitionKey,
+  partitionOf,
+  type QueueState,
+  type Step,
+} from "./state.ts";
+
+/** The reserved group. It never has members, and is not shown to users. */
+export const DEAD_LETTER_GROUP = "__quorate_dead_letters";
+/** Separate ranges of resolved letters per partition. Adjacent ranges are merged. */
+export const MAX_RESOLVED_RANGES = 50_000;
+/** Requests per partition whose results are remembered, in case their responses were lost. */
+const REMEMBERED_REQUESTS = 32;
+
+/** From `first` up to but not including `end`. */
+export type OffsetRange = readonly [first: number, end: number];
+
+export interface Resolution {
+  /** Offset of the dead letter. */
+  readonly offset: number;
+  /** A batch of one record and the partition to store it in. Absent to discard the letter. */
+  readonly retry?: { readonly key: PartitionKey; readonly batch: Buffer };
+}
+
+interface ResolveRequest {
+  /** A random ID, by which a repetition of the request is recognized. */
+  readonly request: string;
+  /** The partition of the dead-letter topic. */
+  readonly key: PartitionKey;
+  /** In ascending order of their offsets. */
+  readonly letters: readonly Resolution[];
+}
+
+interface DeadLetterPartition extends Partition {
+  /** The offsets that each recent request resolved, by request ID, oldest first. */
+  resolveRequests?: Map<string, readonly number[]>;
+}
+
+/** Returns the resolved offsets of a partition that retention has not removed, in order. */
+export function resolvedDeadLetters(
+  state: QueueState,
+  { key }: { readonly key: PartitionKey },
+): OffsetRange[] {
+  const { start } = partitionOf(state, key);
+  const stored = state.groups.get(DEAD_LETTER_GROUP)?.positions.get(key)?.jobs ?? [];
+  // Sorted here because a restore may add the ranges in any order.
+  return [...stored]
+    .map(([first, [length]]): OffsetRange => [first, first + length])
+    .filter(([, end]) => end > start)
+    .toSorted((a, b) => a[0] - b[0]);
+}
+
+/** Returns the first offset from `offset` on that is in none of the merged, sorted ranges. */
+export function nextUnresolved(ranges: readonly OffsetRange[], offset: number): number {
+  const range = ranges[firstWhere(ranges, ([, end]) => end > offset)];
+  return range && range[0] <= offset ? range[1] : offset;
+}
+
+/**
+ * Marks letters as resolved and stores their retries, atomically. Letters that are already
+ * resolved, or that retention has removed, are skipped.
+ *
+ * @returns The offsets of the letters that this request resolved.
+ */
+export function resolveDeadLetters(
+  step: Step,
+  { request, key, letters }: ResolveRequest,
+): readonly number[] {
+  const { state } = step;
+  const partition: DeadLetterPartition = partitionOf(state, key);
+  const earlierResult = partition.resolveRequests?.get(request);
+  if (earlierResult) return earlierResult;
+  requireResolutions(state, partition, letters);
+
+  const before = resolvedDeadLetters(state, { key });
+  const open = letters.filter(
+    ({ offset }) => offset >= partition.start && nextUnresolved(before, offset) === offset,
+  );
+  if (open.length === 0) return [];
+  const offsets = open.map(({ offset }) => offset);
+  const jobs = mergeRanges([...before, ...offsets.map((each) => [each, each + 1] as const)]);
+  if (jobs.size > MAX_RESOLVED_RANGES) {
+    throw new QueueError(
+      "too-many",
+      `partition ${partition.index} of "${partition.topic}" has ${MAX_RESOLVED_RANGES} separate ranges of resolved dead letters; retry or discard the oldest remaining letters first, including those of other topics`,
+    );
+  }
+
+  groupOf(state, DEAD_LETTER_GROUP).positions.set(key, { offset: 0, metadata: "", jobs });
+  for (const { retry } of open) {
+    if (retry) step.store(retry.key, partitionOf(state, retry.key).end++, retry.batch);
+  }
+  const requests = (partition.resolveRequests ??= new Map()).set(request, offsets);
+  if (requests.size > REMEMBERED_REQUESTS) requests.delete(requests.keys().next().value!);
+  return offsets;
+}
+
+function requireResolutions(
+  state: QueueState,
+  { end }: Partition,
+  letters: readonly Resolution[],
+): void {
+  const malformed = (): QueueError =>
+    new QueueError("corrupt", "the request to resolve dead letters is malformed");
+  if (!Array.isArray(letters as unknown)) throw malformed();
+  let previous = -1;
+  for (const letter of letters) {
+    if (!Number.isSafeInteger(letter?.offset)) throw malformed();
+    const { offset, retry } = letter;
+    if (offset <= previous || offset >= end) throw malformed();
+    previous = offset;
+    if (!retry) continue;
+    partitionOf(state, retry.key);
+    if (!(retry.batch instanceof Uint8Array)) throw malformed();
+    requireBatch(retry.batch);
+    if (headerOf(retry.batch).span !== 1) throw malformed();
+  }
+}
+
+/** Merges adjacent ranges, and returns them in their stored form. The ranges must not overlap. */
+function mergeRanges(ranges: readonly OffsetRange[]): Map<number, JobState> {
+  const merged = new Map<number, JobState>();
+  let mergedFirst = -1;
+  let mergedEnd = -1;
+  for (const [first, end] of ranges.toSorted((a, b) => a[0] - b[0])) {
+    if (first !== mergedEnd) mergedFirst = first;
+    mergedEnd = end;
+    merged.set(mergedFirst, [end - mergedFirst]);
+  }
+  return merged;
+}

@@ -1,0 +1,129 @@
+// Deduplication by job ID. Each topic has one table, so an ID is found whichever partition its job
+// went to. The table holds fixed-size binary entries instead of a map of strings, because every
+// checkpoint serializes the whole state: copying bytes keeps that fast with a million IDs.
+import { keyOf, type Partition, partitionOf, type QueueState } from "./state.ts";
+
+/** Unexpired IDs per topic. A job with a further ID is rejected. */
+export const MAX_JOB_IDS = 1_000_000;
+/** An ID is sent and stored as this many bytes of its SHA-256 digest. */
+export const DIGEST_BYTES = 16;
+
+/** Field positions in an entry, after the digest. Offsets and times have 48 bits. */
+const AT = { partition: 16, offset: 20, expiresAtMs: 26 } as const;
+const ENTRY_BYTES = 32;
+const LAST_TIME_MS = 2 ** 48 - 1;
+const BUCKETS = 4_096;
+/** Minimum time between two scans for expired entries, normally and when the table is full. */
+const PRUNE_INTERVAL_MS = 60_000;
+const FULL_PRUNE_INTERVAL_MS = 1_000;
+
+export interface JobIdTable {
+  /** Number of entries, including expired ones that have not been pruned yet. */
+  count: number;
+  prunedAtMs: number;
+  /** Indexed by the first bits of the digest. */
+  readonly buckets: Map<number, Bucket>;
+}
+
+interface Bucket {
+  entries: Buffer;
+  usedBytes: number;
+}
+
+/** A topic's table is stored with its partition 0, and so is deleted with the topic. */
+interface FirstPartition extends Partition {
+  jobIdTable?: JobIdTable | undefined;
+}
+
+export type JobLocation = readonly [partition: number, offset: number];
+
+/** Returns the topic's table, after pruning it if that is due. Creates it on first use. */
+export function jobIdsOf(state: QueueState, topicId: string, nowMs: number): JobIdTable {
+  const first: FirstPartition = partitionOf(state, keyOf(topicId, 0));
+  const table = (first.jobIdTable ??= { count: 0, prunedAtMs: nowMs, buckets: new Map() });
+  const intervalMs = table.count >= MAX_JOB_IDS ? FULL_PRUNE_INTERVAL_MS : PRUNE_INTERVAL_MS;
+  // A new leader's clock may be behind the previous leader's.
+  if (Math.abs(nowMs - table.prunedAtMs) >= intervalMs) prune(table, nowMs);
+  return table;
+}
+
+/**
+ * Records that the job with this digest is stored at `location`, unless the ID is in use.
+ *
+ * @returns The location of the earlier job if the ID has not expired, or `"full"` at the limit.
+ */
+export function registerJobId(
+  table: JobIdTable,
+  digest: Buffer,
+  [partition, offset]: JobLocation,
+  nowMs: number,
+  windowMs: number,
+): JobLocation | "registered" | "full" {
+  const index = digest.readUInt16BE() % BUCKETS;
+  const bucket = table.buckets.get(index) ?? { entries: Buffer.alloc(0), usedBytes: 0 };
+  let at = positionOf(bucket, digest);
+  if (at < bucket.usedBytes) {
+    const { entries } = bucket;
+    if (entries.readUIntBE(at + AT.expiresAtMs, 6) > nowMs)
+      return [entries.readUInt32BE(at + AT.partition), entries.readUIntBE(at + AT.offset, 6)];
+  } else {
+    if (table.count >= MAX_JOB_IDS) return "full";
+    at = allocate(bucket);
+    table.buckets.set(index, bucket);
+    table.count++;
+  }
+  const expiresAtMs = Math.max(0, Math.min(nowMs + windowMs, LAST_TIME_MS));
+  bucket.entries.set(digest, at);
+  bucket.entries.writeUInt32BE(partition, at + AT.partition);
+  bucket.entries.writeUIntBE(offset, at + AT.offset, 6);
+  bucket.entries.writeUIntBE(expiresAtMs, at + AT.expiresAtMs, 6);
+  return "registered";
+}
+
+/** Frees the expired IDs of a topic to which no more jobs are published. */
+export function pruneJobIds(partition: FirstPartition, nowMs: number): void {
+  if (!partition.jobIdTable) return;
+  prune(partition.jobIdTable, nowMs);
+  if (partition.jobIdTable.count === 0) delete partition.jobIdTable;
+}
+
+/** Returns the position of the digest's entry, or `usedBytes` if it has none. */
+function positionOf({ entries, usedBytes }: Bucket, digest: Buffer): number {
+  const view = new DataView(entries.buffer, entries.byteOffset, usedBytes);
+  // The last four bytes, because the first ones are similar within a bucket.
+  const tail = digest.readInt32BE(DIGEST_BYTES - 4);
+  for (let at = 0; at < usedBytes; at += ENTRY_BYTES) {
+    if (view.getInt32(at + DIGEST_BYTES - 4) !== tail) continue;
+    if (digest.compare(entries, at, at + DIGEST_BYTES) === 0) return at;
+  }
+  return usedBytes;
+}
+
+/** Adds an entry to the bucket and returns its position. */
+function allocate(bucket: Bucket): number {
+  const at = bucket.usedBytes;
+  if (at === bucket.entries.length) {
+    const grown = Buffer.alloc(at + ENTRY_BYTES * Math.ceil(2 + at / ENTRY_BYTES / 4));
+    grown.set(bucket.entries);
+    bucket.entries = grown;
+  }
+  bucket.usedBytes += ENTRY_BYTES;
+  return at;
+}
+
+function prune(table: JobIdTable, nowMs: number): void {
+  table.prunedAtMs = nowMs;
+  for (const [index, bucket] of table.buckets) {
+    const { entries, usedBytes } = bucket;
+    for (let at = usedBytes - ENTRY_BYTES; at >= 0; at -= ENTRY_BYTES) {
+      if (entries.readUIntBE(at + AT.expiresAtMs, 6) > nowMs) continue;
+      // The last entry, which is known to be unexpired, takes the place of the expired one.
+      bucket.usedBytes -= ENTRY_BYTES;
+      entries.copyWithin(at, bucket.usedBytes, bucket.usedBytes + ENTRY_BYTES);
+      table.count--;
+    }
+    if (bucket.usedBytes === 0) table.buckets.delete(index);
+    else if (bucket.usedBytes < entries.length / 2)
+      bucket.entries = Buffer.alloc(bucket.usedBytes, entries);
+  }
+}
