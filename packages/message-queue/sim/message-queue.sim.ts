@@ -18,7 +18,7 @@ import { isTransient, hasCode } from "../src/queue-error.ts";
 import { recordsOf } from "../src/records.ts";
 
 const ATTEMPTS = 3;
-/** So that a node is soon further behind than the log goes. */
+/** Makes messages large enough that a lagging node soon needs a snapshot. */
 const PADDING = { padding: ".".repeat(3_000) };
 const TOPICS = {
   events: { partitions: 2 },
@@ -28,7 +28,7 @@ const TOPICS = {
 };
 type Name = keyof typeof TOPICS;
 
-/** Each message's value is the number of its publishing. */
+/** A published message. Its value is its index in the list of all published messages. */
 interface Sent {
   readonly topic: Name;
   readonly key: string;
@@ -36,7 +36,7 @@ interface Sent {
   outcome?: Awaited<ReturnType<Topic<number>["publish"]>>;
 }
 
-/** Whole nodes, each of which also publishes, subscribes and works, and loses all of that when it dies. */
+/** Complete nodes. Each also runs a publisher, a subscriber and a worker, which crash with it. */
 const target: SimulationTarget = swarmTarget<MessageQueue>({
   name: "message-queue",
   coverage: [
@@ -58,10 +58,10 @@ export default target;
 class QueueRun implements SwarmRun<MessageQueue> {
   readonly #context: SwarmContext<MessageQueue>;
   readonly #sent: Sent[] = [];
-  /** What subscribers were given, by partition and offset. */
+  /** The values delivered to subscribers, by partition and offset. */
   readonly #delivered = new Map<string, number>();
   readonly #done = new Set<number>();
-  /** The state after each index, of whoever was seen there first. */
+  /** The state after each log index, from the first node that was observed at that index. */
   readonly #states = new Map<number, string>();
   #found: ReadonlyMap<Name, readonly Message<number>[]> | undefined;
   #reader: MessageQueue | undefined;
@@ -116,14 +116,14 @@ class QueueRun implements SwarmRun<MessageQueue> {
       const state = pack(MessageQueue.partsOf(instance!).broker.state).toString();
       assert(
         state === (this.#states.get(status.appliedIndex) ?? state),
-        `${name} has another state after ${status.appliedIndex}`,
+        `${name} has a different state at index ${status.appliedIndex}`,
       );
       this.#states.set(status.appliedIndex, state);
     }
   }
 
   isSettled(core: readonly SimulatedNode<MessageQueue>[]): boolean {
-    // A member that is heard and hears nothing would keep its partitions for ever.
+    // A member that can send but not receive would hold its partitions forever.
     for (const node of this.#context.nodes) if (!core.includes(node) && node.instance) node.kill();
     const { instance } = core.find(({ name }) => name === this.leader()) ?? {};
     if (instance && this.#reader !== instance) {
@@ -175,7 +175,7 @@ class QueueRun implements SwarmRun<MessageQueue> {
       })) {
         for (const { partition, offset, value } of batch.messages) {
           const before = this.#delivered.get(`${partition}/${offset}`);
-          assert.equal(before ?? value, value, "what was delivered was taken back");
+          assert.equal(before ?? value, value, "a delivered message was replaced");
           if (before !== undefined) this.#context.cover("delivered again");
           this.#delivered.set(`${partition}/${offset}`, value);
         }
@@ -193,7 +193,7 @@ class QueueRun implements SwarmRun<MessageQueue> {
     await Promise.all([worker.done, subscribe(), publish(), this.#audit(queue, environment)]);
   }
 
-  /** Readers see the leader's copy only. */
+  /** Checks this node's replica, because readers only see the leader's. */
   async #audit(queue: MessageQueue, { name, clock }: NodeEnvironment): Promise<void> {
     const { broker, link } = MessageQueue.partsOf(queue);
     const key = keyOf(
@@ -206,7 +206,7 @@ class QueueRun implements SwarmRun<MessageQueue> {
       assert.equal(broker.damage, undefined);
       assert(
         !own || [...batchesIn(own.records)].flatMap(recordsOf).length === own.end,
-        `${name} lacks messages`,
+        `${name} is missing messages`,
       );
     }
   }
@@ -228,7 +228,7 @@ class QueueRun implements SwarmRun<MessageQueue> {
       );
   }
 
-  /** Once both groups are through. What is acknowledged while it reads is not looked for. */
+  /** Checks all topics once both groups have caught up. Ignores messages acknowledged meanwhile. */
   async #readAll(queue: MessageQueue): Promise<void> {
     const sent = this.#sent.map((each) => ({ ...each }));
     const lags = [await queue.lag("readers"), await queue.lag("workers")];
@@ -258,13 +258,13 @@ class QueueRun implements SwarmRun<MessageQueue> {
   #checkTopic(name: Name, messages: readonly Message<number>[], sent: readonly Sent[]): void {
     for (const [at, { value, partition }] of messages.entries()) {
       const { topic, publisher, outcome } = sent[value]!;
-      assert(topic === name && outcome?.kind !== "rejected", `${value} was not to be in ${name}`);
+      assert(topic === name && outcome?.kind !== "rejected", `${value} must not be in ${name}`);
       const last = messages
         .slice(0, at)
         .findLast(
           (each) => each.partition === partition && sent[each.value]!.publisher === publisher,
         );
-      assert(value > (last?.value ?? -1), `${value} is there twice, or out of order`);
+      assert(value > (last?.value ?? -1), `${value} is duplicated or out of order`);
     }
     for (const [value, { topic, key, outcome }] of sent.entries()) {
       if (topic !== name || outcome?.kind !== "committed") continue;

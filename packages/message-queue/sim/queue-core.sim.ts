@@ -26,7 +26,7 @@ const KEY = keyOf("id", 0);
 const TRANSACTIONAL = 0x10;
 const MEMBER = { instance: null, client: "", host: "", sessionMs: 1, rebalanceMs: 1 };
 
-/** The core alone, against what Kafka's clients do: transactions with zombies, and members of both protocols. */
+/** Drives the core as Kafka clients do: transactions with zombie producers, and both group protocols. */
 const target: SimulationTarget = {
   name: "queue-core",
   coverage: [
@@ -63,7 +63,7 @@ const target: SimulationTarget = {
 };
 export default target;
 
-/** What a producer believes. */
+/** A producer's view of its own state. */
 interface Writer {
   readonly holder: Holder;
   sequence: number;
@@ -71,7 +71,7 @@ interface Writer {
   open: number[];
 }
 
-/** What a member of the newer protocol believes; `isExpelled` is what it does not know. */
+/** A KIP-848 member's view of its own state. The member does not know `isExpelled`. */
 interface Reader {
   readonly member: string;
   epoch: number;
@@ -95,7 +95,7 @@ class CoreRun {
     owned: [],
     isExpelled: false,
   }));
-  /** Members of the classic protocol, with the generation that each has joined for. */
+  /** Members of the classic protocol, each with the generation that it joined. */
   readonly #joined = new Map<string, number>();
 
   constructor(random: Random) {
@@ -127,7 +127,7 @@ class CoreRun {
     assert(Math.max(...counts) - Math.min(...counts) <= 1, "the shares are uneven");
   }
 
-  /** False when it is refused. */
+  /** Applies a command. Returns false if it is rejected. */
   #do<Name extends keyof Commands>(name: Name, argument: Argument<Name>): Result<Name> | false {
     const store: Step["store"] = (_, offset, batch) =>
       void this.#stored.push({ ...headerOf(batch), offset });
@@ -145,8 +145,8 @@ class CoreRun {
 
   #transact(): void {
     const random = this.#random;
-    const draw = random.next();
-    if (draw < 0.08 || this.#writers.length === 0) {
+    const choice = random.next();
+    if (choice < 0.08 || this.#writers.length === 0) {
       const holder = this.#do("holdTransactions", {
         id: pick(random, ["x", "y", "z"]),
         producer: -1,
@@ -157,12 +157,12 @@ class CoreRun {
     }
     const writer = pick(random, this.#writers.slice(-4));
     const { holder } = writer;
-    if (draw < 0.11)
+    if (choice < 0.11)
       return void this.#do("expireTransaction", {
         ...holder,
         begun: this.state.transactions.get(holder.id)!.begun,
       });
-    if (draw < 0.7 || writer.open.length === 0) {
+    if (choice < 0.7 || writer.open.length === 0) {
       this.#do("addToTransaction", { ...holder, keys: [KEY] });
       const batch = encodeBatch(
         [{ key: null, value: null, headers: [], timestampMs: 0 }],
@@ -172,7 +172,7 @@ class CoreRun {
       const append = () => this.#do("append", { key: KEY, batch, transaction: holder.id });
       const offset = append();
       if (offset === false) return;
-      if (draw < 0.2) assert.equal(append(), offset, "a retry gets another answer");
+      if (choice < 0.2) assert.equal(append(), offset, "a retry got a different offset");
       writer.sequence++;
       writer.open.push(offset);
       const positions = new Map([[KEY, { offset, metadata: "" }]]);
@@ -185,7 +185,7 @@ class CoreRun {
         positions,
       });
     }
-    const commits = draw < 0.9;
+    const commits = choice < 0.9;
     const open = writer.open.splice(0);
     if (this.#do("endTransaction", { ...holder, commits }) === false) return;
     this.coverage[commits ? "committed" : "aborted"]!++;
@@ -203,16 +203,16 @@ class CoreRun {
     const expected = this.#committed.filter((offset) => offset < stable).toSorted((a, b) => a - b);
     assert(
       String(seen.map(({ offset }) => offset)) === String(expected),
-      "readers see other messages than were committed",
+      "the visible messages differ from the committed ones",
     );
     assert.equal(
       this.state.groups.get("g")?.positions.get(KEY)?.offset,
       this.#position,
-      "an offset and its transaction have parted",
+      "a group offset does not match the committed transactions",
     );
   }
 
-  #beat(reader: Reader, isAnswerLost: boolean): void {
+  #beat(reader: Reader, isResponseLost: boolean): void {
     const { member, epoch, owned } = reader;
     const beat: Heartbeat = {
       ...MEMBER,
@@ -224,12 +224,12 @@ class CoreRun {
       assignor: null,
       topics: ["t"],
     };
-    const answer = unchangedBy(this.state, beat) ?? this.#do("reconcile", beat);
-    assert(answer || epoch !== JOINS, "a member cannot join again");
-    if (isAnswerLost) return;
+    const response = unchangedBy(this.state, beat) ?? this.#do("reconcile", beat);
+    assert(response || epoch !== JOINS, "a member cannot rejoin");
+    if (isResponseLost) return;
     Object.assign(reader, {
-      epoch: answer ? answer.epoch : JOINS,
-      owned: answer ? answer.keys : [],
+      epoch: response ? response.epoch : JOINS,
+      owned: response ? response.keys : [],
       isExpelled: false,
     });
     if (reader.owned.length < owned.length) this.coverage["handed over"]!++;
@@ -238,13 +238,13 @@ class CoreRun {
   }
 
   #classic(): void {
-    const draw = this.#random.next();
+    const choice = this.#random.next();
     const member = pick(this.#random, ["a", "b", "c"]);
     const who = { ...MEMBER, group: "classic", member, epoch: this.#joined.get(member) ?? 0 };
-    if (draw < 0.03) {
+    if (choice < 0.03) {
       this.#do("removeMembers", { ...who, members: [member] });
       this.#joined.delete(member);
-    } else if (draw < 0.4) {
+    } else if (choice < 0.4) {
       const joins = {
         ...who,
         protocolType: "consumer",
@@ -252,7 +252,7 @@ class CoreRun {
         isNew: !this.#joined.has(member),
       };
       this.#joined.set(member, this.#do("joinGroup", joins) as number);
-    } else if (draw < 0.7) this.#do("syncGroup", { ...who, assignments: new Map() });
+    } else if (choice < 0.7) this.#do("syncGroup", { ...who, assignments: new Map() });
     else {
       const old = {
         ...who,
@@ -267,7 +267,7 @@ class CoreRun {
     const { epoch = 0 } = this.state.groups.get("classic") ?? {};
     assert(
       [...this.#joined.values()].every((joined) => joined >= epoch),
-      "a generation began while a member was reading",
+      "a generation started while a member was reading",
     );
   }
 }
