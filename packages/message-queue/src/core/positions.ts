@@ -3,6 +3,7 @@
 // `take` and then report their progress with `advance`.
 import { QueueError } from "../queue-error.ts";
 import { type Identity, requireGeneration } from "./classic-group.ts";
+import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
 import {
   type Group,
   groupOf,
@@ -31,6 +32,7 @@ export interface Commit extends Identity {
 }
 
 export function commitOffsets(step: Step, commit: Commit): void {
+  rejectReserved(commit.group);
   const group = groupOf(step.state, commit.group);
   if (commit.epoch >= 0 || sizeOf(group) > 0) requireCommitter(group, commit);
   if (group.phase === "CompletingRebalance")
@@ -91,17 +93,24 @@ export function deleteOffsets(
   { state }: Step,
   { group, keys }: { readonly group: string; readonly keys: readonly PartitionKey[] },
 ): void {
+  rejectReserved(group);
   for (const key of keys) state.groups.get(group)?.positions.delete(key);
 }
 
 /** Deletes a group with its positions and jobs. Returns whether it existed. */
 export function deleteGroup({ state }: Step, { group: name }: { readonly group: string }): boolean {
+  rejectReserved(name);
   const group = state.groups.get(name);
   if (group && sizeOf(group) > 0) {
     const message = `the group ${JSON.stringify(name)} has members; stop them before deleting it`;
     throw new QueueError("group-in-use", message);
   }
   return state.groups.delete(name);
+}
+
+function rejectReserved(group: string): void {
+  if (group !== DEAD_LETTER_GROUP) return;
+  throw new QueueError("invalid-name", `the group name "${group}" is reserved`);
 }
 
 /** One period in which a member owns a partition. Commands of an earlier lease are rejected. */

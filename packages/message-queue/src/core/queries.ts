@@ -1,4 +1,5 @@
 import { QueueError } from "../queue-error.ts";
+import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
 import { nextOffsetOf } from "./positions.ts";
 import {
   keysOf,
@@ -11,6 +12,8 @@ import {
 } from "./state.ts";
 
 // The read-only calls of Quorate's clients. Results are copies that share no memory with the state.
+
+export { resolvedDeadLetters } from "./dead-letters.ts";
 
 /** A topic's settings and offsets. */
 export interface TopicInfo extends TopicState {
@@ -51,7 +54,8 @@ export function topics(state: QueueState, _none: object): TopicInfo[] {
 }
 
 export function groups(state: QueueState, _none: object): GroupInfo[] {
-  return [...state.groups.keys()].toSorted().map((name) => ({
+  const names = [...state.groups.keys()].filter((name) => name !== DEAD_LETTER_GROUP);
+  return names.toSorted().map((name) => ({
     name,
     members: sizeOf(state.groups.get(name)!),
     lag: lag(state, { name }).reduce((sum, each) => sum + each.lag, 0),
@@ -61,7 +65,7 @@ export function groups(state: QueueState, _none: object): GroupInfo[] {
 /** Returns the lag in every partition of the group's topics, including unread partitions. */
 export function lag(state: QueueState, { name }: { readonly name: string }): PartitionLag[] {
   const group = state.groups.get(name);
-  if (!group)
+  if (!group || name === DEAD_LETTER_GROUP)
     throw new QueueError("unknown-group", `the group ${JSON.stringify(name)} does not exist`);
   const known = [
     ...group.positions.keys(),

@@ -86,8 +86,6 @@ export interface Partition {
   aborted: Aborted[];
   /** The end after the last `restoreBatches`, by which a duplicate of that command is detected. */
   restoredEnd?: number;
-  /** The jobs that were recently published with an ID, by that ID, oldest first. */
-  jobIds?: Map<string, readonly [offset: number, expiresAtMs: number]>;
 }
 
 export interface Producer {
