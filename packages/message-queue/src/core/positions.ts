@@ -122,11 +122,17 @@ export interface Lease {
   readonly lease: string;
 }
 
+interface LeaseRequest extends Lease {
+  readonly from: "earliest" | "latest";
+  /** Above this number the result omits the jobs, and the member reads them in pages. */
+  readonly maxJobs?: number;
+}
+
 /** Starts a lease, and returns the position at which the member resumes. */
 export function take(
   { state, version }: Step,
-  lease: Lease & { readonly from: "earliest" | "latest" },
-): Position {
+  lease: LeaseRequest,
+): Position & { readonly hasMoreJobs?: boolean } {
   const { positions } = requireHolder(state, lease);
   const partition = partitionOf(state, lease.key);
   if (lease.from === "latest" && !positions.has(lease.key)) {
@@ -141,7 +147,8 @@ export function take(
   if (position.lease !== lease.lease) position.change = 0;
   position.lease = lease.lease;
   positions.set(lease.key, position);
-  return position;
+  if ((position.jobs?.size ?? 0) <= (lease.maxJobs ?? Infinity)) return position;
+  return { offset: position.offset, metadata: position.metadata, hasMoreJobs: true };
 }
 
 /**
