@@ -1,5 +1,5 @@
 /**
- * A replicated message queue inside a Node process: topics with partitions, groups of readers, and jobs.
+ * A replicated message queue inside a Node process: partitioned topics, consumer groups and jobs.
  *
  * @example
  * ```ts
@@ -15,6 +15,13 @@
  * @packageDocumentation
  */
 export { type QueueBackup, queueBackup } from "./backup/queue-backup.ts";
+export type { DeadLetter, JobFailure } from "./client/dead-letter-records.ts";
+export type {
+  DeadLetterOptions,
+  DeadLetterResult,
+  DeadLetters,
+  DeadLetterSelection,
+} from "./client/dead-letters.ts";
 export type { GroupOptions } from "./client/membership.ts";
 export { bytes, type Codec, json, type Message, type NewMessage, text } from "./client/messages.ts";
 export type { PublishOutcome } from "./client/publisher.ts";

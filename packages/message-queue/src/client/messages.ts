@@ -1,128 +1,231 @@
+// The public shapes of messages, and their conversion to and from stored records.
+import {
+  critical,
+  describeKind,
+  is,
+  messageOf as errorMessageOf,
+  type OptionRules,
+  type Rule,
+} from "@quorate/runtime/options";
 import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
 import type { JobState } from "../core/state.ts";
 import { asBuffer } from "../packing.ts";
-import { QueueError, requireInteger } from "../queue-error.ts";
+import { QueueError, validate } from "../queue-error.ts";
 
-/** How the values of a topic become bytes. Null stands for no value: a tombstone, which deletes its key. */
+/** Converts a topic's values to and from bytes. `null` is a tombstone, which deletes its key. */
 export interface Codec<T> {
-  /** What it returns must not change afterwards. */
+  /** The returned bytes must not be modified afterwards. */
   encode(value: T): Uint8Array | null;
+  /** An exception is reported to the reader as `undecodable`. */
   decode(bytes: Uint8Array | null): T;
 }
 
+/** A message to publish. */
 export interface NewMessage<T> {
   readonly value: T;
-  /** Messages of one key go to one partition, the same that Kafka's Java client chooses. */
+  /** Messages with the same key go to the same partition, the one that Kafka's Java client picks. */
   readonly key?: string | Uint8Array;
+  /** Names that start with `quorate-` are reserved. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** In place of the key's. */
+  /** Overrides the partition that the key selects. */
   readonly partition?: number;
   /** Milliseconds since 1970. @default now */
   readonly timestampMs?: number;
-  /** For so long `work` lets it wait. All other readers get it at once. */
+  /** Workers wait this long before they run the job. Other readers get it immediately. @default 0 */
   readonly delayMs?: number;
+  /**
+   * Prevents duplicates. If the topic has stored a message with this ID within that message's
+   * `deduplicateForMs`, nothing is stored. From 1 to 1,024 characters.
+   */
+  readonly jobId?: string;
+  /** How long `jobId` stays in use, counted from when the message is stored. @default a day */
+  readonly deduplicateForMs?: number;
 }
 
+/** A message that was read from a topic. */
 export interface Message<T> {
   readonly value: T;
-  /** As UTF-8, and as it is. */
+  /** The key, decoded as UTF-8. */
   readonly key: string | undefined;
+  /** The key as it is stored. */
   readonly keyBytes: Uint8Array | undefined;
-  /** As UTF-8; of a name that is there twice, the last. */
+  /** The headers, decoded as UTF-8. If a name occurs twice, the last value is used. */
   readonly headers: Readonly<Record<string, string>>;
   readonly partition: number;
   readonly offset: number;
+  /** Milliseconds since 1970, as set by the publisher. */
   readonly timestampMs: number;
+  /** Present if the message was published with a job ID. */
+  readonly jobId?: string;
 }
 
-const DUE_AT = "quorate-due-at";
-const DELAY = "quorate-delay-ms";
-/** In the year 10000. */
-const LAST_MS = 253_402_300_800_000;
-const STRICT = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+export const DUE_AT_HEADER = "quorate-due-at";
+export const DELAY_HEADER = "quorate-delay-ms";
+/** Marks a retried dead letter. Only the group that it names runs the job. */
+export const RETRY_GROUP_HEADER = "quorate-retry-group";
+const JOB_ID_HEADER = "quorate-job-id";
+const MAX_JOB_ID_LENGTH = 1_024;
+/** The start of the year 10000. */
+const MAX_TIMESTAMP_MS = 253_402_300_800_000;
+const STRICT_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const LONE_SURROGATE = /\p{Cs}/u;
 
-/** Values as JSON; `null` is a tombstone. */
+const NULL = is.oneOf(null);
+const TEXT_OR_BYTES = is.either(is.string, is.bytes, NULL);
+const MESSAGE_RULES: OptionRules<Partial<NewMessage<unknown> & Message<unknown>>> & {
+  readonly [key: string]: Rule;
+} = {
+  value: is.anything,
+  key: TEXT_OR_BYTES,
+  headers: {
+    expected: "an object of strings",
+    accepts: (value) => Object.prototype.toString.call(value) === "[object Object]",
+  },
+  partition: is.either(is.integer({ min: 0 }), NULL),
+  timestampMs: is.integer({ min: 0, max: MAX_TIMESTAMP_MS }),
+  delayMs: critical(is.either(is.number({ min: 0, max: Number.MAX_SAFE_INTEGER }), NULL)),
+  jobId: critical({
+    expected: `a well-formed string of 1 to ${MAX_JOB_ID_LENGTH} characters`,
+    // UTF-8 encodes all lone surrogates alike, so different IDs would count as duplicates.
+    accepts: (value) =>
+      typeof value === "string" &&
+      value.length > 0 &&
+      value.length <= MAX_JOB_ID_LENGTH &&
+      !LONE_SURROGATE.test(value),
+  }),
+  deduplicateForMs: critical(is.integer({ min: 1 })),
+  // A received message or job may be published as it is.
+  keyBytes: is.anything,
+  offset: is.anything,
+  attempt: is.anything,
+  signal: is.anything,
+};
+
+/** Encodes values as JSON. `null` is a tombstone. */
 export function json<T = unknown>(): Codec<T> {
   return {
-    encode: (value) => {
-      const written = JSON.stringify(value) as string | undefined;
-      if (written === undefined)
-        throw new QueueError(
-          "invalid-option",
-          `a message needs a value that JSON has, not ${typeof value}`,
-        );
-      return value === null ? null : Buffer.from(written);
-    },
-    decode: (stored) => (stored && JSON.parse(STRICT.decode(stored))) as T,
+    encode: (value) => (value === null ? null : Buffer.from(stringify(value))),
+    decode: (stored) => (stored && JSON.parse(STRICT_UTF8.decode(stored))) as T,
   };
 }
 
-/** Values as UTF-8. */
+function stringify(value: unknown): string {
+  let encoded: string | undefined;
+  try {
+    encoded = JSON.stringify(value);
+  } catch (cause) {
+    const message = `value cannot be encoded as JSON: ${errorMessageOf(cause)}`;
+    throw new QueueError("invalid-option", message, { cause });
+  }
+  if (encoded !== undefined) return encoded;
+  throw new QueueError("invalid-option", `value must be a JSON value, not ${describeKind(value)}`);
+}
+
+/** Encodes strings as UTF-8. `null` is a tombstone. */
 export function text(): Codec<string | null> {
-  return { encode: copyOf, decode: (stored) => stored && STRICT.decode(stored) };
+  return {
+    encode: (value) => copyOf("value", value),
+    decode: (stored) => stored && STRICT_UTF8.decode(stored),
+  };
 }
 
-/** Values as they are. */
+/** Stores bytes unchanged. `null` is a tombstone. */
 export function bytes(): Codec<Uint8Array | null> {
-  return { encode: copyOf, decode: (stored) => stored };
+  return { encode: (value) => copyOf("value", value), decode: (stored) => stored };
 }
 
-/** Whoever has published something may use its memory again at once. */
-function copyOf(value: string | Uint8Array | null): Buffer | null {
-  if (value === null) return null;
-  if (typeof value === "string" || value instanceof Uint8Array) return Buffer.from(value);
-  throw new QueueError(
-    "invalid-option",
-    `a key, header or plain value is text or bytes, not ${typeof value}`,
-  );
+/** Copies, so that the caller may reuse its buffer as soon as `publish` returns. */
+function copyOf(name: string, value: string | Uint8Array | null): Buffer | null {
+  validate.argument(name, value, TEXT_OR_BYTES);
+  return value === null ? null : Buffer.from(value);
 }
 
 export function encodeHeaders(headers: Readonly<Record<string, string>>): NewRecord["headers"] {
-  return Object.entries(headers).map(([name, value]) => [Buffer.from(name), copyOf(value)]);
+  return Object.entries(headers).map(([name, value]) => [
+    Buffer.from(name),
+    copyOf(`headers.${name}`, value),
+  ]);
 }
 
+/** Validates a message and encodes it. @throws {QueueError} `invalid-option`. */
 export function recordOf<T>(message: NewMessage<T>, codec: Codec<T>, nowMs: number): NewRecord {
-  const {
-    key = null,
-    value,
-    headers = {},
-    timestampMs = Math.max(0, nowMs),
-    delayMs = 0,
-  } = message;
-  requireInteger("timestampMs", timestampMs, 0, LAST_MS);
-  requireInteger("delayMs", Math.ceil(delayMs), 0);
-  const all =
-    delayMs > 0 ? { ...headers, [DUE_AT]: `${nowMs + delayMs}`, [DELAY]: `${delayMs}` } : headers;
-  return { key: copyOf(key), value: codec.encode(value), headers: encodeHeaders(all), timestampMs };
+  if (!isValidPlainObject(message)) {
+    if (message === undefined) validate.argument("the message", message, is.object());
+    validate.options<object>("publish", message, MESSAGE_RULES);
+  }
+  if (message.deduplicateForMs !== undefined && message.jobId === undefined)
+    throw new QueueError("invalid-option", "deduplicateForMs has no effect without a jobId");
+  const { key = null, timestampMs = Math.max(0, nowMs) } = message;
+  const value = codec.encode(message.value) ?? null;
+  if (value !== null && !is.bytes.accepts(value)) {
+    const problem = `the codec's encode must return a Uint8Array or null, not ${describeKind(value)}`;
+    throw new QueueError("invalid-option", problem);
+  }
+  const headers = encodeHeaders(headersToStore(message, nowMs));
+  return { key: copyOf("key", key), value, headers, timestampMs };
 }
 
-/** @throws {QueueError} `undecodable`. */
+/** A fast path for the usual message, because `validate.options` visits every rule. */
+function isValidPlainObject(message: unknown): boolean {
+  if (!message || Object.getPrototypeOf(message) !== Object.prototype) return false;
+  for (const name in message) {
+    const value: unknown = Reflect.get(message, name);
+    if (value === undefined) continue;
+    if (!Object.hasOwn(MESSAGE_RULES, name) || !MESSAGE_RULES[name]?.accepts(value)) return false;
+  }
+  return true;
+}
+
+function headersToStore(message: NewMessage<unknown>, nowMs: number): Record<string, string> {
+  const { jobId, delayMs = 0 } = message;
+  const headers = { ...message.headers };
+  if (message.headers) {
+    // A handler may forward its job's headers. These two describe that job, not the new message.
+    delete headers[RETRY_GROUP_HEADER];
+    delete headers[JOB_ID_HEADER];
+  }
+  if (delayMs > 0) {
+    headers[DUE_AT_HEADER] = `${nowMs + delayMs}`;
+    headers[DELAY_HEADER] = `${delayMs}`;
+  }
+  if (jobId !== undefined) headers[JOB_ID_HEADER] = jobId;
+  return headers;
+}
+
+/** Decodes a record. @throws {QueueError} `undecodable`. */
 export function messageOf<T>(record: StoredRecord, partition: number, codec: Codec<T>): Message<T> {
   const { key, offset, timestampMs } = record;
+  let value: T;
   try {
-    return {
-      value: codec.decode(record.value),
-      key: key ? textOf(key) : undefined,
-      keyBytes: key ?? undefined,
-      headers: headersOf(record),
-      partition,
-      offset,
-      timestampMs,
-    };
+    value = codec.decode(record.value);
   } catch (cause) {
-    const message = `message ${offset} of partition ${partition} cannot be decoded: ${(cause as Error).message}`;
-    throw new QueueError("undecodable", message, { cause });
+    const problem = `message ${offset} of partition ${partition} cannot be decoded: ${errorMessageOf(cause)}`;
+    throw new QueueError("undecodable", problem, { cause });
   }
+  const headers = headersOf(record);
+  const message = {
+    value,
+    key: key ? textOf(key) : undefined,
+    keyBytes: key ?? undefined,
+    headers,
+    partition,
+    offset,
+    timestampMs,
+  };
+  const jobId = headers[JOB_ID_HEADER];
+  return jobId === undefined ? message : Object.assign(message, { jobId });
 }
 
-/** Of a message that nobody has worked on yet. */
+/** Returns the state of a job that no worker has attempted yet. */
 export function newJobOf(record: StoredRecord): JobState {
   const headers = headersOf(record);
-  const [dueAtMs, delayMs] = [Number(headers[DUE_AT]), Number(headers[DELAY])];
+  const dueAtMs = Number(headers[DUE_AT_HEADER]);
+  const delayMs = Number(headers[DELAY_HEADER]);
   return Number.isFinite(dueAtMs + delayMs) ? [0, dueAtMs, delayMs] : [0];
 }
 
-function headersOf({ headers }: StoredRecord): Record<string, string> {
+/** Decodes a record's headers as UTF-8. If a name occurs twice, the last value is used. */
+export function headersOf({ headers }: NewRecord): Record<string, string> {
   return Object.fromEntries(
     headers.map(([name, value]) => [textOf(name), value ? textOf(value) : ""]),
   );
@@ -132,7 +235,7 @@ function textOf(stored: Uint8Array): string {
   return asBuffer(stored).toString();
 }
 
-/** By Austin Appleby's MurmurHash2, with Kafka's seed. */
+/** Returns a key's partition as Kafka's Java client does: Austin Appleby's MurmurHash2. */
 export function partitionFor(key: Uint8Array, partitions: number): number {
   const FACTOR = 0x5b_d1_e9_95;
   const data = asBuffer(key);

@@ -1,84 +1,107 @@
-import { SEQUENCES } from "../core/producers.ts";
+import { hash } from "node:crypto";
+import { DIGEST_BYTES, MAX_JOB_IDS } from "../core/job-ids.ts";
+import { type AppendedJobs, SEQUENCES, tooLarge } from "../core/producers.ts";
 import { boundOf, encodeBatch, HEADER_BYTES, type NewRecord } from "../core/record-batch.ts";
 import { keyOf, type PartitionKey, type TopicState } from "../core/state.ts";
 import { NEEDS_KEY } from "../core/topics.ts";
 import { LAST_EPOCH } from "../core/transactions.ts";
 import { hasCode, QueueError, type QueueErrorCode } from "../queue-error.ts";
 import type { LeaderLink } from "./leader-link.ts";
-import { partitionFor } from "./messages.ts";
+import { type NewMessage, partitionFor } from "./messages.ts";
 
 /**
- * - `committed`: it is on the disks of a majority, once.
- * - `rejected`: it is not in the topic, and never will be.
- * - `unknown`: the time was over first. It is there once or not at all, and never behind one that was published later.
+ * The result of `publish`:
+ * - `committed`: the message is stored once, on the disks of a majority of the nodes.
+ * - `rejected`: this call did not store the message, and never will.
+ * - `unknown`: the call timed out. The message is stored once or not at all, and never after a
+ *   message that was published later. Publishing it again is safe if it has a `jobId`.
  */
 export type PublishOutcome =
-  | { readonly kind: "committed"; readonly partition: number; readonly offset: number }
+  | {
+      readonly kind: "committed";
+      readonly partition: number;
+      readonly offset: number;
+      /** Set if the job ID was in use. `partition` and `offset` are those of the earlier message. */
+      readonly duplicate?: true;
+    }
   | {
       readonly kind: "rejected" | "unknown";
       readonly reason: QueueErrorCode;
       readonly message: string;
     };
 
+/** A message that is waiting for its outcome. */
 interface Pending {
   readonly record: NewRecord;
   readonly partition: number | undefined;
+  readonly jobId: string | undefined;
+  /** The deduplication window, or 0 without a job ID. */
+  readonly windowMs: number;
   readonly bytes: number;
-  readonly endMs: number;
+  readonly deadlineMs: number;
   readonly resolve: (outcome: PublishOutcome) => void;
   readonly reject: (error: unknown) => void;
+  /** Later messages of the same round with the same job ID. They share this message's outcome. */
+  duplicates?: Pending[];
 }
 
-/** This producer's way to one partition. */
-interface Lane {
+/** The state of this publisher's idempotent producer for one partition. */
+interface Session {
   producer: number | undefined;
   epoch: number;
   sequence: number;
 }
 
-/** Of the messages of a topic that wait for their outcome; more are `overloaded`. */
+/** Total size of a topic's pending messages. Further messages are rejected as `overloaded`. */
 const MAX_PENDING_BYTES = 256 * 1_024 * 1_024;
-/** A reader of one message decodes as much. */
+/** Target size of a batch. A reader that wants one message must decode its whole batch. */
 const BATCH_BYTES = 64 * 1_024;
-/** Partitions that are written to at once. */
-const MAX_SENDING = 256;
-/** New partitions are noticed after so long. */
-const REFRESH_MS = 5_000;
+/** Partitions that are written to concurrently. */
+const MAX_CONCURRENT_PARTITIONS = 256;
+/** How long the topic's settings are cached. Added partitions are used after this time. */
+const TOPIC_CACHE_MS = 5_000;
+const DEFAULT_DEDUPLICATION_MS = 86_400_000;
+const NOTHING_SKIPPED: AppendedJobs["skipped"] = new Map();
 
-/** Sends the messages of a topic in rounds: all that come during one share the batches of the next. */
+/** Sends a topic's messages in rounds. Messages that arrive during a round are batched in the next. */
 export class Publisher {
   readonly #link: LeaderLink;
   readonly #name: string;
-  readonly #lanes = new Map<PartitionKey, Lane>();
-  #known: { readonly topic: TopicState; readonly untilMs: number } | undefined;
+  readonly #sessions = new Map<PartitionKey, Session>();
+  #cached: { readonly topic: TopicState; readonly untilMs: number } | undefined;
   #waiting: Pending[] = [];
   #pendingBytes = 0;
-  #turn: number;
+  /** Counter for the round-robin assignment of messages without a key. */
+  #roundRobin: number;
   #sending: Promise<void> | undefined;
 
   constructor(link: LeaderLink, name: string) {
     this.#link = link;
     this.#name = name;
-    this.#turn = Math.floor(link.options.random.next() * 2 ** 16);
+    this.#roundRobin = Math.floor(link.options.random.next() * 2 ** 16);
   }
 
-  publish(record: NewRecord, partition: number | undefined): Promise<PublishOutcome> {
+  /** Queues `record`, which is the encoded form of the already validated `message`. */
+  publish(record: NewRecord, message: NewMessage<unknown>): Promise<PublishOutcome> {
     const { clock, timeoutMs } = this.#link.options;
+    const { partition, jobId, deduplicateForMs = DEFAULT_DEDUPLICATION_MS } = message;
     const bytes = boundOf(record);
+    if (this.#pendingBytes > MAX_PENDING_BYTES) {
+      return Promise.resolve({
+        kind: "rejected",
+        reason: "overloaded",
+        message: `more than ${MAX_PENDING_BYTES} bytes are waiting to be sent to "${this.#name}"; await earlier calls first`,
+      });
+    }
     return new Promise((resolve, reject) => {
-      if (this.#pendingBytes > MAX_PENDING_BYTES) {
-        return resolve({
-          kind: "rejected",
-          reason: "overloaded",
-          message: `${MAX_PENDING_BYTES} bytes wait already`,
-        });
-      }
       this.#pendingBytes += bytes;
       this.#waiting.push({
         record,
         partition,
+        jobId,
+        windowMs: jobId === undefined ? 0 : deduplicateForMs,
         bytes,
-        endMs: clock.now() + timeoutMs,
+        deadlineMs: clock.now() + timeoutMs,
         resolve,
         reject,
       });
@@ -86,14 +109,14 @@ export class Publisher {
     });
   }
 
-  /** Resolves when all has its outcome. */
+  /** Resolves when every pending message has its outcome. */
   async flush(): Promise<void> {
     await this.#sending;
   }
 
-  /** The topic was changed. */
-  forget(): void {
-    this.#known = undefined;
+  /** Discards the cached settings of the topic. */
+  invalidateTopic(): void {
+    this.#cached = undefined;
   }
 
   async #run(): Promise<void> {
@@ -102,94 +125,162 @@ export class Publisher {
         this.#fail(this.#waiting.splice(0), error),
       );
       if (!topic) continue;
-      const left = this.#byPartition(topic, this.#waiting.splice(0)).entries();
+      const remaining = this.#byPartition(topic, this.#waiting.splice(0));
+      const entries = remaining.entries();
       const send = async (): Promise<void> => {
-        for (const [partition, all] of left) {
-          for (const batch of inBatches(all, Math.min(BATCH_BYTES, topic.maxMessageBytes)))
+        for (const [partition, messages] of entries) {
+          for (const batch of inBatches(messages, Math.min(BATCH_BYTES, topic.maxMessageBytes)))
             await this.#send(topic, partition, batch);
         }
       };
-      await Promise.all(Array.from({ length: Math.min(MAX_SENDING, topic.partitions) }, send));
+      const senders = Math.min(MAX_CONCURRENT_PARTITIONS, remaining.size);
+      await Promise.all(Array.from({ length: senders }, send));
     }
     this.#sending = undefined;
   }
 
   async #topic(): Promise<TopicState> {
     const nowMs = this.#link.options.clock.now();
-    if (this.#known && nowMs < this.#known.untilMs) return this.#known.topic;
-    const timeoutMs = this.#waiting.at(-1)!.endMs - nowMs;
-    const topic = await this.#link.call("topic", { name: this.#name }, { timeoutMs });
-    this.#known = { topic, untilMs: nowMs + REFRESH_MS };
+    if (this.#cached && nowMs < this.#cached.untilMs) return this.#cached.topic;
+    const options = this.#timeLeftFor(this.#waiting);
+    const topic = await this.#link.call("topic", { name: this.#name }, options);
+    this.#cached = { topic, untilMs: nowMs + TOPIC_CACHE_MS };
     return topic;
   }
 
-  #byPartition(
-    { partitions, retention }: TopicState,
-    all: readonly Pending[],
-  ): Map<number, Pending[]> {
-    const found = new Map<number, Pending[]>();
-    for (const pending of all) {
-      const { key } = pending.record;
-      if (!key && retention.byKey) {
+  /** Returns the time until the deadline of the newest message. */
+  #timeLeftFor(messages: readonly Pending[]): { readonly timeoutMs: number } {
+    return { timeoutMs: (messages.at(-1)?.deadlineMs ?? 0) - this.#link.options.clock.now() };
+  }
+
+  #byPartition(topic: TopicState, messages: readonly Pending[]): Map<number, Pending[]> {
+    const { partitions, retention, maxMessageBytes } = topic;
+    const grouped = new Map<number, Pending[]>();
+    // Partitions are written concurrently, so a later call with the same ID could otherwise win.
+    const firstWithId = new Map<string, Pending>();
+    for (const pending of messages) {
+      const { record, jobId } = pending;
+      if (!record.key && retention.byKey) {
         this.#fail([pending], new QueueError("invalid-option", NEEDS_KEY));
         continue;
       }
+      const first = jobId === undefined ? undefined : firstWithId.get(jobId);
+      if (first) {
+        (first.duplicates ??= []).push(pending);
+        continue;
+      }
       const partition =
-        pending.partition ?? (key ? partitionFor(key, partitions) : this.#turn++ % partitions);
-      if (!found.get(partition)?.push(pending)) found.set(partition, [pending]);
+        pending.partition ??
+        (record.key ? partitionFor(record.key, partitions) : this.#roundRobin++ % partitions);
+      // A message that may be rejected as invalid must not take later ones with it.
+      const isValid = partition < partitions && HEADER_BYTES + pending.bytes <= maxMessageBytes;
+      if (jobId !== undefined && isValid) firstWithId.set(jobId, pending);
+      const group = grouped.get(partition);
+      if (group) group.push(pending);
+      else grouped.set(partition, [pending]);
     }
-    return found;
+    return grouped;
   }
 
-  async #send(topic: TopicState, partition: number, all: readonly Pending[]): Promise<void> {
-    const link = this.#link;
+  async #send(topic: TopicState, partition: number, messages: readonly Pending[]): Promise<void> {
     const key = keyOf(topic.id, partition);
-    const lane = this.#lanes.get(key) ?? { producer: undefined, epoch: 0, sequence: 0 };
-    this.#lanes.set(key, lane);
-    const patience = () => ({ timeoutMs: all.at(-1)!.endMs - link.options.clock.now() });
+    const session = this.#sessions.get(key) ?? { producer: undefined, epoch: 0, sequence: 0 };
+    this.#sessions.set(key, session);
     try {
-      const producer = (lane.producer ??= await link.call("newProducer", {}, patience()));
-      const batch = encodeBatch(
-        all.map(({ record }) => record),
-        { ...lane, producer },
-      );
-      if (batch.length > topic.maxMessageBytes) {
-        throw new QueueError(
-          "too-large",
-          `"${topic.name}" takes messages of ${topic.maxMessageBytes} bytes, not of ${batch.length}`,
-        );
-      }
-      let offset = await link.call("append", { key, batch }, patience());
-      lane.sequence = (lane.sequence + all.length) % SEQUENCES;
-      for (const { bytes, resolve } of all) {
-        this.#pendingBytes -= bytes;
-        resolve({ kind: "committed", partition, offset: offset++ });
-      }
+      session.producer ??= await this.#link.call("newProducer", {}, this.#timeLeftFor(messages));
+      const records = messages.map(({ record }) => record);
+      const batch = encodeBatch(records, { ...session, producer: session.producer });
+      if (batch.length > topic.maxMessageBytes)
+        throw tooLarge(topic.name, topic.maxMessageBytes, batch.length);
+      const appended = await this.#append(key, batch, messages);
+      session.sequence = (session.sequence + messages.length) % SEQUENCES;
+      this.#acknowledge(messages, partition, appended);
     } catch (error) {
-      // It may still be on its way: in a new epoch it can neither be taken for the next batch nor come behind that.
-      lane.epoch++;
-      lane.sequence = 0;
-      if (lane.epoch > LAST_EPOCH || hasCode(error, "unknown-topic")) this.#lanes.delete(key);
-      this.#fail(all, error);
+      // The batch may still be in flight. With a new epoch, it can neither be mistaken for the next
+      // batch nor be stored after it.
+      session.epoch++;
+      session.sequence = 0;
+      if (session.epoch > LAST_EPOCH || hasCode(error, "unknown-topic")) this.#sessions.delete(key);
+      this.#fail(messages, error);
     }
   }
 
-  /** What the cluster does is an outcome; what the caller has got wrong is thrown. */
-  #fail(all: readonly Pending[], error: unknown): void {
-    this.forget();
-    for (const { bytes, resolve, reject } of all) {
-      this.#pendingBytes -= bytes;
-      const { code: reason, message } = error as QueueError;
-      if (!hasCode(error, "unknown", "unavailable", "closed")) reject(error);
-      else resolve({ kind: reason === "unknown" ? reason : "rejected", reason, message });
+  /** Uses `appendJobs` only for a batch with job IDs, because older nodes do not have it. */
+  async #append(
+    key: PartitionKey,
+    batch: Buffer,
+    messages: readonly Pending[],
+  ): Promise<AppendedJobs> {
+    const options = this.#timeLeftFor(messages);
+    if (messages.every(({ jobId }) => jobId === undefined)) {
+      const offset = await this.#link.call("append", { key, batch }, options);
+      return { offset, skipped: NOTHING_SKIPPED };
+    }
+    const windowsMs = messages.map(({ windowMs }) => windowMs);
+    const digests = Buffer.from(messages.map(({ jobId }) => hexDigestOf(jobId)).join(""), "hex");
+    return this.#link.call("appendJobs", { key, batch, windowsMs, digests }, options);
+  }
+
+  #acknowledge(messages: readonly Pending[], partition: number, appended: AppendedJobs): void {
+    let { offset } = appended;
+    for (const [index, pending] of messages.entries()) {
+      const skipped = appended.skipped.get(index);
+      if (!skipped) {
+        this.#resolve(pending, { kind: "committed", partition, offset: offset++ });
+      } else if (skipped === "full") {
+        const message = `topic "${this.#name}" has ${MAX_JOB_IDS} unexpired job IDs; wait until some expire, and use a shorter deduplicateForMs`;
+        this.#resolve(pending, { kind: "rejected", reason: "too-many", message });
+      } else {
+        const earlier = { partition: skipped[0], offset: skipped[1] };
+        this.#resolve(pending, { kind: "committed", ...earlier, duplicate: true });
+      }
+    }
+  }
+
+  #resolve({ bytes, resolve, duplicates }: Pending, outcome: PublishOutcome): void {
+    this.#pendingBytes -= bytes;
+    resolve(outcome);
+    if (!duplicates) return;
+    for (const duplicate of duplicates) {
+      const isCommitted = outcome.kind === "committed";
+      this.#resolve(duplicate, isCommitted ? { ...outcome, duplicate: true } : outcome);
+    }
+  }
+
+  /** Reports a failure of the cluster as an outcome, and throws for a mistake of the caller. */
+  #fail(messages: readonly Pending[], error: unknown): void {
+    this.invalidateTopic();
+    for (const pending of messages) {
+      if (error instanceof QueueError && hasCode(error, "unknown", "unavailable", "closed")) {
+        const { code: reason, message } = error;
+        const kind = reason === "unknown" ? "unknown" : "rejected";
+        this.#resolve(pending, { kind, reason, message });
+      } else {
+        this.#pendingBytes -= pending.bytes;
+        pending.reject(error);
+        this.#fail(pending.duplicates ?? [], error);
+      }
     }
   }
 }
 
-function* inBatches(all: readonly Pending[], maxBytes: number): Generator<readonly Pending[]> {
-  for (let from = 0, to = 1; from < all.length; from = to++) {
-    let bytes = HEADER_BYTES + all[from]!.bytes;
-    while (to < all.length && (bytes += all[to]!.bytes) <= maxBytes) to++;
-    yield all.slice(from, to);
+/** Returns an empty string for a message without a job ID. */
+function hexDigestOf(jobId: string | undefined): string {
+  return jobId === undefined ? "" : hash("sha256", jobId, "hex").slice(0, 2 * DIGEST_BYTES);
+}
+
+/** Splits messages into batches of at most `maxBytes`. A larger message gets a batch of its own. */
+function* inBatches(messages: readonly Pending[], maxBytes: number): Generator<readonly Pending[]> {
+  let batch: Pending[] = [];
+  let bytes = HEADER_BYTES;
+  for (const pending of messages) {
+    if (batch.length > 0 && bytes + pending.bytes > maxBytes) {
+      yield batch;
+      batch = [];
+      bytes = HEADER_BYTES;
+    }
+    batch.push(pending);
+    bytes += pending.bytes;
   }
+  if (batch.length > 0) yield batch;
 }

@@ -1,25 +1,31 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { randomId } from "../broker.ts";
 import type { GroupInfo, PartitionLag, TopicInfo } from "../core/queries.ts";
 import type { TopicSettings } from "../core/state.ts";
 import { requireName, requireSettings } from "../core/topics.ts";
-import { hasCode, QueueError, requireInteger } from "../queue-error.ts";
+import { hasCode, validate } from "../queue-error.ts";
 import { LeaderLink } from "./leader-link.ts";
 import { requireGroupName } from "./membership.ts";
 import { type Codec, json } from "./messages.ts";
 import { Publisher } from "./publisher.ts";
 import { Topic } from "./topic.ts";
 
+/** Options that `connectMessageQueue` and `createMessageQueue` share. */
 export interface ClientOptions {
-  /** Tells queues apart that share a transport. @default "queue" */
+  /** Distinguishes queues that share a transport. @default "queue" */
   readonly name?: string;
-  /** For so long a call is tried. Groups, and readers that follow, wait however long it takes. @default 30_000 */
+  /**
+   * How long a call is retried, in ms. Groups and readers that follow wait without a limit.
+   * @default 30_000
+   */
   readonly timeoutMs?: number;
 }
 
+/** The collaborators of a client. */
 export interface ClientDependencies {
-  /** The caller starts it before, and stops it afterwards. */
+  /** The caller starts the transport before connecting, and stops it after closing the client. */
   readonly transport: Transport;
   /** @default systemClock */
   readonly clock?: Clock;
@@ -27,32 +33,84 @@ export interface ClientDependencies {
   readonly random?: Random;
 }
 
+type ConnectOptions = ClientOptions & {
+  readonly nodes: readonly string[] | (() => readonly string[]);
+};
+
+const TIMEOUT = is.integer({ min: 1 });
+const NODE_NAMES: Rule = {
+  expected: "a non-empty array of node names, or a function that returns one",
+  accepts: (value) => Array.isArray(value) && value.length > 0,
+  items: is.nonEmptyString,
+};
+const CONNECT_RULES: OptionRules<ConnectOptions> = {
+  nodes: required(is.anything),
+  name: critical(is.string),
+  timeoutMs: TIMEOUT,
+};
+/** `name` and `fileSystem` cause no warning, so that a node's dependencies can be passed. */
+const DEPENDENCY_RULES: OptionRules<ClientDependencies & { name?: unknown; fileSystem?: unknown }> =
+  {
+    transport: required(is.object("a Transport", ["request"])),
+    clock: is.object("a Clock", ["now", "setTimer"]),
+    random: is.object("a Random", ["next"]),
+    name: is.anything,
+    fileSystem: is.anything,
+  };
+/** `requireSettings` checks the ranges. */
+const SETTINGS_RULES: OptionRules<TopicSettings> = {
+  partitions: is.anything,
+  retention: critical(
+    {
+      expected: "an object such as { ageMs: 86400000 }",
+      accepts: (value) => Object.prototype.toString.call(value) === "[object Object]",
+    },
+    ["ageMs", "bytes", "byKey", "retentionMs"],
+  ),
+  maxMessageBytes: is.integer(),
+};
+const CODEC: Rule = {
+  expected: "an object with encode and decode, such as the result of json()",
+  // A program that only publishes or only reads may leave one of them out.
+  accepts: is.either(is.object("", ["encode"]), is.object("", ["decode"])).accepts,
+};
+
+/** Validates the options that clients and nodes share, and applies their defaults. */
 export function validatedClientOptions({
   name = "queue",
   timeoutMs = 30_000,
 }: ClientOptions): Required<ClientOptions> {
-  requireInteger("timeoutMs", timeoutMs, 1);
+  validate.argument("name", name, is.string);
+  validate.argument("timeoutMs", timeoutMs, TIMEOUT);
   return { name, timeoutMs };
 }
 
 /**
- * The queue of other processes, for one that keeps nothing itself.
+ * Creates a client for a queue that runs in other processes. The client stores nothing, and sends
+ * no request until it is used.
  *
- * @param options.nodes their names on the transport; a function, if they change
+ * @param options `nodes` lists the names of the nodes on the transport. Pass a function if they
+ * can change.
+ * @throws {QueueError} `invalid-option`.
  */
 export function connectMessageQueue(
   options: ClientOptions & { readonly nodes: readonly string[] | (() => readonly string[]) },
-  { transport, clock = systemClock, random = systemRandom }: ClientDependencies,
+  dependencies: ClientDependencies,
 ): QueueClient {
-  const { nodes: given } = options;
+  const { nodes: given } = validate.options("connectMessageQueue", options, CONNECT_RULES);
+  validate.options("connectMessageQueue", dependencies, DEPENDENCY_RULES);
+  const { transport, clock = systemClock, random = systemRandom } = dependencies;
   const nodes = typeof given === "function" ? given : () => given;
-  if (!nodes()?.length) throw new QueueError("invalid-option", "nodes must name at least one");
+  validate.argument("nodes", nodes(), NODE_NAMES);
   return new QueueClient(
     new LeaderLink({ ...validatedClientOptions(options), nodes, transport, clock, random }),
   );
 }
 
-/** Topics and groups. Without a majority of the nodes, calls throw `unavailable` or `unknown` after `timeoutMs`. */
+/**
+ * Manages topics and groups. While no majority of the nodes is reachable, calls throw `unavailable`
+ * or `unknown` after `timeoutMs`.
+ */
 export class QueueClient implements AsyncDisposable {
   readonly #link: LeaderLink;
   readonly #publishers = new Map<string, Publisher>();
@@ -66,24 +124,32 @@ export class QueueClient implements AsyncDisposable {
     return client.#link;
   }
 
-  /** Asks nobody: whether it exists shows when it is used. @param codec by default `json()` */
+  /**
+   * Returns a handle for a topic. Sends no request, so a missing topic is reported on first use.
+   *
+   * @param codec Converts values to and from bytes. The default is `json()`.
+   * @throws {QueueError} `invalid-name`, `invalid-option`.
+   */
   topic<T = unknown>(name: string, codec: Codec<T> = json()): Topic<T> {
     requireName(name);
+    validate.argument("codec", codec, CODEC);
     const publisher = this.#publishers.get(name) ?? new Publisher(this.#link, name);
     this.#publishers.set(name, publisher);
     return new Topic(name, codec, this.#link, publisher);
   }
 
-  /** Resolves with false if it exists; it then stays as it is. @throws {QueueError} `invalid-name`, `too-many`. */
+  /**
+   * Creates a topic. If it already exists, resolves with `false` and leaves its settings unchanged.
+   *
+   * @throws {QueueError} `invalid-name`, `invalid-option`, `invalid-partitions`, `too-many`.
+   */
   async createTopic(name: string, settings: TopicSettings = {}): Promise<boolean> {
-    requireSettings(settings);
+    requireName(name);
+    const checked = validatedSettings("createTopic", settings);
+    const id = randomId(this.#link.options.random);
     try {
-      await this.#link.call("createTopic", {
-        ...settings,
-        name,
-        id: randomId(this.#link.options.random),
-      });
-      this.#publishers.get(name)?.forget();
+      await this.#link.call("createTopic", { ...checked, name, id });
+      this.#publishers.get(name)?.invalidateTopic();
       return true;
     } catch (error) {
       if (hasCode(error, "topic-exists")) return false;
@@ -91,51 +157,92 @@ export class QueueClient implements AsyncDisposable {
     }
   }
 
-  /** Replaces the settings that are given. Partitions can only be added, and keys then go to other ones. */
+  /**
+   * Replaces the given settings; `retention` is replaced as a whole. Partitions can only be added,
+   * and keys then map to different partitions.
+   *
+   * @throws {QueueError} `unknown-topic`, `invalid-option`, `invalid-partitions`, `too-many`.
+   */
   async changeTopic(name: string, settings: TopicSettings): Promise<void> {
-    requireSettings(settings);
-    await this.#link.call("changeTopic", { ...settings, name });
-    this.#publishers.get(name)?.forget();
+    validate.argument("the topic's name", name, is.string);
+    validate.argument("settings", settings, is.object());
+    await this.#link.call("changeTopic", { ...validatedSettings("changeTopic", settings), name });
+    this.#publishers.get(name)?.invalidateTopic();
   }
 
-  /** With its messages, and the positions of all groups in it. @throws {QueueError} `unknown-topic`. */
+  /**
+   * Deletes a topic with its messages, its job IDs and all groups' positions in it.
+   *
+   * @throws {QueueError} `unknown-topic`.
+   */
   async deleteTopic(name: string): Promise<void> {
     const { id } = await this.describeTopic(name);
     await this.#link.call("deleteTopic", { id });
+    this.#publishers.get(name)?.invalidateTopic();
   }
 
-  /** @throws {QueueError} `unknown-topic`. */
-  describeTopic(name: string): Promise<TopicInfo> {
-    return this.#link.call("topic", { name });
+  /** Returns a topic's settings and offsets. @throws {QueueError} `unknown-topic`. */
+  async describeTopic(name: string): Promise<TopicInfo> {
+    validate.argument("the topic's name", name, is.string);
+    return publicFieldsOf(await this.#link.call("topic", { name }));
   }
 
-  topics(): Promise<TopicInfo[]> {
-    return this.#link.call("topics", {});
+  /** Returns all topics, sorted by name. */
+  async topics(): Promise<TopicInfo[]> {
+    return (await this.#link.call("topics", {})).map(publicFieldsOf);
   }
 
+  /** Returns all groups, sorted by name. */
   groups(): Promise<GroupInfo[]> {
     return this.#link.call("groups", {});
   }
 
-  /** @throws {QueueError} `unknown-group`. */
-  lag(group: string): Promise<PartitionLag[]> {
+  /** Returns a group's lag in each partition. @throws {QueueError} `unknown-group`. */
+  async lag(group: string): Promise<PartitionLag[]> {
+    validate.argument("group", group, is.string);
     return this.#link.call("lag", { name: group });
   }
 
-  /** Forgets where it was. @throws {QueueError} `group-in-use`. */
+  /**
+   * Deletes a group's positions and unfinished jobs. Does nothing if the group does not exist.
+   *
+   * @throws {QueueError} `group-in-use` if the group has members.
+   */
   async deleteGroup(group: string): Promise<void> {
     requireGroupName(group);
     await this.#link.call("deleteGroup", { group });
   }
 
-  /** Leaves all groups, and waits for the jobs that run and the messages that were published. */
+  /** Leaves all groups, and waits for running jobs and for the outcomes of published messages. */
   async close(): Promise<void> {
-    await Promise.all([...this.#link.users].map((user) => user.stop()));
-    await Promise.all([...this.#publishers.values()].map((publisher) => publisher.flush()));
-    this.#link.close();
+    try {
+      await Promise.all([...this.#link.users].map((user) => user.stop()));
+      await Promise.all([...this.#publishers.values()].map((publisher) => publisher.flush()));
+    } finally {
+      this.#link.close();
+    }
+  }
+
+  /** Same as `close`. */
+  stop(): Promise<void> {
+    return this.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+/** Returns only the public settings, so that a caller cannot set a command's internal fields. */
+function validatedSettings(owner: string, settings: TopicSettings): TopicSettings {
+  const checked = validate.options(owner, settings, SETTINGS_RULES);
+  const byKey = checked.retention?.byKey;
+  if (byKey !== undefined) validate.argument("retention.byKey", byKey, is.boolean);
+  requireSettings(checked);
+  return checked;
+}
+
+function publicFieldsOf(topic: TopicInfo): TopicInfo {
+  const { id, name, partitions, retention, maxMessageBytes, offsets } = topic;
+  return { id, name, partitions, retention, maxMessageBytes, offsets };
 }

@@ -1,25 +1,42 @@
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { types } from "node:util";
 import { keyOf } from "../core/state.ts";
 import { outOfRange } from "../fetch.ts";
-import { hasCode, QueueError, requireInteger } from "../queue-error.ts";
+import { hasCode, QueueError, validate } from "../queue-error.ts";
 import { readPage } from "./claim.ts";
+import { type DeadLetterOptions, DeadLetters } from "./dead-letters.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { type Codec, type Message, messageOf, type NewMessage, recordOf } from "./messages.ts";
 import type { Publisher, PublishOutcome } from "./publisher.ts";
 import { type MessageBatch, subscribe, type SubscribeOptions } from "./subscription.ts";
 import { type Job, startWorker, type Worker, type WorkOptions } from "./worker.ts";
 
+/** Options for `Topic.read`. */
 export interface ReadOptions {
-  /** @default all, one after the other */
+  /** The partition to read. @default all partitions, one after the other */
   readonly partition?: number;
-  /** An offset, or the first message whose timestamp is that time or later. @default "earliest" */
+  /**
+   * Where to start. A number is an offset, and a `Date` selects the first message with that
+   * timestamp or a later one. @default "earliest"
+   */
   readonly from?: "earliest" | "latest" | number | Date;
-  /** Whether it waits for more, in one partition, when it has read what was there. @default false */
+  /** Waits for new messages at the end. Works on one partition only. @default false */
   readonly follow?: boolean;
-  /** Ends the loop. */
+  /** Stops the loop without an error. */
   readonly signal?: AbortSignal;
 }
 
-/** The messages of a topic, with values of one type. */
+const READ_RULES: OptionRules<ReadOptions> = {
+  partition: is.integer({ min: 0 }),
+  from: {
+    expected: '"earliest", "latest", an offset or a valid Date after 1970',
+    accepts: (value) => value === "earliest" || value === "latest" || isOffsetOrTime(value),
+  },
+  follow: is.boolean,
+  signal: is.abortSignal,
+};
+
+/** A topic whose values have one type. Get one from `QueueClient.topic`. */
 export class Topic<T> {
   readonly name: string;
   readonly #codec: Codec<T>;
@@ -34,20 +51,19 @@ export class Topic<T> {
   }
 
   /**
-   * Stores a message once, whichever nodes fail meanwhile. A partition has them in the order of the calls, also of
-   * those that are not awaited; these share their writes to the disk.
+   * Stores a message once, even if nodes fail during the call. Within a partition, messages are
+   * stored in the order of the calls. Calls that are not awaited are batched and share disk syncs.
    *
    * @throws {QueueError} `unknown-topic`, `too-large`, `invalid-option`.
    */
   async publish(message: NewMessage<T>): Promise<PublishOutcome> {
-    requireInteger("partition", message.partition ?? 0, 0);
     const nowMs = Math.floor(this.#link.options.clock.wallTime());
-    return this.#publisher.publish(recordOf(message, this.#codec, nowMs), message.partition);
+    return this.#publisher.publish(recordOf(message, this.#codec, nowMs), message);
   }
 
   /**
-   * Reads as a member of a group, until the loop is left, the signal aborts, or the queue is closed. Each message comes
-   * at least once: what was not committed comes again to whoever has its partition next.
+   * Reads as a member of a group until the loop exits, the signal aborts or the queue is closed.
+   * Delivery is at least once: the partition's next owner receives uncommitted messages again.
    *
    * @throws {QueueError} `unknown-topic`, `other-protocol`, `undecodable`, `corrupt`, `damaged`.
    */
@@ -56,60 +72,87 @@ export class Topic<T> {
   }
 
   /**
-   * Runs each message as a job, in no fixed order, until one attempt returns or all have thrown. A job that waits
-   * holds up no other.
+   * Runs each message as a job until an attempt succeeds, or dead-letters it after the last attempt.
+   * Jobs run in no fixed order, and a delayed job does not block others.
    */
   work(options: WorkOptions, handle: (job: Job<T>) => unknown): Worker {
     return startWorker(this.#link, this.name, this.#codec, options, handle);
   }
 
   /**
-   * Reads without a group, at least all that was acknowledged before the loop began.
+   * Returns an object that lists, retries and discards this topic's dead letters. Sends no request.
    *
-   * @throws {QueueError} `out-of-range`, also when retention overtakes it; `unavailable`; and as `subscribe`.
+   * @throws {QueueError} `invalid-option`, `invalid-name`.
+   */
+  deadLetters(options?: DeadLetterOptions): DeadLetters<T> {
+    return new DeadLetters(this.#link, this.name, this.#codec, options);
+  }
+
+  /**
+   * Reads without a group. Includes every message that was acknowledged before the loop started.
+   *
+   * @throws {QueueError} `out-of-range`, also if retention removes messages before they are read;
+   * `invalid-option`, `unavailable`, `unknown-topic`, `undecodable`, `corrupt`, `damaged`.
    */
   async *read(options: ReadOptions = {}): AsyncGenerator<Message<T>, void> {
     const link = this.#link;
-    const { from = "earliest", follow = false, signal = link.closed } = options;
-    const patience = { signal, ...(follow && { timeoutMs: Infinity }) };
+    const checked = validate.options("read", options, READ_RULES);
+    const { from = "earliest", follow = false, signal = link.closed } = checked;
+    const callOptions = { signal, ...(follow && { timeoutMs: Infinity }) };
     try {
-      const { id, offsets } = await link.call("topic", { name: this.name }, patience);
-      for (const partition of partitionsFor(options, offsets.length)) {
+      const { id, offsets } = await link.call("topic", { name: this.name }, callOptions);
+      for (const [partition, { start, end }] of selectPartitions(checked, offsets)) {
         const key = keyOf(id, partition);
-        const { start, end } = offsets[partition]!;
         let offset = from === "earliest" ? start : from === "latest" ? end : Number(from);
-        requireInteger("from", offset, 0);
-        if (from instanceof Date) {
-          const found = await link.call("findTime", { key, timeMs: offset }, patience);
+        if (types.isDate(from)) {
+          const found = await link.call("findTime", { key, timeMs: offset }, callOptions);
           offset = Math.min(end, found?.offset ?? end);
         }
         if (offset > end) throw outOfRange(offset, { start, end });
-        for (const last = follow ? Infinity : end; offset < last;) {
-          const page = await readPage(link, { key, offset }, patience);
+        const stopOffset = follow ? Infinity : end;
+        while (offset < stopOffset) {
+          const page = await readPage(link, { key, offset }, callOptions);
           if (page.start > offset) throw outOfRange(offset, page);
           for (const record of page.records) {
-            if (record.offset < last && !signal.aborted)
-              yield messageOf(record, partition, this.#codec);
+            // Closing the queue must not make an incomplete read look complete.
+            if (signal.aborted) throw new QueueError("closed", "the queue is closed");
+            if (record.offset < stopOffset) yield messageOf(record, partition, this.#codec);
           }
           offset = page.next;
         }
       }
     } catch (error) {
-      if (!hasCode(error, "closed") || !(follow || options.signal?.aborted)) throw error;
+      if (!hasCode(error, "closed") || !(follow || checked.signal?.aborted)) throw error;
     }
   }
 }
 
-function partitionsFor({ partition, from, follow }: ReadOptions, count: number): number[] {
+/** Also accepts an offset as a bigint or a string of digits, which is how Kafka clients give it. */
+function isOffsetOrTime(value: unknown): boolean {
+  const isNumeric =
+    typeof value === "number" ||
+    typeof value === "bigint" ||
+    (typeof value === "string" && /^\d+$/.test(value)) ||
+    types.isDate(value);
+  return isNumeric && Number.isSafeInteger(Number(value)) && Number(value) >= 0;
+}
+
+/** Returns the index and the offsets of each partition to read. */
+function selectPartitions<Offsets>(
+  { partition, from = "earliest", follow }: ReadOptions,
+  offsets: readonly Offsets[],
+): (readonly [number, Offsets])[] {
+  const all = [...offsets.entries()];
   if (partition !== undefined) {
-    requireInteger("partition", partition, 0, count - 1);
-    return [partition];
+    validate.argument("partition", partition, is.integer({ min: 0, max: all.length - 1 }));
+    return all.slice(partition, partition + 1);
   }
-  if (count > 1 && (follow || typeof from === "number")) {
+  const isOffset = from !== "earliest" && from !== "latest" && !types.isDate(from);
+  if (all.length > 1 && (follow || isOffset)) {
     throw new QueueError(
       "invalid-option",
-      "to follow, or to read from an offset, name the partition",
+      `the topic has ${all.length} partitions, so set partition to follow it or to read from an offset`,
     );
   }
-  return Array.from({ length: count }, (_, at) => at);
+  return all;
 }
