@@ -167,7 +167,9 @@ export class DeadLetters<T> {
   async *#read(dead: TopicInfo, ids?: ReadonlySet<string>): AsyncGenerator<StoredLetter> {
     const wanted = ids && rangesOf(ids);
     for (const [partition, { start, end }] of dead.offsets.entries()) {
-      const ranges: readonly OffsetRange[] = wanted ? (wanted.get(partition) ?? []) : [[start, end]];
+      const ranges: readonly OffsetRange[] = wanted
+        ? (wanted.get(partition) ?? [])
+        : [[start, end]];
       if (start === end || ranges.length === 0) continue;
       for await (const record of this.#unresolved(keyOf(dead.id, partition), ranges, end)) {
         const failure = failureOf(record);
@@ -192,7 +194,8 @@ export class DeadLetters<T> {
       while (offset < Math.min(rangeEnd, end)) {
         const page = await readPage(this.#link, { key, offset }, {});
         yield* page.records.filter(
-          (record) => record.offset < end && nextUnresolved(resolved, record.offset) === record.offset,
+          (record) =>
+            record.offset < end && nextUnresolved(resolved, record.offset) === record.offset,
         );
         offset = nextUnresolved(resolved, Math.max(page.start, page.next));
       }
