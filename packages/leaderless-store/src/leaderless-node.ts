@@ -116,11 +116,7 @@ export async function startLeaderlessNode(
   options: LeaderlessNodeOptions,
   dependencies: LeaderlessNodeDependencies,
 ): Promise<LeaderlessNode> {
-  // Ignoring a misplaced `fileSystem` could store values unencrypted.
-  if (Reflect.get(Object(options), "fileSystem") && !dependencies?.fileSystem) {
-    const message = "fileSystem is not an option; pass it in the second argument";
-    throw new LeaderlessError("invalid-option", message);
-  }
+  validate.dependencyPlacement("fileSystem", options, dependencies);
   const settings = {
     name: "store",
     maxBytes: 2 ** 30,

@@ -1,5 +1,6 @@
 import { createRaftNode, type RaftNode, type RaftOptions, WalStorage } from "@quorate/raft";
 import type { StateMachine } from "@quorate/replication";
+import { NODE_OPTION_RULES } from "@quorate/replication/driver";
 import {
   CleanupStack,
   type FileSystem,
@@ -21,21 +22,27 @@ import {
   QueueClient,
   validatedClientOptions,
 } from "./client/queue-client.ts";
-import { QueueError, requireInteger, validate } from "./queue-error.ts";
+import { QueueError, validate } from "./queue-error.ts";
+import { DiskAlarms } from "./storage/disk-alarms.ts";
 import { QueueMachine } from "./storage/queue-machine.ts";
+import { Reserve } from "./storage/reserve.ts";
 import { Upkeep } from "./upkeep.ts";
 
 export interface MessageQueueOptions
   extends ClientOptions, Pick<RaftOptions, "electionTimeoutMs" | "heartbeatMs" | "bootstrap"> {
-  /** Where this node keeps everything; made when it does not exist. @default none: in memory */
+  /**
+   * Data directory. Each node needs its own; it is created if missing and locked while the node runs.
+   *
+   * @default none: everything is in memory, and is lost when the node stops
+   */
   readonly directory?: string;
-  /** The nodes with which the queue begins, by their names on the transport. @default this one alone */
+  /** Names of the initial nodes on the transport. @default only this node */
   readonly voters?: readonly string[];
-  /** How often retention is applied. @default 60_000 */
+  /** Interval at which retention and compaction are applied, in ms. @default 60_000 */
   readonly cleanEveryMs?: number;
-  /** Messages move from the log to their partitions' files after so many bytes. @default 8 MiB */
+  /** Log growth after which messages move to segment files; 1 KiB to 64 MiB. @default 8 MiB */
   readonly checkpointBytes?: number;
-  /** Of such a file, roughly. Retention frees whole files. @default 64 MiB */
+  /** Approximate maximum size of a segment file; 1 KiB to 256 MiB. @default 64 MiB */
   readonly segmentBytes?: number;
 }
 
@@ -43,6 +50,38 @@ export interface MessageQueueDependencies extends Partial<ClientDependencies> {
   /** The directory is locked only on the real disk, encrypted or not. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
 }
+
+/** Name of a node that has no transport. */
+export const ONLY_NODE = "n1";
+const MIB = 1_024 * 1_024;
+/** A follower that lags by up to this many checkpoints catches up from the log, not a snapshot. */
+const CATCH_UP_CHECKPOINTS = 32;
+
+/** Raft's other options are passed on to it. */
+const OPTION_RULES: OptionRules<MessageQueueOptions & Pick<RaftOptions, "readLeases">> = {
+  directory: critical(is.nonEmptyString, [
+    "dir",
+    "path",
+    "folder",
+    "data",
+    "dataDir",
+    "dataDirectory",
+    "dataPath",
+    "file",
+    "filename",
+    "location",
+    "storage",
+  ]),
+  voters: critical(is.arrayOf(is.nonEmptyString), ["peers", "members", "nodes"]),
+  bootstrap: critical(is.boolean),
+  readLeases: is.boolean,
+  name: is.string,
+  timeoutMs: is.integer({ min: 1 }),
+  cleanEveryMs: is.integer({ min: 1 }),
+  checkpointBytes: is.integer({ min: 1_024, max: 64 * MIB }),
+  segmentBytes: is.integer({ min: 1_024, max: 256 * MIB }),
+  ...NODE_OPTION_RULES,
+};
 
 /** `name` causes no warning, so that a simulation's environment can be passed. */
 const DEPENDENCY_RULES: OptionRules<MessageQueueDependencies & { name?: unknown }> = {
@@ -53,60 +92,43 @@ const DEPENDENCY_RULES: OptionRules<MessageQueueDependencies & { name?: unknown 
   name: is.anything,
 };
 
-/** Of a node without a transport. */
-export const ONLY_NODE = "n1";
-const MIB = 1_024 * 1_024;
-/** A node that is so many checkpoints behind still catches up from the log; beyond, it is sent everything. */
-const CATCH_UP_CHECKPOINTS = 32;
-
 /**
- * Starts a node of a queue in this process. It does not wait for the other nodes; calls do.
+ * Starts a queue node in this process. It does not wait for the other nodes; calls on the queue do.
  *
- * @throws {QueueError} `invalid-option`, `damaged`; {FileSystemError} `in-use`; {ReplicationError} as a node of Raft.
+ * @throws {QueueError} `invalid-option`, `damaged`.
+ * @throws {FileSystemError} `in-use` if another node has locked the directory.
+ * @throws {ReplicationError} The errors of starting a Raft node.
  */
 export async function createMessageQueue(
   options: MessageQueueOptions = {},
   dependencies: MessageQueueDependencies = {},
 ): Promise<MessageQueue> {
+  const settings = validatedOptions(options, dependencies);
+  const client = validatedClientOptions(settings);
+  const { directory = "/queue", cleanEveryMs = 60_000 } = settings;
+  const { clock = systemClock, random = systemRandom } = dependencies;
+  const { fileSystem = settings.directory ? systemFileSystem : new MemoryFileSystem() } =
+    dependencies;
   const cleanup = new CleanupStack();
   try {
-    validate.options("createMessageQueue", dependencies, DEPENDENCY_RULES);
-    // Ignoring a misplaced `fileSystem` could store messages unencrypted.
-    if (Reflect.get(options, "fileSystem") && !dependencies.fileSystem) {
-      const message = "fileSystem is not an option; pass it in the second argument";
-      throw new QueueError("invalid-option", message);
-    }
-    const { cleanEveryMs = 60_000 } = options;
-    const { clock = systemClock, random = systemRandom } = dependencies;
-    const client = validatedClientOptions(options);
-    requireInteger("cleanEveryMs", cleanEveryMs, 1);
-    if (options.voters && !(dependencies.transport && options.directory)) {
-      throw new QueueError(
-        "invalid-option",
-        "a node among voters needs a directory and a transport",
-      );
-    }
     const { transport = createMemoryNetwork({}, { clock }).transport(ONLY_NODE) } = dependencies;
     if (!dependencies.transport) {
       await transport.start();
       cleanup.add(() => transport.stop());
     }
-    const { directory = "/queue" } = options;
-    if (directory === "") throw new QueueError("invalid-option", "directory must not be empty");
-    const { fileSystem = options.directory ? systemFileSystem : new MemoryFileSystem() } =
-      dependencies;
     await makeDurableDirectory(fileSystem, directory);
     const lock = await lockDataDirectory(fileSystem, directory);
     cleanup.add(() => lock[Symbol.asyncDispose]());
 
-    const raft = await createLog(
-      { ...options, ...client, directory },
-      { transport, clock, random, fileSystem },
-    );
+    const hasDisk = settings.directory !== undefined || dependencies.fileSystem !== undefined;
+    const reserve = await Reserve.open(fileSystem, hasDisk ? `${directory}/reserve` : undefined);
+    const env = { transport, clock, random, fileSystem };
+    const raft = await createLog({ ...settings, ...client, directory }, reserve, env);
     const broker = new Broker(raft, transport.nodeId, { clock, random });
-    cleanup.add(serveCalls(broker, transport, client.name));
-    await raft.start();
     const nodes = (): readonly string[] => raft.status().voters;
+    cleanup.add(serveCalls(broker, transport, client.name));
+    cleanup.add(raft.machine.options.alarms.listen(nodes));
+    await raft.start();
     const link = new LeaderLink({ ...client, nodes, broker, transport, clock, random });
     return new MessageQueue(link, broker, cleanEveryMs, () => cleanup.run());
   } catch (error) {
@@ -115,8 +137,27 @@ export async function createMessageQueue(
   }
 }
 
+function validatedOptions(
+  options: MessageQueueOptions,
+  dependencies: MessageQueueDependencies,
+): MessageQueueOptions {
+  validate.dependencyPlacement("fileSystem", options, dependencies);
+  const checked = validate.options("createMessageQueue", options, OPTION_RULES);
+  if (!checked.directory && Reflect.get(Object(dependencies), "directory")) {
+    const message = "directory is an option; pass it in the first argument";
+    throw new QueueError("invalid-option", message);
+  }
+  validate.options("createMessageQueue", dependencies, DEPENDENCY_RULES);
+  if (checked.voters && !(dependencies.transport && checked.directory)) {
+    const message = "voters requires a directory, and a transport in the second argument";
+    throw new QueueError("invalid-option", message);
+  }
+  return checked;
+}
+
 async function createLog(
   options: MessageQueueOptions & { readonly name: string; readonly directory: string },
+  reserve: Reserve,
   { fileSystem, ...env }: Required<MessageQueueDependencies>,
 ): Promise<RaftNode<QueueMachine>> {
   const { nodeId } = env.transport;
@@ -130,19 +171,21 @@ async function createLog(
     cleanEveryMs: _cleanEveryMs,
     ...raftOptions
   } = options;
-  requireInteger("checkpointBytes", checkpointBytes, 1_024, 64 * MIB);
-  requireInteger("segmentBytes", segmentBytes, 1_024, 256 * MIB);
   const machine = await QueueMachine.open({
     directory: `${directory}/topics`,
     segmentBytes,
     fileSystem,
+    clock: env.clock,
+    reserve,
+    alarms: new DiskAlarms(name, reserve, env),
   });
   const own = { directory: `${directory}/log`, voters };
-  const storage = new WalStorage(
+  const files = new WalStorage(
     { ...own, nodeId, segmentBytes: Math.max(16_384, checkpointBytes) },
-    fileSystem,
+    reserve.fileSystemFor("log"),
     env.random,
   );
+  const storage = Object.assign(files, { isLowOnSpace: () => reserve.isLow });
   return createRaftNode(
     {
       ...raftOptions,
@@ -157,9 +200,12 @@ async function createLog(
   );
 }
 
-/** A node of a queue, and a client of the whole. */
+/** A node of a queue. It is also a client of the whole queue. */
 export class MessageQueue extends QueueClient {
-  /** For `status`, `metrics`, and to change the nodes: `reconfigure`, `transferLeadership`, `admitWithoutData`. */
+  /**
+   * The node's Raft log. It offers `status` and `metrics`, and changes the membership with
+   * `reconfigure`, `transferLeadership` and `admitWithoutData`.
+   */
   readonly raft: RaftNode<StateMachine>;
   readonly #link: LeaderLink;
   readonly #broker: Broker;
@@ -184,59 +230,81 @@ export class MessageQueue extends QueueClient {
     this.raft.onFailure((error) => this.#fail(error));
   }
 
-  /** For what serves it to others. */
+  /** Returns the parts that the Kafka server needs. */
   static partsOf(queue: MessageQueue): { readonly broker: Broker; readonly link: LeaderLink } {
     return { broker: queue.#broker, link: queue.#link };
   }
 
-  /** In words: what is wrong with this node, and what holds up groups. Empty when nothing does. */
+  /** Describes this node's problems and any blocked rebalances, one per line. Empty if healthy. */
   explain(): string[] {
     if (this.#failure) return [`the node has stopped: ${this.#failure.message}`];
-    const { damage, state } = this.#broker;
-    const waits = [...state.groups].flatMap(([name, { phase, classic, consumers }]) => {
-      const late = [
-        ...[...classic.values()].filter(
-          ({ hasJoined }) => phase === "PreparingRebalance" && !hasJoined,
-        ),
-        ...[...consumers.values()].filter(({ revoking }) => revoking.length > 0),
+    const { damage, state, raft } = this.#broker;
+    const rebalances = [...state.groups].flatMap(([name, { phase, classic, consumers }]) => {
+      const describe = (host: string, action: string): string =>
+        `the group ${JSON.stringify(name)} is waiting for a member on ${JSON.stringify(host)} to ${action}`;
+      return [
+        ...[...classic.values()]
+          .filter(({ hasJoined }) => phase === "PreparingRebalance" && !hasJoined)
+          .map(({ host }) => describe(host, "rejoin")),
+        ...[...consumers.values()]
+          .filter(({ revoking }) => revoking.length > 0)
+          .map(({ host }) => describe(host, "release its revoked partitions")),
       ];
-      return late.map(
-        ({ host }) =>
-          `the group ${JSON.stringify(name)} waits for a member on ${host} to give up partitions`,
-      );
     });
     return [
-      ...this.raft.explain(),
+      ...raft.explain(),
       ...(damage ? [damage] : []),
-      ...this.#upkeep.troubles,
-      ...waits,
+      ...raft.machine.options.alarms.explain(),
+      ...this.#upkeep.problems,
+      ...rebalances,
     ];
   }
 
-  /** Told when the node has closed by itself, since its disk has failed or is full. Returns what ends that. */
+  /**
+   * Calls `listener` once if the node stops because its disk failed. Without a listener, the error
+   * becomes a process warning. Returns a function that unsubscribes.
+   */
   onFailure(listener: (error: Error) => void): () => void {
+    validate.argument("listener", listener, is.function);
     const unsubscribe = this.#listeners.add(listener);
     if (this.#failure) listener(this.#failure);
     return unsubscribe;
   }
 
+  /**
+   * Waits for running jobs and published messages, and stops the node. The directory is released
+   * even if this rejects.
+   */
   override close(): Promise<void> {
     return (this.#closing ??= this.#close());
   }
 
-  async #close(): Promise<void> {
-    await super.close();
-    await this.raft.stop();
-    this.#broker.follow(undefined);
-    await this.#upkeep.stop();
-    await this.#release();
+  #close(): Promise<void> {
+    // The steps run from last to first, and continue after a failure.
+    const steps = new CleanupStack();
+    steps.add(() => this.#release());
+    steps.add(() => this.#broker.follow(undefined));
+    steps.add(() => this.#stopLog());
+    steps.add(() => super.close());
+    return steps.run();
+  }
+
+  /** Raft waits for a checkpoint, and only stopping the machine ends its wait for disk space. */
+  async #stopLog(): Promise<void> {
+    const { raft } = this.#broker;
+    const results = await Promise.allSettled([
+      raft.stop(),
+      this.#upkeep.stop(),
+      raft.machine.stop(),
+    ]);
+    for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
   #fail(error: Error): void {
     if (this.#failure) return;
     this.#failure = error;
     this.#link.close(`the node has stopped: ${error.message}`);
-    // At once, so that another one leads while jobs come to their ends.
+    // Raft stops immediately, so that another node can lead while the running jobs finish.
     void Promise.allSettled([this.raft.stop(), this.close()]);
     if (this.#listeners.size === 0) process.emitWarning(error);
     this.#listeners.emit(error);

@@ -1,93 +1,171 @@
 import { startTicking } from "@quorate/replication/driver";
 import { pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "./broker.ts";
-import { keysOf, type PartitionKey, partitionOf, type Retention, stableOf } from "./core/state.ts";
+import {
+  keysOf,
+  type PartitionKey,
+  partitionOf,
+  stableOf,
+  topicOf,
+  type TopicState,
+} from "./core/state.ts";
 import { DEFAULT_TOMBSTONE_MS } from "./core/topics.ts";
-import { isTransient, hasCode } from "./queue-error.ts";
+import { hasCode, isTransient } from "./queue-error.ts";
 import { compact } from "./storage/compaction.ts";
 
 const TICK_MS = 250;
-const FORGET_EVERY_MS = 3_600_000;
+const PRUNE_INTERVAL_MS = 3_600_000;
+/** Maximum interval between two rounds while the disk is full. */
+const FULL_DISK_INTERVAL_MS = 500;
 
-/** What a node does unasked: it ends what is overdue, writes checkpoints, and removes what topics do not keep. */
+/**
+ * The background work of a node. Ticks expire members and transactions and maintain the disk
+ * reserve. Rounds write checkpoints and apply retention and compaction.
+ */
 export class Upkeep {
-  /** What went wrong in the last round. */
-  troubles: readonly string[] = [];
+  /** The problems of the last round. */
+  problems: readonly string[] = [];
   readonly #broker: Broker;
+  readonly #fail: (error: Error) => void;
   readonly #stopping = new AbortController();
   readonly #ticker: Timer;
   readonly #rounds: Promise<void>;
-  #sinceForgottenMs = 0;
+  #sincePruneMs = 0;
+  #resizing: Promise<unknown> | undefined;
+  #trimming: Promise<unknown> | undefined;
+  /** Ends the pause between rounds when the disk fills up. */
+  #wake = new AbortController();
+  /** No partition needs a visit before `untilMs`, unless the state or the leader changes. */
+  #idle = { revision: -1, wasLeader: false, untilMs: 0 };
 
-  /** @param fail told when a checkpoint cannot be written */
-  constructor(broker: Broker, everyMs: number, fail: (error: Error) => void) {
+  /** @param fail Called when the disk fails for a reason other than lack of space. */
+  constructor(broker: Broker, intervalMs: number, fail: (error: Error) => void) {
+    const { reserve, alarms } = broker.raft.machine.options;
     this.#broker = broker;
+    this.#fail = (error) => void (this.#stopping.signal.aborted || fail(error));
+    reserve.onNoSpace = () => {
+      alarms.report();
+      this.#wake.abort();
+    };
     this.#ticker = startTicking(broker.env.clock, TICK_MS, (elapsedMs) => this.#tick(elapsedMs));
-    this.#rounds = this.#run(everyMs).catch(fail);
+    this.#rounds = this.#run(intervalMs).catch(this.#fail);
   }
 
+  /** Resolves when the work in progress has finished. */
   async stop(): Promise<void> {
     this.#ticker.cancel();
     this.#stopping.abort();
-    await this.#rounds;
+    await Promise.all([this.#rounds, this.#resizing]);
   }
 
   #tick(elapsedMs: number): void {
     const broker = this.#broker;
+    const { reserve, alarms } = broker.raft.machine.options;
+    alarms.report();
+    if (reserve.isShort && !reserve.isFull) {
+      this.#resizing ??= reserve
+        .resize()
+        .catch(this.#fail)
+        .finally(() => (this.#resizing = undefined));
+    }
     if (!broker.leads) return;
     const { members, transactions } = broker.deadlines.tick(broker.state, elapsedMs);
     const commands = [
       ...members.map((each) => broker.command("removeMembers", each)),
       ...transactions.map((each) => broker.command("expireTransaction", each)),
     ];
-    if ((this.#sinceForgottenMs += elapsedMs) >= FORGET_EVERY_MS) {
-      this.#sinceForgottenMs = 0;
+    this.#sincePruneMs += elapsedMs;
+    if (this.#sincePruneMs >= PRUNE_INTERVAL_MS) {
+      this.#sincePruneMs = 0;
       commands.push(broker.command("forgetIdle", {}));
     }
-    // What fails is due again.
+    // A failed command becomes due again.
     void Promise.allSettled(commands);
   }
 
-  async #run(everyMs: number): Promise<void> {
+  async #run(intervalMs: number): Promise<void> {
     const { signal } = this.#stopping;
-    const {
-      raft: { machine },
-      env,
-    } = this.#broker;
+    const { raft, env } = this.#broker;
+    const { reserve } = raft.machine.options;
     for (;;) {
-      await pause(env.clock, everyMs, [signal]);
+      this.#wake = new AbortController();
+      if (reserve.isFull)
+        await pause(env.clock, Math.min(intervalMs, FULL_DISK_INTERVAL_MS), [signal]);
+      else await pause(env.clock, intervalMs, [signal, this.#wake.signal]);
       if (signal.aborted) return;
-      await machine.checkpoint();
-      const troubles = new Set<string>();
-      for (const topic of [...machine.state.topics.values()]) {
-        for (const key of keysOf(topic)) {
-          if (signal.aborted) return;
-          await this.#clean(key, topic.retention).catch((error: Error) => {
-            if (isTransient(error) || hasCode(error, "unknown-topic")) return;
-            troubles.add(`"${topic.name}" keeps more than it should: ${error.message}`);
-          });
-        }
-      }
-      this.troubles = [...troubles];
+      if ((await raft.machine.checkpoint()) && reserve.isLow) this.#trimLog();
+      await this.#cleanTopics();
     }
   }
 
-  /** Age and size are for the leader to judge, since clocks and files differ from node to node. */
-  async #clean(key: PartitionKey, retention: Retention): Promise<void> {
-    const broker = this.#broker;
-    const { machine } = broker.raft;
-    const { ageMs, bytes, byKey, tombstoneMs = DEFAULT_TOMBSTONE_MS } = retention;
-    const nowMs = broker.env.clock.wallTime();
-    if (broker.leads && (ageMs ?? bytes) !== undefined) {
-      const partition = partitionOf(broker.state, key);
-      const offset = Math.min(
-        stableOf(partition),
-        await machine.logOf(key).expiredBefore(retention, nowMs),
-      );
-      if (offset > partition.start) await broker.command("dropBefore", { key, offset });
+  /** Frees the log's space after a checkpoint. Raft reports a failure, and the next round retries. */
+  #trimLog(): void {
+    const { raft } = this.#broker;
+    const { reserve } = raft.machine.options;
+    this.#trimming ??= raft
+      .takeSnapshot()
+      .then(() => void (reserve.isLow = reserve.isFull))
+      .catch(() => {})
+      .finally(() => (this.#trimming = undefined));
+  }
+
+  async #cleanTopics(): Promise<void> {
+    const { raft, env, leads } = this.#broker;
+    const { revision, state } = raft.machine;
+    const idle = this.#idle;
+    const isUnchanged = idle.revision === revision && idle.wasLeader === leads;
+    if (isUnchanged && env.clock.wallTime() < idle.untilMs) return;
+    const problems = new Set<string>();
+    let untilMs = Infinity;
+    for (const topic of [...state.topics.values()]) {
+      const { ageMs, bytes, byKey } = topic.retention;
+      if (!byKey && (ageMs ?? bytes) === undefined) continue;
+      for (const key of keysOf(topic)) {
+        if (this.#stopping.signal.aborted) return;
+        const nextMs = await this.#cleanPartition(key).catch((error: Error) => {
+          if (!isTransient(error) && !hasCode(error, "unknown-topic"))
+            problems.add(`cannot apply the retention of "${topic.name}": ${error.message}`);
+          return 0;
+        });
+        untilMs = Math.min(untilMs, nextMs);
+      }
     }
-    if (!byKey) return;
-    const limit = broker.compactionHolds.limitOf(key, broker.env.clock.now());
-    await compact(machine, key, { nowMs, tombstoneMs, limit, signal: this.#stopping.signal });
+    this.problems = [...problems];
+    this.#idle = { revision, wasLeader: leads, untilMs };
+  }
+
+  /** Returns the time of the next visit that the partition needs if no command changes it. */
+  async #cleanPartition(key: PartitionKey): Promise<number> {
+    const { state } = this.#broker;
+    // A round can take long, so the settings are read again for each partition.
+    const topic = topicOf(state, partitionOf(state, key).topic);
+    return Math.min(await this.#expire(key, topic), await this.#compact(key, topic));
+  }
+
+  /** Only the leader applies age and size limits, because clocks and files differ between nodes. */
+  async #expire(key: PartitionKey, { retention }: TopicState): Promise<number> {
+    const broker = this.#broker;
+    if (!broker.leads || (retention.ageMs ?? retention.bytes) === undefined) return Infinity;
+    const log = broker.raft.machine.logOf(key);
+    const expired = await log.findExpired(retention, broker.env.clock.wallTime());
+    const partition = partitionOf(broker.state, key);
+    const offset = Math.min(stableOf(partition), expired.offset);
+    if (offset > partition.start) await broker.command("dropBefore", { key, offset });
+    return expired.nextMs;
+  }
+
+  async #compact(key: PartitionKey, topic: TopicState): Promise<number> {
+    const { raft, env, compactionHolds } = this.#broker;
+    const { byKey, tombstoneMs = DEFAULT_TOMBSTONE_MS } = topic.retention;
+    if (!byKey) return Infinity;
+    // Compaction writes a new segment before it frees the old ones.
+    if (raft.machine.options.reserve.isFull) return 0;
+    return compact(raft.machine, key, {
+      nowMs: env.clock.wallTime(),
+      tombstoneMs,
+      minLagMs: Number(topic.kafkaConfigs?.get("min.compaction.lag.ms") ?? 0),
+      limit: compactionHolds.limitOf(key, env.clock.now()),
+      signal: this.#stopping.signal,
+    });
   }
 }

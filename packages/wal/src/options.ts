@@ -94,11 +94,7 @@ const READ_RULES: OptionRules<ReadOptions> = { maxBytes: is.number({ max: Infini
 
 /** Validates the arguments of `openWal` and applies the defaults. */
 export function resolveSettings(options: WalOptions, dependencies?: WalDependencies): Settings {
-  // Ignoring a misplaced `fileSystem` could store records unencrypted.
-  if ((options as WalDependencies | undefined)?.fileSystem && !dependencies?.fileSystem) {
-    const message = "fileSystem is not an option; call openWal(options, { fileSystem })";
-    throw new WalError("invalid-option", message);
-  }
+  validate.dependencyPlacement("fileSystem", options, dependencies);
   const settings = {
     segmentBytes: 64 * MIB,
     maxRecordBytes: MAX_RECORD_BYTES,

@@ -124,11 +124,7 @@ export class StorageNode implements AsyncDisposable {
   #starting: Promise<void> | undefined;
 
   constructor(options: StorageNodeOptions, dependencies: StorageNodeDependencies) {
-    // Ignoring a misplaced `fileSystem` could store blocks unencrypted.
-    if (Reflect.get(Object(options), "fileSystem") && !dependencies?.fileSystem) {
-      const message = "fileSystem is not an option; pass it in the second argument";
-      throw new DfsError("invalid-option", message);
-    }
+    validate.dependencyPlacement("fileSystem", options, dependencies);
     const checked = validate.options<StorageNodeOptions & Layout>(
       "createStorageNode",
       options,

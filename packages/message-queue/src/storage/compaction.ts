@@ -8,46 +8,58 @@ import type { PartitionLog } from "./partition-log.ts";
 import type { QueueMachine } from "./queue-machine.ts";
 import { type Batch, inBlocks, type Segment } from "./segments.ts";
 
-/** Of one pass; the next goes on from there. */
+export interface CompactionOptions {
+  readonly nowMs: number;
+  /** Time for which a tombstone stays readable, and the longest wait for a compaction. */
+  readonly tombstoneMs: number;
+  /** Messages younger than this neither are removed nor replace earlier ones. */
+  readonly minLagMs?: number;
+  /** Messages from this offset on neither are removed nor replace earlier ones. */
+  readonly limit?: number;
+  readonly signal: AbortSignal;
+}
+
+/** Maximum number of keys in one pass. The next pass continues where it stopped. */
 const MAX_KEYS = 1_000_000;
 const HASH_BYTES = 32;
 const GZIP = 1;
 
 /**
- * Removes from this node's segments the messages whose keys have later ones, once a partition has doubled since the last
- * time, or has tombstones whose time is over. No offset changes.
+ * Removes the messages that a later message with the same key replaces, from this node's segments.
+ * No offset changes. A pass rewrites the partition, so it runs only if the partition has doubled,
+ * a message has waited for `tombstoneMs`, or tombstones have expired.
+ *
+ * @returns The earliest time at which a pass can be due without a further command.
  */
 export async function compact(
   machine: QueueMachine,
   key: PartitionKey,
-  {
-    nowMs,
-    tombstoneMs,
-    limit = Infinity,
-    signal,
-  }: {
-    readonly nowMs: number;
-    readonly tombstoneMs: number;
-    /** Messages from this offset on neither are removed nor replace earlier ones. */
-    readonly limit?: number;
-    readonly signal: AbortSignal;
-  },
-): Promise<void> {
+  options: CompactionOptions,
+): Promise<number> {
+  const { nowMs, tombstoneMs, minLagMs = 0, limit = Infinity, signal } = options;
   const partition = partitionOf(machine.state, key);
   const log = machine.logOf(key);
   const { upTo, length, tombstones } = log.compacted;
-  const end = Math.min(stableOf(partition), log.segments.at(-1)?.end ?? 0, limit);
-  const areDue = tombstones !== undefined && nowMs - tombstones.sinceMs >= tombstoneMs;
-  const wasCut = partition.start >= upTo;
-  if (!areDue && (end <= upTo || (log.length < 2 * length && !wasCut))) return;
+  const firstNew = Math.max(upTo, partition.start);
+  const firstNewMs = await log.storedAtMs(firstNew);
+  const old = minLagMs > 0 ? await log.findExpired({ ageMs: minLagMs }, nowMs) : undefined;
+  const written = log.segments.at(-1)?.end ?? 0;
+  const end = Math.min(stableOf(partition), written, limit, old?.offset ?? Infinity);
+  const tombstonesDueMs = (tombstones?.sinceMs ?? Infinity) + tombstoneMs;
+  const areDue = tombstones !== undefined && nowMs >= tombstonesDueMs;
+  // If retention has removed the compacted part, `length` no longer applies.
+  const hasDoubled = log.length >= 2 * length || partition.start >= upTo;
+  const isOverdue = nowMs >= firstNewMs + tombstoneMs;
+  if (!areDue && (end <= firstNew || !(hasDoubled || isOverdue)))
+    return Math.min(tombstonesDueMs, firstNewMs + (hasDoubled ? minLagMs : tombstoneMs));
 
   const pass = new Pass(partition.aborted, areDue ? tombstones.upTo : 0);
-  await pass.findLatest(log, Math.max(upTo, partition.start), end, signal);
+  await pass.findLatest(log, firstNew, end, signal);
   log.passes++;
   log.compactedUpTo = Math.max(log.compactedUpTo, pass.upTo);
-  // Oldest first: a crash in between never leaves a value without its tombstone.
+  // Segments are rewritten oldest first, so a crash never leaves a value without its tombstone.
   for (let from = 0; from < pass.upTo;) {
-    if (signal.aborted) return;
+    if (signal.aborted) return nowMs;
     from = await machine.rewrite(async () =>
       machine.logOf(key) === log ? pass.rewrite(log, from, machine.options.segmentBytes) : Infinity,
     );
@@ -58,10 +70,11 @@ export async function compact(
     length: pass.upTo < end ? 0 : log.length,
     tombstones: pass.hasTombstones ? waiting : undefined,
   };
+  return nowMs;
 }
 
 class Pass {
-  /** What is behind this offset stays as it is. */
+  /** Messages from this offset on are left unchanged. */
   upTo = 0;
   hasTombstones = false;
   readonly #aborted: readonly Aborted[];
@@ -93,7 +106,7 @@ class Pass {
     }
   }
 
-  /** Makes one segment of as many from an offset on as fit into one. Returns where they end. */
+  /** Merges the segments from an offset on, as many as fit into one. Returns their end offset. */
   async rewrite(log: PartitionLog, from: number, segmentBytes: number): Promise<number> {
     const old: Segment[] = [];
     let length = 0;
@@ -105,20 +118,21 @@ class Pass {
     const { end } = old.at(-1)!;
     const blocks: (readonly Batch[])[] = [];
     for await (const batches of log.read(old[0]!.offset, end)) {
-      blocks.push(...inBlocks(batches.flatMap((batch) => this.#rest(batch) ?? [])));
+      blocks.push(...inBlocks(batches.flatMap((batch) => this.#compactBatch(batch) ?? [])));
     }
     const made = blocks.length > 0 ? [await log.files.append(undefined, blocks)] : [];
     log.segments = log.segments.toSpliced(log.segments.indexOf(old[0]!), old.length, ...made);
     return end;
   }
 
-  #rest(batch: Batch): Batch | undefined {
+  /** Returns the batch without its replaced messages, or undefined if none is left. */
+  #compactBatch(batch: Batch): Batch | undefined {
     if (batch.end > this.upTo) return batch;
-    // Something of the last one stays, so that a reader comes to the end.
+    // The last batch is never removed entirely, so that readers can reach the end offset.
     const isLast = batch.end === this.upTo;
     const header = headerOf(batch.bytes);
     const wasAborted = isAborted(header, this.#aborted);
-    // Without the marker of an abort, Kafka's clients would skip all that its producer wrote later.
+    // Without its abort marker, Kafka clients would skip everything that the producer wrote later.
     if (header.isControl) return wasAborted || isLast ? batch : undefined;
     if (wasAborted) return isLast ? batch : undefined;
     const all = recordsOf(batch.bytes);
@@ -143,6 +157,7 @@ class Pass {
   }
 }
 
+/** Returns a map key. Long keys are hashed, which bounds the memory of a pass. */
 function nameOf(key: Uint8Array): string {
   return key.length < HASH_BYTES ? asBuffer(key).toString("latin1") : hash("sha256", key, "base64");
 }

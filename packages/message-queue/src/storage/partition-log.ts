@@ -1,29 +1,48 @@
 import { FileSystemError } from "@quorate/runtime";
 import { firstWhere, type Retention } from "../core/state.ts";
+import { QueueError } from "../queue-error.ts";
 import { type Batch, type Extent, lengthOf, type Segment, type SegmentFiles } from "./segments.ts";
 
-/** How far this node has compacted a partition. */
+/** The progress of a partition's compaction on this node. */
 export interface Compacted {
   readonly upTo: number;
-  /** Of all segments afterwards. */
+  /** Size of all segments after the last pass. */
   readonly length: number;
-  /** The tombstones before an offset have been all that is left of their keys since then. */
+  /** The tombstones before `upTo` have been the only messages of their keys since `sinceMs`. */
   readonly tombstones?: { readonly upTo: number; readonly sinceMs: number } | undefined;
 }
 
-/** What a checkpoint has of a partition. */
+/** A partition's entry in the checkpoint file. */
 export interface StoredLog {
   readonly segments: readonly Segment[];
   readonly compacted: Compacted;
+  /** The segments before this offset were removed by a command that is later than the checkpoint. */
+  readonly removedBefore?: number | undefined;
 }
 
-/** Batches that are taken from memory at once. */
-const TAIL_BATCHES = 256;
+interface WriteOptions {
+  /** The partition's first offset. Segments that end before it are dropped. */
+  readonly start: number;
+  readonly segmentBytes: number;
+  /** Whether to leave the last segment unchanged even if it has room. */
+  readonly isNewFile?: boolean;
+}
 
-/** The batches of a partition on this node: the older ones in segments, those since the last checkpoint in memory. */
+/** Batches that one read takes from memory. */
+const TAIL_BATCHES = 256;
+/** A segment grows to this size, or to half of its partition, before `segmentBytes` applies. */
+const SMALL_SEGMENT_BYTES = 1_024 * 1_024;
+
+export function withoutSegmentsBefore(log: StoredLog, start: number): StoredLog {
+  const segments = log.segments.filter(({ end }) => end > start);
+  const removedBefore = log.segments.findLast(({ end }) => end <= start)?.end ?? log.removedBefore;
+  return { segments, compacted: log.compacted, removedBefore };
+}
+
+/** The batches of a partition on this node: in segments, and in memory since the last checkpoint. */
 export class PartitionLog implements StoredLog {
   readonly files: SegmentFiles;
-  /** Replaced at each change. */
+  /** The array is replaced on each change, never mutated. */
   segments: readonly Segment[];
   compacted: Compacted;
   tail: Batch[] = [];
@@ -34,28 +53,47 @@ export class PartitionLog implements StoredLog {
   compactedUpTo = 0;
   /** Compaction passes started since the node started. */
   passes = 0;
+  readonly #removedBefore: number;
 
   constructor(files: SegmentFiles, stored?: StoredLog) {
     this.files = files;
     this.segments = stored?.segments ?? [];
     this.compacted = stored?.compacted ?? { upTo: 0, length: 0 };
+    this.#removedBefore = stored?.removedBefore ?? 0;
   }
 
-  /** Bytes in its segments. */
+  /** Size of the segments, in bytes. */
   get length(): number {
     return this.segments.reduce((sum, { length }) => sum + length, 0);
   }
 
+  /** Returns the checkpoint's entry for a partition whose first offset is `start`. */
+  stored(start: number): StoredLog {
+    const removedBefore = this.#removedBefore > start ? this.#removedBefore : undefined;
+    return { segments: this.segments, compacted: this.compacted, removedBefore };
+  }
+
+  /** Returns a view that later writes do not affect. */
+  copy(): PartitionLog {
+    const log = new PartitionLog(this.files, this.stored(0));
+    log.tail = [...this.tail];
+    return log;
+  }
+
   /**
-   * The batches that have offsets from `from` and before `to`, some at a time.
+   * Yields the batches that have an offset from `from` to `to` (exclusive), a block at a time.
    *
-   * @param isWanted lets it pass over segments and blocks without reading them
+   * @param isWanted Returns false for segments and blocks that need not be read.
+   * @throws {QueueError} `damaged`; `unavailable` if a restarted node has removed the messages but
+   * has not yet replayed the command that deleted them.
    */
   async *read(
     from: number,
     to: number,
     isWanted: (extent: Extent) => boolean = () => true,
   ): AsyncGenerator<readonly Batch[]> {
+    if (from < this.#removedBefore)
+      throw new QueueError("unavailable", "the node is still replaying its log");
     for (let next = from; next < to;) {
       const { batches, end } = await this.#next(next, isWanted);
       const within = batches.filter((batch) => batch.end > next && batch.offset < to);
@@ -64,7 +102,7 @@ export class PartitionLog implements StoredLog {
     }
   }
 
-  /** Looks anew each time: batches move from memory to the disk, and from file to file. */
+  /** Locates the offset on each call, because batches move from memory to disk and between files. */
   async #next(
     from: number,
     isWanted: (extent: Extent) => boolean,
@@ -92,42 +130,66 @@ export class PartitionLog implements StoredLog {
   }
 
   /**
-   * Adds blocks to the last segment, or to a new one if that is full, or has begun to be given up.
-   *
-   * @param start the first offset that is kept
+   * Appends blocks to the last segment and to new ones, and removes their batches from the tail.
+   * Space is freed by whole segments, so a small partition gets small segments, and a segment with
+   * deleted messages is not extended. After a failure, the call can be repeated.
    */
   async write(
     blocks: readonly (readonly Batch[])[],
-    start: number,
-    segmentBytes: number,
+    { start, segmentBytes, isNewFile = false }: WriteOptions,
   ): Promise<void> {
-    const kept = this.segments.filter(({ end }) => end > start);
-    if (blocks.length > 0) {
-      const last = kept.at(-1);
-      const hasRoom =
-        last && last.offset >= start && last.length + lengthOf(blocks[0]!) <= segmentBytes;
-      kept.push(await this.files.append(hasRoom ? kept.pop() : undefined, blocks));
+    this.#setSegments(
+      this.segments.filter(({ end }) => end > start),
+      start,
+    );
+    const sizes = blocks.map(lengthOf);
+    for (let from = 0, to = 1; from < blocks.length; from = to++) {
+      const limit = Math.min(segmentBytes, Math.max(SMALL_SEGMENT_BYTES, this.length / 2));
+      const last = this.segments.at(-1);
+      let length = sizes[from] ?? 0;
+      const canExtend = last && !isNewFile && last.offset >= start && last.length + length <= limit;
+      if (canExtend) length += last.length;
+      while ((length += sizes[to] ?? Infinity) <= limit) to++;
+      const written = await this.files.append(canExtend ? last : undefined, blocks.slice(from, to));
+      this.#setSegments([...this.segments.slice(0, canExtend ? -1 : undefined), written], start);
     }
-    const written = kept.at(-1)?.end ?? start;
-    this.segments = kept;
+  }
+
+  #setSegments(segments: readonly Segment[], start: number): void {
+    const written = segments.at(-1)?.end ?? start;
+    this.segments = segments;
     this.tail = this.tail.slice(firstWhere(this.tail, ({ end }) => end > written));
   }
 
-  /** The offset before which whole blocks are too old or too many. */
-  async expiredBefore(
+  /**
+   * Finds the offset before which whole blocks exceed the age or size limit.
+   *
+   * @returns The offset, and the time at which the next block exceeds the age limit.
+   */
+  async findExpired(
     { ageMs = Infinity, bytes = Infinity }: Retention,
     nowMs: number,
-  ): Promise<number> {
-    let left = this.length;
-    let before = 0;
-    const drops = ({ storedAtMs, length, end }: Extent & { readonly length: number }): boolean => {
-      if (nowMs - storedAtMs < ageMs && left - length < bytes) return false;
-      left -= length;
-      before = end;
+  ): Promise<{ readonly offset: number; readonly nextMs: number }> {
+    let remainingBytes = this.length + lengthOf(this.tail);
+    let offset = 0;
+    const expires = ({ storedAtMs, end }: Extent, length: number): boolean => {
+      if (nowMs - storedAtMs < ageMs && remainingBytes - length < bytes) return false;
+      remainingBytes -= length;
+      offset = end;
       return true;
     };
-    const first = this.segments.find((segment) => !drops(segment));
-    for (const block of first ? await this.files.blocksOf(first) : []) if (!drops(block)) break;
-    return before;
+    const segment = this.segments.find((each) => !expires(each, each.length));
+    const retained = segment
+      ? (await this.files.blocksOf(segment)).find((block) => !expires(block, block.length))
+      : this.tail.find((batch) => !expires(batch, batch.bytes.length));
+    return { offset, nextMs: ((retained ?? segment)?.storedAtMs ?? Infinity) + ageMs };
+  }
+
+  /** Returns when the block that holds or follows `offset` was stored, or Infinity if none does. */
+  async storedAtMs(offset: number): Promise<number> {
+    const reaches = ({ end }: Extent): boolean => end > offset;
+    const segment = this.segments[firstWhere(this.segments, reaches)];
+    const extents: readonly Extent[] = segment ? await this.files.blocksOf(segment) : this.tail;
+    return extents[firstWhere(extents, reaches)]?.storedAtMs ?? Infinity;
   }
 }

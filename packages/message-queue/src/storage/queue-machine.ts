@@ -1,27 +1,26 @@
-import {
-  ChunkSource,
-  type Committed,
-  type DurableState,
-  type StateMachine,
-} from "@quorate/replication";
-import { type FileSystem, makeDurableDirectory, rejectEncrypted } from "@quorate/runtime";
-import { crc32 } from "node:zlib";
+import type { Committed, DurableState, StateMachine } from "@quorate/replication";
+import { type Clock, type FileSystem, makeDurableDirectory } from "@quorate/runtime";
 import * as commands from "../core/commands.ts";
 import {
   emptyState,
   type PartitionKey,
+  partitionOf,
   type QueueState,
   stableOf,
   type Step,
 } from "../core/state.ts";
-import { asBuffer, pack, errorResponseOf, unpack } from "../packing.ts";
+import { captureForPacking, errorResponseOf, pack, unpack, unpackInSteps } from "../packing.ts";
 import { QueueError } from "../queue-error.ts";
-import { PartitionLog, type StoredLog } from "./partition-log.ts";
-import { type Batch, batchAt, inBlocks, lengthOf, SegmentFiles, withFile } from "./segments.ts";
+import { type Checkpoint, CheckpointFile, FORMAT } from "./checkpoint-file.ts";
+import type { DiskAlarms } from "./disk-alarms.ts";
+import { PartitionLog, type StoredLog, withoutSegmentsBefore } from "./partition-log.ts";
+import type { Reserve } from "./reserve.ts";
+import { batchAt, inBlocks, isNoSpace, type Segment, SegmentFiles } from "./segments.ts";
+import { readSnapshot, writeSnapshot } from "./snapshot.ts";
 
 export type Commands = typeof commands;
 
-/** As the log has it. */
+/** A command as it is stored in the log. */
 type Command = readonly [
   name: keyof Commands,
   atMs: number,
@@ -29,47 +28,38 @@ type Command = readonly [
   version?: number,
 ];
 
-interface Checkpoint {
-  readonly format: number;
-  /** Packed. */
-  readonly state: Uint8Array;
-  /** What the log has noted: how far it was applied. */
-  readonly notes: Map<string, Uint8Array>;
-  readonly logs: ReadonlyMap<PartitionKey, StoredLog>;
-}
-
-/** Of a snapshot, behind the state; null ends it. */
-type SnapshotPart = { readonly key: PartitionKey; readonly blocks: (readonly Batch[])[] } | null;
-
 export interface MachineOptions {
   readonly directory: string;
   readonly segmentBytes: number;
   readonly fileSystem: FileSystem;
+  readonly clock: Clock;
+  readonly reserve: Reserve;
+  readonly alarms: DiskAlarms;
 }
 
-const FORMAT = 1;
-const CHECKPOINT = "checkpoint";
-/** Partitions that are written at once; Node has four threads for files, and the log needs one. */
+/** Partitions that are written concurrently. Node.js has four I/O threads, and the log needs one. */
 const WRITERS = 3;
-const SNAPSHOT_PART_BYTES = 4 * 1_024 * 1_024;
 
 /**
- * The state and the messages of one node. Commands change memory only. A checkpoint moves messages to their segments
- * and then replaces one file with the state, so that after a crash all is as of the last one, and the log has the rest.
+ * The state and the messages of one node. Commands change only memory. A checkpoint moves messages
+ * to their segments and then replaces the checkpoint file. After a crash, the node loads the last
+ * checkpoint and replays the log from there.
  */
 export class QueueMachine implements StateMachine {
   readonly concurrentSnapshots: boolean = true;
   state: QueueState = emptyState();
-  /** Of the batches that wait for a checkpoint. */
+  /** Size of the batches that are waiting for a checkpoint. */
   unwrittenBytes = 0;
-  /** Told of the partitions and groups that a command has changed, by their keys and names. */
+  /** Increases whenever the state may have changed. */
+  revision = 0;
+  /** Called with the key of each partition and the name of each group that a command changes. */
   onChange: (subject: string) => void = () => {};
-  /** Told when a snapshot cannot be read from the files. */
+  /** Called when the segments cannot be read for a snapshot. */
   onUnreadable: (error: unknown) => void = () => {};
   readonly options: MachineOptions;
   readonly durable: DurableState = {
     batch: (run) => run(),
-    flush: () => this.checkpoint(),
+    flush: () => this.#flush(),
     get: (name) => this.#notes.get(name),
     set: (name, value) => {
       this.#notes.set(name, value);
@@ -79,35 +69,35 @@ export class QueueMachine implements StateMachine {
     startingWith: (prefix) => [...this.#notes].filter(([name]) => name.startsWith(prefix)),
   };
   readonly #files: SegmentFiles;
+  readonly #checkpointFile: CheckpointFile;
   #notes = new Map<string, Uint8Array>();
   #logs = new Map<PartitionKey, PartitionLog>();
   #hasChanged = false;
-  /** While there are any, no file is removed. */
+  /** Whether a command has deleted messages since the last attempt to free their space. */
+  #hasDeleted = false;
+  /** Number of snapshots that are being read. No segment is removed until they finish. */
   #snapshots = 0;
-  #writing: Promise<unknown> = Promise.resolve();
-  /** After a checkpoint that has failed, nobody knows what the disk has. */
+  #lastWrite: Promise<unknown> = Promise.resolve();
+  /** Set when a checkpoint fails with the files in an unknown state. No write follows it. */
   #failure: unknown;
+  /** The flushes that are waiting for a checkpoint, which on a full disk can take long. */
+  readonly #blockedFlushes: { resolve(): void; reject(error: unknown): void }[] = [];
 
   private constructor(options: MachineOptions) {
+    const { fileSystem, directory, reserve } = options;
     this.options = options;
-    this.#files = new SegmentFiles(options.fileSystem, options.directory);
+    this.#files = new SegmentFiles(fileSystem, directory);
+    this.#checkpointFile = new CheckpointFile(reserve.fileSystemFor("checkpoint"), directory);
   }
 
   /** @throws {QueueError} `damaged`. */
   static async open(options: MachineOptions): Promise<QueueMachine> {
-    const { fileSystem, directory } = options;
     const machine = new QueueMachine(options);
-    await makeDurableDirectory(fileSystem, directory);
-    // A process that was killed may have left a checkpoint that a power cut would still take back.
-    await fileSystem.syncDirectory(directory);
-    const names = await fileSystem.list(directory);
-    if (names.includes(`${CHECKPOINT}.new`))
-      await fileSystem.remove(`${directory}/${CHECKPOINT}.new`);
-    if (names.includes(CHECKPOINT)) await machine.#load(`${directory}/${CHECKPOINT}`);
-    else if (names.some((name) => name.endsWith(".segment")))
-      throw new QueueError("damaged", `${directory}/${CHECKPOINT} is missing`);
-    else await machine.#checkpoint();
-    await machine.#removeUnused();
+    await makeDurableDirectory(options.fileSystem, options.directory);
+    const checkpoint = await machine.#checkpointFile.recover();
+    await (checkpoint ? machine.#load(checkpoint) : machine.#writeCheckpoint());
+    await machine.#removeUnusedSegments();
+    await options.reserve.resize();
     return machine;
   }
 
@@ -118,6 +108,7 @@ export class QueueMachine implements StateMachine {
   }
 
   apply(entries: readonly Committed[]): Uint8Array[] {
+    this.revision++;
     return entries.map(({ command }) => {
       const [name, atMs, argument, version = 1] = unpack(command) as Command;
       const store: Step["store"] = (key, offset, bytes) => {
@@ -126,11 +117,12 @@ export class QueueMachine implements StateMachine {
         this.onChange(key);
       };
       try {
-        // oxlint-disable-next-line import/namespace -- its type says that it is one of them
+        // oxlint-disable-next-line import/namespace -- the type of `name` limits it to the exports
         const value = commands[name](
           { state: this.state, atMs, version, store },
           argument as never,
         );
+        if (name === "deleteTopic" || name === "dropBefore") this.#hasDeleted = true;
         if (argument.group !== undefined) this.onChange(argument.group);
         return pack({ value });
       } catch (error) {
@@ -139,76 +131,64 @@ export class QueueMachine implements StateMachine {
     });
   }
 
-  /** Has all on the disk that was applied so far. */
-  checkpoint(): Promise<void> {
-    return this.#inTurn(async () => {
+  /**
+   * Persists everything that has been applied. Resolves to false if the disk is full; the log then
+   * still has the commands. Any other error is permanent.
+   */
+  checkpoint(): Promise<boolean> {
+    return this.#exclusively(async () => {
+      const { reserve } = this.options;
+      const blocked = this.#blockedFlushes.length;
       try {
-        if (this.#hasChanged) await this.#checkpoint();
+        if (reserve.isFull && !(await this.#recoverSpace())) return false;
+        if (this.#hasChanged) await this.#writeCheckpoint();
+        for (const { resolve } of this.#blockedFlushes.splice(0, blocked)) resolve();
+        if (reserve.isFull && (await reserve.resize())) reserve.isFull = false;
+        return true;
       } catch (error) {
-        this.#failure = error;
-        throw error;
+        this.#hasChanged = true;
+        if (!isNoSpace(error)) {
+          this.#fail(error);
+          throw error;
+        }
+        reserve.markFull();
+        return false;
       }
     });
   }
 
-  /** Runs what replaces segments, while nothing else writes any. The next checkpoint keeps what it did. */
+  /** Runs `work`, which replaces segments, while no other write runs. A checkpoint persists it. */
   rewrite<T>(work: () => Promise<T>): Promise<T> {
-    return this.#inTurn(() => work().finally(() => (this.#hasChanged = true)));
+    return this.#exclusively(() => work().finally(() => (this.#hasChanged = true)));
+  }
+
+  /** Rejects waiting and later writes. Resolves when the write in progress has finished. */
+  async stop(): Promise<void> {
+    this.#fail(new QueueError("closed", "the queue is closed"));
+    await this.#lastWrite;
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
-    const views = [...this.state.partitions].map(([key, { start }]) => {
-      const log = new PartitionLog(this.#files, this.logOf(key));
-      log.tail = [...this.logOf(key).tail];
-      return { key, read: log.read(start, Infinity) };
-    });
-    return this.#parts(pack({ format: FORMAT, state: this.state }), views);
+    return this.#pinSegments(writeSnapshot(this.state, this.#logs, this.options.clock));
   }
 
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.rewrite(async () => {
-      const source = new ChunkSource(chunks);
-      const next = async (): Promise<unknown> =>
-        unpack(await source.take(asBuffer(await source.take(4)).readUInt32BE()));
-      const { format, state } = (await next()) as { format: number; state: QueueState };
-      requireFormat("the leader's snapshot", format);
-      const logs = new Map(
-        [...state.partitions.keys()].map((key) => [key, new PartitionLog(this.#files)]),
-      );
-      for (let part; (part = (await next()) as SnapshotPart);) {
-        await logs.get(part.key)!.write(part.blocks, 0, this.options.segmentBytes);
-      }
-      for await (const _ of source.rest()); // it is checked at its end
+      const { state, logs } = await readSnapshot(chunks, this.#files, this.options);
       this.state = state;
       this.#logs = logs;
       this.#assumeCompacted();
       this.#notes = new Map();
       this.unwrittenBytes = 0;
+      this.#hasDeleted = true;
+      this.revision++;
     });
   }
 
-  async *#parts(
-    head: Buffer,
-    views: readonly {
-      readonly key: PartitionKey;
-      readonly read: AsyncIterable<readonly Batch[]>;
-    }[],
-  ): AsyncGenerator<Uint8Array> {
+  async *#pinSegments(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     this.#snapshots++;
     try {
-      yield* behind(head.length, head);
-      for (const { key, read } of views) {
-        const blocks: (readonly Batch[])[] = [];
-        let length = 0;
-        for await (const batches of read) {
-          blocks.push(...inBlocks(batches));
-          if ((length += lengthOf(batches)) < SNAPSHOT_PART_BYTES) continue;
-          yield* framed({ key, blocks: blocks.splice(0) });
-          length = 0;
-        }
-        yield* framed({ key, blocks });
-      }
-      yield* framed(null);
+      yield* chunks;
     } catch (error) {
       this.onUnreadable(error);
       throw error;
@@ -217,66 +197,112 @@ export class QueueMachine implements StateMachine {
     }
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#writing.then(() => (this.#failure ? Promise.reject(this.#failure) : work()));
-    this.#writing = done.catch(() => {});
+  /** Raft trims its log after a flush, so on a full disk it must wait until `Upkeep` finds space. */
+  #flush(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#blockedFlushes.push({ resolve, reject });
+      this.checkpoint().catch(reject);
+    });
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= error;
+    for (const { reject } of this.#blockedFlushes.splice(0)) reject(error);
+  }
+
+  #exclusively<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#lastWrite.then(() =>
+      this.#failure ? Promise.reject(this.#failure) : work(),
+    );
+    this.#lastWrite = done.catch(() => {});
     return done;
   }
 
-  async #checkpoint(): Promise<void> {
-    const { fileSystem, directory, segmentBytes } = this.options;
-    // As of this moment: commands are applied while it is written.
-    const [state, notes, { unwrittenBytes }] = [pack(this.state), new Map(this.#notes), this];
+  /**
+   * Frees what it can on a full disk, and resolves to whether to try a checkpoint. The reserve is
+   * refilled first, so that messages do not take the space that was released for the log.
+   */
+  async #recoverSpace(): Promise<boolean> {
+    const { reserve } = this.options;
+    const hasDeleted = this.#hasDeleted && this.#snapshots === 0;
+    if (hasDeleted) {
+      this.#hasDeleted = false;
+      reserve.largestWriteBytes = 0;
+      await this.#removeDeletedSegments();
+    }
+    // After a deletion, a checkpoint may need little space, and it lets Raft trim its log.
+    return (await reserve.resize()) || hasDeleted || this.unwrittenBytes === 0;
+  }
+
+  /**
+   * Removes the segments of deleted messages without writing any message. It rewrites the last
+   * checkpoint with its old state and fewer segments. The evidence for the removal is a committed
+   * command, which the node applies again after a restart.
+   */
+  async #removeDeletedSegments(): Promise<void> {
+    const prune = (key: PartitionKey, log: StoredLog): StoredLog =>
+      withoutSegmentsBefore(log, this.state.partitions.get(key)?.start ?? Infinity);
+    const checkpoint = await this.#checkpointFile.read();
+    const logs = new Map([...checkpoint.logs].map(([key, log]) => [key, prune(key, log)]));
+    await this.#checkpointFile.write({ ...checkpoint, logs });
+    if (this.#snapshots > 0) return void (this.#hasDeleted = true);
+    for (const [key, log] of this.#logs) log.segments = prune(key, log).segments;
+    await this.#removeUnusedSegments([...logs.values()].flatMap(({ segments }) => segments));
+  }
+
+  async #writeCheckpoint(): Promise<void> {
+    const { fileSystem, directory, clock } = this.options;
+    // Everything is captured before the first `await`, because commands are applied concurrently.
+    const packState = captureForPacking(this.state);
+    const notes = new Map(this.#notes);
+    const { unwrittenBytes } = this;
     this.#hasChanged = false;
     for (const key of this.#logs.keys())
       if (!this.state.partitions.has(key)) this.#logs.delete(key);
-    const due = [...this.#logs].map(([key, log]) => {
-      const { start } = this.state.partitions.get(key)!;
-      return { key, log, start, batches: log.tail.filter(({ end }) => end > start) };
-    });
-    const left = due.values();
-    const write = async (): Promise<void> => {
-      for (const { log, start, batches } of left)
-        await log.write([...inBlocks(batches)], start, segmentBytes);
-    };
-    for (const ended of await Promise.allSettled(Array.from({ length: WRITERS }, write))) {
-      if (ended.status === "rejected") throw ended.reason;
-    }
+    const logs = await this.#writeTails();
     await fileSystem.syncDirectory(directory);
+    await this.#checkpointFile.write({
+      format: FORMAT,
+      state: await packState(clock),
+      notes,
+      logs,
+    });
     this.unwrittenBytes -= unwrittenBytes;
-
-    const logs = new Map(
-      due.map(({ key, log: { segments, compacted } }) => [key, { segments, compacted }]),
-    );
-    const body = pack({ format: FORMAT, state, notes, logs } satisfies Checkpoint);
-    const path = `${directory}/${CHECKPOINT}`;
-    await withFile(fileSystem.open(`${path}.new`, { create: "new" }), async (file) => {
-      await file.write(Buffer.concat(behind(crc32(body), body)), 0);
-      await file.sync();
-    });
-    await fileSystem.rename(`${path}.new`, path);
-    await fileSystem.syncDirectory(directory);
-    if (this.#snapshots === 0) await this.#removeUnused();
+    if (this.#snapshots === 0) await this.#removeUnusedSegments();
     else this.#hasChanged = true;
   }
 
-  #removeUnused(): Promise<void> {
-    return this.#files.keepOnly([...this.#logs.values()].flatMap(({ segments }) => segments));
+  /** Moves the batches that are in memory at the time of the call to segments. */
+  async #writeTails(): Promise<Map<PartitionKey, StoredLog>> {
+    const { segmentBytes, reserve } = this.options;
+    const all = [...this.#logs].map(([key, log]) => {
+      const { start } = partitionOf(this.state, key);
+      return { key, log, start, batches: log.tail.filter(({ end }) => end > start) };
+    });
+    const remaining = all.values();
+    const write = async (): Promise<void> => {
+      for (const { log, start, batches } of remaining) {
+        // An encrypted file would keep the space of every failed append.
+        await log.write([...inBlocks(batches)], { start, segmentBytes, isNewFile: reserve.isFull });
+      }
+    };
+    const results = await Promise.allSettled(Array.from({ length: WRITERS }, write));
+    const errors = results.flatMap((each) => (each.status === "rejected" ? [each.reason] : []));
+    if (errors.length > 0) throw errors.find((error) => !isNoSpace(error)) ?? errors[0];
+    return new Map(all.map(({ key, log, start }) => [key, log.stored(start)]));
   }
 
-  async #load(path: string): Promise<void> {
-    const bytes = await withFile(this.options.fileSystem.open(path), async (file) => {
-      const all = Buffer.alloc(await file.size());
-      await file.read(all, 0);
-      return all;
-    });
-    rejectEncrypted(path, bytes);
-    const body = bytes.subarray(4);
-    if (body.length === 0 || bytes.readUInt32BE() !== crc32(body))
-      throw new QueueError("damaged", `${path} is damaged`);
-    const { format, state, notes, logs } = unpack(body) as Checkpoint;
-    requireFormat(path, format);
-    this.state = unpack(state) as QueueState;
+  /** @param listed Segments that the checkpoint file lists although no partition uses them. */
+  async #removeUnusedSegments(listed: readonly Segment[] = []): Promise<void> {
+    const { reserve } = this.options;
+    const used = [...this.#logs.values()].flatMap(({ segments }) => segments);
+    reserve.checkpointBytes = this.#checkpointFile.bytes;
+    reserve.storedBytes = used.reduce((sum, { length }) => sum + length, 0);
+    await this.#files.keepOnly([...used, ...listed]);
+  }
+
+  async #load({ state, notes, logs }: Checkpoint): Promise<void> {
+    this.state = (await unpackInSteps(state, this.options.clock)) as QueueState;
     this.#notes = notes;
     for (const [key, stored] of logs) this.#logs.set(key, new PartitionLog(this.#files, stored));
     this.#assumeCompacted();
@@ -289,20 +315,4 @@ export class QueueMachine implements StateMachine {
       if (log) log.compactedUpTo = stableOf(partition);
     }
   }
-}
-
-function requireFormat(what: string, format: number): void {
-  if (format !== FORMAT)
-    throw new QueueError("damaged", `${what} is of a later version, in format ${format}`);
-}
-
-function framed(part: SnapshotPart): Buffer[] {
-  const bytes = pack(part);
-  return behind(bytes.length, bytes);
-}
-
-function behind(number: number, bytes: Buffer): Buffer[] {
-  const head = Buffer.alloc(4);
-  head.writeUInt32BE(number);
-  return [head, bytes];
 }

@@ -1,24 +1,24 @@
-import { type File, type FileSystem } from "@quorate/runtime";
+import { type File, type FileSystem, FileSystemError } from "@quorate/runtime";
 import { crc32 } from "node:zlib";
 import { batchesIn, headerOf, placeBatch } from "../core/record-batch.ts";
 import { QueueError } from "../queue-error.ts";
 
-/** What is known of a batch, a block of batches, or a segment of blocks without reading it. */
+/** Metadata of a batch, a block of batches or a segment of blocks. */
 export interface Extent {
-  /** The offset behind its last one. */
+  /** The offset after the last message. */
   readonly end: number;
   readonly maxTimestampMs: number;
-  /** Of its last batch, by the leader's clock. */
+  /** Time at which the newest batch was stored, by the leader's clock. */
   readonly storedAtMs: number;
 }
 
 export interface Batch extends Extent {
   readonly offset: number;
-  /** May be the log's own memory, without its offset in it: `joined` puts that in. */
+  /** May share the log's memory, where the offset field is not set. `joined` sets it. */
   readonly bytes: Buffer;
 }
 
-/** A file of blocks, as far as it counts: what is behind `length` is of a write that did not end. */
+/** A file of blocks. Bytes after `length` are left from an unfinished write, and are ignored. */
 export interface Segment extends Extent {
   readonly file: number;
   readonly offset: number;
@@ -27,16 +27,16 @@ export interface Segment extends Extent {
 
 export interface Block extends Extent {
   readonly position: number;
-  /** With its header. */
+  /** Includes the header. */
   readonly length: number;
 }
 
-/** A checksum of the rest of it, one of the batches, the length, and the extent. */
+/** A block header holds its own CRC-32, that of the batches, the length and the extent. */
 const HEADER_BYTES = 36;
-/** Read and checked at once, unless a batch is larger. */
+/** A block is the unit of reads and checksums. Its last batch may exceed this size. */
 const BLOCK_BYTES = 256 * 1_024;
 const SCAN_BYTES = 16 * 1_024;
-/** Segments whose blocks are known. */
+/** Maximum number of segments whose block index is cached. */
 const MAX_INDEXES = 10_000;
 const MAX_RECENT_BLOCKS = 4;
 
@@ -49,7 +49,7 @@ export function lengthOf(batches: readonly Batch[]): number {
   return batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
 }
 
-/** A copy of batches as readers get them, behind so much room. */
+/** Concatenates batches and sets their offsets. The first `room` bytes are left uninitialized. */
 export function joined(batches: readonly Batch[], room: number = 0): Buffer {
   const all = Buffer.allocUnsafe(room + lengthOf(batches));
   let at = room;
@@ -61,7 +61,7 @@ export function joined(batches: readonly Batch[], room: number = 0): Buffer {
   return all;
 }
 
-/** In their order, in runs that fill a block. */
+/** Splits batches into consecutive runs that each fill a block. */
 export function* inBlocks(batches: readonly Batch[]): Generator<readonly Batch[]> {
   for (let from = 0, to = 0; from < batches.length; from = to) {
     for (let length = 0; to < batches.length && length < BLOCK_BYTES;)
@@ -78,11 +78,11 @@ function extentOf(parts: readonly Extent[]): Extent {
   };
 }
 
-/** The files of all partitions, in one folder, named by numbers. None is kept open: there may be thousands. */
+/** The numbered segment files of all partitions. None stays open, as there may be thousands. */
 export class SegmentFiles {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
-  /** The blocks of files, as far as they were looked for; the one that was used longest ago first. */
+  /** The blocks of each file that have been scanned so far, least recently used file first. */
   readonly #indexes = new Map<number, Block[]>();
   /** Recently read blocks. A fetch usually starts in the block where the last one ended. */
   readonly #recentBlocks = new Map<Block, Buffer>();
@@ -93,7 +93,11 @@ export class SegmentFiles {
     this.#directory = directory;
   }
 
-  /** Removes all other files. To be called before the first write, and never during one. */
+  /**
+   * Removes all other segment files. Call it before the first write, and never during one.
+   *
+   * @throws {QueueError} `damaged` if one of `segments` is missing.
+   */
   async keepOnly(segments: readonly Segment[]): Promise<void> {
     const missing = new Set(segments.map(({ file }) => file));
     for (const name of await this.#fileSystem.list(this.#directory)) {
@@ -107,7 +111,10 @@ export class SegmentFiles {
     for (const file of missing) throw new QueueError("damaged", `${this.#pathOf(file)} is missing`);
   }
 
-  /** The segment with more blocks, or a new one. They are on the disk then; the name of a new file is not. */
+  /**
+   * Appends blocks to the segment `before`, or to a new one, and syncs the file. The caller syncs
+   * the directory. After a `no-space` error the call can be repeated.
+   */
   async append(
     before: Segment | undefined,
     blocks: readonly (readonly Batch[])[],
@@ -115,7 +122,7 @@ export class SegmentFiles {
     const { file, offset } = before ?? { file: ++this.#lastFile, offset: blocks[0]![0]!.offset };
     const extents: Extent[] = before ? [before] : [];
     let length = before?.length ?? 0;
-    await this.#with(file, before ? "existing" : "new", async (open) => {
+    const write = async (open: File): Promise<void> => {
       for (const batches of blocks) {
         const extent = extentOf(batches);
         const bytes = joined(batches, HEADER_BYTES);
@@ -130,11 +137,23 @@ export class SegmentFiles {
         extents.push(extent);
       }
       await open.sync();
-    });
+    };
+    try {
+      await this.#with(file, before ? "existing" : "new", write);
+    } catch (error) {
+      if (isNoSpace(error)) await this.#discardWrite(file, before).catch(() => {});
+      throw error;
+    }
     return { file, offset, length, ...extentOf(extents) };
   }
 
-  /** Those of the segment, and maybe later ones of its file. @throws {QueueError} `damaged`. */
+  /** Frees the space of a failed append. No checkpoint refers to these bytes. */
+  #discardWrite(file: number, before: Segment | undefined): Promise<void> {
+    if (!before) return this.#fileSystem.remove(this.#pathOf(file));
+    return this.#with(file, "existing", (open) => open.truncate(before.length));
+  }
+
+  /** Returns the segment's blocks, and any appended since. @throws {QueueError} `damaged`. */
   async blocksOf({ file, length }: Segment): Promise<readonly Block[]> {
     const blocks = this.#indexes.get(file) ?? [];
     this.#indexes.delete(file);
@@ -146,8 +165,8 @@ export class SegmentFiles {
       const window = Buffer.allocUnsafe(SCAN_BYTES);
       for (let from = known(); from < length; from = known()) {
         const to = from + (await open.read(window, from));
-        if (to < from + HEADER_BYTES) throw this.#damage(file, from);
-        // Another reader may have come further meanwhile.
+        if (to < from + HEADER_BYTES) throw this.#corruptBlock(file, from);
+        // A concurrent reader may have extended the index.
         for (let at = known(); at < length && at + HEADER_BYTES <= to; at = known()) {
           blocks.push(this.#blockAt(file, at, window.subarray(at - from)));
         }
@@ -172,13 +191,14 @@ export class SegmentFiles {
     const bytes = Buffer.allocUnsafe(length);
     const found = await this.#with(file, "existing", (open) => open.read(bytes, position));
     const body = bytes.subarray(HEADER_BYTES);
-    if (found < length || bytes.readUInt32BE(4) !== crc32(body)) throw this.#damage(file, position);
+    if (found < length || bytes.readUInt32BE(4) !== crc32(body))
+      throw this.#corruptBlock(file, position);
     return body;
   }
 
   #blockAt(file: number, position: number, bytes: Buffer): Block {
     if (bytes.readUInt32BE() !== crc32(bytes.subarray(4, HEADER_BYTES)))
-      throw this.#damage(file, position);
+      throw this.#corruptBlock(file, position);
     return {
       position,
       length: bytes.readUInt32BE(8),
@@ -196,7 +216,7 @@ export class SegmentFiles {
     return `${this.#directory}/${file}.segment`;
   }
 
-  #damage(file: number, position: number): QueueError {
+  #corruptBlock(file: number, position: number): QueueError {
     return new QueueError(
       "damaged",
       `${this.#pathOf(file)} is damaged in the block at byte ${position}`,
@@ -204,6 +224,11 @@ export class SegmentFiles {
   }
 }
 
+export function isNoSpace(error: unknown): boolean {
+  return error instanceof FileSystemError && error.code === "no-space";
+}
+
+/** Calls `use` with the opened file, and always closes it. */
 export async function withFile<T>(
   opening: Promise<File>,
   use: (open: File) => Promise<T>,

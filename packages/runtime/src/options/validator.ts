@@ -51,6 +51,15 @@ export class Validator {
     throw this.#createError(`${owner} takes an options object${example}, not ${actual}`);
   }
 
+  /**
+   * Throws if the dependency `name` was passed only among the options. Ignoring a misplaced
+   * `fileSystem`, for example, could store data unencrypted.
+   */
+  dependencyPlacement(name: string, options: unknown, dependencies: unknown): void {
+    if (!Reflect.get(Object(options), name) || Reflect.get(Object(dependencies), name)) return;
+    throw this.#createError(`${name} is not an option; pass it in the second argument`);
+  }
+
   #checkFields(
     owner: string,
     prefix: string,
