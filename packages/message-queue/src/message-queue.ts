@@ -241,7 +241,7 @@ export class MessageQueue extends QueueClient {
     const { damage, state, raft } = this.#broker;
     const rebalances = [...state.groups].flatMap(([name, { phase, classic, consumers }]) => {
       const describe = (host: string, action: string): string =>
-        `the group ${JSON.stringify(name)} is waiting for a member on ${JSON.stringify(host)} to ${action}`;
+        `the group ${JSON.stringify(name)} waits for a member on ${JSON.stringify(host)} to ${action}`;
       return [
         ...[...classic.values()]
           .filter(({ hasJoined }) => phase === "PreparingRebalance" && !hasJoined)

@@ -12,7 +12,7 @@ import {
 import { captureForPacking, errorResponseOf, pack, unpack, unpackInSteps } from "../packing.ts";
 import { QueueError } from "../queue-error.ts";
 import { type Checkpoint, CheckpointFile, FORMAT } from "./checkpoint-file.ts";
-import type { DiskAlarms } from "./disk-alarms.ts";
+import { type DiskAlarms, PUBLISHING } from "./disk-alarms.ts";
 import { PartitionLog, type StoredLog, withoutSegmentsBefore } from "./partition-log.ts";
 import type { Reserve } from "./reserve.ts";
 import { batchAt, inBlocks, isNoSpace, type Segment, SegmentFiles } from "./segments.ts";
@@ -39,6 +39,8 @@ export interface MachineOptions {
 
 /** Partitions that are written concurrently. Node.js has four I/O threads, and the log needs one. */
 const WRITERS = 3;
+/** Above this size of batches in memory, publishing waits until checkpoints have caught up. */
+const MAX_UNWRITTEN_BYTES = 256 * 1_024 * 1_024;
 
 /**
  * The state and the messages of one node. Commands change only memory. A checkpoint moves messages
@@ -129,6 +131,13 @@ export class QueueMachine implements StateMachine {
         return pack(errorResponseOf(error));
       }
     });
+  }
+
+  /** @throws {QueueError} `overloaded` if the command must not be proposed now. */
+  requireCapacity(command: keyof Commands): void {
+    this.options.alarms.requireSpaceFor(command);
+    if (this.unwrittenBytes > MAX_UNWRITTEN_BYTES && PUBLISHING.has(command))
+      throw new QueueError("overloaded", "messages are arriving faster than the disk stores them");
   }
 
   /**
