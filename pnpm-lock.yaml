@@ -940,6 +940,9 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/encryption':
+        specifier: workspace:^
+        version: link:../encryption
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers

@@ -37,11 +37,16 @@ interface FirstPartition extends Partition {
 
 export type JobLocation = readonly [partition: number, offset: number];
 
-/** Returns the topic's table, after pruning it if that is due. Creates it on first use. */
-export function jobIdsOf(state: QueueState, topicId: string, nowMs: number): JobIdTable {
+/** Returns the topic's table, creating or pruning it if necessary before `added` IDs are added. */
+export function jobIdsOf(
+  state: QueueState,
+  topicId: string,
+  nowMs: number,
+  added: number,
+): JobIdTable {
   const first: FirstPartition = partitionOf(state, keyOf(topicId, 0));
   const table = (first.jobIdTable ??= { count: 0, prunedAtMs: nowMs, buckets: new Map() });
-  const intervalMs = table.count >= MAX_JOB_IDS ? FULL_PRUNE_INTERVAL_MS : PRUNE_INTERVAL_MS;
+  const intervalMs = table.count + added > MAX_JOB_IDS ? FULL_PRUNE_INTERVAL_MS : PRUNE_INTERVAL_MS;
   // A new leader's clock may be behind the previous leader's.
   if (Math.abs(nowMs - table.prunedAtMs) >= intervalMs) prune(table, nowMs);
   return table;

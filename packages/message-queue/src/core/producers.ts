@@ -106,7 +106,7 @@ export function appendJobs(step: Step, request: AppendJobs): AppendedJobs {
   requireSize(state, partition, batch);
   requireNextSequence(state, partition, header);
 
-  const table = jobIdsOf(state, splitKey(key)[0], atMs);
+  const table = jobIdsOf(state, splitKey(key)[0], atMs, digests.length / DIGEST_BYTES);
   const offset = partition.end;
   const skipped = new Map<number, JobLocation | "full">();
   let digestAt = 0;
