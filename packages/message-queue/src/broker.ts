@@ -6,18 +6,37 @@ import { CompactionHolds } from "./backup/compaction-holds.ts";
 import * as commands from "./core/commands.ts";
 import { type Assignment, type Heartbeat, unchangedBy } from "./core/consumer-group.ts";
 import { Deadlines } from "./core/deadlines.ts";
+import { readJobs } from "./core/job-pages.ts";
 import * as queries from "./core/queries.ts";
-import { COMMAND_VERSION, type PartitionKey, type QueueState, stableOf } from "./core/state.ts";
+import {
+  COMMAND_VERSION,
+  type PartitionKey,
+  partitionOf,
+  type QueueState,
+  splitKey,
+  stableOf,
+} from "./core/state.ts";
 import { type Fetched, fetchFrom, findTime, outOfRange, type Timed, type Wanted } from "./fetch.ts";
 import { type CallResponse, pack, unpack, valueOf } from "./packing.ts";
 import { hasCode, QueueError } from "./queue-error.ts";
 import type { Commands, QueueMachine } from "./storage/queue-machine.ts";
+import { ChangeTracker, type TopicChanges, type WatchRequest } from "./topic-changes.ts";
 
-/** All that a client can ask of the leader, each by a name and with one argument. */
+interface FetchRequest extends Wanted {
+  /** How long to wait if the partition has no message at the offset. */
+  readonly waitMs: number;
+  /** Waits for a change in any partition of the topic. Nodes of earlier versions ignore it. */
+  readonly watch?: WatchRequest;
+}
+
+type FetchResponse = Fetched & { readonly changes?: TopicChanges };
+
+/** The calls that a client can send to the leader, by name. Each has one argument. */
 export type Calls = Commands &
   BackupCalls &
   typeof queries & {
-    fetch(_: unknown, wanted: Wanted & { readonly waitMs: number }): Fetched;
+    readJobs: typeof readJobs;
+    fetch(_: unknown, request: FetchRequest): FetchResponse;
     findTime(
       _: unknown,
       wanted: { readonly key: PartitionKey; readonly timeMs: number },
@@ -31,12 +50,12 @@ export interface BrokerEnvironment {
   readonly random: Random;
 }
 
-const QUERIES = new Map(Object.entries(queries));
+const QUERIES = new Map(Object.entries({ ...queries, readJobs }));
 const TIMEOUT_MS = 5_000;
-/** Beyond it, producers wait until the disk has caught up. */
+/** Beyond this, new messages are rejected with `overloaded` until a checkpoint has caught up. */
 const MAX_UNWRITTEN_BYTES = 256 * 1_024 * 1_024;
 
-/** 32 hexadecimal digits. */
+/** Returns 32 random hexadecimal digits. */
 export function randomId(random: Random): string {
   const word = (): string =>
     Math.floor(random.next() * 2 ** 32)
@@ -45,30 +64,32 @@ export function randomId(random: Random): string {
   return word() + word() + word() + word();
 }
 
-/** One node of the queue, as its clients see it: our own, and Kafka's. */
+/** One node of the queue. It serves both Quorate's clients and the Kafka handlers. */
 export class Broker {
   readonly raft: RaftNode<QueueMachine>;
   readonly env: BrokerEnvironment;
   readonly nodeId: string;
-  /** Who leads, as far as this node knows. */
+  /** The leader, as far as this node knows. */
   leader: string | undefined;
   deadlines: Deadlines = new Deadlines();
-  /** What was found wrong with this node's files. */
+  /** Describes corruption that was found in this node's files. */
   damage: string | undefined;
   readonly compactionHolds: CompactionHolds = new CompactionHolds();
   readonly #waiting = new Map<string, Set<() => void>>();
+  /** By topic ID, for the topics that members watch. */
+  readonly #trackers = new Map<string, ChangeTracker>();
 
   constructor(raft: RaftNode<QueueMachine>, nodeId: string, env: BrokerEnvironment) {
     this.raft = raft;
     this.nodeId = nodeId;
     this.env = env;
-    raft.machine.onChange = (subject) => this.#wake(subject);
+    raft.machine.onChange = (subject) => this.#onChange(subject);
     raft.machine.onUnreadable = (error) => void this.#unreadable(error);
     raft.onLeader((leader) => this.follow(leader));
     raft.onFailure(() => this.follow(undefined));
   }
 
-  /** As far as it is applied here. */
+  /** The state that this node has applied. It may be stale; see `current`. */
   get state(): QueueState {
     return this.raft.machine.state;
   }
@@ -77,18 +98,21 @@ export class Broker {
     return this.leader === this.nodeId;
   }
 
+  /** Called when the leader changes. Restarts all deadlines and ends all long polls. */
   follow(leader: string | undefined): void {
     this.leader = leader;
     this.deadlines = new Deadlines();
+    this.#trackers.clear();
     for (const subject of this.#waiting.keys()) this.#wake(subject);
   }
 
   requireLeader(): void {
-    if (!this.leads)
-      throw new QueueError("not-leader", `${this.leader ?? "nobody"} leads, not ${this.nodeId}`);
+    if (this.leads) return;
+    const leader = this.leader ? `the leader is ${this.leader}` : "no leader is known";
+    throw new QueueError("not-leader", `${this.nodeId} is not the leader; ${leader}`);
   }
 
-  /** What our own clients ask. */
+  /** Handles a call of a Quorate client. A call from the network must have passed `parseCall`. */
   async answer(
     name: keyof Calls,
     argument: never,
@@ -114,29 +138,37 @@ export class Broker {
   }
 
   /**
-   * Resolves when a majority has the command on its disks, and it is applied. Commands are applied in the order of the calls.
+   * Resolves when a majority has persisted the command and this node has applied it. Commands are
+   * applied in the order of the calls.
    *
-   * @throws {QueueError} `unknown`; any other says that nothing was done.
+   * @throws {QueueError} `unknown` if the command may have been applied. Any other code means that
+   * it had no effect.
    */
   async command<Name extends keyof Commands>(
     name: Name,
     argument: Argument<Name>,
     options?: ProposeOptions,
   ): Promise<Result<Name>> {
-    const addsMessages = name === "append" || name === "restoreBatches";
+    const addsMessages = name === "append" || name === "appendJobs" || name === "restoreBatches";
     if (addsMessages && this.raft.machine.unwrittenBytes > MAX_UNWRITTEN_BYTES) {
-      throw new QueueError("overloaded", "messages come faster than the disk takes them");
+      throw new QueueError(
+        "overloaded",
+        "messages are arriving faster than the disk can store them",
+      );
     }
     const command = [name, Math.floor(this.env.clock.wallTime()), argument, COMMAND_VERSION];
     const outcome = await this.raft.propose(pack(command), options);
     if (outcome.kind === "committed")
       return valueOf(unpack(outcome.result) as CallResponse) as Result<Name>;
     const { kind, reason } = outcome;
-    const refusal = reason === "overloaded" || reason === "too-large" ? reason : "not-leader";
-    throw new QueueError(kind === "unknown" ? kind : refusal, `the log says ${reason}`);
+    const code = reason === "overloaded" || reason === "too-large" ? reason : "not-leader";
+    throw new QueueError(
+      kind === "unknown" ? kind : code,
+      `the command was not confirmed: ${reason}`,
+    );
   }
 
-  /** The state with all that was acknowledged before this call. */
+  /** Linearizable read: the state includes everything that was acknowledged before this call. */
   async current(timeoutMs: number = TIMEOUT_MS): Promise<QueueState> {
     try {
       await this.raft.read(() => {}, { timeoutMs });
@@ -147,16 +179,17 @@ export class Broker {
     }
   }
 
+  /** Renews a member's session. Only a heartbeat that changes the group is written to the log. */
   async heartbeat(beat: Heartbeat): Promise<Assignment> {
     this.requireLeader();
     this.deadlines.heard(beat.group, beat.member);
-    // An older state might give a member back what it has given up.
+    // A stale state could assign partitions that the member has already released.
     return unchangedBy(await this.current(), beat) ?? this.command("reconcile", beat);
   }
 
-  /** @throws {QueueError} `out-of-range` for an offset behind the end. */
+  /** @throws {QueueError} `out-of-range` for an offset after the end. */
   async fetch(wanted: Wanted): Promise<Fetched> {
-    // A new leader may not have applied all that its readers have seen.
+    // A new leader may not have applied everything that readers have already seen.
     if (wanted.offset > (this.state.partitions.get(wanted.key)?.end ?? -1)) await this.current();
     const fetched = await this.#fromFiles(fetchFrom(this.raft.machine, wanted));
     if (wanted.offset > fetched.end) throw outOfRange(wanted.offset, fetched);
@@ -167,7 +200,7 @@ export class Broker {
     return this.#fromFiles(findTime(this.raft.machine, key, timeMs));
   }
 
-  /** Resolves when one of these partitions or groups changes, another node leads, or the time is over. */
+  /** Resolves when one of these partitions or groups changes, the leader changes, or time is up. */
   async changeOf(subjects: readonly string[], waitMs: number, signal: AbortSignal): Promise<void> {
     let wake!: () => void;
     const woken = new Promise<void>((resolve) => (wake = resolve));
@@ -180,12 +213,47 @@ export class Broker {
     }
   }
 
-  async #poll(wanted: Argument<"fetch">, signal: AbortSignal): Promise<Fetched> {
-    const { key, offset, waitMs } = wanted;
+  async #poll(wanted: FetchRequest, signal: AbortSignal): Promise<FetchResponse> {
+    const { key, offset, waitMs, watch } = wanted;
+    if (watch) {
+      const changes = await this.#watch(key, watch, signal);
+      return { ...(await this.fetch(wanted)), changes };
+    }
     const partition = this.state.partitions.get(key);
-    if (partition && offset >= stableOf(partition) && offset <= partition.end)
+    if (waitMs > 0 && partition && offset >= stableOf(partition) && offset <= partition.end)
       await this.changeOf([key], waitMs, signal);
     return this.fetch(wanted);
+  }
+
+  async #watch(
+    key: PartitionKey,
+    { cursor, waitMs }: WatchRequest,
+    signal: AbortSignal,
+  ): Promise<TopicChanges> {
+    const [topicId] = splitKey(key);
+    if (!this.#trackers.has(topicId)) partitionOf(await this.current(), key);
+    const tracker = this.#trackerOf(topicId);
+    if (tracker.isCurrent(cursor)) await this.changeOf([topicId], waitMs, signal);
+    return tracker.changesSince(cursor, this.state);
+  }
+
+  #trackerOf(topicId: string): ChangeTracker {
+    let tracker = this.#trackers.get(topicId);
+    if (tracker) return tracker;
+    for (const id of this.#trackers.keys())
+      if (!this.state.names.has(id)) this.#trackers.delete(id);
+    tracker = new ChangeTracker(randomId(this.env.random), topicId);
+    this.#trackers.set(topicId, tracker);
+    return tracker;
+  }
+
+  /** @param subject A partition key or a group name. */
+  #onChange(subject: string): void {
+    this.#wake(subject);
+    if (this.#trackers.size === 0 || !this.state.partitions.has(subject)) return;
+    const [topicId] = splitKey(subject);
+    this.#trackers.get(topicId)?.record(subject);
+    this.#wake(topicId);
   }
 
   #wake(subject: string): void {
@@ -196,14 +264,14 @@ export class Broker {
     return reading.catch((error: unknown) => Promise.reject(this.#unreadable(error)));
   }
 
-  /** Another node has a sound copy: it shall lead. Returns what the reader is told. */
+  /** Transfers the leadership if a file is corrupt. Returns the error for the reader. */
   #unreadable(cause: unknown): unknown {
     if (cause instanceof FileSystemError)
       return new QueueError("unavailable", cause.message, { cause });
     if (!hasCode(cause, "damaged")) return cause;
     this.damage = (cause as Error).message;
     if (this.raft.status().voters.length === 1) return cause;
-    this.raft.transferLeadership().catch(() => {}); // the next reader tries again
+    this.raft.transferLeadership().catch(() => {}); // The next failed read retries it.
     return new QueueError("unavailable", this.damage, { cause });
   }
 }

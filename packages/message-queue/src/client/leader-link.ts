@@ -9,6 +9,7 @@ import {
   type Result,
   type BrokerEnvironment,
 } from "../broker.ts";
+import { parseCall } from "../call-rules.ts";
 import * as commands from "../core/commands.ts";
 import { type CallResponse, pack, errorResponseOf, unpack, valueOf } from "../packing.ts";
 import { isTransient, hasCode, QueueError } from "../queue-error.ts";
@@ -18,70 +19,88 @@ export interface LinkOptions extends BrokerEnvironment {
   readonly transport: Transport;
   readonly nodes: () => readonly string[];
   readonly timeoutMs: number;
-  /** The node of this process, if it has one. */
+  /** The local node, if this process runs one. */
   readonly broker?: Broker;
 }
 
 interface CallOptions {
   readonly timeoutMs?: number;
-  /** Ends the call with `closed`, or `unknown`. */
+  /** Aborts the call, which then rejects with `closed` or `unknown`. */
   readonly signal?: AbortSignal;
 }
 
-/** Above what a fetch waits, and what the log does. */
-const ATTEMPT_MS = 6_000;
+/** A worker or subscriber, which must stop before the link closes. */
+interface LinkUser {
+  stop(): Promise<void>;
+  explain?(): string[];
+}
+
+/** Timeout for one request. Must exceed both a fetch's long poll and the Raft proposal timeout. */
+const ATTEMPT_TIMEOUT_MS = 6_000;
 const RETRY_BACKOFF = { minBackoffMs: 5, maxBackoffMs: 250, jitter: 0 };
 const MAY_HAVE_ARRIVED = new Set(["timeout", "connection-lost", "stopped", "remote-error"]);
-/** A transport is started once, and no two that run have the same name. */
+/** A transport starts only once and its node ID is unique, so it identifies a run of a process. */
 const lives = new WeakMap<Transport, string>();
 
 /**
- * These calls use a protocol of their own. A node of a version without backups would append an
- * unknown call to the log, and every node would then fail to apply it.
+ * These calls use a separate protocol. A node of the first version would append an unknown call to
+ * the log, and every node would then fail to apply it.
  */
-const BACKUP_CALLS: ReadonlySet<keyof Calls> = new Set([
+const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
   "captureBackup",
   "readBackup",
   "restoreBatches",
   "restorePosition",
   "finishRestore",
+  "appendJobs",
+  "resolveDeadLetters",
+  "resolvedDeadLetters",
+  "readJobs",
 ] as const);
 
-function protocolOf(name: string, isBackup: boolean): string {
-  return `quorate/${isBackup ? "queue-backup" : "queue"}/1/${name}`;
+function protocolOf(name: string, isNewer: boolean): string {
+  return `quorate/${isNewer ? "queue-backup" : "queue"}/1/${name}`;
 }
 
-/** One that any number may listen to. */
+/** Returns a controller whose signal accepts any number of listeners without a warning. */
 export function sharedController(): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);
   return controller;
 }
 
-/** Answers the links of other processes. */
+/** Handles the calls of other processes. Returns a function that stops doing so. */
 export function serveCalls(broker: Broker, transport: Transport, name: string): () => void {
+  const execute = async (request: Uint8Array, signal: AbortSignal): Promise<unknown> => {
+    const [call, argument] = parseCall(decodeRequest(request));
+    return broker.answer(call, argument, signal);
+  };
   const handle: RequestHandler = async (_from, request, signal) => {
-    const [call, argument] = unpack(request) as [keyof Calls, never];
-    const answer = await broker
-      .answer(call, argument, signal)
-      .then((value) => ({ value }), errorResponseOf);
-    return pack({ ...answer, leader: broker.leader });
+    const response = await execute(request, signal).then((value) => ({ value }), errorResponseOf);
+    return pack({ ...response, leader: broker.leader });
   };
   const stopCalls = transport.onRequest(protocolOf(name, false), handle);
-  const stopBackupCalls = transport.onRequest(protocolOf(name, true), handle);
+  const stopNewerCalls = transport.onRequest(protocolOf(name, true), handle);
   return () => {
     stopCalls();
-    stopBackupCalls();
+    stopNewerCalls();
   };
 }
 
-/** Brings calls to whichever node leads, again and again: each does no harm when it arrives twice. */
+function decodeRequest(request: Uint8Array): unknown {
+  try {
+    return unpack(request);
+  } catch (cause) {
+    throw new QueueError("invalid-option", "the request cannot be decoded", { cause });
+  }
+}
+
+/** Sends calls to the current leader and retries them, so every call must be idempotent. */
 export class LeaderLink {
   readonly options: LinkOptions;
-  /** Tells this run of the process from earlier ones of its name. */
+  /** Distinguishes this run of the process from earlier runs with the same node ID. */
   readonly life: string;
-  /** What has to end before the link does. */
-  readonly users: Set<{ stop(): Promise<void> }> = new Set();
+  readonly users: Set<LinkUser> = new Set();
   readonly #closed = sharedController();
   #reason = "the queue is closed";
   #leader: string | undefined;
@@ -102,7 +121,17 @@ export class LeaderLink {
     this.#closed.abort();
   }
 
-  /** @throws {QueueError} `unknown` if it may have changed something, else `unavailable` or `closed`; or the leader's refusal. */
+  /** Describes the problems of the workers that use this link. */
+  explain(): string[] {
+    return [...this.users].flatMap((user) => user.explain?.() ?? []);
+  }
+
+  /**
+   * Retries the call until the leader responds or the timeout expires.
+   *
+   * @throws {QueueError} The leader's error; otherwise `unknown` if the call may have taken effect,
+   * and `unavailable` or `closed` if it has not.
+   */
   async call<Name extends keyof Calls>(
     name: Name,
     argument: Argument<Name>,
@@ -117,7 +146,7 @@ export class LeaderLink {
     let backoff: Backoff | undefined;
     while (!isEnded() && clock.now() < endMs) {
       try {
-        const attemptMs = Math.max(1, Math.min(ATTEMPT_MS, Math.ceil(endMs - clock.now())));
+        const attemptMs = Math.max(1, Math.min(ATTEMPT_TIMEOUT_MS, Math.ceil(endMs - clock.now())));
         return (await this.#attempt(name, argument as never, attemptMs, signal)) as Result<Name>;
       } catch (error) {
         if (!isTransient(error)) throw error;
@@ -127,10 +156,10 @@ export class LeaderLink {
       backoff ??= new Backoff(RETRY_BACKOFF);
       await pause(clock, backoff.next(), [signal, this.closed]);
     }
-    const why = isEnded()
+    const message = isEnded()
       ? this.#reason
-      : `the queue did not answer in time${cause ? `: ${cause.message}` : ""}`;
-    throw new QueueError(isInDoubt ? "unknown" : isEnded() ? "closed" : "unavailable", why, {
+      : `the queue did not respond in time${cause ? `: ${cause.message}` : ""}`;
+    throw new QueueError(isInDoubt ? "unknown" : isEnded() ? "closed" : "unavailable", message, {
       cause,
     });
   }
@@ -145,7 +174,7 @@ export class LeaderLink {
     if (broker?.leads) return broker.answer(name, argument, signal, timeoutMs);
     const nodes = this.options.nodes();
     const node = broker?.leader ?? (this.#leader ??= nodes[this.#turn++ % nodes.length]!);
-    const protocol = protocolOf(this.options.name, BACKUP_CALLS.has(name));
+    const protocol = protocolOf(this.options.name, NEWER_CALLS.has(name));
     let bytes: Uint8Array;
     try {
       bytes = await transport.request(node, protocol, pack([name, argument]), {
@@ -159,8 +188,8 @@ export class LeaderLink {
         cause,
       });
     }
-    const answer = unpack(bytes) as CallResponse & { readonly leader?: string };
-    this.#leader = answer.leader;
-    return valueOf(answer);
+    const response = unpack(bytes) as CallResponse & { readonly leader?: string };
+    this.#leader = response.leader;
+    return valueOf(response);
   }
 }

@@ -1,183 +1,290 @@
 import { pause } from "@quorate/runtime";
+import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { randomId } from "../broker.ts";
+import { orNull } from "../call-rules.ts";
 import { type Assignment, type Heartbeat, JOINS, LEAVES } from "../core/consumer-group.ts";
-import type { PartitionKey } from "../core/state.ts";
-import { isTransient, hasCode, QueueError, requireInteger } from "../queue-error.ts";
-import { Claim } from "./claim.ts";
+import { DEAD_LETTER_GROUP } from "../core/dead-letters.ts";
+import { type PartitionKey, splitKey } from "../core/state.ts";
+import { hasCode, isTransient, QueueError, validate } from "../queue-error.ts";
+import { Claim, takePartition } from "./claim.ts";
+import { describeFailure } from "./job-failure.ts";
+import type { LateResults } from "./job-progress.ts";
 import { type LeaderLink, sharedController } from "./leader-link.ts";
+import { TopicWatcher } from "./topic-watcher.ts";
 
+/** Options that `Topic.subscribe` and `Topic.work` share. */
 export interface GroupOptions {
-  /** Its members share the partitions, and go on where the group was. */
+  /** The group's name. Its members share the partitions and resume at the group's positions. */
   readonly group: string;
-  /** Where a group begins that has not been in a partition. @default "earliest" */
+  /** Where a new group starts reading. @default "earliest" */
   readonly from?: "earliest" | "latest";
-  /** A member that is silent for so long loses its partitions. From 1,000. @default 30_000 */
+  /**
+   * A member that sends no heartbeat for this many ms loses its partitions. At least 1,000.
+   *
+   * @default 30_000
+   */
   readonly sessionTimeoutMs?: number;
-  /** So does one that takes so long to give one up. @default 300_000 */
+  /** Time that a member has to hand a partition over, in ms. At least 1,000. @default 300_000 */
   readonly rebalanceTimeoutMs?: number;
-  /** Leaves the group. */
+  /** Aborting it makes the member leave the group. */
   readonly signal?: AbortSignal;
-  /** Told of messages that retention has removed unread, and of dead letters. @default process.emitWarning */
+  /**
+   * Called for dead letters, abandoned jobs, a lost membership, and messages that retention removed
+   * before the group read them.
+   *
+   * @default process.emitWarning
+   */
   readonly onWarning?: (warning: Error) => void;
 }
 
-/** What a member does. */
+/** The behavior of a subscriber or a worker. */
 export interface Role {
   readonly topic: string;
   readonly protocolType: "consumer" | "worker";
-  /** Settles when it does nothing with the partition any more. Until then no other member gets it. */
-  serve(claim: Claim, giveUp: () => void): Promise<void>;
+  /** A worker's results that are reported with heartbeats. */
+  readonly lateResults?: LateResults;
+  /** Processes a partition. The member does not hand it over until the promise settles. */
+  serve(claim: Claim): Promise<void>;
 }
 
-/** Else the group finds out by itself. */
-const LEAVE_MS = 2_000;
+interface ServedPartition {
+  readonly controller: AbortController;
+  readonly ended: Promise<void>;
+  /** The leader has removed the member since it took the partition. */
+  isLost: boolean;
+}
+
+/** If the request to leave times out, the member is removed when its session expires. */
+const LEAVE_TIMEOUT_MS = 2_000;
 const MAX_NAME_LENGTH = 1_000;
 
+const GROUP_NAME: Rule = {
+  expected: `a name of 1 to ${MAX_NAME_LENGTH} characters`,
+  accepts: (name) => typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH,
+};
+
+export const GROUP_RULES: OptionRules<GroupOptions> = {
+  group: required(GROUP_NAME),
+  from: is.oneOf("earliest", "latest"),
+  sessionTimeoutMs: is.integer({ min: 1_000 }),
+  rebalanceTimeoutMs: is.integer({ min: 1_000 }),
+  // Earlier versions accepted null for these two.
+  signal: orNull(is.abortSignal),
+  onWarning: orNull(is.function),
+};
+
+type GroupDefaults = Required<Omit<GroupOptions, "group" | "signal" | "onWarning">>;
+
+export const GROUP_DEFAULTS: GroupDefaults = {
+  from: "earliest",
+  sessionTimeoutMs: 30_000,
+  rebalanceTimeoutMs: 300_000,
+};
+
+/** @throws {QueueError} `invalid-option`, or `invalid-name` for the reserved group. */
 export function requireGroupName(group: string): void {
-  if (typeof group === "string" && group !== "" && group.length <= MAX_NAME_LENGTH) return;
-  throw new QueueError(
-    "invalid-option",
-    `group must be a name of 1 to ${MAX_NAME_LENGTH} characters`,
-  );
+  validate.argument("group", group, GROUP_NAME);
+  if (group === DEAD_LETTER_GROUP)
+    throw new QueueError("invalid-name", `the group name "${group}" is reserved`);
 }
 
-/** Keeps a member in its group, and has each partition served that it is given. */
+/** Keeps a member in its group with heartbeats, and serves each partition that it is assigned. */
 export class Membership {
-  /** Resolves when it has left. Rejects with what no second try can mend. */
+  /** Resolves when the member has left. Rejects with an error that a retry cannot fix. */
   readonly done: Promise<void>;
-  readonly warn: (warning: Error) => void;
   readonly #link: LeaderLink;
   readonly #role: Role;
-  readonly #from: "earliest" | "latest";
-  readonly #beat: Omit<Heartbeat, "epoch" | "owned">;
-  readonly #claims = new Map<
-    PartitionKey,
-    { readonly ending: AbortController; readonly ended: Promise<void> }
-  >();
+  readonly #options: GroupOptions & GroupDefaults;
+  readonly #identity: Omit<Heartbeat, "epoch" | "owned">;
+  readonly #served = new Map<PartitionKey, ServedPartition>();
   readonly #stopping = new AbortController();
-  /** Has the next heartbeat sent at once. */
-  #hurry = new AbortController();
+  /** Aborted to send the next heartbeat immediately. */
+  #wakeUp = new AbortController();
+  /** The last assignment, as long as the member is serving exactly those partitions. */
+  #steady: Assignment | undefined;
+  #firstTopicId: string | undefined;
+  #watcher: TopicWatcher | undefined;
   #failure: unknown;
 
-  constructor(link: LeaderLink, options: GroupOptions, role: Role) {
-    const {
-      group,
-      from = "earliest",
-      sessionTimeoutMs = 30_000,
-      rebalanceTimeoutMs = 300_000,
-      signal,
-    } = options;
-    requireGroupName(group);
-    if (!["earliest", "latest"].includes(from))
-      throw new QueueError("invalid-option", `from must be "earliest" or "latest", not ${from}`);
-    requireInteger("sessionTimeoutMs", sessionTimeoutMs, 1_000);
-    requireInteger("rebalanceTimeoutMs", rebalanceTimeoutMs, 1_000);
+  /** @param options Already validated with `GROUP_RULES`. */
+  constructor(link: LeaderLink, options: GroupOptions & GroupDefaults, role: Role) {
+    requireGroupName(options.group);
     this.#link = link;
     this.#role = role;
-    this.#from = from;
-    this.warn = options.onWarning ?? ((warning) => process.emitWarning(warning));
-    this.#beat = {
-      group,
+    this.#options = options;
+    this.#identity = {
+      group: options.group,
       member: randomId(link.options.random),
       instance: null,
       client: "quorate",
       host: link.options.transport.nodeId,
       life: link.life,
-      sessionMs: sessionTimeoutMs,
-      rebalanceMs: rebalanceTimeoutMs,
+      sessionMs: options.sessionTimeoutMs,
+      rebalanceMs: options.rebalanceTimeoutMs,
       protocolType: role.protocolType,
       assignor: null,
       topics: [role.topic],
     };
+    const { signal } = options;
     const leave = (): void => this.leave();
     if (signal?.aborted) leave();
     signal?.addEventListener("abort", leave);
     this.done = this.#run().finally(() => signal?.removeEventListener("abort", leave));
   }
 
-  /** Once all partitions are given up. */
+  /** Aborts when the member starts to leave, before the signals of its claims. */
+  get stopping(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  /** Ends all claims, and leaves the group once they have been served. */
   leave(): void {
     this.#stopping.abort();
-    this.#keepOnly([]);
-    this.#hurry.abort();
+    this.#serveOnly([]);
+    this.#wakeUp.abort();
+  }
+
+  /** Calls `onWarning`. If that throws or rejects, emits a process warning instead. */
+  warn(warning: Error): void {
+    const onWarning = this.#options.onWarning ?? ((each) => process.emitWarning(each));
+    new Promise((resolve) => resolve(onWarning(warning))).catch((error: unknown) => {
+      process.emitWarning(`onWarning threw ${describeFailure(error)} for: ${warning.message}`);
+    });
   }
 
   async #run(): Promise<void> {
-    const { signal } = this.#stopping;
+    const signal = this.stopping;
     try {
-      // Or whoever has misspelled it would wait for ever.
-      await this.#link.call("topic", { name: this.#role.topic }, { timeoutMs: Infinity, signal });
-      await this.#stay();
+      // Without this check, a member with a misspelled topic would wait forever.
+      const name = this.#role.topic;
+      const topic = await this.#link.call("topic", { name }, { timeoutMs: Infinity, signal });
+      this.#firstTopicId = topic.id;
+      await this.#sendHeartbeats();
     } catch (error) {
       if (!signal.aborted) this.#failure ??= error;
     }
-    await this.#giveUpAll();
-    const last = { ...this.#beat, epoch: LEAVES, owned: [] };
-    await this.#link.call("reconcile", last, { timeoutMs: LEAVE_MS }).catch(() => {});
+    this.leave();
+    await this.#allEnded();
+    this.#watcher?.stop();
+    await this.#send({ epoch: LEAVES, owned: [] }, LEAVE_TIMEOUT_MS).catch(() => {});
     if (this.#failure) throw this.#failure;
   }
 
-  async #stay(): Promise<void> {
+  async #sendHeartbeats(): Promise<void> {
     const { clock } = this.#link.options;
-    const { sessionMs } = this.#beat;
-    const { signal } = this.#stopping;
+    const { sessionMs, rebalanceMs } = this.#identity;
     let epoch = JOINS;
-    for (let heardAtMs = clock.now(); !signal.aborted || this.#claims.size > 0;) {
+    /** When the last acknowledged heartbeat was sent. Infinity while the member has no session. */
+    let renewedAtMs = Infinity;
+    while (!this.stopping.aborted || this.#served.size > 0) {
       const sentAtMs = clock.now();
-      this.#hurry = new AbortController();
+      this.#wakeUp = new AbortController();
       let assignment: Assignment;
       try {
-        const beat = { ...this.#beat, epoch, owned: [...this.#claims.keys()] };
-        assignment = await this.#link.call("reconcile", beat, { timeoutMs: sessionMs / 3 });
+        assignment = await this.#heartbeat(epoch);
       } catch (error) {
-        const isOut = hasCode(error, "unknown-member", "fenced-member");
-        if (!isOut && !isTransient(error)) throw error;
-        if (isOut || clock.now() - heardAtMs >= sessionMs) await this.#giveUpAll();
-        if (isOut) epoch = JOINS;
+        const isRemoved = hasCode(error, "unknown-member", "fenced-member");
+        if (!isRemoved && !isTransient(error)) throw error;
+        if (!isRemoved && clock.now() - renewedAtMs < sessionMs) continue;
+        await this.#loseMembership(isRemoved, renewedAtMs !== Infinity);
+        renewedAtMs = Infinity;
+        if (isRemoved && this.stopping.aborted) return;
+        if (isRemoved) epoch = JOINS;
         continue;
       }
-      heardAtMs = sentAtMs;
-      ({ epoch } = assignment);
-      this.#keepOnly(signal.aborted ? [] : assignment.keys);
-      await pause(clock, Math.min(assignment.pauseMs, sessionMs / 4), [
-        this.#hurry.signal,
-        this.#link.closed,
-      ]);
+      renewedAtMs = sentAtMs;
+      epoch = assignment.epoch;
+      this.#follow(assignment);
+      const pauseMs = Math.min(assignment.pauseMs, sessionMs / 4, rebalanceMs / 4);
+      await pause(clock, pauseMs, [this.#wakeUp.signal, this.#link.closed]);
     }
   }
 
-  #keepOnly(keys: readonly PartitionKey[]): void {
+  /** While nothing changes, neither the request nor the response lists the partitions. */
+  async #heartbeat(epoch: number): Promise<Assignment> {
+    const steady = this.#steady;
+    // A leader that has responded with `isUnchanged` is known to understand `assigned`.
+    const owned = steady?.isUnchanged
+      ? null
+      : [...this.#served].filter(([, { isLost }]) => !isLost).map(([key]) => key);
+    const beat = { epoch, owned, assigned: steady?.keys.length };
+    const response = await this.#send(beat, this.#identity.sessionMs / 3);
+    return response.isUnchanged && steady ? { ...response, keys: steady.keys } : response;
+  }
+
+  #send(
+    beat: Pick<Heartbeat, "epoch" | "owned" | "assigned">,
+    timeoutMs: number,
+  ): Promise<Assignment> {
+    const send = (finished?: Heartbeat["finished"]): Promise<Assignment> =>
+      this.#link.call("reconcile", { ...this.#identity, ...beat, finished }, { timeoutMs });
+    return this.#role.lateResults?.report(send) ?? send();
+  }
+
+  #follow(assignment: Assignment): void {
+    if (this.stopping.aborted) return;
+    if (!assignment.isUnchanged || !this.#steady) this.#serveOnly(assignment.keys);
+    if (this.#served.size === assignment.keys.length) this.#steady = assignment;
+  }
+
+  async #loseMembership(isRemoved: boolean, shouldWarn: boolean): Promise<void> {
+    const { group, sessionMs } = this.#identity;
+    this.#serveOnly([]);
+    if (isRemoved) for (const served of this.#served.values()) served.isLost = true;
+    if (shouldWarn) {
+      const cause = isRemoved
+        ? "it missed sessionTimeoutMs or rebalanceTimeoutMs, for example because the event loop was blocked"
+        : `no heartbeat was acknowledged for ${sessionMs} ms`;
+      const next = this.stopping.aborted ? "" : " and will rejoin";
+      const member = `a member of the group ${JSON.stringify(group)}`;
+      this.warn(new QueueError("revoked", `${member} lost its partitions${next}: ${cause}`));
+    }
+    // A subscriber whose loop is stuck could not process any partition. A worker has other slots.
+    if (this.#role.protocolType === "consumer") await this.#allEnded();
+  }
+
+  #serveOnly(keys: readonly PartitionKey[]): void {
+    this.#steady = undefined;
     const missing = new Set(keys);
-    for (const [key, { ending }] of this.#claims) if (!missing.delete(key)) ending.abort();
+    for (const [key, { controller }] of this.#served) if (!missing.delete(key)) controller.abort();
     for (const key of missing) {
-      const ending = sharedController();
-      this.#claims.set(key, { ending, ended: this.#serve(key, ending) });
+      const controller = sharedController();
+      this.#served.set(key, { controller, ended: this.#serve(key, controller), isLost: false });
     }
   }
 
-  async #giveUpAll(): Promise<void> {
-    this.#keepOnly([]);
-    await Promise.all([...this.#claims.values()].map(({ ended }) => ended));
+  async #allEnded(): Promise<void> {
+    await Promise.all([...this.#served.values()].map(({ ended }) => ended));
   }
 
-  async #serve(key: PartitionKey, ending: AbortController): Promise<void> {
+  async #serve(key: PartitionKey, controller: AbortController): Promise<void> {
     const link = this.#link;
-    const { signal } = ending;
-    const { group, member } = this.#beat;
+    const { group, member } = this.#identity;
     const lease = { group, member, key, lease: randomId(link.options.random) };
+    const [topicId] = splitKey(key);
+    // Every message of a topic that was created again is newer than this member.
+    const from = topicId === this.#firstTopicId ? this.#options.from : "earliest";
+    const watcher = this.#watcherOf(topicId);
     try {
-      const position = await link.call("take", { ...lease, from: this.#from }, { signal });
-      await this.#role.serve(new Claim(link, lease, position, signal, this.warn), () =>
-        ending.abort(),
-      );
+      const position = await takePartition(link, { ...lease, from }, controller.signal);
+      const warn = (warning: Error): void => this.warn(warning);
+      await this.#role.serve(new Claim(lease, position, { link, watcher, controller, warn }));
     } catch (error) {
-      // After these it is taken again, if the next heartbeat says that it is still this member's.
+      // The partition is taken again if the next heartbeat still assigns it to this member.
       if (isTransient(error) || hasCode(error, "revoked", "closed", "unknown-topic")) return;
       this.#failure ??= error;
       this.leave();
     } finally {
-      this.#claims.delete(key);
-      this.#hurry.abort();
+      this.#served.delete(key);
+      this.#steady = undefined;
+      this.#wakeUp.abort();
     }
+  }
+
+  #watcherOf(topicId: string): TopicWatcher {
+    if (this.#watcher?.topicId === topicId) return this.#watcher;
+    this.#watcher?.stop();
+    this.#watcher = new TopicWatcher(this.#link, topicId, () => this.#served.size);
+    return this.#watcher;
   }
 }

@@ -1,50 +1,65 @@
-import { isTransient, hasCode, requireInteger } from "../queue-error.ts";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { hasCode, isTransient, validate } from "../queue-error.ts";
 import type { Claim } from "./claim.ts";
 import type { LeaderLink } from "./leader-link.ts";
-import { type GroupOptions, Membership } from "./membership.ts";
+import { GROUP_DEFAULTS, GROUP_RULES, type GroupOptions, Membership } from "./membership.ts";
 import { type Codec, type Message, messageOf } from "./messages.ts";
 
+/** Options for `Topic.subscribe`. */
 export interface SubscribeOptions extends GroupOptions {
-  /** Of a batch. @default 500 */
+  /** Maximum number of messages in a batch. @default 500 */
   readonly maxMessages?: number;
 }
 
 /**
- * - `committed`: the group goes on behind the batch.
- * - `rejected`: the partition is another member's, who gets these messages again.
- * - `unknown`: the queue did not answer in time. A later commit covers this one.
+ * The result of `MessageBatch.commit`.
+ *
+ * - `committed`: the group resumes after the batch.
+ * - `rejected`: this member has lost the partition, so the messages will be delivered again.
+ * - `unknown`: the queue did not respond in time. A later commit includes this one.
  */
 export interface CommitOutcome {
   readonly kind: "committed" | "rejected" | "unknown";
 }
 
-/** Messages of one partition, in their order; at least one. */
+/** One or more messages of one partition, in offset order. */
 export interface MessageBatch<T> {
   readonly partition: number;
   readonly messages: readonly Message<T>[];
-  /** Aborts when the partition is to go to another member. That one waits until the loop asks for its next batch. */
+  /**
+   * Aborts when the partition moves to another member. That member waits until the loop requests
+   * its next batch, or until `rebalanceTimeoutMs` has passed.
+   */
   readonly signal: AbortSignal;
-  /** Says that these messages, and all before them in the partition, are dealt with. */
+  /** Marks these messages, and all earlier ones of the partition, as processed. */
   commit(): Promise<CommitOutcome>;
 }
 
-/** Hands the batches of a member's partitions to one loop, in turn. */
+const SUBSCRIBE_RULES: OptionRules<SubscribeOptions> = {
+  ...GROUP_RULES,
+  maxMessages: is.integer({ min: 1 }),
+};
+
+/** Joins the group, and yields the batches of the member's partitions round-robin. */
 export async function* subscribe<T>(
   link: LeaderLink,
   topic: string,
   codec: Codec<T>,
   options: SubscribeOptions,
 ): AsyncGenerator<MessageBatch<T>, void> {
-  const { maxMessages = 500 } = options;
-  requireInteger("maxMessages", maxMessages, 1);
-  /** What partitions offer, each with what lets it go on. */
+  const settings = {
+    ...GROUP_DEFAULTS,
+    ...validate.options("subscribe", options, SUBSCRIBE_RULES),
+  };
+  const { maxMessages = 500 } = settings;
+  /** The batches that wait for the loop, each with the function that resumes its partition. */
   const offers = new Map<MessageBatch<T>, () => void>();
   let wake: (() => void) | undefined;
-  let giveBack: (() => void) | undefined;
+  let finishBatch: (() => void) | undefined;
   let hasLeft = false;
 
-  const serve = async (claim: Claim, giveUp: () => void): Promise<void> => {
-    for await (const batch of batchesOf(claim, codec, maxMessages, giveUp)) {
+  const serve = async (claim: Claim): Promise<void> => {
+    for await (const batch of batchesOf(claim, codec, maxMessages)) {
       if (claim.signal.aborted) return;
       let withdraw!: () => void;
       await new Promise<void>((resolve) => {
@@ -56,19 +71,19 @@ export async function* subscribe<T>(
       claim.signal.removeEventListener("abort", withdraw);
     }
   };
-  const membership = new Membership(link, options, { topic, protocolType: "consumer", serve });
+  const membership = new Membership(link, settings, { topic, protocolType: "consumer", serve });
   const left = membership.done
-    .catch(() => {}) // the loop is told
+    .catch(() => {}) // The loop below rethrows it.
     .then(() => {
       hasLeft = true;
       link.users.delete(user);
       wake?.();
     });
   const user = {
-    // Does not wait for the loop, which may be who closes the queue.
+    // Does not wait for the loop, because the loop itself may be closing the queue.
     stop: (): Promise<void> => {
       membership.leave();
-      giveBack?.();
+      finishBatch?.();
       return left;
     },
   };
@@ -77,7 +92,7 @@ export async function* subscribe<T>(
     for (;;) {
       for (const [batch, done] of offers) {
         offers.delete(batch);
-        giveBack = done;
+        finishBatch = done;
         yield batch;
         done();
       }
@@ -93,36 +108,35 @@ async function* batchesOf<T>(
   claim: Claim,
   codec: Codec<T>,
   maxMessages: number,
-  giveUp: () => void,
 ): AsyncGenerator<MessageBatch<T>> {
   const { partition, signal } = claim;
-  let handed = claim.position.offset;
-  let dealtWith = handed;
+  let delivered = claim.position.offset;
+  let processed = delivered;
   const commit = async (offset: number): Promise<CommitOutcome> => {
-    dealtWith = Math.max(dealtWith, offset);
+    processed = Math.max(processed, offset);
     try {
-      await claim.advance({ offset: dealtWith });
+      await claim.advance({ offset: processed });
       return { kind: "committed" };
     } catch (error) {
       if (isTransient(error)) return { kind: "unknown" };
       if (!hasCode(error, "revoked", "closed")) throw error;
-      giveUp();
+      claim.release();
       return { kind: "rejected" };
     }
   };
   for await (const { records, next } of claim.pages()) {
-    // Markers of transactions are nobody's lag.
-    if (records.length === 0 && dealtWith >= handed) await commit(next);
+    // Transaction markers and the retries of other groups must not count as lag.
+    if (records.length === 0 && processed >= delivered) await commit(next);
     for (let at = 0; at < records.length;) {
       const messages: Message<T>[] = [];
       try {
         for (; at < records.length && messages.length < maxMessages; at++)
           messages.push(messageOf(records[at]!, partition, codec));
       } catch (error) {
-        // Those before it come first.
+        // Deliver the messages before the undecodable one first.
         if (messages.length === 0) throw error;
       }
-      const end = (handed = records[at]?.offset ?? next);
+      const end = (delivered = records[at]?.offset ?? next);
       yield { partition, messages, signal, commit: () => commit(end) };
     }
   }

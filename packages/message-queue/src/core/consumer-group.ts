@@ -1,5 +1,6 @@
 import { QueueError } from "../queue-error.ts";
 import { rebalance } from "./classic-group.ts";
+import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
 import {
   type Consumer,
   type Group,
@@ -13,96 +14,131 @@ import {
   type Step,
 } from "./state.ts";
 
-// Kafka's newer protocol of groups (KIP-848), and that of our own members: the queue assigns, and each member is led
-// to its share by its heartbeats. It gets a partition only when the one before has given that up.
+// Kafka's consumer group protocol (KIP-848), which Quorate's own members use too. The queue computes
+// a target assignment, and each heartbeat moves one member toward it. A member gets a partition only
+// after its previous owner has released it.
 
 export const ASSIGNORS: readonly string[] = ["uniform", "range"];
-/** Epochs by which a member joins, leaves, and leaves to come back as the same instance. */
+/** Special epochs: join, leave, and leave temporarily as a static member. */
 export const JOINS = 0;
 export const LEAVES = -1;
 const PAUSES = -2;
 const HEARTBEAT_MS = 1_000;
 const WAITING_HEARTBEAT_MS = 100;
 
+export type FinishedJobs = readonly (readonly [key: PartitionKey, offset: number])[];
+
 export interface Heartbeat extends Member, Pick<Consumer, "life"> {
   readonly group: string;
   readonly member: string;
   readonly epoch: number;
-  /** `consumer`, or `worker` for those who keep jobs. */
+  /** `consumer`, or `worker` for a member that runs jobs. */
   readonly protocolType: string;
-  /** Each is null where it is as it was. */
+  /** `assignor`, `topics` and `owned` are null if they have not changed. */
   readonly assignor: string | null;
   readonly topics: readonly string[] | null;
   readonly owned: readonly PartitionKey[] | null;
+  /**
+   * The size of the member's last assignment, if it owns exactly those partitions. It lets the
+   * leader respond with `isUnchanged` in constant time.
+   */
+  readonly assigned?: number | undefined;
+  /** Jobs that succeeded after the member had lost their partitions. */
+  readonly finished?: FinishedJobs | undefined;
 }
 
 export interface Assignment {
   readonly epoch: number;
   readonly keys: readonly PartitionKey[];
-  /** Until the next heartbeat. */
+  /** Time until the next heartbeat, in ms. */
   readonly pauseMs: number;
+  /** Set instead of listing the keys, if they are the same as in the last assignment. */
+  readonly isUnchanged?: boolean;
 }
 
-/** The answer to a heartbeat that changes nothing, and so needs no place in the log; else undefined. */
+/** Returns the response to a heartbeat that changes nothing, and so needs no log entry. */
 export function unchangedBy(state: QueueState, beat: Heartbeat): Assignment | undefined {
   const group = state.groups.get(beat.group);
   const member = group?.consumers.get(beat.member);
   if (!group || member?.epoch !== beat.epoch || hasOtherTopics(member, beat)) return undefined;
+  if (beat.finished) return undefined;
+  // While nothing is being revoked, an assignment only grows, so its epoch and size identify it.
+  const isComplete = beat.assigned === member.held.size && beat.assigned === member.target.length;
+  if (isComplete && member.epoch === group.epoch && member.revoking.length === 0)
+    return { epoch: member.epoch, keys: [], pauseMs: HEARTBEAT_MS, isUnchanged: true };
   const moves =
     member.revoking.length > 0
-      ? hasGivenUp(member, beat)
-      : member.epoch !== group.epoch || freeFor(group, member).length > 0;
+      ? hasReleased(member, beat)
+      : member.epoch !== group.epoch || availableFor(group, member).length > 0;
   return moves ? undefined : assignmentOf(member);
 }
 
+/** Applies a heartbeat, and returns the partitions that the member may use. */
 export function reconcile(step: Step, beat: Heartbeat): Assignment {
   const { state } = step;
+  if (step.version >= 2 && beat.group === DEAD_LETTER_GROUP)
+    throw new QueueError("invalid-name", `the group name "${beat.group}" is reserved`);
   const group = groupOf(state, beat.group);
   if (beat.epoch < JOINS) {
+    finishJobs(step, group, beat);
     const leaving = group.consumers.get(beat.member);
     if (leaving && beat.epoch === PAUSES) leaving.epoch = PAUSES;
     else removeMembers(step, { group: beat.group, members: [beat.member] });
     return { epoch: beat.epoch, keys: [], pauseMs: 0 };
   }
-  const member = beat.epoch === JOINS ? admit(state, group, beat) : requireEpoch(group, beat);
-  if (hasOtherTopics(member, beat)) {
-    member.topics = beat.topics!;
+  const member = beat.epoch === JOINS ? admit(step, group, beat) : requireEpoch(step, group, beat);
+  finishJobs(step, group, beat);
+  if (beat.topics && hasOtherTopics(member, beat)) {
+    member.topics = beat.topics;
     reassign(state, group);
   }
-  if (member.revoking.length > 0 && !hasGivenUp(member, beat)) return assignmentOf(member);
+  if (member.revoking.length > 0 && !hasReleased(member, beat)) return assignmentOf(member);
   for (const key of member.revoking) member.held.delete(key);
   const target = new Set(member.target);
   member.revoking = [...member.held.keys()].filter((key) => !target.has(key));
   if (member.revoking.length > 0) return assignmentOf(member);
   member.previousEpoch = beat.epoch;
   member.epoch = group.epoch;
-  for (const key of freeFor(group, member)) member.held.set(key, member.epoch);
+  for (const key of availableFor(group, member)) member.held.set(key, member.epoch);
   return assignmentOf(member);
 }
 
-/** Who joins has nothing, also if the group knows him. */
-function admit(state: QueueState, group: Group, beat: Heartbeat): Consumer {
+/** Needs no lease: a job that has succeeded is finished, whichever member has its partition now. */
+function finishJobs({ version }: Step, { positions }: Group, { finished = [] }: Heartbeat): void {
+  if (version < 2) return;
+  for (const [key, offset] of finished) positions.get(key)?.jobs?.delete(offset);
+}
+
+/** @throws {QueueError} `other-protocol` if the group has members or jobs of another kind. */
+function requireProtocol(group: Group, beat: Heartbeat, version: number): void {
+  const hasJobs = [...group.positions.values()].some(({ jobs }) => jobs?.size);
+  // In version 1, a Kafka consumer could overwrite the protocol type of a group that had jobs.
+  const jobsType = version < 2 ? group.protocolType : "worker";
+  let conflict: string;
+  if (group.classic.size > 0) conflict = "has members that use Kafka's classic protocol";
+  else if (group.consumers.size > 0 && group.protocolType !== beat.protocolType)
+    conflict = `has ${group.protocolType}s as members`;
+  else if (hasJobs && jobsType !== beat.protocolType) conflict = "has unfinished jobs";
+  else return;
+  const message = `the group ${JSON.stringify(beat.group)} ${conflict}; use another group name`;
+  throw new QueueError("other-protocol", message);
+}
+
+/** Adds a member. It starts without partitions, even if the group already knows its ID. */
+function admit({ state, version }: Step, group: Group, beat: Heartbeat): Consumer {
   const { consumers } = group;
   const { member: id, instance, client, host, life, sessionMs, rebalanceMs, protocolType } = beat;
-  const hasJobs = [...group.positions.values()].some(({ jobs }) => jobs?.size);
-  if (
-    group.classic.size > 0 ||
-    ((consumers.size > 0 || hasJobs) && group.protocolType !== protocolType)
-  ) {
-    const kind =
-      group.classic.size > 0 ? "members by Kafka's classic protocol" : `${group.protocolType}s`;
-    throw new QueueError(
-      "other-protocol",
-      `the group ${JSON.stringify(beat.group)} is one of ${kind}`,
-    );
-  }
+  requireProtocol(group, beat, version);
   const formerId = memberAs(consumers, instance) ?? id;
   const former = consumers.get(formerId);
   if (formerId !== id && former?.epoch !== PAUSES)
-    throw new QueueError("instance-in-use", `the instance ${instance} has not left`);
+    throw new QueueError(
+      "instance-in-use",
+      `the instance ${JSON.stringify(instance)} is still a member`,
+    );
   if (!former) requireMemberCapacity(group);
   consumers.delete(formerId);
-  // Nobody has to wait for the members of a process that has started again.
+  // Remove the members of earlier runs of the same process without waiting for their sessions.
   for (const [otherId, other] of consumers) {
     if (life && other.life && other.host === host && other.life !== life) consumers.delete(otherId);
   }
@@ -127,16 +163,20 @@ function admit(state: QueueState, group: Group, beat: Heartbeat): Consumer {
   return member;
 }
 
-function requireEpoch(group: Group, { member: id, epoch, owned }: Heartbeat): Consumer {
+function requireEpoch({ version }: Step, group: Group, beat: Heartbeat): Consumer {
+  const { member: id, epoch, owned, assigned } = beat;
   const member = group.consumers.get(id);
   if (!member) throw new QueueError("unknown-member", "the group has no such member");
-  const hasLostAnswer =
-    epoch === member.previousEpoch && owned?.every((key) => member.held.has(key));
-  if (epoch === member.epoch || hasLostAnswer) return member;
+  if (epoch === member.epoch) return member;
+  // The response that advanced the epoch may have been lost.
+  const ownsOnlyHeld = owned
+    ? owned.every((key) => member.held.has(key))
+    : version >= 2 && assigned !== undefined;
+  if (epoch === member.previousEpoch && ownsOnlyHeld) return member;
   throw new QueueError("fenced-member", `the member is in epoch ${member.epoch}, not ${epoch}`);
 }
 
-/** Of either protocol. */
+/** Removes members of either group protocol, and rebalances the group. */
 export function removeMembers(
   { state }: Step,
   { group: name, members }: { readonly group: string; readonly members: readonly string[] },
@@ -151,12 +191,12 @@ function hasOtherTopics(member: Consumer, { topics }: Heartbeat): boolean {
   return topics !== null && String(topics) !== String(member.topics);
 }
 
-function hasGivenUp({ revoking }: Consumer, { owned }: Heartbeat): boolean {
+function hasReleased({ revoking }: Consumer, { owned }: Heartbeat): boolean {
   const kept = new Set(owned);
   return owned !== null && !revoking.some((key) => kept.has(key));
 }
 
-function freeFor(group: Group, member: Consumer): PartitionKey[] {
+function availableFor(group: Group, member: Consumer): PartitionKey[] {
   const missing = member.target.filter((key) => !member.held.has(key));
   if (missing.length === 0) return missing;
   const all = [...group.consumers.values()];
@@ -173,7 +213,7 @@ export function assignmentOf({ epoch, held, revoking, target }: Consumer): Assig
   };
 }
 
-/** Shares out each topic among those who read it. */
+/** Starts a new epoch, and distributes the partitions of each topic among its subscribers. */
 export function reassign(state: QueueState, group: Group): void {
   const members = [...group.consumers.values()];
   const before = new Map(
@@ -191,13 +231,16 @@ export function reassign(state: QueueState, group: Group): void {
   }
 }
 
-/** Of topics that have as many, partitions of the same number go to the same member. */
+/** If topics have equally many partitions, those with the same index go to the same member. */
 function shareByRange(keys: readonly PartitionKey[], readers: readonly Consumer[]): void {
   for (const [at, key] of keys.entries())
     readers[Math.floor((at * readers.length) / keys.length)]!.target.push(key);
 }
 
-/** Each keeps what it had, up to its share. What does not divide goes to those who have least of other topics. */
+/**
+ * Each member keeps its previous partitions, up to its share. The remainder goes to the members
+ * with the fewest partitions of other topics.
+ */
 function shareEvenly(
   keys: readonly PartitionKey[],
   readers: readonly Consumer[],

@@ -1,0 +1,193 @@
+// Validates the calls that arrive from other processes. A command that threw a TypeError while it
+// was applied would stop every node, and again after each restart, so a malformed argument must be
+// rejected before it reaches the log.
+import { describeValue, is, type Rule } from "@quorate/runtime/options";
+import type { Calls } from "./broker.ts";
+import * as commands from "./core/commands.ts";
+import { headerOf, requireBatch } from "./core/record-batch.ts";
+import { QueueError, validate } from "./queue-error.ts";
+
+type Fields = Readonly<Record<string, Rule>>;
+
+/** Fields without a rule are ignored, but a deeply nested one could overflow a replica's stack. */
+const MAX_DEPTH = 16;
+const MAX_POLL_MS = 60_000;
+
+const TEXT = is.string;
+const COUNT = is.integer({ min: 0 });
+const ABSENT: Rule = { expected: "absent", accepts: (value) => value === undefined };
+/** For a value that the command checks itself, in order to throw a more specific code. */
+const SCALAR: Rule = {
+  expected: "a string, a number or a boolean",
+  accepts: (value) => typeof value !== "object" || value === null,
+};
+const TOPIC_ID: Rule = {
+  expected: "32 hexadecimal digits",
+  accepts: (value) => typeof value === "string" && /^[\da-f]{32}$/.test(value),
+};
+const JOB_STATE: Rule = {
+  expected: "a job state",
+  accepts: (value) =>
+    Array.isArray(value) && value.length >= 1 && value.length <= 4 && value.every(Number.isFinite),
+};
+const RETENTION = objectWith({ ageMs: SCALAR, bytes: SCALAR, byKey: SCALAR, tombstoneMs: SCALAR });
+
+const SETTINGS: Fields = {
+  name: SCALAR,
+  partitions: SCALAR,
+  maxMessageBytes: SCALAR,
+  retention: optional(RETENTION),
+  configChanges: ABSENT,
+  resetsConfigs: ABSENT,
+};
+const LEASE: Fields = { group: TEXT, member: TEXT, key: TEXT, lease: TEXT };
+
+/** A command without an entry is used only within a node, and is rejected from the network. */
+const RULES: { readonly [Name in keyof Calls]?: Fields } = {
+  createTopic: { ...SETTINGS, id: TOPIC_ID },
+  changeTopic: SETTINGS,
+  deleteTopic: { id: TOPIC_ID },
+  dropBefore: { key: TEXT, offset: is.integer({ min: -1 }) },
+  advertise: { node: TEXT, host: TEXT, port: COUNT },
+  newProducer: {},
+  append: { key: TEXT, batch: is.bytes, transaction: ABSENT },
+  appendJobs: { key: TEXT, batch: is.bytes, windowsMs: listOf(COUNT), digests: is.bytes },
+  resolveDeadLetters: {
+    request: TEXT,
+    key: TEXT,
+    letters: listOf(
+      objectWith({ offset: COUNT, retry: optional(objectWith({ key: TEXT, batch: is.bytes })) }),
+    ),
+  },
+  deleteGroup: { group: TEXT },
+  reconcile: {
+    group: TEXT,
+    member: TEXT,
+    epoch: is.integer({ min: -2 }),
+    instance: orNull(TEXT),
+    client: TEXT,
+    host: TEXT,
+    life: optional(TEXT),
+    sessionMs: COUNT,
+    rebalanceMs: COUNT,
+    protocolType: TEXT,
+    assignor: orNull(TEXT),
+    topics: orNull(listOf(TEXT)),
+    owned: orNull(listOf(TEXT)),
+    assigned: optional(COUNT),
+    finished: optional(listOf(pairOf(TEXT, COUNT))),
+  },
+  take: { ...LEASE, from: is.oneOf("earliest", "latest"), maxJobs: optional(COUNT) },
+  advance: {
+    ...LEASE,
+    offset: is.integer(),
+    change: COUNT,
+    jobs: optional(byOffset(orNull(JOB_STATE))),
+  },
+  bury: { ...LEASE, offset: COUNT, topic: TEXT, batch: is.bytes },
+  restoreBatches: { key: TEXT, from: COUNT, end: COUNT, batches: is.bytes },
+  restorePosition: {
+    group: TEXT,
+    protocolType: TEXT,
+    key: TEXT,
+    offset: is.number(),
+    metadata: TEXT,
+    jobs: byOffset(JOB_STATE),
+  },
+  finishRestore: {
+    topics: listOf(objectWith({ id: TOPIC_ID, name: TEXT, retention: RETENTION })),
+  },
+  fetch: {
+    key: TEXT,
+    offset: is.integer(),
+    maxBytes: COUNT,
+    waitMs: is.number({ min: 0, max: MAX_POLL_MS }),
+    watch: optional(
+      objectWith({
+        waitMs: is.number({ min: 0, max: MAX_POLL_MS }),
+        cursor: optional(objectWith({ tracker: TEXT, sequence: COUNT })),
+      }),
+    ),
+  },
+  findTime: { key: TEXT, timeMs: is.number() },
+  readJobs: { group: TEXT, key: TEXT, from: COUNT, limit: COUNT },
+  readBackup: { key: TEXT, offset: COUNT, end: COUNT },
+  resolvedDeadLetters: { key: TEXT },
+  topic: { name: SCALAR },
+  lag: { name: SCALAR },
+};
+
+/**
+ * Checks a decoded request, and returns its name and argument.
+ *
+ * @throws {QueueError} `invalid-option`, or `corrupt` for a malformed record batch.
+ */
+export function parseCall(request: unknown): readonly [name: keyof Calls, argument: never] {
+  const [name, argument] = Array.isArray(request) ? (request as unknown[]) : [];
+  if (typeof name !== "string" || !isPlainObject(argument))
+    throw new QueueError("invalid-option", "a call must consist of a name and an object");
+  const rules = Object.hasOwn(RULES, name) ? RULES[name as keyof Calls] : undefined;
+  if (!rules && Object.hasOwn(commands, name))
+    throw new QueueError("invalid-option", `clients cannot send ${describeValue(name)}`);
+  for (const [field, rule] of Object.entries(rules ?? {}))
+    validate.argument(`${name}.${field}`, argument[field], rule);
+  if (!isShallow(argument, MAX_DEPTH))
+    throw new QueueError("invalid-option", `the argument of a call is nested too deeply`);
+  if (name === "append" || name === "bury") {
+    const batch = argument["batch"] as Buffer;
+    requireBatch(batch);
+    if (name === "bury" && headerOf(batch).span !== 1)
+      throw new QueueError("corrupt", "a dead letter must be a batch of one record");
+  }
+  return [name as keyof Calls, argument as never];
+}
+
+function isPlainObject(value: unknown): value is Record<string, unknown> {
+  return Object.prototype.toString.call(value) === "[object Object]";
+}
+
+function isShallow(value: unknown, depth: number): boolean {
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return true;
+  if (depth === 0) return false;
+  const children: unknown[] = value instanceof Map ? [...value] : Object.values(value);
+  return children.every((child) => isShallow(child, depth - 1));
+}
+
+function optional(rule: Rule): Rule {
+  return { ...rule, accepts: (value) => value === undefined || rule.accepts(value) };
+}
+
+export function orNull(rule: Rule): Rule {
+  return { ...rule, accepts: (value) => value === null || rule.accepts(value) };
+}
+
+function listOf(item: Rule): Rule {
+  return {
+    expected: `an array in which each item is ${item.expected}`,
+    accepts: (value) => Array.isArray(value) && value.every((each) => item.accepts(each)),
+  };
+}
+
+function pairOf(first: Rule, second: Rule): Rule {
+  return {
+    expected: `a pair of ${first.expected} and ${second.expected}`,
+    accepts: (value) => Array.isArray(value) && first.accepts(value[0]) && second.accepts(value[1]),
+  };
+}
+
+function byOffset(item: Rule): Rule {
+  const entries = listOf(pairOf(COUNT, item));
+  return {
+    expected: `a map from offsets to ${item.expected}`,
+    accepts: (value) => value instanceof Map && entries.accepts([...value]),
+  };
+}
+
+function objectWith(fields: Fields): Rule {
+  const rules = Object.entries(fields);
+  return {
+    expected: `an object with a valid ${Object.keys(fields).join(", ")}`,
+    accepts: (value) =>
+      isPlainObject(value) && rules.every(([name, rule]) => rule.accepts(value[name])),
+  };
+}

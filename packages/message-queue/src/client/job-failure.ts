@@ -1,0 +1,99 @@
+import { inspect } from "node:util";
+import { randomId } from "../broker.ts";
+import { encodeBatch, type StoredRecord } from "../core/record-batch.ts";
+import { asBuffer } from "../packing.ts";
+import { hasCode } from "../queue-error.ts";
+import type { Claim } from "./claim.ts";
+import type { LeaderLink } from "./leader-link.ts";
+import { encodeHeaders } from "./messages.ts";
+
+/** Limits of the dead letter's headers, in characters. */
+const MAX_ERROR_LENGTH = 4_096;
+const MAX_STACK_LENGTH = 8_192;
+/** Also ends a cycle of causes. */
+const MAX_CAUSES = 5;
+const STACK_HEADER = "quorate-error-stack";
+
+/** Describes any thrown value, followed by its causes. Never throws. */
+export function describeFailure(thrown: unknown): string {
+  const chain = [thrown];
+  while (chain.length <= MAX_CAUSES) {
+    const cause = propertyOf(chain.at(-1), "cause");
+    if (cause === undefined || chain.includes(cause)) break;
+    chain.push(cause);
+  }
+  return chain.map(describeOne).join("; caused by ").slice(0, MAX_ERROR_LENGTH);
+}
+
+function describeOne(thrown: unknown): string {
+  if (typeof thrown === "string" && thrown !== "") return thrown.slice(0, MAX_ERROR_LENGTH);
+  try {
+    // An error, or another object with a `toString` of its own.
+    const toString = propertyOf(thrown, "toString");
+    const hasText = typeof toString === "function" && !Array.isArray(thrown);
+    const text = hasText ? String(thrown) : "";
+    if (text !== "" && !text.startsWith("[object ")) return text.slice(0, MAX_ERROR_LENGTH);
+  } catch {
+    // `inspect` does not call getters, so it may still succeed.
+  }
+  try {
+    return inspect(thrown, { breakLength: Infinity, depth: 2, maxStringLength: MAX_ERROR_LENGTH });
+  } catch {
+    return "an object that throws when it is read";
+  }
+}
+
+function propertyOf(value: unknown, name: string): unknown {
+  try {
+    return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export interface FailedJob {
+  readonly record: StoredRecord;
+  readonly attempts: number;
+  /** The value that the last attempt threw. */
+  readonly error: unknown;
+}
+
+/**
+ * Atomically finishes a job and appends it to the dead-letter topic, which is created if missing.
+ * Returns the warning for the user.
+ */
+export async function deadLetter(
+  {
+    link,
+    topic,
+    deadLetters,
+  }: { readonly link: LeaderLink; readonly topic: string; readonly deadLetters: string },
+  { lease, partition }: Claim,
+  { record, attempts, error }: FailedJob,
+): Promise<Error> {
+  const { offset } = record;
+  const reason = describeFailure(error);
+  const stack = propertyOf(error, "stack");
+  const origin = `${topic}/${partition}/${offset}`;
+  const added = {
+    "quorate-origin": origin,
+    "quorate-group": lease.group,
+    "quorate-attempts": `${attempts}`,
+    "quorate-error": reason,
+    ...(typeof stack === "string" && { [STACK_HEADER]: stack.slice(0, MAX_STACK_LENGTH) }),
+  };
+  // A job that has been a dead letter before may still have the headers of that failure.
+  const replaced = new Set([...Object.keys(added), STACK_HEADER]);
+  const kept = record.headers.filter(([name]) => !replaced.has(asBuffer(name).toString()));
+  const batch = encodeBatch([{ ...record, headers: [...kept, ...encodeHeaders(added)] }]);
+  try {
+    await link.call("createTopic", { name: deadLetters, id: randomId(link.options.random) });
+  } catch (failure) {
+    if (!hasCode(failure, "topic-exists")) throw failure;
+  }
+  await link.call("bury", { ...lease, offset, topic: deadLetters, batch });
+  return new Error(
+    `job ${origin} is in "${deadLetters}" after attempt ${attempts}: ${JSON.stringify(reason)}`,
+    { cause: error },
+  );
+}
