@@ -54,6 +54,8 @@ export interface LogStorage<Recovered, Write, Proof> {
    * compacted. Without this method, the whole log since the last snapshot stays in memory.
    */
   read?(first: number, last: number): Promise<readonly Entry[]>;
+  /** While this returns true, a snapshot retains only the entries that a responsive follower needs. */
+  isLowOnSpace?(): boolean;
   /** Allows the entries before `base` to be deleted. */
   compact(base: LogPosition): Promise<void>;
   close(): Promise<void>;

@@ -236,7 +236,8 @@ export class SnapshotKeeper {
     // A snapshot from a leader may have overtaken this one.
     if (this.#stopped || position.index <= this.#engine.core.server.snapshot.index) return;
     const { snapshotAfterBytes, catchUpEntries, catchUpBytes = snapshotAfterBytes } = this.#policy;
-    const bytes = { idle: catchUpBytes, lagging: LAGGING_FACTOR * catchUpBytes };
+    const idle = this.#storage.isLowOnSpace?.() ? 0 : catchUpBytes;
+    const bytes = { idle, lagging: LAGGING_FACTOR * catchUpBytes };
     const base = this.#engine.core.compact(position, catchUpEntries, bytes);
     await this.#storage.compact(base);
     await this.#sender.logBeginsAfter(base.index);
