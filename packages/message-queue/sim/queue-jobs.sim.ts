@@ -32,7 +32,7 @@ const BLOCK_MS = 4_000;
 const JOB_TIMEOUT_MS = 6_000;
 const RESTART_MS = 500;
 
-/** A `flaky` job fails on its first run, a `failing` one on every run until an operator retries it. */
+/** A `flaky` job fails on its first run, and a `failing` one on every run. */
 type Behavior = "healthy" | "flaky" | "failing" | "crashing" | "blocking" | "hanging";
 const COMMON: readonly Behavior[] = ["healthy", "healthy", "healthy", "flaky", "failing"];
 /** These take many seconds, so a run has at most one of each. */
@@ -41,7 +41,7 @@ const MAY_BE_DEAD_LETTERED: readonly Behavior[] = ["failing", "crashing", "hangi
 
 /** The history of a job. A message's value is the index of its history. */
 interface JobHistory {
-  readonly behavior: Behavior;
+  behavior: Behavior;
   runs: number;
   hasSucceeded: boolean;
 }
@@ -66,6 +66,25 @@ async function persistently<T>(call: () => Promise<T>): Promise<T> {
       if (!isTransient(error)) throw error;
     }
   }
+}
+
+/** Resolves when the workers have no lag. */
+async function drained(queue: QueueClient, clock: Clock): Promise<void> {
+  while ((await persistently(() => queue.lag(GROUP))).some(({ lag }) => lag > 0))
+    await pause(clock, 500, []);
+}
+
+function collect<T>(read: () => AsyncIterable<T>): Promise<T[]> {
+  return persistently(async () => {
+    const items = [];
+    for await (const item of read()) items.push(item);
+    return items;
+  });
+}
+
+async function sortedValuesIn(queue: QueueClient, topic: string): Promise<number[]> {
+  const messages = await collect(() => queue.topic<number>(topic).read());
+  return messages.map(({ value }) => value).toSorted((a, b) => a - b);
 }
 
 class JobsRun implements SwarmRun<MessageQueue> {
@@ -205,9 +224,9 @@ class JobsRun implements SwarmRun<MessageQueue> {
       this.#addPartitions(queue, clock, random),
       this.#redeploy(clock, random),
     ]);
-    while ((await persistently(() => queue.lag(GROUP))).some(({ lag }) => lag > 0))
-      await pause(clock, 500, []);
-    await persistently(() => this.#verify(queue));
+    await drained(queue, clock);
+    await this.#verify(queue);
+    await this.#retryDeadLetters(queue, clock);
     this.#isVerified = true;
   }
 
@@ -281,13 +300,9 @@ class JobsRun implements SwarmRun<MessageQueue> {
   }
 
   async #verify(queue: QueueClient): Promise<void> {
-    const valuesIn = async (topic: string): Promise<number[]> => {
-      const values = [];
-      for await (const { value } of queue.topic<number>(topic).read()) values.push(value);
-      return values.toSorted((a, b) => a - b);
-    };
-    assert.deepEqual(await valuesIn("jobs"), [...this.#jobs.keys()], "a job is missing or doubled");
-    const dead = await valuesIn("jobs.dead");
+    const stored = await sortedValuesIn(queue, "jobs");
+    assert.deepEqual(stored, [...this.#jobs.keys()], "a job is missing or duplicated");
+    const dead = await sortedValuesIn(queue, "jobs.dead");
     assert.equal(new Set(dead).size, dead.length, "a job has two dead letters");
     this.#context.cover("dead letters", dead.length);
     for (const [value, { behavior, hasSucceeded, runs }] of this.#jobs.entries()) {
@@ -296,5 +311,27 @@ class JobsRun implements SwarmRun<MessageQueue> {
       assert(hasSucceeded || isDead, `${job} is lost`);
       assert(!isDead || MAY_BE_DEAD_LETTERED.includes(behavior), `${job} is a dead letter`);
     }
+  }
+
+  /** Fixes the failing jobs, and has two operators retry them concurrently. */
+  async #retryDeadLetters(queue: QueueClient, clock: Clock): Promise<void> {
+    const deadLetters = queue.topic<number>("jobs").deadLetters();
+    const before = await collect(() => deadLetters.list());
+    const ids = before
+      .filter(({ value }) => this.#jobs[value!]!.behavior === "failing")
+      .map(({ id }) => id);
+    const failing = this.#jobs.filter(({ behavior }) => behavior === "failing");
+    for (const job of failing) job.behavior = "healthy";
+    const retry = (): Promise<unknown> => persistently(() => deadLetters.retry(ids));
+    await Promise.all([retry(), retry()]);
+    await drained(queue, clock);
+    assert(
+      failing.every(({ hasSucceeded }) => hasSucceeded),
+      "a retried job did not run",
+    );
+    const stored = await sortedValuesIn(queue, "jobs");
+    assert.equal(stored.length, this.#jobs.length + ids.length, "a letter was retried twice");
+    const after = await collect(() => deadLetters.list());
+    assert.equal(after.length, before.length - ids.length, "a retried letter is still listed");
   }
 }
