@@ -7,34 +7,35 @@ import { type Batch, type Extent, joined } from "./storage/segments.ts";
 export interface Wanted {
   readonly key: PartitionKey;
   readonly offset: number;
-  /** The first batch comes however large it is, unless this is 0. */
+  /** The first batch is returned even if it is larger, unless this is 0. */
   readonly maxBytes: number;
-  /** Whether it reads on into transactions that are open. */
+  /** Whether to read past the last stable offset, into open transactions. */
   readonly isUncommitted?: boolean;
 }
 
 export interface Fetched {
-  /** Of the partition. */
+  /** The partition's start offset, last stable offset and end offset. */
   readonly start: number;
   readonly stable: number;
   readonly end: number;
-  /** Whole batches: the first may begin before the offset. None where the offset is not kept. */
+  /** Whole batches; the first may start before the offset. Empty if the offset was deleted. */
   readonly records: Buffer;
   readonly aborted: readonly Aborted[];
-  /** The offset behind them. */
+  /** The offset at which to continue. */
   readonly next: number;
 }
 
-/** What this node has applied, and so what can never be taken back. */
+/** Reads batches that this node has applied, which are therefore committed. */
 export async function fetchFrom(
   machine: QueueMachine,
   { key, offset, maxBytes, isUncommitted }: Wanted,
 ): Promise<Fetched> {
   const partition = partitionOf(machine.state, key);
-  const [stable, { end }] = [stableOf(partition), partition];
+  const stable = stableOf(partition);
+  const { end } = partition;
   const to = offset < partition.start || maxBytes <= 0 ? offset : isUncommitted ? end : stable;
-  const found = await filled(machine.logOf(key).read(offset, to), maxBytes);
-  // It may have been given up while it was read: then something is missing in between.
+  const found = await takeBytes(machine.logOf(key).read(offset, to), maxBytes);
+  // Retention may have passed the offset during the read, which would leave a gap in the result.
   const { start } = partition;
   const batches = offset < start ? [] : found;
   const next = batches.at(-1)?.end ?? Math.max(offset, to);
@@ -42,7 +43,10 @@ export async function fetchFrom(
   return { start, stable, end, records: joined(batches), aborted, next };
 }
 
-async function filled(source: AsyncIterable<readonly Batch[]>, maxBytes: number): Promise<Batch[]> {
+async function takeBytes(
+  source: AsyncIterable<readonly Batch[]>,
+  maxBytes: number,
+): Promise<Batch[]> {
   const taken: Batch[] = [];
   let length = 0;
   for await (const batches of source) {
@@ -54,13 +58,13 @@ async function filled(source: AsyncIterable<readonly Batch[]>, maxBytes: number)
   return taken;
 }
 
-/** Where a message is, and of when. */
+/** A message's offset and timestamp. */
 export interface Timed {
   readonly offset: number;
   readonly timestampMs: number;
 }
 
-/** The first message whose timestamp is this one or later. */
+/** Finds the first message with this timestamp or a later one, or the one with the latest. */
 export async function findTime(
   machine: QueueMachine,
   key: PartitionKey,
@@ -75,7 +79,9 @@ export async function findTime(
           0,
         )
       : timeMs;
-  const reaches = ({ maxTimestampMs }: Extent): boolean => maxTimestampMs >= fromMs;
+  // Earlier versions stored batches whose producer had left the maximum timestamp at -1.
+  const reaches = ({ maxTimestampMs }: Extent): boolean =>
+    maxTimestampMs >= fromMs || maxTimestampMs < 0;
   for await (const batches of log.read(start, end, reaches)) {
     for (const batch of batches.filter(reaches)) {
       for (const { offset, timestampMs } of recordsOf(joined([batch]))) {
@@ -92,6 +98,6 @@ export function outOfRange(
 ): QueueError {
   return new QueueError(
     "out-of-range",
-    `the partition begins at ${start} and ends at ${end}: it has no offset ${offset}`,
+    `offset ${offset} is out of range: the partition starts at ${start} and ends at ${end}`,
   );
 }

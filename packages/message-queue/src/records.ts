@@ -6,18 +6,21 @@ import {
   decodeRecords,
   HEADER_BYTES,
   headerOf,
+  type RecordSummary,
+  scanRecords,
   type StoredRecord,
 } from "./core/record-batch.ts";
 import { type Aborted, firstWhere } from "./core/state.ts";
 import { QueueError } from "./queue-error.ts";
 
-/** Of a batch's records, uncompressed. */
+/** Limit for the uncompressed records of one batch, and for a zstd window. */
 const MAX_BYTES = 128 * 1_024 * 1_024;
-/** Java's clients put blocks of Snappy behind this, and two versions. */
+/** Java clients frame Snappy blocks with this magic number and two version fields. */
 const XERIAL = Buffer.from("\x82SNAPPY\0", "latin1");
 const LZ4_MAGIC = 0x18_4d_22_04;
+const ZSTD_MAGIC = 0xfd_2f_b5_28;
 
-/** By their numbers in a batch. */
+/** Decompressors, indexed by the codec number in a batch's attributes. */
 const CODECS: readonly ((bytes: Buffer) => Buffer)[] = [
   (bytes) => bytes,
   (bytes) => gunzipSync(bytes, { maxOutputLength: MAX_BYTES }),
@@ -26,25 +29,36 @@ const CODECS: readonly ((bytes: Buffer) => Buffer)[] = [
   fromZstd,
 ];
 
-/** However its producer has compressed them. @throws {QueueError} `corrupt`. */
+/** Decompresses and decodes a batch. @throws {QueueError} `corrupt`. */
 export function recordsOf(batch: Buffer): StoredRecord[] {
+  return readBody(batch, decodeRecords);
+}
+
+/** Decompresses and validates a producer's batch. @throws {QueueError} `corrupt`. */
+export function summaryOf(batch: Buffer): RecordSummary {
+  return readBody(batch, scanRecords);
+}
+
+function readBody<T>(batch: Buffer, read: (batch: Buffer, body: Buffer) => T): T {
   const { codec, offset } = headerOf(batch);
   try {
-    return decodeRecords(batch, CODECS[codec]!(batch.subarray(HEADER_BYTES)));
+    const decompress = CODECS[codec];
+    if (!decompress) throw new Error(`unknown compression codec ${codec}`);
+    return read(batch, decompress(batch.subarray(HEADER_BYTES)));
   } catch (cause) {
     const message = `the batch at offset ${offset} cannot be read: ${(cause as Error).message}`;
     throw new QueueError("corrupt", message, { cause });
   }
 }
 
-/** Those of a partition's aborted transactions that reach into these offsets. */
+/** Returns the aborted transactions that overlap the offsets from `from` to before `to`. */
 export function abortedWithin(all: readonly Aborted[], from: number, to: number): Aborted[] {
   const first = firstWhere(all, ({ marker }) => marker >= from);
   const last = firstWhere(all, ({ stable }) => stable >= to);
   return all.slice(first, last + 1).filter(({ firstOffset }) => firstOffset < to);
 }
 
-/** Whether a batch is a part of one of these, or its marker. */
+/** Whether a batch belongs to one of these aborted transactions, or is its marker. */
 export function isAborted(
   { isTransactional, producer, offset }: BatchHeader,
   all: readonly Aborted[],
@@ -66,16 +80,44 @@ function fromSnappy(bytes: Buffer): Buffer {
 }
 
 function fromZstd(bytes: Buffer): Buffer {
+  for (let at = 0; at < bytes.length;) at = checkZstdFrame(bytes, at);
   const output = new Output();
   new Decompress((chunk) => output.add(chunk)).push(bytes, true);
   return output.bytes;
 }
 
-/** LZ4's frame format. Its checksums are passed over: the batch has its own. */
+/**
+ * Limits a frame's window size (RFC 8878, 3.1.1), because the decoder allocates whatever a header
+ * declares. Returns the position after the frame.
+ */
+function checkZstdFrame(bytes: Buffer, start: number): number {
+  const magic = bytes.readUInt32LE(start);
+  const isSkippable = magic >>> 4 === 0x1_84_d2_a5;
+  if (isSkippable) return start + 8 + bytes.readUInt32LE(start + 4);
+  if (magic !== ZSTD_MAGIC) throw new Error("invalid zstd frame");
+  const flags = bytes.readUInt8(start + 4);
+  const isSingleSegment = (flags & 0x20) !== 0;
+  const sizeBytes = flags >> 6 === 0 ? Number(isSingleSegment) : 1 << (flags >> 6);
+  const sizeAt = start + (isSingleSegment ? 5 : 6) + ((1 << (flags & 3)) >> 1);
+  const descriptor = bytes.readUInt8(start + 5);
+  const windowBytes = isSingleSegment
+    ? bytes.subarray(sizeAt, sizeAt + sizeBytes).reduceRight((size, byte) => size * 256 + byte, 0)
+    : 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8);
+  if (windowBytes > MAX_BYTES) throw new Error(`the zstd window exceeds ${MAX_BYTES} bytes`);
+  for (let at = sizeAt + sizeBytes; ;) {
+    const header = bytes.readUIntLE(at, 3);
+    const isRunLength = (header & 6) === 2;
+    at += 3 + (isRunLength ? 1 : header >> 3);
+    if (header & 1) return at + (flags & 4);
+  }
+}
+
+/** Decodes the LZ4 frame format. Its checksums are skipped, because the batch has its own. */
 function fromLz4(bytes: Buffer): Buffer {
-  if (bytes.readUInt32LE() !== LZ4_MAGIC) throw new Error("it is no frame of LZ4");
+  if (bytes.readUInt32LE() !== LZ4_MAGIC) throw new Error("invalid LZ4 frame");
   const flags = bytes.readUInt8(4);
-  const [sizeBytes, checksumBytes] = [flags & 0x08 ? 8 : 0, flags & 0x10 ? 4 : 0];
+  const sizeBytes = flags & 0x08 ? 8 : 0;
+  const checksumBytes = flags & 0x10 ? 4 : 0;
   const output = new Output();
   for (let at = 7 + sizeBytes; bytes.readInt32LE(at) !== 0; at += checksumBytes) {
     const size = bytes.readInt32LE(at);
@@ -105,32 +147,35 @@ function addLz4Block(block: Buffer, output: Output): void {
   }
 }
 
+/** A buffer that grows up to `MAX_BYTES`. */
 class Output {
-  #room = Buffer.alloc(0);
+  #buffer = Buffer.alloc(0);
   #length = 0;
 
   get bytes(): Buffer {
-    return this.#room.subarray(0, this.#length);
+    return this.#buffer.subarray(0, this.#length);
   }
 
   add(bytes: Uint8Array): void {
     const at = this.#grow(bytes.length);
-    this.#room.set(bytes, at);
+    this.#buffer.set(bytes, at);
   }
 
-  /** What it repeats may be what it adds. */
+  /** Copies earlier output. The source may overlap the bytes being added. */
   repeat(distance: number, length: number): void {
-    if (distance === 0 || distance > this.#length) throw new Error("it repeats what is not there");
+    if (distance === 0 || distance > this.#length)
+      throw new Error("an LZ4 match refers to data before the start");
     for (let at = this.#grow(length); at < this.#length; at++)
-      this.#room[at] = this.#room[at - distance]!;
+      this.#buffer[at] = this.#buffer[at - distance]!;
   }
 
   #grow(by: number): number {
     const at = this.#length;
     this.#length += by;
-    if (this.#length > MAX_BYTES) throw new Error(`it has more than ${MAX_BYTES} bytes`);
-    if (this.#length > this.#room.length)
-      this.#room = Buffer.concat([this.#room], 2 * this.#length);
+    if (this.#length > MAX_BYTES)
+      throw new Error(`the uncompressed records exceed ${MAX_BYTES} bytes`);
+    if (this.#length > this.#buffer.length)
+      this.#buffer = Buffer.concat([this.#buffer], Math.min(2 * this.#length, MAX_BYTES));
     return at;
   }
 }

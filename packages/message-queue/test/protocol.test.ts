@@ -26,7 +26,7 @@ async function served(options = {}) {
   };
 }
 
-it("reads the records that it has written", () => {
+it("decodes the records that it encodes", () => {
   const some = fc.uint8Array({ maxLength: 200, size: "max" }).map((each) => Buffer.from(each));
   const headers = fc.array(fc.tuple(some, fc.option(some)), { maxLength: 2 });
   const record = fc.record(
@@ -60,21 +60,21 @@ it("puts a key into the partition that Kafka's clients choose", () => {
 describe("a producer", () => {
   const from = (sequence, values) => batchOf(values, { producer: 1, epoch: 0, sequence });
 
-  it("gets the first answers for five batches that it sends again, and may leave none out", async () => {
+  it("gets the original offsets for five retried batches, and cannot skip a sequence number", async () => {
     const { produce, values } = await served();
     expect(await produce(from(1, [1]))).toMatchObject({
       errorCode: ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER,
     });
     const twice = [...upTo(5), ...upTo(5)];
-    const answers = await Promise.all(twice.map((at) => produce(from(at, [at]))));
-    expect(answers.map(({ baseOffset }) => baseOffset)).toEqual(twice);
+    const responses = await Promise.all(twice.map((at) => produce(from(at, [at]))));
+    expect(responses.map(({ baseOffset }) => baseOffset)).toEqual(twice);
     expect(await produce(from(6, [6]))).toMatchObject({
       errorCode: ERROR.OUT_OF_ORDER_SEQUENCE_NUMBER,
     });
     expect(await values()).toEqual(upTo(5));
   });
 
-  it("goes on when it was forgotten, and when its numbers begin at 0 again", async () => {
+  it("continues after its state is evicted, and when its sequence numbers wrap around", async () => {
     const { queue, ask, produce, values } = await served();
     await ask("InitProducerId", {});
     await queue.deleteTopic("t");
@@ -84,7 +84,7 @@ describe("a producer", () => {
     expect(await values()).toEqual([1, 2, 3]);
   });
 
-  it("gets its first answer also when retention has removed the batch", async () => {
+  it("gets the original offset for a retry even after the batch was deleted", async () => {
     const { ask, produce, fetch } = await served();
     await produce(from(0, [1, 2]));
     await ask("DeleteRecords", { topics: [{ name: "t", partitions: [{ offset: -1 }] }] });
@@ -93,14 +93,14 @@ describe("a producer", () => {
       expect(await fetch(offset)).toMatchObject({ errorCode: ERROR.OFFSET_OUT_OF_RANGE });
   });
 
-  it("is told which records lack the key that compaction needs", async () => {
+  it("learns which record lacks the key that compaction needs", async () => {
     const { queue, produce } = await served();
     await queue.changeTopic("t", { retention: { byKey: true } });
     expect((await produce(batchOf([1]))).recordErrors).toMatchObject([{ batchIndex: 0 }]);
     await expect(queue.topic("t").publish({ value: 1 })).rejects.toThrow("without a key");
   });
 
-  it("cannot store what readers would stumble over", async () => {
+  it("cannot store a malformed batch", async () => {
     const { produce, values } = await served();
     const good = batchOf([1]);
     for (const bad of [
@@ -117,7 +117,7 @@ describe("a producer", () => {
 });
 
 describe("a fetch", () => {
-  it("gets a first batch that is larger than it allows, and does not wait for what would not fit", async () => {
+  it("returns a first batch that exceeds its limit, and does not wait for more", async () => {
     const { produce, fetch } = await served();
     for (const value of [1, 2]) await produce(batchOf([value]));
     const { records } = await fetch(0, {
@@ -129,11 +129,14 @@ describe("a fetch", () => {
     expect([...batchesIn(records)]).toHaveLength(1);
   });
 
-  it("waits until it has enough, and is answered before what was asked behind it", async () => {
+  it("waits for minBytes, and gets its response before later requests", async () => {
     const { queue, ask, fetch } = await served();
-    const answers = Promise.all([fetch(0, { minBytes: 100, maxWaitMs: 1e9 }), ask("Metadata", {})]);
+    const responses = Promise.all([
+      fetch(0, { minBytes: 100, maxWaitMs: 1e9 }),
+      ask("Metadata", {}),
+    ]);
     for (const value of [1, 2]) await queue.topic("t").publish({ value });
-    expect([...batchesIn((await answers)[0].records)]).toHaveLength(2);
+    expect([...batchesIn((await responses)[0].records)]).toHaveLength(2);
   });
 });
 
@@ -148,7 +151,7 @@ describe("a group", () => {
   const join = async ({ ask }, more = {}) =>
     ask("JoinGroup", { ...joining, ...more, memberId: (await ask("JoinGroup", joining)).memberId });
 
-  it("waits neither for an id that is never used, nor for ever for a member that is silent", async () => {
+  it("ignores an unused member ID, and removes a member whose session expires", async () => {
     const client = await served();
     expect(await client.ask("JoinGroup", joining)).toMatchObject({
       errorCode: ERROR.MEMBER_ID_REQUIRED,
@@ -160,7 +163,7 @@ describe("a group", () => {
     });
   });
 
-  it("gives an instance that comes back what it had, and fences its former self", async () => {
+  it("returns its assignment to a restarted static member, and fences the old member ID", async () => {
     const { ask } = await served();
     const own = { ...joining, groupInstanceId: "i" };
     const first = { ...own, ...(await ask("JoinGroup", own)) };
@@ -193,7 +196,7 @@ describe("a transaction", () => {
     return { write, end: (by, committed) => by.ask("EndTxn", { ...holder, committed }) };
   }
 
-  it("is not ended by a request that comes late, over a connection that was given up", async () => {
+  it("is not ended by a late request on an abandoned connection", async () => {
     const old = await served();
     const { write, end } = await producerOf(old);
     await write(old, 0);
@@ -205,7 +208,7 @@ describe("a transaction", () => {
     expect(await old.values()).toEqual([0]);
   });
 
-  it("is aborted when its time is over, and readers go on behind it", async () => {
+  it("is aborted at its timeout, and readers continue after it", async () => {
     const client = await served();
     const { write, end } = await producerOf(client, 300);
     await write(client, 0);
@@ -216,32 +219,32 @@ describe("a transaction", () => {
 });
 
 describe("the server", () => {
-  it("tells clients the address that it advertises", async () => {
+  it("reports the advertised address", async () => {
     const { ask } = await served({ advertise: { host: "queue.example", port: 1 } });
     expect((await ask("Metadata", {})).brokers).toMatchObject([{ host: "queue.example", port: 1 }]);
   });
 
   it("listens beyond loopback only with TLS and users", async () => {
     await expect(served({ host: "0.0.0.0", users: { a: "b" } })).rejects.toThrow(
-      "it needs tls and users",
+      "requires `tls` and `users`",
     );
   });
 
-  it("answers nobody who has not signed in, and gives a connection one try", async () => {
+  it("serves only authenticated clients, and allows one attempt per connection", async () => {
     const { ask, refusals } = await served({ users: { ada: "right" } });
     await ask("SaslHandshake", { mechanism: "PLAIN" });
     for (const password of ["wrong", "right"]) {
-      const answer = await ask("SaslAuthenticate", {
+      const response = await ask("SaslAuthenticate", {
         authBytes: Buffer.from(`\0ada\0${password}`),
       });
-      expect(answer.errorCode).toBe(ERROR.SASL_AUTHENTICATION_FAILED);
+      expect(response.errorCode).toBe(ERROR.SASL_AUTHENTICATION_FAILED);
     }
     expect(await ask("Metadata", {})).toBe("closed");
-    expect(refusals).toEqual([expect.stringContaining("has not signed in")]);
+    expect(refusals).toEqual([expect.stringContaining("before authenticating")]);
   });
 
   it.each(["GET / HTTP/1.1\r\n\r\n", "\0\0\0\0", "\0\0\0\x0a\0\x03\0\x01\0\0\0\0\0\0"])(
-    "hangs up on %j, says why, and serves others",
+    "closes the connection on %j, reports why, and still serves others",
     async (sent) => {
       const { socket, closed, port, refusals } = await served();
       socket.write(sent);
@@ -251,7 +254,7 @@ describe("the server", () => {
     },
   );
 
-  it("refuses a setting that it would not obey", async () => {
+  it("rejects a topic config that it would not honor", async () => {
     const { ask } = await served();
     const configs = [{ name: "message.timestamp.type", value: "LogAppendTime" }];
     const { topics } = await ask("CreateTopics", {

@@ -8,9 +8,10 @@ import {
   type Step,
 } from "./state.ts";
 
-// Kafka's first protocol of groups: all members join, one of them assigns, and all are handed its bytes.
+// Kafka's classic group protocol: all members join, the group leader computes the assignment, and
+// each member receives its share as opaque bytes.
 
-/** Who somebody says he is. */
+/** The group and member that a request claims to come from. */
 export interface Identity {
   readonly group: string;
   readonly member: string;
@@ -19,17 +20,22 @@ export interface Identity {
 
 interface Join extends Identity, Omit<ClassicMember, "assignment" | "hasJoined"> {
   readonly protocolType: string;
-  /** Whether its id was just given to it. */
+  /** Whether the member ID was generated for this join. */
   readonly isNew: boolean;
 }
 
 /** Returns the generation that the member has to wait for. */
 export function joinGroup(
-  { state }: Step,
+  { state, version }: Step,
   { group: name, member: id, protocolType, isNew, ...own }: Join,
 ): number {
   const group = groupOf(state, name);
   const { classic } = group;
+  // A Kafka consumer would skip the pending jobs, and the group could not take its workers back.
+  if (version >= 2 && [...group.positions.values()].some(({ jobs }) => jobs?.size)) {
+    const message = `the group ${JSON.stringify(name)} has pending jobs, so only workers can join it`;
+    throw new QueueError("other-protocol", message);
+  }
   const formerId = (isNew ? memberAs(classic, own.instance) : undefined) ?? id;
   const former = isNew ? classic.get(formerId) : requireMember(group, { member: id, ...own });
   if (!former) requireMemberCapacity(group);
@@ -37,7 +43,7 @@ export function joinGroup(
   const isOfOtherType =
     group.consumers.size > 0 || (others.length > 0 && group.protocolType !== protocolType);
   if (isOfOtherType || sharedProtocols([own, ...others]).length === 0) {
-    throw new QueueError("other-protocol", "the group's members know none of these protocols");
+    throw new QueueError("other-protocol", "the member shares no protocol with the group");
   }
   if (formerId !== id) classic.delete(formerId);
   const member = { ...own, assignment: former?.assignment ?? "", hasJoined: false };
@@ -48,7 +54,7 @@ export function joinGroup(
   const isBack = formerId !== id && isStable && own.protocols.has(group.protocol);
   const isSame =
     formerId === id && String([...(former?.protocols ?? [])]) === String([...own.protocols]);
-  // The one that assigns joins again when topics have changed. Any other has only lost its answer.
+  // The leader rejoins when topics have changed. Any other member has only lost the response.
   const isRepeated =
     isSame &&
     (group.phase === "CompletingRebalance" ||
@@ -60,7 +66,7 @@ export function joinGroup(
   return next;
 }
 
-/** Has all join again; and begins the next generation, if they have. */
+/** Requires all members to rejoin, and starts the next generation once they have. */
 export function rebalance(group: Group): void {
   const members = [...group.classic.values()];
   group.phase = "PreparingRebalance";
@@ -85,7 +91,7 @@ function sharedProtocols(members: readonly Pick<ClassicMember, "protocols">[]): 
   return names.filter((name) => members.every(({ protocols }) => protocols.has(name)));
 }
 
-/** What the member that assigns has decided. */
+/** Stores the group leader's assignment. Calls by other members change nothing. */
 export function syncGroup(
   { state }: Step,
   sync: Identity & { readonly epoch: number; readonly assignments: ReadonlyMap<string, string> },
@@ -96,6 +102,7 @@ export function syncGroup(
   group.phase = "Stable";
 }
 
+/** @throws {QueueError} `unknown-member`, `fenced-instance`. */
 export function requireMember(
   group: Group | undefined,
   { member, instance }: Omit<Identity, "group">,
@@ -103,11 +110,15 @@ export function requireMember(
   const found = group?.classic.get(member);
   if (found) return found;
   if (group && memberAs(group.classic, instance) !== undefined) {
-    throw new QueueError("fenced-instance", `another member is the instance ${instance} by now`);
+    throw new QueueError(
+      "fenced-instance",
+      `another member has taken over the instance ID ${JSON.stringify(instance)}`,
+    );
   }
   throw new QueueError("unknown-member", "the group has no such member");
 }
 
+/** @throws {QueueError} `old-generation`, `unknown-member`, `fenced-instance`. */
 export function requireGeneration(
   group: Group | undefined,
   who: Identity & { readonly epoch: number },

@@ -1,7 +1,7 @@
 import { crc32c } from "@quorate/runtime/crc32c";
 import { QueueError } from "../queue-error.ts";
 
-/** Where the fields of a record batch are: Kafka's format 2, in which messages are sent, stored and read. */
+/** Field positions in a record batch of Kafka's format 2, which is used on the wire and on disk. */
 const AT = {
   length: 8,
   leaderEpoch: 12,
@@ -21,7 +21,7 @@ const CODEC = 0x07;
 const LAST_CODEC = 4;
 const TRANSACTIONAL = 0x10;
 const CONTROL = 0x20;
-/** Of a record's numbers, and of a header's, at most. */
+/** Upper bounds for the varints of one record and of one header. */
 const RECORD_BYTES = 36;
 const FIELD_BYTES = 10;
 
@@ -34,11 +34,11 @@ export interface NewRecord {
 
 export interface StoredRecord extends NewRecord {
   readonly offset: number;
-  /** All of it, as its batch has it. */
+  /** The encoded record. */
   readonly bytes: Uint8Array;
 }
 
-/** Who has sent a batch, and the number of its first record among all of his; -1 each where nobody says. */
+/** A batch's producer and the sequence number of its first record; all -1 without idempotence. */
 export interface Sender {
   readonly producer: number;
   readonly epoch: number;
@@ -47,7 +47,7 @@ export interface Sender {
 
 export interface BatchHeader extends Sender {
   readonly offset: number;
-  /** How many offsets it has; after a compaction it has fewer records. */
+  /** The number of offsets that the batch covers. A compacted batch has fewer records. */
   readonly span: number;
   readonly maxTimestampMs: number;
   readonly codec: number;
@@ -55,12 +55,13 @@ export interface BatchHeader extends Sender {
   readonly isControl: boolean;
 }
 
+/** Reads a 64-bit integer, rounding values beyond 2^53. */
 export function readInt64(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4);
 }
 
 export function writeInt64(bytes: Buffer, value: number, at: number): void {
-  // The greatest of them are rounded up to 2^63 when they are read.
+  // `readInt64` rounds the largest values up to 2^63, which does not fit.
   bytes.writeInt32BE(Math.min(Math.floor(value / 2 ** 32), 2 ** 31 - 1), at);
   bytes.writeUInt32BE(value >>> 0, at + 4);
 }
@@ -80,12 +81,13 @@ export function headerOf(batch: Buffer): BatchHeader {
   };
 }
 
-/** Gives the batch at `at` its offset; its checksum begins behind that. */
+/** Sets the base offset of the batch at `at`. The checksum does not cover that field. */
 export function placeBatch(bytes: Buffer, at: number, offset: number): void {
   writeInt64(bytes, offset, at);
   bytes.writeInt32BE(-1, at + AT.leaderEpoch);
 }
 
+/** Splits trusted bytes into batches that share their memory. */
 export function* batchesIn(bytes: Buffer): Generator<Buffer> {
   for (let at = 0; at < bytes.length;) {
     yield bytes.subarray(at, (at += AT.leaderEpoch + bytes.readInt32BE(at + AT.length)));
@@ -112,37 +114,76 @@ export function countOf(batch: Buffer): number {
 /** Returns a copy of the batch that belongs to no producer and no transaction. */
 export function withoutProducer(batch: Buffer): Buffer {
   const copy = Buffer.from(batch);
-  writeInt64(copy, NOBODY.producer, AT.producer);
-  copy.writeInt16BE(NOBODY.epoch, AT.epoch);
-  copy.writeInt32BE(NOBODY.sequence, AT.sequence);
+  writeInt64(copy, NO_SENDER.producer, AT.producer);
+  copy.writeInt16BE(NO_SENDER.epoch, AT.epoch);
+  copy.writeInt32BE(NO_SENDER.sequence, AT.sequence);
   return sealed(copy, copy.readInt16BE(AT.attributes) & ~TRANSACTIONAL, countOf(copy));
 }
 
-/** Refuses all but one whole batch, as a producer may send it. Compressed records are not looked at. */
-export function requireBatch(batch: Buffer): void {
-  if (batch.length < HEADER_BYTES || batch[AT.magic] !== 2) throw corrupt("is not of format 2");
+/** Returns a copy of the batch with this maximum timestamp in its header. */
+export function withMaxTimestamp(batch: Buffer, timestampMs: number): Buffer {
+  const copy = Buffer.from(batch);
+  writeInt64(copy, timestampMs, AT.maxTimestamp);
+  return sealed(copy, copy.readInt16BE(AT.attributes), countOf(copy));
+}
+
+export interface RecordSummary {
+  /** -1 if no record has a timestamp. */
+  readonly maxTimestampMs: number;
+  /** The index of the first record that has no key, or -1. */
+  readonly firstKeyless: number;
+}
+
+/**
+ * Validates that the bytes are exactly one batch that a producer may send. Compressed records are
+ * not inspected, and have no summary.
+ *
+ * @throws {QueueError} `corrupt`.
+ */
+export function requireBatch(batch: Buffer): RecordSummary | undefined {
+  if (batch.length < HEADER_BYTES || batch[AT.magic] !== 2) throw corrupt("is not in format 2");
   if (AT.leaderEpoch + batch.readInt32BE(AT.length) !== batch.length)
-    throw corrupt("is not as long as it says");
+    throw corrupt("has a wrong length");
   if (batch.readUInt32BE(AT.crc) !== crc32c(batch.subarray(AT.attributes)))
     throw corrupt("has a wrong checksum");
   const { span, codec, isControl } = headerOf(batch);
   if (isControl || codec > LAST_CODEC) throw corrupt("has attributes that no producer may set");
-  if (span < 1 || span !== batch.readInt32BE(AT.count)) throw corrupt("has gaps");
-  if (codec !== 0) return;
-  const reader = new Varints(batch, HEADER_BYTES);
-  for (let delta = 0; delta < span; delta++) {
-    const end = reader.read() + reader.at++;
-    reader.read();
-    if (reader.read() !== delta) throw corrupt("has gaps");
-    reader.skip();
-    reader.skip();
-    for (let left = 2 * reader.read(); left > 0; left--) reader.skip();
-    if (reader.at !== end) throw corrupt("has a record that is not as long as it says");
-  }
-  if (reader.at !== batch.length) throw corrupt("has more records than it says");
+  if (span < 1 || span !== countOf(batch)) throw corrupt("has gaps in its offsets");
+  return codec === 0 ? scanRecords(batch, batch.subarray(HEADER_BYTES)) : undefined;
 }
 
-/** @param body what is behind the batch's header, uncompressed */
+/**
+ * Validates a producer's records without allocating memory for each.
+ *
+ * @param body the uncompressed bytes after the batch's header
+ * @throws {QueueError} `corrupt`.
+ */
+export function scanRecords(batch: Buffer, body: Buffer): RecordSummary {
+  const firstMs = readInt64(batch, AT.firstTimestamp);
+  const count = countOf(batch);
+  const reader = new Varints(body, 0);
+  let maxTimestampMs = -1;
+  let firstKeyless = -1;
+  for (let delta = 0; delta < count; delta++) {
+    // The increment skips the record's attributes byte.
+    const end = reader.read() + reader.at++;
+    maxTimestampMs = Math.max(maxTimestampMs, firstMs + reader.read());
+    if (reader.read() !== delta) throw corrupt("has gaps in its offsets");
+    if (reader.skip() < 0 && firstKeyless < 0) firstKeyless = delta;
+    reader.skip();
+    const headers = reader.read();
+    if (headers < 0) throw corrupt("has a negative number of headers");
+    for (let left = headers; left > 0; left--) {
+      if (reader.skip() < 0) throw corrupt("has a header without a name");
+      reader.skip();
+    }
+    if (reader.at !== end) throw corrupt("has a record with a wrong length");
+  }
+  if (reader.at !== body.length) throw corrupt("has bytes after its last record");
+  return { maxTimestampMs, firstKeyless };
+}
+
+/** @param body the uncompressed bytes after the batch's header */
 export function decodeRecords(batch: Buffer, body: Buffer): StoredRecord[] {
   const first = readInt64(batch, 0);
   const firstMs = readInt64(batch, AT.firstTimestamp);
@@ -163,18 +204,19 @@ export function decodeRecords(batch: Buffer, body: Buffer): StoredRecord[] {
   return records;
 }
 
-/** The most bytes that it takes in a batch. */
+/** Returns an upper bound for the encoded size of a record, in bytes. */
 export function boundOf({ key, value, headers }: NewRecord): number {
   let bytes = RECORD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   for (const [name, field] of headers) bytes += FIELD_BYTES + name.length + (field?.length ?? 0);
   return bytes;
 }
 
-const NOBODY: Sender = { producer: -1, epoch: -1, sequence: -1 };
+const NO_SENDER: Sender = { producer: -1, epoch: -1, sequence: -1 };
 
+/** Encodes one or more records as an uncompressed batch with base offset 0. */
 export function encodeBatch(
   records: readonly NewRecord[],
-  sender: Sender = NOBODY,
+  sender: Sender = NO_SENDER,
   attributes: number = 0,
 ): Buffer {
   const bytes = Buffer.allocUnsafe(
@@ -207,7 +249,7 @@ export function encodeBatch(
   return sealed(bytes.subarray(0, writer.at), attributes, records.length);
 }
 
-/** What tells readers that a transaction has ended. */
+/** Returns the control batch that marks a transaction as committed or aborted. */
 export function markerBatch(
   producer: number,
   epoch: number,
@@ -219,12 +261,17 @@ export function markerBatch(
   return encodeBatch([marker], { producer, epoch, sequence: -1 }, TRANSACTIONAL | CONTROL);
 }
 
-/** The batch with some of its records, at the offsets that they had. @param body these, compressed by `codec` */
+/**
+ * Returns a copy of the batch with a subset of its records, which keep their offsets.
+ *
+ * @param body the remaining records, compressed with `codec`
+ */
 export function withRecords(batch: Buffer, count: number, body: Uint8Array, codec: number): Buffer {
   const attributes = (batch.readInt16BE(AT.attributes) & ~CODEC) | codec;
   return sealed(Buffer.concat([batch.subarray(0, HEADER_BYTES), body]), attributes, count);
 }
 
+/** Completes the header in place, including the checksum. */
 function sealed(batch: Buffer, attributes: number, count: number): Buffer {
   batch.writeInt32BE(batch.length - AT.leaderEpoch, AT.length);
   batch.writeInt16BE(attributes, AT.attributes);
@@ -234,7 +281,7 @@ function sealed(batch: Buffer, attributes: number, count: number): Buffer {
 }
 
 function corrupt(how: string): QueueError {
-  return new QueueError("corrupt", `a batch of records ${how}`);
+  return new QueueError("corrupt", `the record batch ${how}`);
 }
 
 function zigzag(value: number): number {
@@ -251,7 +298,7 @@ function fieldLength(field: Uint8Array | null): number {
   return field ? lengthOf(field.length) + field.length : 1;
 }
 
-/** Signed numbers of seven bits a byte, and bytes behind their lengths. */
+/** Reads and writes zigzag varints and length-prefixed bytes. */
 class Varints {
   readonly #bytes: Buffer;
   at: number;
@@ -271,7 +318,7 @@ class Varints {
     throw corrupt("ends within a number");
   }
 
-  /** Returns how many bytes it has passed; negative for none at all. */
+  /** Skips a length-prefixed field. Returns its length, which is negative for null. */
   skip(): number {
     const length = this.read();
     if (length > 0) this.at += length;

@@ -11,67 +11,83 @@ import {
   type TopicSettings,
   type TopicState,
 } from "./state.ts";
+import {
+  applyConfigChanges,
+  type ConfigChange,
+  DEFAULT_MESSAGE_BYTES,
+  remainingConfigs,
+} from "./topic-configs.ts";
 
-/** Of all topics together. */
+export { DEFAULT_TOMBSTONE_MS } from "./topic-configs.ts";
+
+/** Limit for all topics together. */
 const MAX_PARTITIONS = 10_000;
-/** Leaves room in a command of the log, also for what a dead letter adds. */
+/** Fits into one log command, including the headers that a dead letter adds. */
 const LARGEST_MESSAGE_BYTES = 8_000_000;
-/** As Kafka has them. */
-export const DEFAULT_MESSAGE_BYTES = 1_048_588;
-export const DEFAULT_TOMBSTONE_MS = 86_400_000;
-export const NEEDS_KEY = "a topic that keeps the last message of each key takes none without a key";
+/** A deleted topic is not created automatically for this long. */
+const DELETION_GRACE_MS = 2_000;
+export const NEEDS_KEY = "a compacted topic rejects messages without a key";
 const NAME = /^(?!\.\.?$)[\w.-]{1,249}$/;
 
 interface Wanted extends TopicSettings {
   readonly name: string;
-  /** Refuses what would be refused, and changes nothing. */
+  /** Validates the change without applying it. */
   readonly isTrial?: boolean;
+  /**
+   * Changes by a Kafka client. They take precedence over `retention` and `maxMessageBytes`, which
+   * are sent too, for nodes of earlier versions.
+   */
+  readonly configChanges?: readonly ConfigChange[];
+  /** Whether configs that `configChanges` omits return to their defaults. */
+  readonly resetsConfigs?: boolean;
 }
 
+/** @throws {QueueError} `invalid-name` unless Kafka allows this topic name. */
 export function requireName(name: string): void {
   if (typeof name === "string" && NAME.test(name)) return;
   const rule = `1 to 249 letters, digits, ".", "_" and "-"`;
   throw new QueueError(
     "invalid-name",
-    `a topic's name has ${rule}, unlike ${JSON.stringify(name)}`,
+    `a topic name must have ${rule}, not ${JSON.stringify(name)}`,
   );
 }
 
-export function requireSettings({
-  partitions = 1,
-  retention = {},
-  maxMessageBytes = 1,
-}: TopicSettings): void {
+/** @throws {QueueError} `invalid-partitions`, `invalid-option`. */
+export function requireSettings(settings: TopicSettings): void {
+  if (typeof settings !== "object" || settings === null)
+    throw new QueueError("invalid-option", "topic settings must be an object");
+  const { partitions = 1, retention = {}, maxMessageBytes = 1 } = settings;
   if (!Number.isInteger(partitions) || partitions < 1 || partitions > MAX_PARTITIONS) {
     throw new QueueError(
       "invalid-partitions",
-      `a topic has 1 to ${MAX_PARTITIONS} partitions, not ${partitions}`,
+      `partitions must be an integer from 1 to ${MAX_PARTITIONS}, not ${JSON.stringify(partitions)}`,
     );
   }
   requireInteger("maxMessageBytes", maxMessageBytes, 1, LARGEST_MESSAGE_BYTES);
+  const shape = "retention must be an object with only ageMs, bytes, byKey and tombstoneMs";
+  if (typeof retention !== "object" || retention === null)
+    throw new QueueError("invalid-option", shape);
   const { ageMs = 0, bytes = 0, tombstoneMs = 0, byKey: _, ...others } = retention;
   for (const [name, value] of Object.entries({ ageMs, bytes, tombstoneMs }))
     requireInteger(`retention.${name}`, value, 0);
-  if (typeof retention !== "object" || Object.keys(others).length > 0) {
-    throw new QueueError(
-      "invalid-option",
-      "retention has ageMs, bytes, byKey and tombstoneMs only",
-    );
-  }
+  const [unknown] = Object.keys(others);
+  if (unknown !== undefined)
+    throw new QueueError("invalid-option", `${shape}, not ${JSON.stringify(unknown)}`);
 }
 
-/** @param wanted with an id that was drawn for it, by which a repetition is known */
+/** Creates a topic. The caller generates a random `id`, which makes a retry idempotent. */
 export function createTopic({ state }: Step, wanted: Wanted & { readonly id: string }): TopicState {
   const { id, name } = wanted;
   requireName(name);
   // By its ID first, because a restore renames the topics that it has created.
   const known = state.topics.get(state.names.get(id) ?? name);
   if (known?.id === id) return known;
-  if (known) throw new QueueError("topic-exists", `there is a topic "${name}" already`);
+  if (known) throw new QueueError("topic-exists", `the topic "${name}" already exists`);
   const empty = { id, name, partitions: 0, retention: {}, maxMessageBytes: DEFAULT_MESSAGE_BYTES };
   return changed(state, empty, { partitions: 1, ...wanted });
 }
 
+/** Replaces the given settings. Partitions can be added but not removed. */
 export function changeTopic({ state }: Step, wanted: Wanted): TopicState {
   return changed(state, topicOf(state, wanted.name), wanted);
 }
@@ -79,24 +95,29 @@ export function changeTopic({ state }: Step, wanted: Wanted): TopicState {
 function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicState {
   requireSettings(wanted);
   const { id, name } = before;
-  const {
-    partitions = before.partitions,
-    retention = before.retention,
-    maxMessageBytes = before.maxMessageBytes,
-  } = wanted;
+  const { partitions = before.partitions } = wanted;
+  const { retention, maxMessageBytes, kafkaConfigs } = settingsAfter(before, wanted);
+  requireSettings({ retention, maxMessageBytes });
   if (partitions < before.partitions) {
     throw new QueueError(
       "invalid-partitions",
-      `"${name}" has ${before.partitions} partitions, and none can be removed`,
+      `"${name}" has ${before.partitions} partitions, and partitions cannot be removed`,
     );
   }
   if (state.partitions.size + partitions - before.partitions > MAX_PARTITIONS) {
     throw new QueueError(
       "too-many",
-      `all topics together have at most ${MAX_PARTITIONS} partitions`,
+      `all topics together can have at most ${MAX_PARTITIONS} partitions`,
     );
   }
-  const topic = { id, name, partitions, retention, maxMessageBytes };
+  const topic = {
+    id,
+    name,
+    partitions,
+    retention,
+    maxMessageBytes,
+    ...(kafkaConfigs && { kafkaConfigs }),
+  };
   if (wanted.isTrial) return topic;
   state.topics.set(name, topic);
   state.names.set(id, name);
@@ -116,20 +137,51 @@ function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicSt
   return topic;
 }
 
-export function deleteTopic({ state }: Step, { id }: { readonly id: string }): void {
+function settingsAfter(
+  before: TopicState,
+  wanted: Wanted,
+): Pick<TopicState, "retention" | "maxMessageBytes" | "kafkaConfigs"> {
+  if (wanted.configChanges)
+    return applyConfigChanges(wanted.resetsConfigs ? {} : before, wanted.configChanges);
+  const { retention = before.retention, maxMessageBytes = before.maxMessageBytes } = wanted;
+  return { retention, maxMessageBytes, kafkaConfigs: remainingConfigs(before, wanted) };
+}
+
+/** Deletes a topic, its messages and all positions in it. Does nothing if the ID is unknown. */
+export function deleteTopic(step: Step, { id }: { readonly id: string }): void {
+  const { state } = step;
   const name = state.names.get(id);
   if (name === undefined) return;
+  if (step.version >= 2) recordDeletion(state, name, step.atMs);
   for (const key of keysOf(topicOf(state, name))) state.partitions.delete(key);
   for (const { positions } of state.groups.values()) {
     for (const key of positions.keys()) if (key.startsWith(id)) positions.delete(key);
   }
   state.topics.delete(name);
   state.names.delete(id);
-  // They go on counting if it is made again.
+  // Producers continue their sequence numbers if the topic is created again.
   state.forgottenProducer = state.lastProducer;
   reassignGroups(state, name);
 }
 
+interface StateWithDeletions extends QueueState {
+  /** The deletion times of recently deleted topics, by name. */
+  deletedTopics?: Map<string, number>;
+}
+
+function recordDeletion(state: StateWithDeletions, name: string, atMs: number): void {
+  state.deletedTopics ??= new Map();
+  for (const other of state.deletedTopics.keys())
+    if (!wasJustDeleted(state, other, atMs)) state.deletedTopics.delete(other);
+  state.deletedTopics.set(name, atMs);
+}
+
+/** Whether a request for this topic probably comes from a client that has not seen its deletion. */
+export function wasJustDeleted(state: StateWithDeletions, name: string, nowMs: number): boolean {
+  return Math.abs(nowMs - (state.deletedTopics?.get(name) ?? Infinity)) < DELETION_GRACE_MS;
+}
+
+/** Recomputes the assignment of every group that subscribes to the topic. */
 export function reassignGroups(state: QueueState, topic: string): void {
   for (const group of state.groups.values()) {
     if ([...group.consumers.values()].some(({ topics }) => topics.includes(topic)))
@@ -137,19 +189,23 @@ export function reassignGroups(state: QueueState, topic: string): void {
   }
 }
 
-/** Gives up the messages before an offset, or all for -1. Returns the first that is kept. */
+/** Deletes the messages before an offset, or all for -1. Returns the new start offset. */
 export function dropBefore(
   { state }: Step,
   { key, offset }: { readonly key: PartitionKey; readonly offset: number },
 ): number {
   const partition = partitionOf(state, key);
   if (offset < -1 || offset > partition.end)
-    throw new QueueError("out-of-range", `the partition ends at ${partition.end}`);
+    throw new QueueError(
+      "out-of-range",
+      `cannot delete up to offset ${offset}: the partition ends at ${partition.end}`,
+    );
   partition.start = Math.max(partition.start, offset === -1 ? partition.end : offset);
   partition.aborted = partition.aborted.filter(({ marker }) => marker >= partition.start);
   return partition.start;
 }
 
+/** Records the address at which Kafka clients reach a node. */
 export function advertise(
   { state }: Step,
   { node, host, port }: BrokerAddress & { readonly node: string },

@@ -11,10 +11,10 @@ import {
 } from "./state.ts";
 
 const MAX_TRANSACTIONAL_IDS = 100_000;
-/** Epochs have 15 bits, and one is kept for a time-out. */
+/** Epochs have 15 bits, and the last one is reserved for fencing after a timeout. */
 export const LAST_EPOCH = 32_766;
 
-/** Who believes that a transactional id is his. */
+/** A producer's claim to a transactional ID. */
 export interface Holder {
   readonly id: string;
   readonly producer: number;
@@ -22,9 +22,9 @@ export interface Holder {
 }
 
 /**
- * Gives a transactional id to a producer, fences the one before, and aborts what that has left open.
+ * Assigns a transactional ID to a producer, fences its predecessor and aborts any open transaction.
  *
- * @param wanted with the producer and epoch that the caller had, or -1
+ * @param wanted has the caller's previous producer ID and epoch, or -1 for both
  */
 export function holdTransactions(
   step: Step,
@@ -40,12 +40,15 @@ export function holdTransactions(
     if (!isOwn) throw fenced(id);
   }
   if (!known && state.transactions.size >= MAX_TRANSACTIONAL_IDS) {
-    throw new QueueError("too-many", `there are ${MAX_TRANSACTIONAL_IDS} transactional ids`);
+    throw new QueueError(
+      "too-many",
+      `the limit of ${MAX_TRANSACTIONAL_IDS} transactional IDs is reached`,
+    );
   }
   if (known?.phase === "Ongoing") end(step, known, false);
-  const goesOn = known !== undefined && known.epoch < LAST_EPOCH;
-  const producer = goesOn ? known.producer : ++state.lastProducer;
-  const epoch = goesOn ? known.epoch + 1 : 0;
+  const keepsProducer = known !== undefined && known.epoch < LAST_EPOCH;
+  const producer = keepsProducer ? known.producer : ++state.lastProducer;
+  const epoch = keepsProducer ? known.epoch + 1 : 0;
   state.transactions.set(id, {
     producer,
     epoch,
@@ -60,29 +63,34 @@ export function holdTransactions(
   return { id, producer, epoch };
 }
 
-/** Begins it, if it has not begun. */
+/** Adds partitions to the transaction, and begins one if none is open. */
 export function addToTransaction(
-  { state }: Step,
+  { state, atMs, version }: Step,
   { keys, ...holder }: Holder & { readonly keys: readonly PartitionKey[] },
 ): void {
   const transaction = requireHeld(state, holder);
-  if (transaction.phase !== "Ongoing") transaction.begun++;
+  if (transaction.phase !== "Ongoing") {
+    transaction.begun++;
+    if (version >= 2) transaction.atMs = atMs;
+  }
   transaction.phase = "Ongoing";
   transaction.renewableEpoch = -1;
   for (const key of keys) transaction.partitions.set(key, true);
 }
 
+/** Stages a group's offsets, which take effect when the transaction commits. */
 export function commitInTransaction(
   { state }: Step,
   { holder, ...commit }: Commit & { readonly holder: Holder },
 ): void {
   const { offsets } = requireOngoing(state, holder);
   const group = groupOf(state, commit.group);
-  // Older clients do not say which member they are.
+  // Older clients do not send their member ID.
   if (commit.member !== "" || commit.epoch >= 0) requireCommitter(group, commit);
   offsets.set(commit.group, new Map([...(offsets.get(commit.group) ?? []), ...commit.positions]));
 }
 
+/** Commits or aborts. Repeating the call with the same decision succeeds. */
 export function endTransaction(
   step: Step,
   { commits, ...holder }: Holder & { readonly commits: boolean },
@@ -92,7 +100,7 @@ export function endTransaction(
   end(step, requireOngoing(step.state, holder), commits);
 }
 
-/** Its producer can add nothing to it afterwards, nor take the rest for a new one. */
+/** Aborts a timed-out transaction and fences its producer, which cannot commit the remainder. */
 export function expireTransaction(
   step: Step,
   { id, begun }: { readonly id: string; readonly begun: number },
@@ -104,7 +112,7 @@ export function expireTransaction(
   transaction.epoch = Math.min(transaction.epoch, LAST_EPOCH) + 1;
 }
 
-/** In all its partitions and groups at once, since one log orders them all. */
+/** Ends the transaction atomically in all its partitions and groups, which share one log. */
 function end(step: Step, transaction: Transaction, commits: boolean): void {
   const { state, atMs } = step;
   const { producer: producerId, epoch, partitions, offsets } = transaction;
@@ -129,20 +137,27 @@ function end(step: Step, transaction: Transaction, commits: boolean): void {
   transaction.atMs = atMs;
 }
 
+/** @throws {QueueError} `no-transaction`, `unknown-producer`, `fenced-producer`. */
 export function requireOngoing(state: QueueState, holder: Holder): Transaction {
   const transaction = requireHeld(state, holder);
   if (transaction.phase === "Ongoing") return transaction;
-  throw new QueueError("no-transaction", `${holder.id} has no transaction that is open`);
+  throw new QueueError("no-transaction", `${JSON.stringify(holder.id)} has no open transaction`);
 }
 
 function requireHeld(state: QueueState, { id, producer, epoch }: Holder): Transaction {
   const transaction = state.transactions.get(id);
   if (transaction?.producer !== producer)
-    throw new QueueError("unknown-producer", `${id} is not producer ${producer}'s`);
+    throw new QueueError(
+      "unknown-producer",
+      `the transactional ID ${JSON.stringify(id)} does not belong to producer ${producer}`,
+    );
   if (transaction.epoch !== epoch) throw fenced(id);
   return transaction;
 }
 
 function fenced(id: string): QueueError {
-  return new QueueError("fenced-producer", `${id} has a newer producer, or its time was over`);
+  return new QueueError(
+    "fenced-producer",
+    `the transactional ID ${JSON.stringify(id)} has a newer producer, or its transaction timed out`,
+  );
 }

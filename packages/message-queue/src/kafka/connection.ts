@@ -1,30 +1,41 @@
 import type { Timer } from "@quorate/runtime";
 import { once } from "node:events";
 import type { Socket } from "node:net";
+import { CLUSTER_HANDLERS } from "./cluster-handlers.ts";
 import { COMMIT_HANDLERS } from "./commit-handlers.ts";
+import { CONFIG_HANDLERS } from "./config-handlers.ts";
+import { GROUP_ADMIN_HANDLERS } from "./group-admin-handlers.ts";
 import { GROUP_HANDLERS } from "./group-handlers.ts";
 import { ERROR, type Listener } from "./handlers.ts";
 import { APIS, type Requests, type Responses } from "./messages.generated.ts";
 import { RECORD_HANDLERS } from "./record-handlers.ts";
 import { MECHANISMS, type SaslStep, type Users } from "./sasl.ts";
 import { TOPIC_HANDLERS } from "./topic-handlers.ts";
-import { type Api, WireReader, WireWriter } from "./wire.ts";
+import { type Api, readString, WireReader, WireWriter } from "./wire.ts";
 
-const HANDLERS = { ...RECORD_HANDLERS, ...TOPIC_HANDLERS, ...GROUP_HANDLERS, ...COMMIT_HANDLERS };
+const HANDLERS = {
+  ...RECORD_HANDLERS,
+  ...TOPIC_HANDLERS,
+  ...GROUP_HANDLERS,
+  ...COMMIT_HANDLERS,
+  ...CLUSTER_HANDLERS,
+  ...CONFIG_HANDLERS,
+  ...GROUP_ADMIN_HANDLERS,
+};
 const BY_KEY = new Map(APIS.map((api) => [api.key, api]));
 const API_KEYS = APIS.map(({ name, key, versions }) => ({
   apiKey: key,
-  // Unless it is offered these, which it never uses, librdkafka compresses nothing.
+  // librdkafka disables compression unless versions 0 to 2 are advertised. It never sends them.
   minVersion: name === "Produce" ? 0 : versions[0],
   maxVersion: versions[1],
 }));
 
-/** As Kafka's `socket.request.max.bytes`. */
+/** The default of Kafka's `socket.request.max.bytes`. */
 const MAX_REQUEST_BYTES = 100 * 1_024 * 1_024;
-/** Of one who has not said who he is. */
-const STRANGER = { requestBytes: 8_192, withinMs: 10_000 };
-/** Of requests without an answer; beyond either, the socket is not read. */
-const UNANSWERED = { requests: 256, bytes: 16 * 1_024 * 1_024 };
+/** Limits for a client that has not authenticated yet. */
+const UNAUTHENTICATED = { requestBytes: 8_192, timeoutMs: 10_000 };
+/** Limits for requests that await their response. At either limit, the socket is paused. */
+const MAX_PENDING = { requests: 256, bytes: 16 * 1_024 * 1_024 };
 
 export interface ConnectionOptions {
   readonly listener: Listener;
@@ -33,22 +44,28 @@ export interface ConnectionOptions {
   readonly onRefusal: (error: Error) => void;
 }
 
-/** One client's socket. Requests take effect, and are answered, in their order; those that produce share their commits. */
+/**
+ * One client's connection. Requests take effect and receive their responses in order. Consecutive
+ * Produce requests run concurrently, so that they share disk syncs.
+ */
 export class Connection {
   readonly #socket: Socket;
   readonly #options: ConnectionOptions;
   readonly #host: string;
-  readonly #ended = new AbortController();
+  readonly #closed = new AbortController();
   #chunks: Buffer[] = [];
   #length = 0;
-  readonly #unanswered = { requests: 0, bytes: 0 };
-  /** When all requests so far are answered; and all but those that produce. */
-  #answered: Promise<void> = Promise.resolve();
-  #othersAnswered: Promise<void> = this.#answered;
-  /** Runs until the client has proved who it is. */
-  #stranger: Timer | undefined;
+  readonly #pending = { requests: 0, bytes: 0 };
+  /** Resolves when all requests so far have been responded to. */
+  #responded: Promise<void> = Promise.resolve();
+  /** Resolves when the last request other than Produce has been responded to. */
+  #othersResponded: Promise<void> = this.#responded;
+  /** The deadline for authentication. Undefined once the client is authenticated. */
+  #authTimer: Timer | undefined;
   #sasl: SaslStep | undefined;
-  #isRefused = false;
+  /** After SaslHandshake version 0, SASL tokens are sent without a request header. */
+  #expectsBareToken = false;
+  #isRejected = false;
 
   constructor(socket: Socket, options: ConnectionOptions) {
     this.#socket = socket;
@@ -59,39 +76,47 @@ export class Connection {
   serve(): void {
     const socket = this.#socket;
     const { users, listener } = this.#options;
-    const late = (): void => this.#refuse(new Error("it has not signed in"));
-    this.#stranger = users && listener.broker.env.clock.setTimer(STRANGER.withinMs, late);
-    socket.on("error", () => {}); // it closes
+    const late = (): void =>
+      this.#reject(
+        new Error(`the client did not authenticate within ${UNAUTHENTICATED.timeoutMs} ms`),
+      );
+    this.#authTimer = users && listener.broker.env.clock.setTimer(UNAUTHENTICATED.timeoutMs, late);
+    socket.on("error", () => {}); // A close event follows.
     socket.on("close", () => {
-      this.#stranger?.cancel();
-      this.#ended.abort();
+      this.#authTimer?.cancel();
+      this.#closed.abort();
     });
     socket.on("data", (chunk: Buffer) => {
       this.#chunks.push(chunk);
       this.#length += chunk.length;
-      this.#readOn();
+      this.#readFrames();
     });
   }
 
-  #readOn(): void {
-    const unanswered = this.#unanswered;
+  #readFrames(): void {
+    const pending = this.#pending;
     try {
-      while (unanswered.requests < UNANSWERED.requests && unanswered.bytes < UNANSWERED.bytes) {
-        const frame = this.#isRefused ? undefined : this.#nextFrame();
+      // During authentication, each response decides how the next frame is parsed.
+      const maxRequests = this.#authTimer ? 1 : MAX_PENDING.requests;
+      while (pending.requests < maxRequests && pending.bytes < MAX_PENDING.bytes) {
+        const frame = this.#isRejected ? undefined : this.#nextFrame();
         if (!frame) return void this.#socket.resume();
-        this.#begin(frame);
+        this.#start(frame);
       }
       this.#socket.pause();
     } catch (error) {
-      this.#refuse(error);
+      this.#reject(error);
     }
   }
 
   #nextFrame(): Buffer | undefined {
     if (this.#length < 4) return undefined;
     const size = this.#first(4).readUInt32BE();
-    if (size > (this.#stranger ? STRANGER.requestBytes : MAX_REQUEST_BYTES)) {
-      throw new Error(`it announces ${size} bytes: does it speak TLS or HTTP?`);
+    const limit = this.#authTimer ? UNAUTHENTICATED.requestBytes : MAX_REQUEST_BYTES;
+    if (size > limit) {
+      throw new Error(
+        `a request of ${size} bytes exceeds the limit of ${limit}; is the client using TLS or HTTP?`,
+      );
     }
     if (this.#length < 4 + size) return undefined;
     const bytes = this.#first(4 + size);
@@ -101,39 +126,44 @@ export class Connection {
     return bytes.subarray(4, 4 + size);
   }
 
-  /** The first chunk, with at least so many bytes. */
+  /** Returns the first chunk, after merging chunks if it is shorter than `length`. */
   #first(length: number): Buffer {
     if (this.#chunks[0]!.length < length) this.#chunks = [Buffer.concat(this.#chunks)];
     return this.#chunks[0]!;
   }
 
-  #begin(frame: Buffer): void {
-    const api = BY_KEY.get(frame.readInt16BE());
-    if (!api) throw new Error(`API ${frame.readInt16BE()} is not supported`);
-    const produces = api.name === "Produce";
-    const response = (produces ? this.#othersAnswered : this.#answered)
-      .then(() => (this.#isRefused ? [] : this.#respond(api, frame)))
-      .catch((error: unknown) => (this.#refuse(error), []));
-    this.#unanswered.requests++;
-    this.#unanswered.bytes += frame.length;
-    this.#answered = this.#answered.then(async () => {
+  #start(frame: Buffer): void {
+    const api = this.#expectsBareToken ? undefined : apiOf(frame);
+    const produces = api?.name === "Produce";
+    const response = (produces ? this.#othersResponded : this.#responded)
+      .then(() => {
+        if (this.#isRejected) return [];
+        return api ? this.#respond(api, frame) : this.#respondToBareToken(frame);
+      })
+      .catch((error: unknown) => {
+        this.#reject(error);
+        return [];
+      });
+    this.#pending.requests++;
+    this.#pending.bytes += frame.length;
+    this.#responded = this.#responded.then(async () => {
       await this.#write(await response);
-      this.#unanswered.requests--;
-      this.#unanswered.bytes -= frame.length;
-      this.#readOn();
+      this.#pending.requests--;
+      this.#pending.bytes -= frame.length;
+      this.#readFrames();
     });
-    if (!produces) this.#othersAnswered = this.#answered;
+    if (!produces) this.#othersResponded = this.#responded;
   }
 
   async #write(chunks: readonly Buffer[]): Promise<void> {
     const socket = this.#socket;
     if (!socket.writable) return;
-    // Answers that are ready together leave together.
+    // Responses that are ready in the same tick share one write.
     socket.cork();
     process.nextTick(() => socket.uncork());
     for (const chunk of chunks) socket.write(chunk);
     if (socket.writableNeedDrain)
-      await once(socket, "drain", { signal: this.#ended.signal }).catch(() => {});
+      await once(socket, "drain", { signal: this.#closed.signal }).catch(() => {});
   }
 
   async #respond(api: Api<keyof Requests>, frame: Buffer): Promise<readonly Buffer[]> {
@@ -143,7 +173,7 @@ export class Connection {
     const writer = new WireWriter(api, isKnown ? version : 0);
     writer.integer(frame.readInt32BE(4), 4);
     if (name === "ApiVersions") {
-      // So that any client can read it: a header without tagged fields, and an error in version 0.
+      // Any client must be able to parse this: the header has no tagged fields, and errors use version 0.
       writer.structure(api.response, {
         errorCode: isKnown ? 0 : ERROR.UNSUPPORTED_VERSION,
         apiKeys: API_KEYS,
@@ -155,11 +185,11 @@ export class Connection {
     const reader = new WireReader(frame.subarray(bodyAt), api, version);
     reader.structure([]);
     const request = reader.structure(api.request);
-    const response = await this.#answer(
+    const response = await this.#handle(
       name,
       request as never,
       version,
-      frame.toString("utf8", 10, bodyAt),
+      readString(frame, 10, bodyAt),
     );
     if (request["acks"] === 0) return [];
     writer.structure([], {});
@@ -167,15 +197,15 @@ export class Connection {
     return writer.finish();
   }
 
-  async #answer(
+  async #handle(
     name: Exclude<keyof Requests, "ApiVersions">,
     request: never,
     version: number,
     client: string,
   ): Promise<object> {
-    if (name === "SaslHandshake") return this.#handshake(request);
+    if (name === "SaslHandshake") return this.#handshake(request, version);
     if (name === "SaslAuthenticate") return this.#authenticate(request);
-    if (this.#stranger) throw new Error(`it asks for ${name} and has not signed in`);
+    if (this.#authTimer) throw new Error(`the client sent ${name} before authenticating`);
     const { listener, number: connection } = this.#options;
     return HANDLERS[name](request, {
       ...listener,
@@ -183,40 +213,54 @@ export class Connection {
       client,
       connection,
       host: this.#host,
-      signal: this.#ended.signal,
+      signal: this.#closed.signal,
     });
   }
 
-  #handshake({ mechanism }: Requests["SaslHandshake"]): Responses["SaslHandshake"] {
+  #handshake(
+    { mechanism }: Requests["SaslHandshake"],
+    version: number,
+  ): Responses["SaslHandshake"] {
     const { users } = this.#options;
-    if (this.#sasl) throw new Error("it tries to sign in once more");
-    this.#sasl = users?.begin(mechanism);
+    if (this.#sasl) throw new Error("the client sent a second SaslHandshake");
+    this.#sasl = users?.start(mechanism);
+    this.#expectsBareToken = version === 0 && this.#sasl !== undefined;
     return {
       errorCode: this.#sasl ? 0 : ERROR.UNSUPPORTED_SASL_MECHANISM,
       mechanisms: users ? MECHANISMS : [],
     };
   }
 
+  /** A bare token has no error response, so a failure closes the connection. */
+  #respondToBareToken(token: Buffer): readonly Buffer[] {
+    const { authBytes, errorMessage } = this.#authenticate({ authBytes: token });
+    if (!authBytes) throw new Error(`authentication failed: ${errorMessage}`);
+    const frame = Buffer.concat([Buffer.alloc(4), authBytes]);
+    frame.writeInt32BE(authBytes.length);
+    return [frame];
+  }
+
   #authenticate({ authBytes }: Requests["SaslAuthenticate"]): Responses["SaslAuthenticate"] {
     const step = this.#sasl?.(authBytes.toString());
-    // One try a connection.
+    // A connection gets one attempt.
     this.#sasl = step?.next ?? (() => undefined);
     if (!step)
       return {
         errorCode: ERROR.SASL_AUTHENTICATION_FAILED,
-        errorMessage: "the name or the password is wrong",
+        errorMessage: "the user name or the password is wrong",
       };
     if (!step.next) {
-      this.#stranger?.cancel();
-      this.#stranger = undefined;
+      this.#authTimer?.cancel();
+      this.#authTimer = undefined;
+      this.#expectsBareToken = false;
     }
-    return { authBytes: Buffer.from(step.answer) };
+    return { authBytes: Buffer.from(step.response) };
   }
 
-  /** The protocol has no other answer to what cannot be understood. */
-  #refuse(cause: unknown): void {
-    if (this.#isRefused) return;
-    this.#isRefused = true;
+  /** Closes the connection: the protocol has no error response for a request that cannot be parsed. */
+  #reject(cause: unknown): void {
+    if (this.#isRejected) return;
+    this.#isRejected = true;
     this.#socket.destroy();
     this.#options.onRefusal(
       new Error(`a connection from ${this.#host} was closed: ${(cause as Error).message}`, {
@@ -224,4 +268,11 @@ export class Connection {
       }),
     );
   }
+}
+
+function apiOf(frame: Buffer): Api<keyof Requests> {
+  if (frame.length < 8) throw new Error("the request is shorter than a header");
+  const api = BY_KEY.get(frame.readInt16BE());
+  if (!api) throw new Error(`API ${frame.readInt16BE()} is not supported`);
+  return api;
 }

@@ -4,41 +4,43 @@ import {
   keyOf,
   type PartitionKey,
   type QueueState,
+  splitKey,
   type TopicSettings,
 } from "../core/state.ts";
 import { QueueError, type QueueErrorCode } from "../queue-error.ts";
 import type { Requests, Responses } from "./messages.generated.ts";
 import { NO_ID } from "./wire.ts";
 
-/** What the connections of a server share. */
+/** State and options that all connections of a server share. */
 export interface Listener {
   readonly broker: Broker;
   readonly address: BrokerAddress;
   readonly topicDefaults: TopicSettings;
   readonly autoCreateTopics: boolean;
-  /** Of members that were told to join with them, the oldest first. */
-  readonly givenIds: Set<string>;
-  /** By transactional id: the connection that has added to its transaction last. */
+  readonly minSessionTimeoutMs: number;
+  /** Member IDs that were handed out but have not joined yet, oldest first. */
+  readonly pendingMemberIds: Set<string>;
+  /** By transactional ID, the connection that last added to its transaction. */
   readonly transacting: Map<string, number>;
 }
 
-/** Who asks. */
-export interface Asker extends Listener {
+/** The context of one request. */
+export interface Caller extends Listener {
   readonly version: number;
   readonly client: string;
   readonly host: string;
-  /** Later connections have greater ones. */
+  /** The connection's number. Later connections have greater numbers. */
   readonly connection: number;
-  /** Aborts when the connection has ended. */
+  /** Aborts when the connection closes. */
   readonly signal: AbortSignal;
 }
 
-/** What one of them throws closes the connection. */
+/** Request handlers by API name. If one throws, the connection is closed. */
 export type Handlers<Names extends keyof Requests> = {
-  readonly [Name in Names]: (request: Requests[Name], asker: Asker) => Promise<Responses[Name]>;
+  readonly [Name in Names]: (request: Requests[Name], caller: Caller) => Promise<Responses[Name]>;
 };
 
-/** Those of Kafka's error codes that are used. */
+/** The Kafka error codes that this server sends. */
 export const ERROR = {
   OFFSET_OUT_OF_RANGE: 1,
   UNKNOWN_TOPIC_OR_PARTITION: 3,
@@ -63,6 +65,7 @@ export const ERROR = {
   TOPIC_ALREADY_EXISTS: 36,
   INVALID_PARTITIONS: 37,
   INVALID_REPLICATION_FACTOR: 38,
+  INVALID_REPLICA_ASSIGNMENT: 39,
   INVALID_CONFIG: 40,
   INVALID_REQUEST: 42,
   POLICY_VIOLATION: 44,
@@ -71,6 +74,7 @@ export const ERROR = {
   INVALID_TXN_STATE: 48,
   INVALID_PRODUCER_ID_MAPPING: 49,
   INVALID_TRANSACTION_TIMEOUT: 50,
+  SECURITY_DISABLED: 54,
   OPERATION_NOT_ATTEMPTED: 55,
   KAFKA_STORAGE_ERROR: 56,
   SASL_AUTHENTICATION_FAILED: 58,
@@ -78,20 +82,26 @@ export const ERROR = {
   GROUP_ID_NOT_FOUND: 69,
   MEMBER_ID_REQUIRED: 79,
   FENCED_INSTANCE_ID: 82,
+  ELECTION_NOT_NEEDED: 84,
+  NO_REASSIGNMENT_IN_PROGRESS: 85,
+  GROUP_SUBSCRIBED_TO_TOPIC: 86,
   INVALID_RECORD: 87,
   UNSTABLE_OFFSET_COMMIT: 88,
   PRODUCER_FENCED: 90,
   UNKNOWN_TOPIC_ID: 100,
+  TRANSACTIONAL_ID_NOT_FOUND: 105,
   FENCED_MEMBER_EPOCH: 110,
   UNRELEASED_INSTANCE_ID: 111,
   UNSUPPORTED_ASSIGNOR: 112,
   STALE_MEMBER_EPOCH: 113,
+  MISMATCHED_ENDPOINT_TYPE: 114,
   INVALID_REGULAR_EXPRESSION: 128,
 } as const;
 
+/** Kafka's error codes for ours. */
 export type Codes = Partial<Readonly<Record<QueueErrorCode, number>>>;
 
-/** Never -1: clients take that for final, and what may have been stored would be sent anew. */
+/** Never -1: clients treat it as a final failure, and would duplicate a write that was stored. */
 const CODES: Required<Codes> = {
   "invalid-option": ERROR.INVALID_CONFIG,
   "invalid-name": ERROR.INVALID_TOPIC_EXCEPTION,
@@ -127,20 +137,28 @@ const CODES: Required<Codes> = {
   "old-epoch": ERROR.STALE_MEMBER_EPOCH,
 };
 
-/** For all that passes by itself. */
+/** Maps every transient error to this code. */
 export function retriedAs(code: number): Codes {
   return { unavailable: code, overloaded: code, "not-leader": code, unknown: code };
 }
 
-export const OF_COORDINATOR: Codes = retriedAs(ERROR.NOT_COORDINATOR);
+export const COORDINATOR_CODES: Codes = {
+  ...retriedAs(ERROR.NOT_COORDINATOR),
+  "invalid-name": ERROR.INVALID_GROUP_ID,
+};
+export const ADMIN_CODES: Codes = retriedAs(ERROR.REQUEST_TIMED_OUT);
+/** Any node accepts admin requests and forwards their commands to the leader. */
+export const FORWARD = { forward: true } as const;
+/** An error message may quote a string of the request, and must still fit into the response. */
+const MAX_MESSAGE_LENGTH = 1_000;
 
 export interface Failure {
   readonly errorCode?: number;
   readonly errorMessage?: string | null;
 }
 
-/** The fields that `work` gives, or those that say why it was refused. It begins within this call. */
-export async function tried<T extends object = object>(
+/** Returns the fields that `work` returns, or those of its QueueError. Calls `work` synchronously. */
+export async function orErrorCode<T extends object = object>(
   work: () => Promise<T | void> | T,
   codes?: Codes,
 ): Promise<(T & Failure) | Failure> {
@@ -148,21 +166,46 @@ export async function tried<T extends object = object>(
     return (await work()) ?? {};
   } catch (error) {
     if (!(error instanceof QueueError)) throw error;
-    return { errorCode: codes?.[error.code] ?? CODES[error.code], errorMessage: error.message };
+    return {
+      errorCode: codes?.[error.code] ?? CODES[error.code],
+      errorMessage: error.message.slice(0, MAX_MESSAGE_LENGTH),
+    };
   }
 }
 
-/** All at once. */
-export function each<T, R>(items: readonly T[], answer: (item: T) => Promise<R>): Promise<R[]> {
-  return Promise.all(items.map(answer));
+/** Handles all items concurrently. */
+export function each<T, R>(items: readonly T[], handle: (item: T) => Promise<R>): Promise<R[]> {
+  return Promise.all(items.map(handle));
 }
 
-/** Of no partition, if there is no such topic. */
-export function keyIn(state: QueueState, topic: string, index: number): PartitionKey {
+/** Removes items whose key has occurred before, so that a small request cannot cause a huge response. */
+export function distinct<T>(items: readonly T[], identify: (item: T) => string): T[] {
+  const seen = new Set<string>();
+  return items.filter((item) => seen.size < seen.add(identify(item)).size);
+}
+
+export function partitionsByTopic(
+  state: QueueState,
+  keys: Iterable<PartitionKey>,
+): { topicId: string; topicName: string; partitions: number[] }[] {
+  const topics = new Map<string, number[]>();
+  for (const key of keys) {
+    const [id, index] = splitKey(key);
+    if (!topics.get(id)?.push(index)) topics.set(id, [index]);
+  }
+  return [...topics].map(([topicId, partitions]) => ({
+    topicId,
+    topicName: state.names.get(topicId) ?? "",
+    partitions,
+  }));
+}
+
+/** For an unknown topic, returns a key that matches no partition. */
+export function partitionKeyOf(state: QueueState, topic: string, index: number): PartitionKey {
   return keyOf(state.topics.get(topic)?.id ?? NO_ID, index);
 }
 
-/** For what only the leader answers, by all that was acknowledged. */
+/** Reads the state linearizably, for requests that only the leader handles. */
 export function leadingState(broker: Broker): Promise<QueueState> {
   broker.requireLeader();
   return broker.current();

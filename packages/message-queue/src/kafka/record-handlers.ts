@@ -1,42 +1,59 @@
 import type { Broker } from "../broker.ts";
-import { requireBatch } from "../core/record-batch.ts";
-import { keyOf, type PartitionKey, partitionOf, stableOf } from "../core/state.ts";
+import { headerOf, requireBatch, withMaxTimestamp } from "../core/record-batch.ts";
+import {
+  keyOf,
+  type PartitionKey,
+  partitionOf,
+  stableOf,
+  topicOf,
+  type TopicState,
+} from "../core/state.ts";
+import { isOnlyCompacted } from "../core/topic-configs.ts";
 import { NEEDS_KEY } from "../core/topics.ts";
 import { outOfRange } from "../fetch.ts";
-import { recordsOf } from "../records.ts";
-import { each, ERROR, type Handlers, keyIn, leadingState, tried } from "./handlers.ts";
+import { summaryOf } from "../records.ts";
+import {
+  each,
+  ERROR,
+  type Handlers,
+  partitionKeyOf,
+  leadingState,
+  orErrorCode,
+} from "./handlers.ts";
 import type { Requests, Responses } from "./messages.generated.ts";
 
 const NOTHING = Buffer.alloc(0);
 const MAX_FETCH_BYTES = 16 * 1_024 * 1_024;
 const READ_COMMITTED = 1;
-/** Timestamps that ask for something else. */
+/** Special timestamps of ListOffsets. */
 const LATEST = -1;
 const EARLIEST = -2;
 const NEWEST = -3;
 
-/** Writing and reading messages. */
+/** Writes, reads and deletes messages. */
 export const RECORD_HANDLERS: Handlers<"Produce" | "Fetch" | "ListOffsets" | "DeleteRecords"> = {
-  // Nothing is awaited before a batch is in the log: so they are there in the order of the requests.
+  // Nothing is awaited before a batch is proposed, so batches enter the log in request order.
   Produce: async ({ acks, topicData, transactionalId: transaction }, { broker }) => ({
     responses: await each(topicData, async ({ name, partitionData }) => ({
       name,
       partitionResponses: await each(partitionData, async ({ index, records }) => {
-        const answer = await tried(async () => {
+        const result = await orErrorCode(async () => {
           if (Math.abs(acks) > 1) return { errorCode: ERROR.INVALID_REQUIRED_ACKS };
-          const [key, batch] = [keyIn(broker.state, name, index), records ?? NOTHING];
-          requireBatch(batch);
-          const recordErrors = broker.state.topics.get(name)?.retention.byKey
-            ? withoutKey(batch)
-            : [];
-          if (recordErrors.length > 0)
+          const key = partitionKeyOf(broker.state, name, index);
+          const { batch, keyless } = prepareBatch(
+            records ?? NOTHING,
+            broker.state.topics.get(name),
+          );
+          if (keyless >= 0) {
+            const recordErrors = [{ batchIndex: keyless, batchIndexErrorMessage: NEEDS_KEY }];
             return { errorCode: ERROR.INVALID_RECORD, errorMessage: NEEDS_KEY, recordErrors };
+          }
           const baseOffset = await broker.command("append", { key, batch, transaction });
           return { baseOffset, logStartOffset: broker.state.partitions.get(key)?.start ?? -1 };
         });
-        if (acks === 0 && answer.errorCode)
-          throw new Error(`it waits for no answer, and ${answer.errorMessage}`);
-        return { index, baseOffset: -1, ...answer };
+        if (acks === 0 && result.errorCode)
+          throw new Error(`a Produce request with acks=0 failed: ${result.errorMessage}`);
+        return { index, baseOffset: -1, ...result };
       }),
     })),
   }),
@@ -46,15 +63,15 @@ export const RECORD_HANDLERS: Handlers<"Produce" | "Fetch" | "ListOffsets" | "De
     const endMs = clock.now() + request.maxWaitMs;
     const fetch = new Fetch(broker, request);
     for (;;) {
-      await fetch.readOn();
+      await fetch.readMore();
       if (fetch.isDone || signal.aborted || clock.now() >= endMs) return fetch.response;
-      if (!fetch.hasNews)
+      if (!fetch.hasChanges)
         await broker.changeOf(fetch.keys, Math.max(0, endMs - clock.now()), signal);
     }
   },
 
   ListOffsets: async ({ topics, isolationLevel }, { broker }) => {
-    const failure = await tried(async () => void (await leadingState(broker)));
+    const failure = await orErrorCode(async () => void (await leadingState(broker)));
     const find = async (key: PartitionKey, timestamp: number): Promise<object> => {
       if (failure.errorCode) return failure;
       const partition = partitionOf(broker.state, key);
@@ -66,59 +83,78 @@ export const RECORD_HANDLERS: Handlers<"Produce" | "Fetch" | "ListOffsets" | "De
         ? { offset: found.offset, timestamp: found.timestampMs }
         : {};
     };
-    // One after the other, since each may open files.
-    const answers = [];
-    for (const { name, partitions: asked } of topics) {
+    // Sequential, because each search may open files.
+    const results = [];
+    for (const { name, partitions: requested } of topics) {
       const partitions = [];
-      for (const { partitionIndex, timestamp } of asked) {
-        const key = keyIn(broker.state, name, partitionIndex);
-        partitions.push({ partitionIndex, ...(await tried(() => find(key, timestamp))) });
+      for (const { partitionIndex, timestamp } of requested) {
+        const key = partitionKeyOf(broker.state, name, partitionIndex);
+        partitions.push({ partitionIndex, ...(await orErrorCode(() => find(key, timestamp))) });
       }
-      answers.push({ name, partitions });
+      results.push({ name, partitions });
     }
-    return { topics: answers };
+    return { topics: results };
   },
 
   DeleteRecords: async ({ topics }, { broker }) => ({
     topics: await each(topics, async ({ name, partitions }) => ({
       name,
       partitions: await each(partitions, async ({ partitionIndex, offset }) => {
-        const key = keyIn(broker.state, name, partitionIndex);
-        const drop = async () => ({
-          lowWatermark: await broker.command("dropBefore", { key, offset }),
-        });
-        return { partitionIndex, lowWatermark: -1, ...(await tried(drop)) };
+        const key = partitionKeyOf(broker.state, name, partitionIndex);
+        const drop = async (): Promise<object> => {
+          const state = await leadingState(broker);
+          const { topic } = partitionOf(state, key);
+          if (isOnlyCompacted(topicOf(state, topic))) return { errorCode: ERROR.POLICY_VIOLATION };
+          return { lowWatermark: await broker.command("dropBefore", { key, offset }) };
+        };
+        return { partitionIndex, lowWatermark: -1, ...(await orErrorCode(drop)) };
       }),
     })),
   }),
 };
 
-function withoutKey(batch: Buffer): readonly { readonly batchIndex: number }[] {
-  return recordsOf(batch).flatMap(({ key }, batchIndex) =>
-    key ? [] : { batchIndex, batchIndexErrorMessage: NEEDS_KEY },
-  );
+/**
+ * Validates a batch and corrects its maximum timestamp, which Sarama leaves at -1 and searches by
+ * time depend on. Compressed records are inspected only if necessary, to keep producing fast.
+ *
+ * @returns `keyless` is the index of a record that lacks the key that compaction needs, or -1.
+ */
+function prepareBatch(
+  batch: Buffer,
+  topic: TopicState | undefined,
+): { readonly batch: Buffer; readonly keyless: number } {
+  let summary = requireBatch(batch);
+  const { maxTimestampMs } = headerOf(batch);
+  const needsKeys = topic?.retention.byKey;
+  if (needsKeys || maxTimestampMs <= 0) summary ??= summaryOf(batch);
+  if (!summary) return { batch, keyless: -1 };
+  const isCorrect = summary.maxTimestampMs === maxTimestampMs;
+  return {
+    batch: isCorrect ? batch : withMaxTimestamp(batch, summary.maxTimestampMs),
+    keyless: needsKeys ? summary.firstKeyless : -1,
+  };
 }
 
-type Asked = Requests["Fetch"]["topics"][number];
+type RequestedTopic = Requests["Fetch"]["topics"][number];
 
-/** What a fetch has of a partition so far. */
+/** The progress of a fetch in one partition. */
 interface Reading {
-  readonly topic: Asked;
+  readonly topic: RequestedTopic;
   readonly partitionIndex: number;
   key: PartitionKey;
   offset: number;
-  room: number;
-  /** Of the partition, at the last look. */
+  bytesLeft: number;
+  /** The partition's end offset at the last read. */
   end: number;
   readonly records: Buffer[];
-  /** By their first offsets. */
+  /** Aborted transactions by first offset. */
   readonly aborted: Map<number, object>;
   fields: object;
 }
 
-/** A request for messages, which collects them until it has enough. */
+/** A Fetch request, which collects batches until it has `minBytes`. */
 class Fetch {
-  /** Whether it has enough, can take no more of a partition, or has an error to tell. */
+  /** Whether the fetch has enough bytes, has reached a size limit, or has an error to report. */
   isDone = false;
   readonly #broker: Broker;
   readonly #request: Requests["Fetch"];
@@ -134,10 +170,10 @@ class Fetch {
         topic,
         partitionIndex: partition,
         key: topic.topic
-          ? keyIn(broker.state, topic.topic, partition)
+          ? partitionKeyOf(broker.state, topic.topic, partition)
           : keyOf(topic.topicId, partition),
         offset: fetchOffset,
-        room: partitionMaxBytes,
+        bytesLeft: partitionMaxBytes,
         end: -1,
         records: [],
         aborted: new Map(),
@@ -151,7 +187,7 @@ class Fetch {
     return this.#all.map(({ key }) => key);
   }
 
-  get hasNews(): boolean {
+  get hasChanges(): boolean {
     return this.#all.some((reading) => this.#hasChanged(reading));
   }
 
@@ -172,12 +208,12 @@ class Fetch {
     return { responses };
   }
 
-  async readOn(): Promise<void> {
+  async readMore(): Promise<void> {
     for (const reading of this.#all) {
       if (!this.#hasChanged(reading)) continue;
       const { topic, topicId } = reading.topic;
       const isUnknownId = !topic && !this.#broker.state.names.has(topicId);
-      const fields = await tried(
+      const fields = await orErrorCode(
         () => this.#read(reading),
         isUnknownId ? { "unknown-topic": ERROR.UNKNOWN_TOPIC_ID } : {},
       );
@@ -195,24 +231,24 @@ class Fetch {
     this.#broker.requireLeader();
     const { key, offset } = reading;
     const isUncommitted = this.#request.isolationLevel !== READ_COMMITTED;
-    const room = Math.min(
-      reading.room,
+    const bytesLeft = Math.min(
+      reading.bytesLeft,
       Math.min(this.#request.maxBytes, MAX_FETCH_BYTES) - this.#length,
     );
-    // The first batch of all comes however large it is, or its reader would starve.
+    // The first batch is returned even if it exceeds the limits, or the consumer would be stuck.
     const isFirst = this.#length === 0;
     const fetched = await this.#broker.fetch({
       key,
       offset,
       isUncommitted,
-      maxBytes: isFirst ? Math.max(1, room) : room,
+      maxBytes: isFirst ? Math.max(1, bytesLeft) : bytesLeft,
     });
     const { start, stable, end, records, aborted, next } = fetched;
     if (offset < start) throw outOfRange(offset, fetched);
-    if (records.length > 0 && (isFirst || records.length <= room)) {
+    if (records.length > 0 && (isFirst || records.length <= bytesLeft)) {
       reading.records.push(records);
       reading.offset = next;
-      reading.room -= records.length;
+      reading.bytesLeft -= records.length;
       this.#length += records.length;
       if (!isUncommitted)
         for (const transaction of aborted)

@@ -6,17 +6,17 @@ const ITERATIONS = 4_096;
 const FIRST = /^(?<header>[ny],(?:a=[^,]*)?,)(?<bare>n=(?<name>[^,]+),r=(?<nonce>[^,]+).*)$/s;
 const FINAL = /^(?<signed>c=(?<binding>[^,]+),r=(?<nonce>[^,]+).*),p=(?<proof>[^,]+)$/s;
 
-/** What the server says next: with `next`, the client has more to prove. Undefined: it is refused. */
+/** Handles one client message. Returns `next` if more must follow, and `undefined` on failure. */
 export type SaslStep = (
   message: string,
-) => { readonly answer: string; readonly next?: SaslStep } | undefined;
+) => { readonly response: string; readonly next?: SaslStep } | undefined;
 
-/** Who may connect. */
+/** Authenticates users by SASL PLAIN or SCRAM. */
 export class Users {
   readonly #passwords: ReadonlyMap<string, string>;
-  /** In place of the password of who is not known, so that he is answered like any other. */
+  /** Replaces the password of unknown users, so that responses do not reveal which users exist. */
   readonly #secret = randomBytes(32).toString("hex");
-  /** By digest and name. */
+  /** Salted passwords by digest and user name. */
   readonly #salted = new Map<string, Buffer>();
 
   constructor(passwords: Readonly<Record<string, string>>) {
@@ -29,7 +29,8 @@ export class Users {
     }
   }
 
-  begin(mechanism: string): SaslStep | undefined {
+  /** Returns the first step, or `undefined` for an unsupported mechanism. */
+  start(mechanism: string): SaslStep | undefined {
     if (!MECHANISMS.includes(mechanism)) return undefined;
     return (message) =>
       mechanism === "PLAIN"
@@ -39,9 +40,11 @@ export class Users {
 
   /** RFC 4616. */
   #plain(message: string): ReturnType<SaslStep> {
-    const [actsAs, name = "", password = ""] = message.split("\0");
-    const isRight = areSame(password, this.#passwords.get(name) ?? this.#secret);
-    return isRight && (!actsAs || actsAs === name) ? { answer: "" } : undefined;
+    const [authorizationId, name = "", password = ""] = message.split("\0");
+    const isCorrect = areSame(password, this.#passwords.get(name) ?? this.#secret);
+    return isCorrect && (!authorizationId || authorizationId === name)
+      ? { response: "" }
+      : undefined;
   }
 
   /** RFC 5802. */
@@ -54,24 +57,24 @@ export class Users {
     const salted = this.#salted.get(`${digest} ${name}`) ?? this.#secret;
     const mac = (key: Buffer | string, text: string): Buffer =>
       createHmac(digest, key).update(text).digest();
-    const next: SaslStep = (response) => {
-      const final = FINAL.exec(response)?.groups;
+    const next: SaslStep = (finalMessage) => {
+      const final = FINAL.exec(finalMessage)?.groups;
       const binding = Buffer.from(first["header"]!).toString("base64");
-      // Older versions of librdkafka put their own nonce before it once more.
+      // Older versions of librdkafka prepend their own nonce a second time.
       if (
         !final ||
         ![nonce, first["nonce"]! + nonce].includes(final["nonce"]!) ||
         final["binding"] !== binding
       )
         return undefined;
-      const said = [first["bare"], challenge, final["signed"]].join();
+      const authMessage = [first["bare"], challenge, final["signed"]].join();
       const clientKey = mac(salted, "Client Key");
-      const signature = mac(hash(digest, clientKey, "buffer"), said);
+      const signature = mac(hash(digest, clientKey, "buffer"), authMessage);
       const proof = Buffer.from(clientKey.map((byte, at) => byte ^ signature[at]!));
       if (!areSame(final["proof"]!, proof.toString("base64"))) return undefined;
-      return { answer: `v=${mac(mac(salted, "Server Key"), said).toString("base64")}` };
+      return { response: `v=${mac(mac(salted, "Server Key"), authMessage).toString("base64")}` };
     };
-    return { answer: challenge, next };
+    return { response: challenge, next };
   }
 
   #saltOf(name: string): Buffer {
@@ -79,6 +82,7 @@ export class Users {
   }
 }
 
+/** Compares in constant time. */
 function areSame(one: string, other: string): boolean {
   return timingSafeEqual(hash("sha256", one, "buffer"), hash("sha256", other, "buffer"));
 }

@@ -1,37 +1,41 @@
 /**
- * Kafka's wire protocol in front of a queue.
+ * Serves a queue to Kafka clients, over Kafka's wire protocol.
  *
  * @packageDocumentation
  */
+import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import { once } from "node:events";
 import { type AddressInfo, createServer, isIPv6, type Socket } from "node:net";
 import { createServer as createTlsServer, type TlsOptions } from "node:tls";
 import type { TopicSettings } from "../core/state.ts";
 import { requireSettings } from "../core/topics.ts";
 import { MessageQueue } from "../message-queue.ts";
-import { QueueError, requireInteger } from "../queue-error.ts";
+import { QueueError, validate } from "../queue-error.ts";
+import { MAX_SESSION_MS } from "./config-handlers.ts";
 import { Connection } from "./connection.ts";
 import type { Listener } from "./handlers.ts";
 import { Users } from "./sasl.ts";
 
 export interface KafkaOptions {
-  /** 0 takes any free one. @default 9_092 */
+  /** The port to listen on; 0 picks a free one. @default 9_092 */
   readonly port?: number;
-  /** Beyond loopback it needs `tls` and `users`, or `insecure`. @default "127.0.0.1" */
+  /** Any address but loopback requires `tls` and `users`, or `insecure`. @default "127.0.0.1" */
   readonly host?: string;
-  /** Where clients are told to find this node. @default where it listens */
+  /** The address that clients use to reach this node. @default `host` and `port` */
   readonly advertise?: { readonly host: string; readonly port?: number };
-  /** As of `node:tls`: `cert` and `key` at least. */
+  /** Server options of `node:tls`, with at least a certificate and its key. */
   readonly tls?: TlsOptions;
-  /** Passwords by name, for SASL by PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Each user may do everything. */
+  /** Passwords by user name, for SASL PLAIN and SCRAM. Every user may do everything. */
   readonly users?: Readonly<Record<string, string>>;
-  /** Whoever reaches the port may read and delete all messages. @default false */
+  /** Allows a public `host` without TLS or authentication. @default false */
   readonly insecure?: boolean;
-  /** Whether a topic is made for a client that asks for it, as Kafka does. @default true */
+  /** Whether a metadata request for an unknown topic creates it. @default true */
   readonly autoCreateTopics?: boolean;
-  /** Of topics whose clients say nothing else. */
+  /** Default settings for the topics that Kafka clients create. */
   readonly topicDefaults?: TopicSettings;
-  /** Told why a connection was closed: its client cannot be. */
+  /** The shortest session timeout that a classic consumer may request. @default 500 */
+  readonly minSessionTimeoutMs?: number;
+  /** Called with the reason when the server closes a connection, which the client never learns. */
   readonly onRefusal?: (error: Error) => void;
 }
 
@@ -39,11 +43,40 @@ export interface KafkaServer extends AsyncDisposable {
   /** `host:port`, for a client's list of brokers. */
   readonly address: string;
   readonly port: number;
-  /** Ends all connections. To close the queue does so, too. */
+  /**
+   * Stops listening and closes all connections; clients retry their pending requests elsewhere.
+   * Closing the queue also stops the server.
+   */
+  stop(): Promise<void>;
+  /** Same as `stop`. */
   close(): Promise<void>;
 }
 
+/** Further connections are closed immediately. */
 const MAX_CONNECTIONS = 10_000;
+
+const OPTION_RULES: OptionRules<KafkaOptions> = {
+  port: is.integer({ min: 0, max: 65_535 }),
+  host: is.string,
+  advertise: is.options<NonNullable<KafkaOptions["advertise"]>>({
+    host: required(is.nonEmptyString),
+    port: is.integer({ min: 1, max: 65_535 }),
+  }),
+  tls: critical(secret(is.either(is.object("TLS options"), is.oneOf(false, null))), ["ssl"]),
+  users: critical(secret(is.either(is.object("passwords by user name"), is.oneOf(false, null))), [
+    "sasl",
+    "auth",
+  ]),
+  insecure: is.boolean,
+  autoCreateTopics: is.boolean,
+  topicDefaults: is.options<TopicSettings>({
+    partitions: is.anything,
+    retention: is.anything,
+    maxMessageBytes: is.anything,
+  }),
+  minSessionTimeoutMs: is.integer({ min: 1, max: MAX_SESSION_MS }),
+  onRefusal: is.function,
+};
 
 /** @internal */
 export function isLoopback(host: string): boolean {
@@ -51,39 +84,47 @@ export function isLoopback(host: string): boolean {
 }
 
 /**
- * Lets Kafka's clients use a queue. They are sent to the node that leads, so each node has to serve them.
+ * Serves a queue to Kafka clients. Clients are directed to the leader, so call it on every node.
  *
- * @throws {QueueError} `invalid-option`; and what `listen` of `node:net` does, as for a port that is taken.
+ * @throws {QueueError} `invalid-option`, `closed`; also the errors of `listen`, such as `EADDRINUSE`.
  */
 export async function serveKafka(
   queue: MessageQueue,
-  options: KafkaOptions = {},
+  given: KafkaOptions = {},
 ): Promise<KafkaServer> {
+  validate.argument("queue", queue, is.object("the result of createMessageQueue", ["onFailure"]));
+  const options = validate.options("serveKafka", given, OPTION_RULES);
   const {
     host = "127.0.0.1",
     advertise,
     tls,
     autoCreateTopics = true,
     topicDefaults = {},
+    minSessionTimeoutMs = 500,
     onRefusal = () => {},
   } = options;
   requireSafe(host, options);
   requireSettings(topicDefaults);
   const { broker, link } = MessageQueue.partsOf(queue);
-  const users = options.users && new Users(options.users);
-  const ofSockets = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 };
-  const server = tls ? createTlsServer({ ...ofSockets, ...tls }) : createServer(ofSockets);
+  const users = options.users ? new Users(options.users) : undefined;
+  const socketOptions = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 };
+  const server = tls ? createTlsServer({ ...socketOptions, ...tls }) : createServer(socketOptions);
   server.maxConnections = MAX_CONNECTIONS;
   await once(server.listen(options.port ?? 9_092, host), "listening");
+  if (link.closed.aborted) {
+    server.close();
+    throw new QueueError("closed", "cannot serve a queue that is closed");
+  }
   const { port } = server.address() as AddressInfo;
-  const address = { host, port, ...advertise };
+  const address = { host: advertise?.host ?? host, port: advertise?.port ?? port };
 
   const listener: Listener = {
     broker,
     address,
     autoCreateTopics,
     topicDefaults,
-    givenIds: new Set(),
+    minSessionTimeoutMs,
+    pendingMemberIds: new Set(),
     transacting: new Map(),
   };
   const sockets = new Set<Socket>();
@@ -95,54 +136,57 @@ export async function serveKafka(
   server.on(tls ? "secureConnection" : "connection", (socket: Socket) =>
     new Connection(socket, { listener, number: ++number, users, onRefusal }).serve(),
   );
-  const hangUp = (): void => sockets.forEach((socket) => socket.destroy());
-  // What is still on its way here shall not be done if this node leads again.
+  const disconnectAll = (): void => sockets.forEach((socket) => socket.destroy());
+  // Requests still in flight must not take effect if this node becomes the leader again.
   let led = broker.leads;
   const unsubscribe = broker.raft.onLeader(() => {
-    if (led) hangUp();
+    if (led) disconnectAll();
     led = broker.leads;
   });
 
-  const closing = new AbortController();
-  const patience = { timeoutMs: Infinity, signal: closing.signal };
-  link.call("advertise", { node: broker.nodeId, ...address }, patience).catch(() => {}); // it was closed first
   const closed = new Promise((resolve) => server.on("close", resolve));
-  const end = (): void => {
-    link.closed.removeEventListener("abort", end);
-    closing.abort();
+  const stopping = new AbortController();
+  const untilStopped = { timeoutMs: Infinity, signal: stopping.signal };
+  // The call is retried until it succeeds, and fails only when the server stops.
+  link.call("advertise", { node: broker.nodeId, ...address }, untilStopped).catch(() => {});
+  const stop = async (): Promise<void> => {
+    stopping.abort();
     unsubscribe();
     server.close();
-    hangUp();
-  };
-  link.closed.addEventListener("abort", end);
-  const close = async (): Promise<void> => {
-    end();
+    disconnectAll();
     await closed;
   };
+  link.closed.addEventListener("abort", () => void stop(), { signal: stopping.signal });
   const name = isIPv6(address.host) ? `[${address.host}]` : address.host;
-  return { address: `${name}:${address.port}`, port, close, [Symbol.asyncDispose]: close };
+  return {
+    address: `${name}:${address.port}`,
+    port,
+    stop,
+    close: stop,
+    [Symbol.asyncDispose]: stop,
+  };
 }
 
-function requireSafe(
-  host: string,
-  { port = 0, advertise, tls, users, insecure }: KafkaOptions,
-): void {
-  requireInteger("port", port, 0, 65_535);
-  requireInteger("the advertised port", advertise?.port ?? 1, 1, 65_535);
+function requireSafe(host: string, { advertise, tls, users, insecure }: KafkaOptions): void {
   if (!isLoopback(host) && !(tls && users) && !insecure) {
     throw new QueueError(
       "invalid-option",
-      `to listen on ${host} it needs tls and users, or insecure`,
+      `listening on ${host} requires \`tls\` and \`users\`, or \`insecure: true\``,
     );
   }
   if (["0.0.0.0", "::", ""].includes(advertise?.host ?? host)) {
     throw new QueueError(
       "invalid-option",
-      `no client can dial ${host}: say by advertise where this node is`,
+      `cannot advertise the wildcard address ${JSON.stringify(advertise?.host ?? host)}; set \`advertise.host\` to an address that clients can reach`,
     );
   }
+  if (Array.isArray(users) || users instanceof Map)
+    throw new QueueError("invalid-option", "users must be an object of passwords by user name");
   for (const [name, password] of Object.entries(users ?? {})) {
     if (typeof password !== "string" || password === "")
-      throw new QueueError("invalid-option", `the user ${name} has no password`);
+      throw new QueueError(
+        "invalid-option",
+        `the password of the user ${JSON.stringify(name)} must be a non-empty string`,
+      );
   }
 }

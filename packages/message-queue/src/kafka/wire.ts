@@ -1,6 +1,6 @@
 import { readInt64, writeInt64 } from "../core/record-batch.ts";
 
-/** A kind of request, with its response. */
+/** The layouts of one kind of request and its response. */
 export interface Api<Name = string> {
   readonly name: Name;
   readonly key: number;
@@ -18,11 +18,13 @@ interface Field {
   readonly versions: readonly [first: number, last: number];
   readonly type: keyof typeof EMPTY | Layout;
   readonly isList?: boolean;
+  /** The first version in which the field may be null. */
   readonly nullFrom?: number;
+  /** The default, if it is not the empty value of the type. */
   readonly otherwise?: number | boolean;
 }
 
-/** Ids are 32 hexadecimal digits here. */
+/** The null UUID. UUIDs are represented as 32 hexadecimal digits. */
 export const NO_ID: string = "0".repeat(32);
 const EMPTY: Readonly<
   Record<"bool" | "int8" | "int16" | "int32" | "int64" | "string" | "uuid" | "bytes", unknown>
@@ -38,12 +40,12 @@ const EMPTY: Readonly<
 };
 const WIDTHS = { int8: 1, int16: 2, int32: 4 } as const;
 const MAX_STRING_BYTES = 32_767;
-/** Of all lists of a request together: a byte of it may become an object. */
+/** Limit for all lists of a request together, because one byte can decode into an object. */
 const MAX_ITEMS = 200_000;
-/** Larger bytes are sent from where they are. */
+/** Larger byte fields are sent without being copied. */
 const COPIED_BYTES = 2_048;
 
-/** Of a field that a version or a response does not have. */
+/** Returns the value of a field that is absent from a version or a response. */
 function defaultOf({ type, isList, nullFrom, otherwise }: Field, version: number): unknown {
   if (nullFrom !== undefined && version >= nullFrom) return null;
   return otherwise ?? (isList ? [] : typeof type === "string" ? EMPTY[type] : {});
@@ -53,7 +55,22 @@ function isIn({ versions }: Field, version: number): boolean {
   return version >= versions[0] && version <= versions[1];
 }
 
-/** Reads a message of one version. Bytes share its memory. @throws {RangeError} for what is no such message. */
+/**
+ * Decodes a string that can be encoded again. An invalid byte decodes into three, and a stored
+ * string that grew too long would break the responses to other clients.
+ */
+export function readString(bytes: Buffer, from: number, to: number): string {
+  const text = bytes.toString("utf8", from, to);
+  if (3 * text.length > MAX_STRING_BYTES && Buffer.byteLength(text) > MAX_STRING_BYTES)
+    throw new RangeError(`the request has a string of more than ${MAX_STRING_BYTES} bytes`);
+  return text;
+}
+
+/**
+ * Parses a message of one version. Byte fields share the message's memory.
+ *
+ * @throws {RangeError} if the message is malformed or exceeds a limit.
+ */
 export class WireReader {
   readonly #bytes: Buffer;
   readonly #version: number;
@@ -71,12 +88,12 @@ export class WireReader {
     const found: Record<string, unknown> = {};
     for (const field of layout) {
       if (!isIn(field, this.#version)) found[field.name] = defaultOf(field, Infinity);
-      // Some clients write null for what is empty.
+      // Some clients write null for an empty value.
       else found[field.name] = this.#field(field) ?? defaultOf(field, this.#version);
     }
     for (let tags = this.#isFlexible ? this.#varint() : 0; tags > 0; tags--) {
       this.#varint();
-      this.#pass(this.#varint());
+      this.#skip(this.#varint());
     }
     return found;
   }
@@ -90,7 +107,7 @@ export class WireReader {
     const length = this.#length(4);
     if (length < 0) return null;
     if ((this.#items += length) > MAX_ITEMS)
-      throw new RangeError(`it lists more than ${MAX_ITEMS} items`);
+      throw new RangeError(`the request lists more than ${MAX_ITEMS} items`);
     const items: unknown[] = [];
     while (items.length < length) items.push(this.#one(type) ?? "");
     return items;
@@ -101,52 +118,53 @@ export class WireReader {
     if (typeof type !== "string") return this.structure(type);
     switch (type) {
       case "bool":
-        return bytes[this.#pass(1)] !== 0;
+        return bytes[this.#skip(1)] !== 0;
       case "int64":
-        return readInt64(bytes, this.#pass(8));
+        return readInt64(bytes, this.#skip(8));
       case "uuid":
-        return bytes.toString("hex", this.#pass(16), this.#at);
+        return bytes.toString("hex", this.#skip(16), this.#at);
       case "string": {
         const length = this.#length(2);
-        if (length > MAX_STRING_BYTES) throw new RangeError(`it has a text of ${length} bytes`);
-        return length < 0 ? null : bytes.toString("utf8", this.#pass(length), this.#at);
+        if (length > MAX_STRING_BYTES)
+          throw new RangeError(`the request has a string of ${length} bytes`);
+        return length < 0 ? null : readString(bytes, this.#skip(length), this.#at);
       }
       case "bytes": {
         const length = this.#length(4);
-        return length < 0 ? null : bytes.subarray(this.#pass(length), this.#at);
+        return length < 0 ? null : bytes.subarray(this.#skip(length), this.#at);
       }
       default:
-        return bytes.readIntBE(this.#pass(WIDTHS[type]), WIDTHS[type]);
+        return bytes.readIntBE(this.#skip(WIDTHS[type]), WIDTHS[type]);
     }
   }
 
   #length(width: number): number {
-    return this.#isFlexible ? this.#varint() - 1 : this.#bytes.readIntBE(this.#pass(width), width);
+    return this.#isFlexible ? this.#varint() - 1 : this.#bytes.readIntBE(this.#skip(width), width);
   }
 
   #varint(): number {
     for (let value = 0, scale = 1; scale < 2 ** 32; scale *= 128) {
-      const byte = this.#bytes[this.#pass(1)]!;
+      const byte = this.#bytes[this.#skip(1)]!;
       value += (byte & 127) * scale;
       if (byte < 128) return value;
     }
-    throw new RangeError("it has a length of more than five bytes");
+    throw new RangeError("the request has a varint of more than five bytes");
   }
 
-  /** Returns where they begin. */
-  #pass(length: number): number {
-    if ((this.#at += length) > this.#bytes.length) throw new RangeError("it ends too early");
+  /** Skips this many bytes and returns their position. */
+  #skip(length: number): number {
+    if ((this.#at += length) > this.#bytes.length) throw new RangeError("the request is truncated");
     return this.#at - length;
   }
 }
 
-/** Writes a message of one version. Fields that the version lacks are left out; those that the value lacks have their defaults. */
+/** Serializes a message of one version. Skips fields of other versions and fills in defaults. */
 export class WireWriter {
   readonly #version: number;
   readonly #isFlexible: boolean;
   readonly #chunks: Buffer[] = [];
-  #room = Buffer.allocUnsafe(256);
-  /** Behind the place of the message's length. */
+  #buffer = Buffer.allocUnsafe(256);
+  /** The first four bytes are reserved for the message's length. */
   #at = 4;
 
   constructor(api: Api, version: number) {
@@ -154,7 +172,7 @@ export class WireWriter {
     this.#isFlexible = version >= api.flexibleFrom;
   }
 
-  /** The message behind its length. */
+  /** Returns the length-prefixed message in chunks. */
   finish(): readonly Buffer[] {
     this.#cut();
     this.#chunks[0]!.writeInt32BE(this.#chunks.reduce((sum, { length }) => sum + length, -4));
@@ -180,7 +198,7 @@ export class WireWriter {
 
   integer(value: number, width: number): void {
     const at = this.#reserve(width);
-    this.#room.writeIntBE(value, at, width);
+    this.#buffer.writeIntBE(value, at, width);
   }
 
   #one(type: Field["type"], value: unknown): void {
@@ -190,7 +208,7 @@ export class WireWriter {
         return this.integer(value ? 1 : 0, 1);
       case "int64": {
         const at = this.#reserve(8);
-        return writeInt64(this.#room, value as number, at);
+        return writeInt64(this.#buffer, value as number, at);
       }
       case "uuid":
         return this.#add(Buffer.from(value as string, "hex"));
@@ -218,21 +236,21 @@ export class WireWriter {
       this.#chunks.push(bytes);
     } else {
       const at = this.#reserve(bytes.length);
-      this.#room.set(bytes, at);
+      this.#buffer.set(bytes, at);
     }
   }
 
   #reserve(length: number): number {
-    if (this.#at + length > this.#room.length) {
+    if (this.#at + length > this.#buffer.length) {
       this.#cut();
-      this.#room = Buffer.allocUnsafe(COPIED_BYTES);
+      this.#buffer = Buffer.allocUnsafe(COPIED_BYTES);
     }
     return (this.#at += length) - length;
   }
 
   #cut(): void {
-    this.#chunks.push(this.#room.subarray(0, this.#at));
-    this.#room = this.#room.subarray(this.#at);
+    this.#chunks.push(this.#buffer.subarray(0, this.#at));
+    this.#buffer = this.#buffer.subarray(this.#at);
     this.#at = 0;
   }
 }
