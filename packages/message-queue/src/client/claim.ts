@@ -4,13 +4,13 @@ import { type JobState, type PartitionKey, type Position, splitKey } from "../co
 import { QueueError } from "../queue-error.ts";
 import { isAborted, recordsOf } from "../records.ts";
 import type { LeaderLink } from "./leader-link.ts";
+import { RETRY_GROUP_HEADER } from "./messages.ts";
 import { POLL_MS, type TopicWatcher } from "./topic-watcher.ts";
 
 const PAGE_BYTES = 256 * 1_024;
 /** Maximum number of stored jobs in one response. */
 const JOBS_PER_PAGE = 10_000;
-/** Marks a retried dead letter, which only the named group processes. */
-const RETRY_GROUP = Buffer.from("quorate-retry-group");
+const RETRY_GROUP = Buffer.from(RETRY_GROUP_HEADER);
 
 /** Messages from an offset on, excluding those of aborted and open transactions. */
 export interface Page {
@@ -56,8 +56,7 @@ export function takePartition(
   lease: Lease & { readonly from: "earliest" | "latest" },
   signal: AbortSignal,
 ): Promise<TakenPosition> {
-  const request = { ...lease, maxJobs: JOBS_PER_PAGE };
-  return link.call("take", request, { signal });
+  return link.call("take", { ...lease, maxJobs: JOBS_PER_PAGE }, { signal });
 }
 
 interface ClaimDependencies {
@@ -154,17 +153,11 @@ export class Claim {
   }
 }
 
-/** Drops the dead letters that were retried for other groups, and hides the header that says so. */
+/** Drops the dead letters that were retried for other groups. */
 function recordsForGroup(records: readonly StoredRecord[], group: string): StoredRecord[] {
   const groupBytes = Buffer.from(group);
-  const kept: StoredRecord[] = [];
-  for (const record of records) {
-    const target = record.headers.findLast(([name]) => RETRY_GROUP.equals(name))?.[1];
-    if (!target) kept.push(record);
-    else if (groupBytes.equals(target)) {
-      const headers = record.headers.filter(([name]) => !RETRY_GROUP.equals(name));
-      kept.push({ ...record, headers });
-    }
-  }
-  return kept;
+  return records.filter(({ headers }) => {
+    const target = headers.findLast(([name]) => RETRY_GROUP.equals(name))?.[1];
+    return !target || groupBytes.equals(target);
+  });
 }

@@ -5,7 +5,7 @@ import { asBuffer } from "../packing.ts";
 import { hasCode } from "../queue-error.ts";
 import type { Claim } from "./claim.ts";
 import type { LeaderLink } from "./leader-link.ts";
-import { encodeHeaders } from "./messages.ts";
+import { encodeHeaders, RETRY_GROUP_HEADER } from "./messages.ts";
 
 /** Limits of the dead letter's headers, in characters. */
 const MAX_ERROR_LENGTH = 4_096;
@@ -83,7 +83,7 @@ export async function deadLetter(
     ...(typeof stack === "string" && { [STACK_HEADER]: stack.slice(0, MAX_STACK_LENGTH) }),
   };
   // A job that has been a dead letter before may still have the headers of that failure.
-  const replaced = new Set([...Object.keys(added), STACK_HEADER]);
+  const replaced = new Set([...Object.keys(added), STACK_HEADER, RETRY_GROUP_HEADER]);
   const kept = record.headers.filter(([name]) => !replaced.has(asBuffer(name).toString()));
   const batch = encodeBatch([{ ...record, headers: [...kept, ...encodeHeaders(added)] }]);
   try {

@@ -21,18 +21,23 @@ export class JobSchedule {
   readonly #clock: Clock;
   readonly #onDue: () => void;
   readonly #heap: WaitingJob[] = [];
+  readonly #collected = new Map<number, WaitingJob>();
   #timer: Timer | undefined;
   #timerDueMs = Infinity;
   #isStopped = false;
 
-  /** @param onDue Called when a job is due. Call `takeDue` until it returns no jobs. */
+  /** @param onDue Called when a job is due. Call `collectDue` until it finds no more jobs. */
   constructor(clock: Clock, onDue: () => void) {
     this.#clock = clock;
     this.#onDue = onDue;
   }
 
   get size(): number {
-    return this.#heap.length;
+    return this.#heap.length + this.#collected.size;
+  }
+
+  get hasCollected(): boolean {
+    return this.#collected.size > 0;
   }
 
   add(offset: number, state: JobState): void {
@@ -52,18 +57,29 @@ export class JobSchedule {
     else this.#setTimer();
   }
 
-  /** Removes up to `limit` due jobs, and returns them sorted by offset. */
-  takeDue(limit: number): WaitingJob[] {
+  /** Collects due jobs for the next round. Returns true if it stopped at `limit`. */
+  collectDue(limit: number): boolean {
     const nowMs = this.#clock.now();
-    const due: WaitingJob[] = [];
-    while (due.length < limit) {
+    for (let count = 0; count < limit; count++) {
       const first = this.#heap[0];
-      if (!first || first.dueMs > nowMs) break;
-      due.push(first);
+      if (!first || first.dueMs > nowMs) {
+        this.#setTimer();
+        return false;
+      }
+      this.#collected.set(first.offset, first);
       this.#removeFirst();
     }
-    if (due.length === 0) this.#setTimer();
-    return due.toSorted((a, b) => a.offset - b.offset);
+    return true;
+  }
+
+  /** Removes the collected jobs one by one, in offset order. */
+  *takeCollected(): Generator<WaitingJob> {
+    // A typed array sorts 250,000 offsets without a noticeable stall.
+    for (const offset of new Float64Array(this.#collected.keys()).toSorted()) {
+      const job = this.#collected.get(offset);
+      this.#collected.delete(offset);
+      if (job) yield job;
+    }
   }
 
   stop(): void {

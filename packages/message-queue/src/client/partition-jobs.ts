@@ -18,7 +18,7 @@ import { MAX_ABANDONED_HANDLERS, type Slot, type Slots } from "./slots.ts";
 
 /** Per partition. At this limit, no new message is read until a waiting job has started. */
 const MAX_WAITING_JOBS = 250_000;
-/** Jobs that are scheduled, sorted or committed before the worker yields to the event loop. */
+/** Jobs that are scheduled, started or committed before the worker yields to the event loop. */
 const JOBS_PER_TURN = 5_000;
 
 /** The settings and state that all partitions of a worker share. */
@@ -153,11 +153,12 @@ export class PartitionJobs {
    */
   async #startDue(): Promise<void> {
     const claim = this.#claim;
+    const schedule = this.#schedule;
     let batch = new Map<number, StoredRecord>();
     for (;;) {
-      const due = this.#schedule.takeDue(JOBS_PER_TURN);
-      if (due.length === 0) break;
-      for (const job of due) {
+      while (schedule.collectDue(JOBS_PER_TURN) && !claim.signal.aborted) await this.#yield();
+      if (!schedule.hasCollected) break;
+      for (const job of schedule.takeCollected()) {
         if (claim.signal.aborted) return;
         if (!batch.has(job.offset)) {
           const { records } = await claim.readBatch(job.offset);

@@ -144,7 +144,10 @@ export function startWorker<T>(
     isolationMs: (interruptions) =>
       concurrency === 1 ? Infinity : sessionTimeoutMs * 2 ** Math.min(interruptions - 1, 20),
     handle: ({ record, attempt, interruptions }, partition, signal) =>
-      handle({ ...messageOf(record, partition, codec), attempt, interruptions, signal }),
+      // Spreading the message instead would be the largest cost of an empty job.
+      handle(
+        Object.assign(messageOf(record, partition, codec), { attempt, interruptions, signal }),
+      ),
     warn: (warning) => membership.warn(warning),
   };
   const membership: Membership = new Membership(link, settings, {

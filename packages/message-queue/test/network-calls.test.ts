@@ -1,0 +1,59 @@
+import { expect, it } from "vitest";
+import { pack, unpack } from "../src/packing.ts";
+import { batchOf } from "./fixtures.ts";
+import { virtualQueue } from "./worker-fixtures.ts";
+
+const MALFORMED = [undefined, null, -1.5, "x", [null], { toString: 1 }, new Map([[1, 2]])];
+
+async function connected() {
+  const world = await virtualQueue();
+  const app = await world.connect();
+  const send = async (bytes) =>
+    unpack(await world.run(app.transport.request("n1", "quorate/queue/1/queue", bytes)));
+  return { ...world, app, send };
+}
+
+it("keeps running when any field of a real call is malformed", async () => {
+  const { app, send, run, clock, publish } = await connected();
+  await run(app.client.createTopic("u", { partitions: 1, retention: {}, maxMessageBytes: 99 }));
+  await run(app.client.changeTopic("u", { partitions: 2 }));
+  await run(app.client.deleteTopic("u"));
+  await run(app.client.deleteGroup("none"));
+  await run(app.client.topic("t").publish({ value: 1 }));
+  await run(app.client.topic("t").publish({ value: 2, jobId: "id" }));
+  app.work({ attempts: 1, sessionTimeoutMs: 600_000 }, () => Promise.reject("failed"));
+  await clock.advance(100);
+  app.isCutOff = true;
+
+  // `take` and `reconcile` go last, because they end the lease that the other calls need.
+  const calls = [...new Map(app.calls.map(({ name, argument }) => [name, argument]))];
+  const order = ["take", "reconcile"];
+  calls.sort(([a], [b]) => order.indexOf(a) - order.indexOf(b));
+  expect(calls.map(([name]) => name)).toEqual(expect.arrayContaining(["advance", "bury"]));
+  for (const [name, argument] of calls) {
+    for (const value of MALFORMED) await send(pack([name, value]));
+    for (const field of Object.keys(argument))
+      for (const value of MALFORMED) await send(pack([name, { ...argument, [field]: value }]));
+  }
+  expect(await publish([3])).toMatchObject([{ kind: "committed" }]);
+});
+
+it("responds with an error and writes nothing to the log", async () => {
+  const { send, queue, run } = await connected();
+  const key = `${(await run(queue.describeTopic("t"))).id}/0`;
+  const lease = { group: "g", member: "m", key, lease: "l" };
+  const before = queue.raft.status().appliedIndex;
+  for (const request of [
+    Buffer.from("?"),
+    pack(null),
+    pack(["constructor", {}]),
+    pack(["joinGroup", {}]),
+    pack(["newProducer", null]),
+    pack(["newProducer", { deep: JSON.parse("[".repeat(99) + "]".repeat(99)) }]),
+    pack(["append", { key, batch: Buffer.alloc(3) }]),
+    pack(["advance", { ...lease, offset: 0, change: 1, jobs: new Map([[0, "state"]]) }]),
+    pack(["bury", { ...lease, offset: 0, topic: "t", batch: batchOf([1, 2]) }]),
+  ])
+    expect((await send(request)).refusal.code).toMatch(/^(invalid-option|corrupt)$/);
+  expect(queue.raft.status().appliedIndex).toBe(before);
+});

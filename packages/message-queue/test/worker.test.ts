@@ -1,0 +1,351 @@
+import { VirtualClock } from "@quorate/runtime/testing";
+import { describe, expect, it } from "vitest";
+import { describeFailure } from "../src/client/job-failure.ts";
+import { MAX_ABANDONED_HANDLERS, Slots } from "../src/client/slots.ts";
+import { QueueClient } from "../src/client/queue-client.ts";
+import { upTo } from "./fixtures.ts";
+import { never, virtualQueue } from "./worker-fixtures.ts";
+
+const untilAborted = (signal) =>
+  new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+
+/** Replaces the worker's process whenever a job has cut it off, which looks like a crash. */
+async function restartAfterCrashes({ clock, connect }, options, handle, seconds) {
+  let app;
+  for (let second = 0; second < seconds; second++) {
+    if (!app || app.isCutOff) {
+      if (app) QueueClient.linkOf(app.client).close();
+      app = await connect();
+      app.work(options, handle).done.catch(() => {});
+    }
+    await clock.advance(1_000);
+  }
+}
+
+function crash(app) {
+  app.isCutOff = true;
+  return never();
+}
+
+describe("a job that kills its process", () => {
+  it.each([1, 3])("is the only dead letter, with %i attempts", async (attempts) => {
+    const world = await virtualQueue({ partitions: 3 });
+    for (const partition of upTo(3)) await world.publish(upTo(3), { partition });
+    await world.publish(["fatal"], { partition: 1 });
+    const fatalRuns = [];
+    const handle = async ({ value, attempt, interruptions }, app) => {
+      app.running = (app.running ?? 0) + 1;
+      await world.sleep(value === "fatal" ? 10 : 30);
+      if (value === "fatal") {
+        fatalRuns.push({ attempt, interruptions, running: app.running });
+        await crash(app);
+      }
+      app.running--;
+    };
+    await restartAfterCrashes(world, { concurrency: 20, attempts }, handle, 4 * attempts + 6);
+    expect(fatalRuns).toEqual([
+      { attempt: 1, interruptions: 0, running: 10 },
+      ...upTo(attempts).map((at) => ({ attempt: at + 1, interruptions: at + 1, running: 1 })),
+    ]);
+    expect(await world.deadLetters()).toMatchObject([{ value: "fatal" }]);
+    expect(await world.lag()).toBe(0);
+  });
+
+  it("is identified although a hung job was interrupted with it", async () => {
+    const world = await virtualQueue();
+    await world.publish(["hung", "fatal", "healthy"]);
+    const handle = async ({ value }, app) => {
+      await world.sleep(value === "fatal" ? 10 : 30);
+      if (value !== "healthy") await (value === "fatal" ? crash(app) : never());
+    };
+    await restartAfterCrashes(world, { concurrency: 5, attempts: 1 }, handle, 25);
+    expect(await world.deadLetters()).toMatchObject([{ value: "fatal" }]);
+    expect(await world.lag()).toBe(1);
+  });
+});
+
+describe("a worker that loses its membership", () => {
+  it.each([
+    ["with a heartbeat", (argument) => argument],
+    ["to a node of an earlier version", ({ finished: _, ...argument }) => argument],
+  ])("warns, rejoins, and reports a job's success %s", async (_, rewrite) => {
+    const { clock, connect, publish, sleep, lag, deadLetters } = await virtualQueue();
+    const app = Object.assign(await connect(), { rewrite });
+    const runs = [];
+    app.work({ attempts: 1 }, async ({ value }) => {
+      runs.push(value);
+      if (value !== "blocking") return;
+      app.isCutOff = true;
+      await sleep(5_000);
+      app.isCutOff = false;
+    });
+    await publish(["blocking", "next"]);
+    await clock.advance(8_000);
+    expect([runs, await lag(), await deadLetters()]).toEqual([["blocking", "next"], 0, []]);
+    expect(app.warnings).toEqual([expect.stringContaining("lost its partitions and will rejoin")]);
+  });
+
+  it("finishes a job whose partition now belongs to another worker", async () => {
+    const { clock, connect, publish, sleep, lag } = await virtualQueue();
+    await publish([1]);
+    (await connect()).work({}, async (_, app) => {
+      app.isCutOff = true;
+      await sleep(5_000);
+      app.isCutOff = false;
+    });
+    await clock.advance(500);
+    (await connect()).work({}, never);
+    await clock.advance(7_000);
+    expect(await lag()).toBe(0);
+  });
+
+  it("warns and rejoins as a subscriber too", async () => {
+    const { clock, connect, publish, run } = await virtualQueue();
+    const app = await connect();
+    const next = app.client.topic("t").subscribe(app.defaults).next();
+    await clock.advance(500);
+    app.isCutOff = true;
+    await clock.advance(5_000);
+    app.isCutOff = false;
+    await publish([1]);
+    expect((await run(next)).value.messages).toMatchObject([{ value: 1 }]);
+    expect(app.warnings).toEqual([expect.stringContaining("lost its partitions")]);
+  });
+});
+
+describe("a hung job", () => {
+  it("is abandoned in a handover without stopping its worker or becoming a dead letter", async () => {
+    const { clock, connect, publish, run, deadLetters } = await virtualQueue({ partitions: 2 });
+    for (const partition of [0, 1]) await publish(["hung"], { partition });
+    const done = [];
+    const options = { concurrency: 5, attempts: 1, rebalanceTimeoutMs: 2_000, stopTimeoutMs: 0 };
+    const handle = ({ value }) => (value === "hung" ? never() : done.push(value));
+    const app = await connect();
+    app.work(options, handle);
+    await clock.advance(500);
+    const second = (await connect()).work(options, handle);
+    await clock.advance(4_000);
+    await run(second.stop());
+    for (const partition of [0, 1]) await publish([partition], { partition });
+    await clock.advance(2_000);
+    expect([done, await deadLetters()]).toEqual([[0, 1], []]);
+    expect(app.warnings).toEqual([expect.stringContaining("it was abandoned")]);
+    expect(QueueClient.linkOf(app.client).explain()).toEqual([
+      expect.stringContaining("abandoned handlers"),
+    ]);
+  });
+
+  it("times out, which aborts its signal, uses an attempt and frees its slot", async () => {
+    const { clock, connect, publish, lag, deadLetters } = await virtualQueue();
+    await publish(["hung", "quick"]);
+    const jobs = [];
+    (await connect()).work({ timeoutMs: 100, attempts: 2, backoffMs: 10 }, (job) => {
+      jobs.push(job);
+      return job.value === "hung" ? never() : undefined;
+    });
+    await clock.advance(1_000);
+    expect(jobs.map(({ value, attempt, signal }) => [value, attempt, signal.reason?.name])).toEqual(
+      [
+        ["hung", 1, "TimeoutError"],
+        ["quick", 1, undefined],
+        ["hung", 2, "TimeoutError"],
+      ],
+    );
+    const headers = { "quorate-error": "TimeoutError: the job timed out after 100 ms" };
+    expect([await lag(), await deadLetters()]).toMatchObject([0, [{ value: "hung", headers }]]);
+  });
+
+  it("keeps its slot once the limit of abandoned handlers is reached", async () => {
+    const slots = new Slots(1, new VirtualClock());
+    const { signal } = new AbortController();
+    for (const _ of upTo(MAX_ABANDONED_HANDLERS))
+      expect(slots.abandon(await slots.acquire(signal), never())).toBe(true);
+    let finish;
+    const returned = new Promise((resolve) => (finish = resolve));
+    expect(slots.abandon(await slots.acquire(signal), returned)).toBe(false);
+    const next = slots.acquire(signal);
+    expect(await Promise.race([next, Promise.resolve("waiting")])).toBe("waiting");
+    finish();
+    expect(await next).toBeDefined();
+  });
+});
+
+describe("stop", () => {
+  it("starts no job, aborts after the grace period, and leaves at the deadline", async () => {
+    const { clock, connect, publish, sleep, run, queue } = await virtualQueue();
+    await publish(["quick", "cooperative", "hung", "unstarted"]);
+    const events = [];
+    const options = { concurrency: 3, attempts: 1, graceMs: 1_000, stopTimeoutMs: 3_000 };
+    const worker = (await connect()).work(options, async ({ value, signal }) => {
+      if (value === "hung") await never();
+      await (value === "cooperative" ? untilAborted(signal) : sleep(600)).finally(() =>
+        events.push([value, signal.aborted]),
+      );
+    });
+    await clock.advance(100);
+    await run(worker.stop());
+    expect(events).toEqual([
+      ["quick", false],
+      ["cooperative", true],
+    ]);
+    expect(await run(queue.groups())).toMatchObject([{ members: 0, lag: 3 }]);
+
+    const runs = [];
+    (await connect()).work(options, (job) => runs.push(job));
+    await clock.advance(500);
+    expect(runs).toMatchObject(upTo(3).map(() => ({ attempt: 1, interruptions: 0 })));
+  });
+
+  it("aborts the signal of a job that has a timeout", async () => {
+    const { clock, connect, publish, run } = await virtualQueue();
+    await publish([1]);
+    const app = await connect();
+    const worker = app.work({ timeoutMs: 60_000, attempts: 1 }, (job) => untilAborted(job.signal));
+    await clock.advance(100);
+    await run(worker.stop());
+    expect(app.warnings).toEqual([]);
+  });
+});
+
+describe("a failure", () => {
+  const cyclic = new Error("outer", { cause: new TypeError("inner") });
+  cyclic.cause.cause = cyclic;
+  const { proxy, revoke } = Proxy.revocable({}, {});
+  revoke();
+  const unreadable = {
+    get toString() {
+      throw new Error("getter");
+    },
+  };
+
+  it.each([
+    ["a string", "text", "text"],
+    ["undefined", undefined, "undefined"],
+    ["a symbol", Symbol("s"), "Symbol(s)"],
+    ["an object", { code: 42 }, "{ code: 42 }"],
+    ["an object without a prototype", Object.assign(Object.create(null), { a: 1 }), "{ a: 1 }"],
+    ["a throwing getter", unreadable, "[Getter]"],
+    ["a revoked proxy", proxy, "Revoked"],
+    ["a cycle of causes", cyclic, "Error: outer; caused by TypeError: inner"],
+  ])("is described if it is %s", (_, thrown, expected) => {
+    expect(describeFailure(thrown)).toContain(expected);
+  });
+
+  it("does not stop the worker, even if onWarning throws", async () => {
+    const { clock, connect, publish, deadLetters } = await virtualQueue();
+    const thrown = [undefined, Object.create(null), proxy, new Error("x".repeat(100_000))];
+    await publish(upTo(4));
+    const onWarning = ({ cause }) => {
+      if (cause === undefined) throw new Error("expected by this test");
+    };
+    (await connect()).work({ attempts: 1, onWarning }, ({ value }) => {
+      throw thrown[value];
+    });
+    await clock.advance(500);
+    const letters = await deadLetters();
+    expect(letters.map(({ value }) => value)).toEqual(upTo(4));
+    expect(letters[3].headers["quorate-error"]).toHaveLength(4_096);
+    expect(letters[3].headers["quorate-error-stack"]).toHaveLength(8_192);
+  });
+
+  it("replaces the headers of an earlier failure", async () => {
+    const { clock, connect, publish, deadLetters } = await virtualQueue();
+    await publish([1], { headers: { "quorate-error-stack": "old", own: "kept" } });
+    (await connect()).work({ attempts: 1 }, () => Promise.reject("new"));
+    await clock.advance(500);
+    expect((await deadLetters())[0].headers).toEqual({
+      own: "kept",
+      "quorate-origin": "t/0/0",
+      "quorate-group": "g",
+      "quorate-attempts": "1",
+      "quorate-error": "new",
+    });
+  });
+});
+
+describe("work", () => {
+  it.each([
+    [{ timeoutMs: "3000" }, "timeoutMs"],
+    [{ timeoutMs: 0 }, "timeoutMs"],
+    [{ graceMs: Number.NaN }, "graceMs"],
+    [{ graceMs: 2, stopTimeoutMs: 1 }, "stopTimeoutMs"],
+    [{ onWarning: true }, "onWarning"],
+    [{ group: undefined, grup: "g" }, 'did you mean "group"'],
+    [{ group: "__quorate_dead_letters" }, "reserved"],
+  ])("rejects %j", async (options, message) => {
+    const app = await (await virtualQueue()).connect();
+    expect(() => app.work(options, () => {})).toThrow(message);
+  });
+
+  it("reads a recreated topic from its start, even with from: latest", async () => {
+    const { clock, connect, publish, queue, run } = await virtualQueue();
+    await publish(["old"]);
+    const values = [];
+    (await connect()).work({ from: "latest" }, ({ value }) => values.push(value));
+    await clock.advance(100);
+    await run(queue.deleteTopic("t"));
+    await run(queue.createTopic("t"));
+    await publish(["new"]);
+    await clock.advance(2_000);
+    expect(values).toEqual(["new"]);
+  });
+
+  it("starts delayed jobs in the order of their due times, and none early", async () => {
+    const { clock, connect, publish } = await virtualQueue();
+    const delays = upTo(40).map((at) => 1_000 + ((at * 17) % 40) * 50);
+    const startMs = clock.now();
+    for (const delayMs of delays) await publish([delayMs], { delayMs });
+    const runs = [];
+    (await connect()).work({}, ({ value }) => runs.push([value, clock.now() - startMs >= value]));
+    await clock.advance(4_000);
+    expect(runs).toEqual(delays.toSorted((a, b) => a - b).map((delayMs) => [delayMs, true]));
+  });
+
+  it("takes over more jobs than fit in one response", { tags: "long" }, async () => {
+    const { clock, connect, publish, run, lag } = await virtualQueue();
+    await publish(upTo(25_000), { delayMs: 5_000 });
+    const first = (await connect()).work({}, never);
+    await clock.advance(1_000);
+    await run(first.stop());
+    const app = await connect();
+    const values = [];
+    app.work({ concurrency: 1_000 }, ({ value }) => values.push(value));
+    await clock.advance(10_000);
+    expect([values.length, new Set(values).size, await lag()]).toEqual([25_000, 25_000, 0]);
+    expect(app.calls.filter(({ name }) => name === "readJobs")).toHaveLength(4);
+  });
+});
+
+describe("an idle member", () => {
+  it("sends as many calls and bytes with 200 partitions as with 2", async () => {
+    const traffic = [];
+    for (const partitions of [2, 200]) {
+      const { clock, connect, publish } = await virtualQueue({ partitions });
+      const app = await connect();
+      const values = [];
+      app.work({}, ({ value }) => values.push(value));
+      await clock.advance(3_000);
+      app.calls.length = 0;
+      await clock.advance(8_000);
+      traffic.push([app.calls.length, app.calls.reduce((sum, { bytes }) => sum + bytes, 0)]);
+      await publish(["new"], { partition: partitions - 1 });
+      await clock.advance(50);
+      expect(values).toEqual(["new"]);
+    }
+    expect(traffic[1][0]).toBe(traffic[0][0]);
+    expect(traffic[1][1]).toBeLessThan(traffic[0][1] * 1.1);
+  });
+
+  it("polls each partition if the leader is of an earlier version", async () => {
+    const { clock, connect, publish } = await virtualQueue({ partitions: 3 });
+    const app = await connect();
+    app.rewrite = ({ watch: _watch, assigned: _assigned, ...argument }) => argument;
+    const values = [];
+    app.work({}, ({ value }) => values.push(value));
+    await clock.advance(3_000);
+    await publish(["new"], { partition: 2 });
+    await clock.advance(50);
+    expect(values).toEqual(["new"]);
+    expect(app.calls.length).toBeLessThan(30);
+  });
+});
