@@ -52,8 +52,6 @@ export interface BrokerEnvironment {
 
 const QUERIES = new Map(Object.entries({ ...queries, readJobs }));
 const TIMEOUT_MS = 5_000;
-/** Beyond this, new messages are rejected with `overloaded` until a checkpoint has caught up. */
-const MAX_UNWRITTEN_BYTES = 256 * 1_024 * 1_024;
 
 /** Returns 32 random hexadecimal digits. */
 export function randomId(random: Random): string {
@@ -149,13 +147,7 @@ export class Broker {
     argument: Argument<Name>,
     options?: ProposeOptions,
   ): Promise<Result<Name>> {
-    const addsMessages = name === "append" || name === "appendJobs" || name === "restoreBatches";
-    if (addsMessages && this.raft.machine.unwrittenBytes > MAX_UNWRITTEN_BYTES) {
-      throw new QueueError(
-        "overloaded",
-        "messages are arriving faster than the disk can store them",
-      );
-    }
+    this.raft.machine.requireCapacity(name);
     const command = [name, Math.floor(this.env.clock.wallTime()), argument, COMMAND_VERSION];
     const outcome = await this.raft.propose(pack(command), options);
     if (outcome.kind === "committed")

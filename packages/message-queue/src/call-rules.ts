@@ -82,7 +82,7 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     ...LEASE,
     offset: is.integer(),
     change: COUNT,
-    jobs: optional(byOffset(orNull(JOB_STATE))),
+    jobs: optional(mapOf(COUNT, orNull(JOB_STATE))),
   },
   bury: { ...LEASE, offset: COUNT, topic: TEXT, batch: is.bytes },
   restoreBatches: { key: TEXT, from: COUNT, end: COUNT, batches: is.bytes },
@@ -92,10 +92,17 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     key: TEXT,
     offset: is.number(),
     metadata: TEXT,
-    jobs: byOffset(JOB_STATE),
+    jobs: mapOf(COUNT, JOB_STATE),
   },
   finishRestore: {
-    topics: listOf(objectWith({ id: TOPIC_ID, name: TEXT, retention: RETENTION })),
+    topics: listOf(
+      objectWith({
+        id: TOPIC_ID,
+        name: TEXT,
+        retention: RETENTION,
+        kafkaConfigs: optional(mapOf(TEXT, TEXT)),
+      }),
+    ),
   },
   fetch: {
     key: TEXT,
@@ -175,10 +182,10 @@ function pairOf(first: Rule, second: Rule): Rule {
   };
 }
 
-function byOffset(item: Rule): Rule {
-  const entries = listOf(pairOf(COUNT, item));
+function mapOf(key: Rule, item: Rule): Rule {
+  const entries = listOf(pairOf(key, item));
   return {
-    expected: `a map from offsets to ${item.expected}`,
+    expected: `a map from ${key.expected} to ${item.expected}`,
     accepts: (value) => value instanceof Map && entries.accepts([...value]),
   };
 }
