@@ -257,6 +257,7 @@ export class MessageQueue extends QueueClient {
       ...raft.machine.options.alarms.explain(),
       ...this.#upkeep.problems,
       ...rebalances,
+      ...this.#link.explain(),
     ];
   }
 

@@ -9,6 +9,7 @@ import {
   topicOf,
   type TopicState,
 } from "./core/state.ts";
+import { minCompactionLagMsOf } from "./core/topic-configs.ts";
 import { DEFAULT_TOMBSTONE_MS } from "./core/topics.ts";
 import { hasCode, isTransient } from "./queue-error.ts";
 import { compact } from "./storage/compaction.ts";
@@ -163,7 +164,7 @@ export class Upkeep {
     return compact(raft.machine, key, {
       nowMs: env.clock.wallTime(),
       tombstoneMs,
-      minLagMs: Number(topic.kafkaConfigs?.get("min.compaction.lag.ms") ?? 0),
+      minLagMs: minCompactionLagMsOf(topic),
       limit: compactionHolds.limitOf(key, env.clock.now()),
       signal: this.#stopping.signal,
     });

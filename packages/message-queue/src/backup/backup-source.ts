@@ -1,4 +1,5 @@
-import { deflateRawSync } from "node:zlib";
+import { promisify } from "node:util";
+import { deflateRaw } from "node:zlib";
 import type { Broker } from "../broker.ts";
 import type { PartitionKey } from "../core/state.ts";
 import type { Fetched } from "../fetch.ts";
@@ -36,7 +37,8 @@ const MAX_CAPTURE_BYTES = 8 * 1_024 * 1_024;
 export async function captureBackup(broker: Broker, timeoutMs: number): Promise<Uint8Array> {
   const state = await broker.current(timeoutMs);
   broker.compactionHolds.add(state, broker.env.clock.now());
-  const captured = deflateRawSync(JSON.stringify(captureState(state)), { level: 1 });
+  const json = Buffer.concat(await captureState(state)(broker.env.clock));
+  const captured = await promisify(deflateRaw)(json, { level: 1 });
   if (captured.length <= MAX_CAPTURE_BYTES) return captured;
   throw new QueueError(
     "too-large",
@@ -66,7 +68,7 @@ function positionsIn({ state }: Broker, key: PartitionKey): Map<string, Captured
   const found = new Map<string, CapturedPosition>();
   for (const [name, { positions }] of state.groups) {
     const position = positions.get(key);
-    if (position) found.set(name, capturePosition(key, position));
+    if (position) found.set(name, capturePosition(state, key, position));
   }
   return found;
 }

@@ -1,4 +1,6 @@
-import { is, required, Validator } from "@quorate/runtime/options";
+import type { Clock } from "@quorate/runtime";
+import { is, required, type Rule, Validator } from "@quorate/runtime/options";
+import { nextOffsetOf } from "../core/positions.ts";
 import {
   type JobState,
   keyOf,
@@ -11,9 +13,10 @@ import {
   type TopicState,
 } from "../core/state.ts";
 import { QueueError } from "../queue-error.ts";
+import { parseLists, StepwiseWriter } from "../stepwise-json.ts";
 
 /**
- * Everything that a backup holds except the messages. It is stored as JSON. Leases, members and
+ * Everything that a backup holds except the messages. It is stored as JSON. Leases, members, job IDs and
  * producers are left out, so it changes only when the data changes.
  */
 export interface CapturedState {
@@ -28,6 +31,8 @@ export interface CapturedTopic {
   readonly name: string;
   readonly retention: Retention;
   readonly maxMessageBytes: number;
+  /** The entries of `TopicState.kafkaConfigs`, if it has any. */
+  readonly kafkaConfigs?: readonly (readonly [name: string, value: string])[] | undefined;
   readonly partitions: readonly CapturedPartition[];
 }
 
@@ -58,16 +63,35 @@ export interface CapturedPosition {
 
 const VERSION = 1;
 
-export function captureState(state: QueueState): CapturedState {
+/** Captures the state immediately, and returns a function that writes its JSON in short steps. */
+export function captureState(state: QueueState): (clock: Clock) => Promise<Buffer[]> {
+  const writer = new StepwiseWriter();
+  const captureLater = (key: PartitionKey, position: Position): unknown => {
+    const offsets = Array.from(position.jobs?.keys() ?? []);
+    const states = Array.from(position.jobs?.values() ?? []);
+    const jobs = writer.list(offsets.length, (at) => [offsets[at], states[at]].flat());
+    return { ...captureOffset(state, key, position), jobs };
+  };
   const topics = [...state.topics.values()].map((topic) => captureTopic(state, topic));
   const groups = [...state.groups]
     .filter(([, { positions }]) => positions.size > 0)
     .map(([name, { protocolType, positions }]) => ({
       name,
       protocolType,
-      positions: [...positions].map(([key, position]) => capturePosition(key, position)),
+      positions: [...positions].map(([key, position]) => captureLater(key, position)),
     }));
-  return { version: VERSION, topics, groups };
+  return writer.capture({ version: VERSION, topics, groups });
+}
+
+/** Parses the output of `captureState` in short steps. The result is not validated. */
+export async function parseCapture(json: Buffer, clock: Clock): Promise<unknown> {
+  const { text, lists } = await parseLists(json, clock);
+  const state = JSON.parse(text) as { groups: { positions: { jobs: unknown }[] }[] };
+  for (const position of state.groups.flatMap(({ positions }) => positions)) {
+    const { $list } = position.jobs as { readonly $list?: number };
+    if ($list !== undefined) position.jobs = lists[$list];
+  }
+  return state;
 }
 
 function captureTopic(state: QueueState, topic: TopicState): CapturedTopic {
@@ -77,12 +101,27 @@ function captureTopic(state: QueueState, topic: TopicState): CapturedTopic {
     const transactions = [...open].map(([producer, firstOffset]) => ({ producer, firstOffset }));
     return { start, end, open: transactions };
   });
-  return { id, name, retention, maxMessageBytes, partitions };
+  const kafkaConfigs = topic.kafkaConfigs?.size ? [...topic.kafkaConfigs] : undefined;
+  return { id, name, retention, maxMessageBytes, kafkaConfigs, partitions };
 }
 
-export function capturePosition(key: PartitionKey, position: Position): CapturedPosition {
-  const { offset, metadata, jobs = [] } = position;
-  return { key, offset, metadata, jobs: [...jobs].map(([at, job]) => [at, ...job]) };
+export function capturePosition(
+  state: QueueState,
+  key: PartitionKey,
+  position: Position,
+): CapturedPosition {
+  const jobs = [...(position.jobs ?? [])].map(([offset, job]) => [offset, ...job] as const);
+  return { ...captureOffset(state, key, position), jobs };
+}
+
+/** A Kafka client can store a negative offset, which is captured as the offset that it stands for. */
+function captureOffset(
+  state: QueueState,
+  key: PartitionKey,
+  position: Position,
+): Omit<CapturedPosition, "jobs"> {
+  const offset = nextOffsetOf(partitionOf(state, key), position);
+  return { key, offset, metadata: position.metadata };
 }
 
 export function partitionsOf({ topics }: CapturedState): Map<PartitionKey, CapturedPartition> {
@@ -110,14 +149,25 @@ const TOPIC = is.options<CapturedTopic>({
   name: STRING,
   retention: required(is.object()),
   maxMessageBytes: COUNT,
+  kafkaConfigs: is.arrayOf({
+    expected: "a name and a value",
+    accepts: (entry) => Array.isArray(entry) && entry.length === 2 && entry.every(is.string.accepts),
+  }),
   partitions: required(is.arrayOf(PARTITION)),
 });
+/** One rule for the whole list, because a rule for each number is slow for 250,000 jobs. */
+const JOBS: Rule = {
+  expected: "an array of jobs, each an array of at least two numbers",
+  accepts: (jobs) =>
+    Array.isArray(jobs) &&
+    jobs.every((job) => Array.isArray(job) && job.length >= 2 && job.every(Number.isFinite)),
+};
 const POSITION = is.options<CapturedPosition>({
   key: STRING,
-  // Kafka's clients may commit any 64-bit number.
+  // Kafka clients may commit any 64-bit number.
   offset: required(is.number()),
   metadata: STRING,
-  jobs: required(is.arrayOf(is.arrayOf(is.number()))),
+  jobs: required(JOBS),
 });
 const GROUP = is.options<CapturedGroup>({
   name: STRING,

@@ -4,6 +4,7 @@
  */
 import { randomId } from "../broker.ts";
 import type { LeaderLink } from "../client/leader-link.ts";
+import { DEAD_LETTER_GROUP } from "../core/dead-letters.ts";
 import { countOf, headerOf, markerBatch, placeBatch, splitBatches } from "../core/record-batch.ts";
 import { temporaryNameOf } from "../core/restore.ts";
 import { keyOf, type PartitionKey, splitKey } from "../core/state.ts";
@@ -63,10 +64,18 @@ export async function importParts(
     await link.call("createTopic", { ...settings, id, name: temporaryNameOf(id) });
   }
   const messages = await importMessages(link, parts, plan, targetOf);
-  const jobs = await importPositions(link, plan.state, targetOf);
-  const finished = topics.map(({ id, name, retention }) => ({ id: ids.get(id)!, name, retention }));
+  await importPositions(link, plan.state, targetOf);
+  const finished = topics.map(({ id, name, retention, kafkaConfigs }) => ({
+    id: ids.get(id)!,
+    name,
+    retention,
+    kafkaConfigs: kafkaConfigs && new Map(kafkaConfigs),
+  }));
   await link.call("finishRestore", { topics: finished });
-  return { topics: topics.length, messages, groups: groups.length, jobs };
+  const visible = groups.filter(({ name }) => name !== DEAD_LETTER_GROUP);
+  const positions = visible.flatMap((group) => group.positions);
+  const jobs = positions.reduce((sum, position) => sum + position.jobs.length, 0);
+  return { topics: topics.length, messages, groups: visible.length, jobs };
 }
 
 async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
@@ -194,7 +203,7 @@ class PartitionWriter {
     const { start, end } = this.#range;
     await this.flush();
     if (Math.max(this.#end, start) < end) {
-      // Kafka's clients reach the end of a partition only through a batch at its last offset.
+      // Kafka clients reach the end of a partition only through a batch at its last offset.
       const marker = markerBatch(MARKER_PRODUCER, 0, true, 0);
       placeBatch(marker, 0, end - 1);
       this.#pending.push(marker);
@@ -206,18 +215,15 @@ class PartitionWriter {
   }
 }
 
-/** Returns the number of jobs. */
 async function importPositions(
   link: LeaderLink,
   { groups }: CapturedState,
   targetOf: (key: PartitionKey) => PartitionKey,
-): Promise<number> {
-  let jobCount = 0;
+): Promise<void> {
   const calls: (() => Promise<void>)[] = [];
   const send = (): Promise<unknown> => Promise.all(calls.splice(0).map((call) => call()));
   for (const { name: group, protocolType, positions } of groups) {
     for (const { key, offset, metadata, jobs } of positions) {
-      jobCount += jobs.length;
       const position = { group, protocolType, key: targetOf(key), offset, metadata };
       calls.push(async () => {
         for (let at = 0; at === 0 || at < jobs.length; at += JOBS_PER_COMMAND) {
@@ -230,5 +236,4 @@ async function importPositions(
     }
   }
   await send();
-  return jobCount;
 }

@@ -1,7 +1,7 @@
-import { isDeepStrictEqual } from "node:util";
-import { inflateRawSync } from "node:zlib";
+import { isDeepStrictEqual, promisify } from "node:util";
+import { inflateRaw } from "node:zlib";
 import { QueueClient } from "../client/queue-client.ts";
-import { parseState } from "./captured-state.ts";
+import { parseCapture, parseState } from "./captured-state.ts";
 import { canContinue, exportRecords } from "./export-queue.ts";
 import { findUsedTopic, importParts, type OpenPart } from "./import-queue.ts";
 import { writePart } from "./part-records.ts";
@@ -50,6 +50,7 @@ export interface QueueBackup {
 const NOT_INCLUDED = [
   "the queue's group members (they join again)",
   "the queue's producer sessions and transactional IDs",
+  "the queue's job IDs (a job that is published again after a restore is stored again)",
   "Kafka transactions that were open at the time of the backup",
 ];
 
@@ -63,7 +64,8 @@ export function queueBackup(client: QueueClient): QueueBackup {
   return {
     notIncluded: NOT_INCLUDED,
     async capture() {
-      return JSON.parse(inflateRawSync(await link.call("captureBackup", {})).toString()) as Json;
+      const json = await promisify(inflateRaw)(await link.call("captureBackup", {}));
+      return (await parseCapture(json, link.options.clock)) as Json;
     },
     async export(position, since) {
       const state = parseState(position);

@@ -83,6 +83,7 @@ interface RestoredTopic {
   readonly name: string;
   /** Set last, so that it removes nothing from an incomplete partition. */
   readonly retention: Retention;
+  readonly kafkaConfigs?: ReadonlyMap<string, string> | undefined;
 }
 
 /** Atomically gives all restored topics their names, replacing unused topics with those names. */
@@ -102,11 +103,11 @@ export function finishRestore(
     if (keysOf(existing).every((key) => partitionOf(state, key).end === 0)) continue;
     throw new QueueError("not-empty", `a client published to "${name}" during the restore`);
   }
-  for (const { id, name, retention } of topics) {
+  for (const { id, name, retention, kafkaConfigs } of topics) {
     if (!isBeingRestored(state, id)) continue;
     const existing = state.topics.get(name);
     if (existing) deleteTopic(step, existing);
-    const topic = { ...topicOf(state, temporaryNameOf(id)), name, retention };
+    const topic = { ...topicOf(state, temporaryNameOf(id)), name, retention, ...(kafkaConfigs && { kafkaConfigs }) };
     state.topics.delete(temporaryNameOf(id));
     state.topics.set(name, topic);
     state.names.set(id, name);
