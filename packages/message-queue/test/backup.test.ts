@@ -265,7 +265,7 @@ describe("a backup", () => {
     const runs = [];
     copy.topic("jobs").work(options, ({ value, attempt }) => runs.push([value, attempt]));
     await until(async () => expect(await copy.lag("g")).toMatchObject([{ jobs: 1 }]));
-    expect(runs).toEqual([["retrying", 3]]);
+    expect(runs).toEqual([["retrying", 2]]);
     expect(await copy.topic("jobs").publish({ value: "new" })).toMatchObject({ offset: 4 });
   });
 

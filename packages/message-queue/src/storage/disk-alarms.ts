@@ -13,7 +13,6 @@ export const PUBLISHING: ReadonlySet<string> = new Set(["append", "appendJobs", 
 const ALWAYS_ACCEPTED: ReadonlySet<string> = new Set([
   "deleteTopic",
   "changeTopic",
-  "configureTopic",
   "dropBefore",
   "deleteGroup",
   "deleteOffsets",
