@@ -2,7 +2,7 @@ import { seededRandom } from "@quorate/runtime";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { encodeBatch } from "../src/core/record-batch.ts";
-import { keyOf } from "../src/core/state.ts";
+import { groupOf, keyOf } from "../src/core/state.ts";
 import { connectMessageQueue, queueBackup, text } from "../src/index.ts";
 import { MessageQueue } from "../src/message-queue.ts";
 import { compact } from "../src/storage/compaction.ts";
@@ -41,7 +41,7 @@ async function publish(queue, name, ...pairs) {
   for (const [key, value] of pairs) await queue.topic(name, text()).publish({ key, value });
 }
 
-/** Runs a pass as the node's upkeep does. Without `isHeld`, as a node that served no capture. */
+/** Runs a compaction pass. Without `isHeld`, it ignores the holds, like a node that served no capture. */
 async function compactNow(queue, key, isHeld = true) {
   const { raft, compactionHolds, env } = brokerOf(queue);
   await raft.machine.checkpoint();
@@ -267,6 +267,22 @@ describe("a backup", () => {
     await until(async () => expect(await copy.lag("g")).toMatchObject([{ jobs: 1 }]));
     expect(runs).toEqual([["retrying", 2]]);
     expect(await copy.topic("jobs").publish({ value: "new" })).toMatchObject({ offset: 4 });
+  });
+
+  it("restores Kafka settings, and the interruptions of many waiting jobs", async () => {
+    const queue = await started();
+    await queue.createTopic("t");
+    const { state } = brokerOf(queue);
+    const kafkaConfigs = new Map([["min.compaction.lag.ms", "5000"]]);
+    state.topics.set("t", { ...state.topics.get("t"), kafkaConfigs });
+    const jobs = new Map(upTo(10_001).map((offset) => [offset, [1, 2, 3, offset % 5]]));
+    const position = { offset: 0, metadata: "", jobs };
+    groupOf(state, "g").positions.set(await firstKey(queue, "t"), position);
+
+    const { copy } = await restore(await exportPart(queue, await capture(queue)));
+    const restored = brokerOf(copy).state;
+    expect(restored.topics.get("t").kafkaConfigs).toEqual(kafkaConfigs);
+    expect([...restored.groups.get("g").positions.values()]).toEqual([position]);
   });
 
   it("is empty if nothing changed, and full for a recreated topic or a restored copy", async () => {

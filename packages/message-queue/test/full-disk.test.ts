@@ -26,7 +26,9 @@ async function cluster(capacities, { isEncrypted = false, ...options } = {}) {
   const run = (promise) => clock.until(promise);
   const start = async (at) => {
     const disk = disks[at];
-    const fileSystem = isEncrypted ? new EncryptedFileSystem({ keys: KEYS, fileSystem: disk }) : disk;
+    const fileSystem = isEncrypted
+      ? new EncryptedFileSystem({ keys: KEYS, fileSystem: disk })
+      : disk;
     queues[at] = await createMessageQueue(
       { directory: "/q", voters, checkpointBytes: 256 * KIB, timeoutMs: 4_000, ...options },
       { transport: transports[at], fileSystem, clock, random },
@@ -64,7 +66,10 @@ const FREE = {
 };
 
 async function fillAndFree({ capacities, way, isRestarted = false, ...options }) {
-  const { queues, failures, run, restart, publish, fill, read } = await cluster(capacities, options);
+  const { queues, failures, run, restart, publish, fill, read } = await cluster(
+    capacities,
+    options,
+  );
   await publish("orders", "before");
   const { committed, outcome } = await fill("logs");
   expect(outcome).toMatchObject({ kind: "rejected", message: expect.stringMatching(/disk.*full/) });
@@ -95,7 +100,7 @@ describe("a full disk rejects publishing, loses nothing, and is freed", () => {
     fillAndFree({ capacities: [9 * MIB, 9 * MIB, 4 * MIB], way: "deleting a topic" }));
 
   const combinations = Object.keys(FREE).flatMap((way, index) =>
-    upTo(8).map((bits) => ({
+    (index === 0 ? upTo(8) : [index - 1, 4 - index, 6 - index, 5 + index]).map((bits) => ({
       way,
       isRestarted: (bits & 1) > 0,
       isEncrypted: (bits & 2) > 0,

@@ -9,7 +9,7 @@ import { started, threeNodes, until, upTo, valuesOf } from "./fixtures.ts";
 const segmentsIn = async (fileSystem) =>
   (await fileSystem.list("/q/topics")).filter((name) => name.endsWith(".segment"));
 
-async function spoil(fileSystem, name, position) {
+async function corrupt(fileSystem, name, position) {
   const file = await fileSystem.open(`/q/topics/${name}`);
   const byte = new Uint8Array(1);
   await file.read(byte, position);
@@ -22,7 +22,7 @@ async function stored(queue, values) {
   await queue.raft.machine.checkpoint();
 }
 
-it("has after a restart what is in its segments, and what was only in its log", async () => {
+it("restores messages from both its segments and its log after a restart", async () => {
   const start = started.bind(null, { directory: "/q" }, { fileSystem: new MemoryFileSystem() });
   const queue = await start();
   await queue.createTopic("t");
@@ -38,7 +38,7 @@ it.each([
   ["checkpoint", 30],
   ["1.segment", "missing"],
   ["checkpoint", "missing"],
-])("names the file that is not as it was written: %s, %s", async (name, where) => {
+])("names a corrupt or missing file: %s, %s", async (name, where) => {
   const fileSystem = new MemoryFileSystem();
   const queue = await started({ directory: "/q" }, { fileSystem });
   await queue.createTopic("t");
@@ -46,7 +46,7 @@ it.each([
   await queue.close();
   await (where === "missing"
     ? fileSystem.remove(`/q/topics/${name}`)
-    : spoil(fileSystem, name, where));
+    : corrupt(fileSystem, name, where));
   const read = started({ directory: "/q" }, { fileSystem }).then((again) =>
     valuesOf(again.topic("t").read()),
   );
@@ -56,15 +56,15 @@ it.each([
   });
 });
 
-it("serves the copy of another node when a bit of the leader's has turned", async () => {
+it("serves another node's replica when the leader's segment is corrupt", async () => {
   const { queue, fileSystem } = await (await threeNodes()).leader();
   await queue.createTopic("t");
   await stored(queue, upTo(10));
-  await spoil(fileSystem, "1.segment", 110);
+  await corrupt(fileSystem, "1.segment", 110);
   expect(await valuesOf(queue.topic("t").read())).toEqual(upTo(10));
 });
 
-it("sends everything to a node that was away for longer than the log goes back", async () => {
+it("sends a snapshot to a node that the log can no longer bring up to date", async () => {
   const { nodes, leader } = await threeNodes({ checkpointBytes: 1_024, segmentBytes: 50_000 });
   const { queue } = await leader();
   await queue.createTopic("t");
@@ -79,7 +79,7 @@ it("sends everything to a node that was away for longer than the log goes back",
   expect(await valuesOf(away.queue.topic("t").read())).toEqual(values);
 });
 
-it("frees the files of what is too old, and tells a group what it has missed", async () => {
+it("removes the segments of expired messages, and warns a group that missed them", async () => {
   let nowMs = 1e12;
   const fileSystem = new MemoryFileSystem();
   const queue = await started(
@@ -116,7 +116,7 @@ async function compacting(queue, name) {
   };
 }
 
-it("compacts to the table that all messages make, and changes no offset", async () => {
+it("compaction preserves the latest value of each key, and every offset", async () => {
   const queue = await started({ segmentBytes: 1_024 });
   const message = fc.record({
     key: fc.constantFrom("a", "b", "", "long".repeat(20)),
@@ -144,7 +144,7 @@ it("compacts to the table that all messages make, and changes no offset", async 
   await fc.assert(property, { numRuns: 40 });
 });
 
-it("keeps a tombstone for its time after the value has gone, however old it is by then", async () => {
+it("retains a tombstone for tombstoneMs after its value is removed, whatever its age", async () => {
   const add = await compacting(await started(), "t");
   const later = Date.now() + 1e9;
   const messages = [

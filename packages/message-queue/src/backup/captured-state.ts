@@ -151,7 +151,8 @@ const TOPIC = is.options<CapturedTopic>({
   maxMessageBytes: COUNT,
   kafkaConfigs: is.arrayOf({
     expected: "a name and a value",
-    accepts: (entry) => Array.isArray(entry) && entry.length === 2 && entry.every(is.string.accepts),
+    accepts: (entry) =>
+      Array.isArray(entry) && entry.length === 2 && entry.every(is.string.accepts),
   }),
   partitions: required(is.arrayOf(PARTITION)),
 });

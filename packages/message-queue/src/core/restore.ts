@@ -107,7 +107,12 @@ export function finishRestore(
     if (!isBeingRestored(state, id)) continue;
     const existing = state.topics.get(name);
     if (existing) deleteTopic(step, existing);
-    const topic = { ...topicOf(state, temporaryNameOf(id)), name, retention, ...(kafkaConfigs && { kafkaConfigs }) };
+    const topic = {
+      ...topicOf(state, temporaryNameOf(id)),
+      name,
+      retention,
+      ...(kafkaConfigs && { kafkaConfigs }),
+    };
     state.topics.delete(temporaryNameOf(id));
     state.topics.set(name, topic);
     state.names.set(id, name);
