@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// The package by its own name: the sources when Node is told to prefer them, else what was built.
+// Imports the package by name, which selects the sources under --conditions=@quorate/source and
+// the build output otherwise.
 import { runCommandLine } from "@quorate/message-queue/cli";
 
 await runCommandLine(process.argv);

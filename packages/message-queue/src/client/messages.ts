@@ -98,6 +98,7 @@ const MESSAGE_RULES: OptionRules<Partial<NewMessage<unknown> & Message<unknown>>
   keyBytes: is.anything,
   offset: is.anything,
   attempt: is.anything,
+  interruptions: is.anything,
   signal: is.anything,
 };
 

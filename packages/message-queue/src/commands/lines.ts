@@ -1,18 +1,23 @@
+// The commands `produce` and `consume`, which treat each line as one message.
+import { pause, systemClock } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+import { sharedController } from "../client/leader-link.ts";
 import { bytes, type Message, type NewMessage } from "../client/messages.ts";
 import type { QueueClient } from "../client/queue-client.ts";
-import { asBuffer } from "../packing.ts";
+import { type JsonFlag, printLine, valueFields, write } from "./output.ts";
 
-export interface ConsumeFlags {
+export interface ConsumeFlags extends JsonFlag {
   readonly group?: string;
   readonly follow?: true;
   readonly from: "earliest" | "latest";
-  readonly json?: true;
 }
 
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
+/** How often `--follow` checks for added partitions. */
+const PARTITION_POLL_MS = 5_000;
 
-/** Publishes each line that is not empty, byte for byte. Returns how many there were. */
+/** Publishes each non-empty line, byte for byte. Returns the number of stored messages. */
 export async function produce(
   queue: QueueClient,
   name: string,
@@ -21,38 +26,42 @@ export async function produce(
 ): Promise<number> {
   const topic = queue.topic(name, bytes());
   const { maxMessageBytes } = await queue.describeTopic(name);
-  const messageOf = (line: Buffer): NewMessage<Buffer> => {
-    if (separator === undefined) return { value: line };
-    const at = line.indexOf(separator);
-    if (at < 0) throw new Error(`it has no ${JSON.stringify(separator)} behind a key`);
-    return { key: line.subarray(0, at), value: line.subarray(at + Buffer.byteLength(separator)) };
-  };
-  let [read, stored] = [0, 0];
+  const maxLineBytes = maxMessageBytes + Buffer.byteLength(separator ?? "");
+  let linesRead = 0;
+  let stored = 0;
   const publish = async (line: Buffer): Promise<void> => {
     if (line.length === 0) return;
-    const outcome = await topic.publish(messageOf(line));
+    const outcome = await topic.publish(parseLine(line, separator));
     if (outcome.kind !== "committed") throw new Error(`${outcome.kind}: ${outcome.message}`);
     stored++;
   };
-  for await (const lines of linesOf(input, maxMessageBytes)) {
-    for (const [at, ended] of (await Promise.allSettled(lines.map(publish))).entries()) {
-      if (ended.status === "fulfilled") continue;
-      const { message } = ended.reason as Error;
-      throw new Error(
-        `line ${read + at + 1}: ${message}; ${stored} of the first ${read + lines.length} are stored`,
-      );
+  for await (const lines of linesOf(input, maxLineBytes)) {
+    for (const [index, result] of (await Promise.allSettled(lines.map(publish))).entries()) {
+      if (result.status === "fulfilled") continue;
+      const progress = `${stored} of the first ${linesRead + lines.length} lines were stored`;
+      throw new Error(`line ${linesRead + index + 1}: ${messageOf(result.reason)}; ${progress}`);
     }
-    read += lines.length;
+    linesRead += lines.length;
   }
   return stored;
 }
 
-/** Those of each chunk, without their ends and a byte order mark. One that is too long is the last. */
+function parseLine(line: Buffer, separator: string | undefined): NewMessage<Buffer> {
+  if (separator === undefined) return { value: line };
+  const at = line.indexOf(separator);
+  if (at < 0) throw new Error(`the key separator ${JSON.stringify(separator)} is missing`);
+  return { key: line.subarray(0, at), value: line.subarray(at + Buffer.byteLength(separator)) };
+}
+
+/**
+ * Yields the complete lines of each chunk, without line endings and without a byte order mark.
+ * Stops at a line that exceeds `maxBytes`, and yields its start so that publishing it fails.
+ */
 async function* linesOf(input: AsyncIterable<Buffer>, maxBytes: number): AsyncGenerator<Buffer[]> {
   let rest: Buffer | undefined;
   for await (const chunk of input) {
     const mark = rest ? "" : chunk.toString("hex", 0, 3);
-    if (/^(fffe|feff)/.test(mark)) throw new Error("the input is UTF-16: save it as UTF-8");
+    if (/^(fffe|feff)/.test(mark)) throw new Error("the input is UTF-16; save it as UTF-8");
     rest = rest ? Buffer.concat([rest, chunk]) : chunk.subarray(mark === "efbbbf" ? 3 : 0);
     const lines: Buffer[] = [];
     for (let end; (end = rest.indexOf(LINE_FEED)) >= 0; rest = rest.subarray(end + 1)) {
@@ -64,48 +73,61 @@ async function* linesOf(input: AsyncIterable<Buffer>, maxBytes: number): AsyncGe
   if (rest) yield [rest];
 }
 
-/** Prints a line for each message; a group commits what has been printed. */
+/** Prints one line per message. A group commits a batch after it has been printed. */
 export async function consume(
   queue: QueueClient,
   name: string,
-  { group, follow, from, json }: ConsumeFlags,
+  flags: ConsumeFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const { group, follow, from } = flags;
+  const topic = queue.topic(name, bytes());
+  // A group would wait without a limit for a queue that is not running.
+  await queue.describeTopic(name);
+  if (group !== undefined) {
+    for await (const batch of topic.subscribe({ group, from, signal })) {
+      await Promise.all(batch.messages.map((message) => printMessage(message, flags)));
+      if ((await batch.commit()).kind !== "committed")
+        console.error("quorate-queue: a commit failed, so messages may be printed again");
+    }
+  } else if (follow) {
+    await followPartitions(queue, name, flags, signal);
+  } else {
+    for await (const message of topic.read({ from, signal })) await printMessage(message, flags);
+  }
+}
+
+/** Follows all partitions, including added ones, until the signal aborts or a reader fails. */
+async function followPartitions(
+  queue: QueueClient,
+  name: string,
+  flags: ConsumeFlags,
   signal: AbortSignal,
 ): Promise<void> {
   const topic = queue.topic(name, bytes());
-  const print = (message: Message<Uint8Array | null>): Promise<void> => {
-    const value = message.value && asBuffer(message.value);
-    const line = json
-      ? Buffer.from(
-          JSON.stringify({ ...message, keyBytes: undefined, value: value?.toString() ?? null }),
-        )
-      : (value ?? Buffer.alloc(0));
-    const shown = process.stdout.isTTY
-      ? `${printable(line.toString())}\n`
-      : Buffer.concat([line, Buffer.of(LINE_FEED)]);
-    return new Promise((resolve, reject) =>
-      process.stdout.write(shown, (error) => (error ? reject(error) : resolve())),
-    );
+  const failed = sharedController();
+  const follow = async (partition: number, from: ConsumeFlags["from"]): Promise<void> => {
+    for await (const message of topic.read({ partition, from, follow: true, signal }))
+      await printMessage(message, flags);
   };
-  const { offsets } = await queue.describeTopic(name);
-  if (group !== undefined) {
-    for await (const batch of topic.subscribe({ group, from, signal })) {
-      await Promise.all(batch.messages.map(print));
-      await batch.commit();
-    }
-    return;
+  const readers: Promise<void>[] = [];
+  let { partitions } = await queue.describeTopic(name);
+  for (let { from } = flags; !signal.aborted; from = "earliest") {
+    while (readers.length < partitions)
+      readers.push(follow(readers.length, from).catch((error: unknown) => failed.abort(error)));
+    await pause(systemClock, PARTITION_POLL_MS, [signal, failed.signal]);
+    failed.signal.throwIfAborted();
+    // The readers report a deleted topic, and wait while the queue is unavailable.
+    const current = signal.aborted ? undefined : await queue.describeTopic(name).catch(() => {});
+    partitions = current?.partitions ?? partitions;
   }
-  const readings = follow ? offsets.map((_, partition) => ({ partition, follow })) : [{}];
-  await Promise.all(
-    readings.map(async (reading) => {
-      for await (const message of topic.read({ ...reading, from, signal })) await print(message);
-    }),
-  );
+  await Promise.all(readers);
 }
 
-/** With control characters written out, so that no terminal obeys them. */
-export function printable(text: string): string {
-  return text.replaceAll(
-    /[^\P{Cc}\t]/gu,
-    (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+/** Writes a value's exact bytes to a pipe or file, but escapes control characters for a terminal. */
+function printMessage(message: Message<Uint8Array | null>, { json }: JsonFlag): Promise<void> {
+  const { value, keyBytes: _keyBytes, ...fields } = message;
+  if (json) return printLine(JSON.stringify({ ...valueFields(value), ...fields }));
+  if (process.stdout.isTTY) return printLine(valueFields(value).value ?? "");
+  return write(Buffer.concat([value ?? Buffer.alloc(0), Buffer.of(LINE_FEED)]));
 }

@@ -10,8 +10,9 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { isLoopback, serveKafka } from "../kafka/serve-kafka.ts";
 import { createMessageQueue } from "../message-queue.ts";
+import { printable } from "./output.ts";
 
-/** How a process reaches the nodes. */
+/** The global flags, which specify how a process connects to the nodes. */
 export interface NetworkFlags {
   readonly nodes: Readonly<Record<string, TcpAddress>>;
   readonly name?: string;
@@ -30,10 +31,11 @@ export interface ServeFlags extends NetworkFlags {
   readonly partitions: number;
 }
 
-/** Without a name, it takes one that nobody has. */
+/** Starts this process's transport. Without `--name`, it uses a random name and does not listen. */
 export async function startTransport(flags: NetworkFlags): Promise<TcpTransport> {
   const { nodes: peers, name: nodeId = randomUUID() } = flags;
-  const [listen, tls] = [peers[nodeId], tlsOf(flags)];
+  const listen = peers[nodeId];
+  const tls = tlsOf(flags);
   const transport = createTcpTransport({
     nodeId,
     clusterId: "quorate-queue",
@@ -45,16 +47,18 @@ export async function startTransport(flags: NetworkFlags): Promise<TcpTransport>
   return transport;
 }
 
-/** Runs a node until the signal aborts, or its disk fails. */
+/** Runs a node until the signal aborts or its disk fails. */
 export async function serve(flags: ServeFlags, signal: AbortSignal): Promise<void> {
   const { nodes, data: directory, port, host, advertise, insecure = false, partitions } = flags;
   const voters = Object.keys(nodes);
-  const { name = voters.length === 1 ? voters[0]! : "" } = flags;
-  const [own, tls] = [nodes[name], tlsOf(flags)];
-  if (!own) throw new Error(`say by --name which node this is: ${voters.join(", ")}`);
+  const name = flags.name ?? (voters.length === 1 ? voters[0] : undefined);
+  const own = name !== undefined && voters.includes(name) ? nodes[name] : undefined;
+  if (name === undefined || !own)
+    throw new Error(`set --name to this node's name in --nodes: ${voters.join(", ")}`);
+  const tls = tlsOf(flags);
   if (!isLoopback(own.host) && !tls && !insecure)
-    throw new Error(`to listen on ${own.host} it needs --ca, --cert and --key, or --insecure`);
-  const users = flags.users === undefined ? undefined : usersIn(flags.users);
+    throw new Error(`listening on ${own.host} requires --ca, --cert and --key, or --insecure`);
+  const users = flags.users === undefined ? undefined : readUsers(flags.users);
 
   leaveRoomForBuffers();
   const transport = await startTransport({ ...flags, name });
@@ -65,17 +69,17 @@ export async function serve(flags: ServeFlags, signal: AbortSignal): Promise<voi
       host,
       insecure,
       topicDefaults: { partitions },
-      onRefusal: ({ message }) => console.error(JSON.stringify(message).slice(1, -1)),
+      onRefusal: ({ message }) => console.error(printable(message)),
       ...(advertise && { advertise }),
       ...(users && { users }),
       ...(tls && { tls: { cert: Buffer.from(tls.cert), key: Buffer.from(tls.key) } }),
     });
-    console.log(`Kafka's clients connect to ${address}; messages are kept in ${directory}`);
+    console.log(`Kafka's clients connect to ${address}; messages are stored in ${directory}`);
     if (voters.length > 1)
-      queue.raft.onLeader((leader) => console.log(`${leader ?? "nobody"} leads`));
+      queue.raft.onLeader((leader) => console.log(leader ? `${leader} is leader` : "no leader"));
     const failed = new Promise((_, reject) => queue.onFailure(reject));
     await Promise.race([failed, signal.aborted || once(signal, "abort")]);
-    // Else the others wait for an election.
+    // Without a transfer, the other nodes would wait for an election timeout.
     if (voters.length > 1 && queue.raft.status().role === "leader")
       await queue.raft.transferLeadership().catch(() => {});
   } finally {
@@ -85,16 +89,16 @@ export async function serve(flags: ServeFlags, signal: AbortSignal): Promise<voi
 
 function tlsOf({ ca, cert, key }: NetworkFlags): TlsOptions | undefined {
   if (!ca && !cert && !key) return undefined;
-  if (!ca || !cert || !key) throw new Error("--ca, --cert and --key go together");
+  if (!ca || !cert || !key) throw new Error("--ca, --cert and --key must be given together");
   return { ca: readFileSync(ca), cert: readFileSync(cert), key: readFileSync(key) };
 }
 
-/** Its errors do not repeat what the file has. */
-function usersIn(path: string): Record<string, string> {
+/** Parses the file of `--users`. Errors never quote the file, because it holds passwords. */
+function readUsers(path: string): Record<string, string> {
   const lines = new TextDecoder().decode(readFileSync(path)).split(/\r?\n/);
   const entries = lines.flatMap((line, at) => {
     const [, name, password] = /^([^:\0]+):(.+)$/.exec(line) ?? [];
-    if (name) return [[name, password!] as const];
+    if (name && password) return [[name, password] as const];
     if (line.trim() === "") return [];
     throw new Error(`line ${at + 1} of ${path} is not NAME:PASSWORD in UTF-8`);
   });

@@ -1,0 +1,59 @@
+// Writes results to standard output without letting stored data control the terminal.
+import { isUtf8 } from "node:buffer";
+import { asBuffer } from "../packing.ts";
+
+export interface JsonFlag {
+  readonly json?: true;
+}
+
+/**
+ * Escapes control characters other than tab, and the characters that reorder text. The escapes are
+ * JSON's, so JSON stays valid.
+ */
+export function printable(text: string): string {
+  return text.replaceAll(
+    /[^\P{Cc}\t]|\p{Bidi_Control}/gu,
+    (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+/** Resolves when the output is written, and rejects if it cannot be, as on a full disk. */
+export function write(output: string | Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) =>
+    process.stdout.write(output, (error) => (error ? reject(error) : resolve())),
+  );
+}
+
+export function printLine(line: string): Promise<void> {
+  return write(`${printable(line)}\n`);
+}
+
+/** Prints rows that all have the same keys, as a table or as a JSON array. */
+export async function printRows(
+  rows: readonly object[],
+  { json }: JsonFlag,
+  textIfEmpty: string,
+): Promise<void> {
+  if (json) return printLine(JSON.stringify(rows));
+  if (!rows[0]) return printLine(textIfEmpty);
+  const header = Object.keys(rows[0]);
+  const body = rows.map((row) => Object.values(row).map((cell) => printable(String(cell))));
+  const widths = header.map((name, column) =>
+    body.reduce((width, cells) => Math.max(width, cells[column]?.length ?? 0), name.length),
+  );
+  for (const cells of [header, ...body]) {
+    const padded = cells.map((cell, column) => cell.padEnd(widths[column] ?? 0));
+    await printLine(padded.join("  ").trimEnd());
+  }
+}
+
+/** Returns a value as text for JSON output, and also in Base64 if it is not valid UTF-8. */
+export function valueFields(bytes: Uint8Array | null): {
+  readonly value: string | null;
+  readonly valueBase64?: string;
+} {
+  if (!bytes) return { value: null };
+  const buffer = asBuffer(bytes);
+  const value = buffer.toString();
+  return isUtf8(buffer) ? { value } : { value, valueBase64: buffer.toString("base64") };
+}
