@@ -1,21 +1,31 @@
 import { defineBench, measured } from "@quorate/bench";
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { createMessageQueue, text } from "../src/index.ts";
+import { createMessageQueue, type NewMessage, text } from "../src/index.ts";
 
 const PUBLISHERS = 1_000;
 const value = "x".repeat(100);
 
-/** One node in a folder, and its users in the same process. */
+/** Measures one node with a data directory, whose clients run in the same process. */
 export default defineBench(async (options) => {
   const count = options.quick ? 2_000 : 100_000;
   const directory = await mkdtemp(join(options.dataDirectory, "queue-"));
   const queue = await createMessageQueue({ directory });
   const topic = queue.topic("t", text());
-  const publish = async (): Promise<void> => {
-    for (let left = count / PUBLISHERS; left > 0; left--) await topic.publish({ value });
+  const publishAll = (newMessage: () => NewMessage<string>): Promise<unknown> => {
+    const publish = async (): Promise<void> => {
+      for (let left = count / PUBLISHERS; left > 0; left--) {
+        const outcome = await topic.publish(newMessage());
+        if (outcome.kind !== "committed") throw new Error(outcome.message);
+      }
+    };
+    return Promise.all(Array.from({ length: PUBLISHERS }, publish));
   };
-  const fill = () => Promise.all(Array.from({ length: PUBLISHERS }, publish));
+  const fill = () => publishAll(() => ({ value }));
+  let lastId = 0;
+  // With a short window, any number of runs stays below the limit on job IDs.
+  const fillWithIds = () =>
+    publishAll(() => ({ value, jobId: `${++lastId}`, deduplicateForMs: 3_000 }));
   const subscribe = async (group: string): Promise<void> => {
     for await (const batch of topic.subscribe({ group })) {
       await batch.commit();
@@ -33,18 +43,19 @@ export default defineBench(async (options) => {
       case: `in process: ${name}`,
       unit: "messages/s",
       ours: async () => {
-        const beganMs = performance.now();
-        await run(`${beganMs}`);
-        return { value: (1_000 * count) / (performance.now() - beganMs) };
+        const startMs = performance.now();
+        await run(`${startMs}`);
+        return { value: (1_000 * count) / (performance.now() - startMs) };
       },
     });
   try {
     await queue.createTopic("t");
     await fill();
     return [
-      await rate("publish, 1,000 at once", fill),
+      await rate("publish, 1,000 concurrent calls", fill),
+      await rate("publish with job IDs", fillWithIds),
       await rate("subscribe and commit", subscribe),
-      await rate("work, 100 at once", work),
+      await rate("work, concurrency 100", work),
     ];
   } finally {
     await queue.close();

@@ -26,7 +26,10 @@ const COMMAND = join(import.meta.dirname, "../bin/quorate-queue.js");
 const PLAIN = "Kafka, which never syncs";
 const FLUSHING = "Kafka, flush.messages=1";
 
-/** Beside Apache Kafka, by Kafka's own tools: acks=all, records of 100 bytes, one partition with a copy on each node. */
+/**
+ * Compares with Apache Kafka, using Kafka's own load tools: acks=all, records of 100 bytes, and one
+ * partition with a replica on each node.
+ */
 export default defineBench(async (options) => {
   if (noKafka) {
     reportMissingPeer("Kafka", noKafka);
@@ -39,9 +42,9 @@ export default defineBench(async (options) => {
       servers.push(...(await startOurs(nodes)));
       // Three brokers take too long to start for a quick run, which compares with one only.
       if (nodes === 1 || !options.quick) {
-        servers.push(...(await startKafka({ nodes, ready: (port) => answering(port, nodes) })));
+        servers.push(...(await startKafka({ nodes, ready: (port) => readiness(port, nodes) })));
       }
-      rows.push(...(await compared(options, servers[0]!, servers[nodes], nodes)));
+      rows.push(...(await compare(options, servers[0]!, servers[nodes], nodes)));
     } finally {
       await Promise.all(servers.map((server) => server.stop()));
     }
@@ -49,7 +52,7 @@ export default defineBench(async (options) => {
   return rows;
 });
 
-async function compared(
+async function compare(
   options: BenchOptions,
   ours: StartedServer,
   kafka: StartedServer | undefined,
@@ -102,7 +105,7 @@ async function compared(
         },
       }),
     }),
-    await atMost("memory after that", "MB", 250, memory),
+    await atMost("memory after the load", "MB", 250, memory),
     await measured<string>(options, {
       case: `from producer to consumer, mean, ${on}`,
       unit: "ms",
@@ -132,12 +135,12 @@ async function startOurs(count: number): Promise<StartedServer[]> {
         "--nodes",
         nodes.join(),
       ],
-      ready: answering(port, count),
+      ready: readiness(port, count),
     }));
   return Promise.all(nodes.map(start));
 }
 
-function answering(port: number, nodes: number): Ready {
+function readiness(port: number, nodes: number): Ready {
   const answers = async (): Promise<boolean> => {
     const { brokers, controller } = await asAdmin(port, (admin) => admin.describeCluster());
     return brokers.length === nodes && controller !== null;
@@ -175,9 +178,9 @@ function createTopic(
 
 async function restart({ process }: StartedServer): Promise<Sample> {
   await process.kill();
-  const beganMs = performance.now();
+  const startMs = performance.now();
   await process.start();
-  return { value: (performance.now() - beganMs) / 1_000 };
+  return { value: (performance.now() - startMs) / 1_000 };
 }
 
 async function memory({ process }: StartedServer): Promise<Sample> {
@@ -208,6 +211,6 @@ async function run(tool: string, args: string, figures: RegExp): Promise<number[
   const [java, ...rest] = kafkaTool(tool, { isShort: true });
   const { stdout } = await promisify(execFile)(java!, [...rest, ...args.split(" ")]);
   const found = figures.exec(stdout);
-  if (!found) throw new Error(`${tool} says: ${stdout}`);
+  if (!found) throw new Error(`unexpected output from ${tool}: ${stdout}`);
   return found.slice(1).map(Number);
 }

@@ -223,8 +223,8 @@ describe("resolveDeadLetters", () => {
       const { step, stored, resolve } = withLetters(20);
       const model = new Set();
       const results = all.map((offsets) => offsets.filter((at) => !model.has(at) && model.add(at)));
-      for (const _pass of ["first", "repeated"])
-        expect(all.map((offsets, index) => resolve(`${index}`, offsets))).toEqual(results);
+      const sendAll = () => all.map((offsets, index) => resolve(`${index}`, offsets));
+      expect([sendAll(), sendAll()]).toEqual([results, results]);
       expect(stored).toEqual(upTo(model.size));
       const ranges = resolvedDeadLetters(step.state, { key });
       const covered = ranges.flatMap(([first, end]) => upTo(end).slice(first));

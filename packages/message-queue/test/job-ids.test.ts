@@ -142,7 +142,7 @@ describe("the table of job IDs", () => {
   function newTopic() {
     const stored = [];
     const store = (_key, offset, batch) =>
-      stored.push(...recordsOf(batch).map((record) => [offset + record.offset, `${record.value}`]));
+      stored.push(...recordsOf(batch).map((record) => [offset + record.offset, record.value]));
     const step = { state: emptyState(), atMs: 0, version: COMMAND_VERSION, store };
     createTopic(step, { name: "t", id: TOPIC_ID });
     return { step, stored };
@@ -159,14 +159,14 @@ describe("the table of job IDs", () => {
     const command = fc.record({
       jobs: fc.array(job, { minLength: 1, maxLength: 8 }),
       elapsedMs: fc.constantFrom(0, 1, 39_999, 40_000, 60_000),
-      then: fc.constantFrom("nothing", "repeat", "checkpoint", "prune"),
+      next: fc.constantFrom("nothing", "repeat", "checkpoint", "prune"),
     });
     const property = fc.property(fc.array(command, { size: "medium" }), (commands) => {
       const { step, stored } = newTopic();
       const model = new Map();
       const expected = [];
       let sequence = 0;
-      for (const { jobs, elapsedMs, then } of commands) {
+      for (const { jobs, elapsedMs, next } of commands) {
         step.atMs += elapsedMs;
         const result = { offset: expected.length, skipped: new Map() };
         for (const [index, { id, windowMs }] of jobs.entries()) {
@@ -177,7 +177,7 @@ describe("the table of job IDs", () => {
           }
           const offset = expected.length;
           if (windowMs > 0) model.set(id, { offset, expiresAtMs: step.atMs + windowMs });
-          expected.push([offset, `${id}`]);
+          expected.push([offset, Buffer.from(`${id}`)]);
         }
         const values = jobs.map(({ id }) => id);
         const request = {
@@ -190,12 +190,12 @@ describe("the table of job IDs", () => {
         };
         sequence += jobs.length;
         expect(appendJobs(step, request)).toEqual(result);
-        if (then === "repeat") {
+        if (next === "repeat") {
           step.atMs += 1;
           expect(appendJobs(step, request)).toEqual(result);
         }
-        if (then === "checkpoint") step.state = unpack(pack(step.state));
-        if (then === "prune") forgetIdle(step, {});
+        if (next === "checkpoint") step.state = unpack(pack(step.state));
+        if (next === "prune") forgetIdle(step, {});
       }
       expect(stored).toEqual(expected);
     });

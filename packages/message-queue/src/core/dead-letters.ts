@@ -112,7 +112,7 @@ function requireResolutions(
 ): void {
   const malformed = (): QueueError =>
     new QueueError("corrupt", "the request to resolve dead letters is malformed");
-  if (!Array.isArray(letters as unknown)) throw malformed();
+  if (!Array.isArray(letters)) throw malformed();
   let previous = -1;
   for (const letter of letters) {
     if (!Number.isSafeInteger(letter?.offset)) throw malformed();
