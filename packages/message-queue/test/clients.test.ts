@@ -37,14 +37,15 @@ describe("KafkaJS", () => {
       ...more,
     });
 
-  it("produces, rebalances and transacts on three nodes, of which the leader goes", async () => {
+  it("produces, rebalances and transacts on three nodes, and survives the loss of the leader", async () => {
     const { nodes, leader } = await threeNodes({ electionTimeoutMs: 1_000 });
     const servers = await Promise.all(nodes.map(({ queue }) => serveKafka(queue, { port: 0 })));
     await until(() => expect(nodes[0].queue.raft.machine.state.brokers.size).toBe(3));
     const kafka = kafkaAt(servers.map(({ address }) => address));
     const admin = await connected(kafka.admin());
     await admin.createTopics({ topics: [{ topic: "t", numPartitions: 2, replicationFactor: 3 }] });
-    const [seen, shares] = [new Set(), []];
+    const seen = new Set();
+    const shares = [];
     for (const at of [0, 1]) {
       const consumer = await connected(
         kafka.consumer({
@@ -82,7 +83,7 @@ describe("KafkaJS", () => {
   });
 
   it.each(["plain", "scram-sha-256", "scram-sha-512"])(
-    "signs in by %s over TLS, with the right password only",
+    "authenticates by %s over TLS, with the right password only",
     async (mechanism) => {
       const request =
         "req -x509 -newkey ed25519 -nodes -keyout - -subj /CN=queue -addext subjectAltName=IP:127.0.0.1";
@@ -91,7 +92,7 @@ describe("KafkaJS", () => {
         tls: { cert: pem, key: pem },
         users: { "a,d=a": "sesame" },
       });
-      const signIn = (username, password) =>
+      const authenticate = (username, password) =>
         connected(
           kafkaAt([address], {
             ssl: { ca: pem },
@@ -99,19 +100,20 @@ describe("KafkaJS", () => {
             retry: { retries: 0 },
           }).admin(),
         );
-      expect(await (await signIn("a,d=a", "sesame")).listTopics()).toEqual([]);
-      await expect(signIn("a,d=a", "other")).rejects.toThrow("is wrong");
-      await expect(signIn("ben", "sesame")).rejects.toThrow("is wrong");
+      expect(await (await authenticate("a,d=a", "sesame")).listTopics()).toEqual([]);
+      await expect(authenticate("a,d=a", "other")).rejects.toThrow("is wrong");
+      await expect(authenticate("ben", "sesame")).rejects.toThrow("is wrong");
     },
   );
 });
 
 it.each(["classic", "consumer"])(
-  "@platformatic/kafka produces, and consumes by the %s protocol",
+  "@platformatic/kafka produces, and consumes with the %s protocol",
   async (groupProtocol) => {
     const { queue, address } = await served();
     const at = { clientId: "test", bootstrapBrokers: [address] };
-    const [admin, producer] = [new Admin(at), new Producer({ ...at, idempotent: true })];
+    const admin = new Admin(at);
+    const producer = new Producer({ ...at, idempotent: true });
     const consumer = new Consumer({ ...at, groupId: "g", groupProtocol, maxWaitTime: 100 });
     await admin.createTopics({ topics: ["t"], partitions: 1, replicas: 1 });
     await producer.send({
@@ -137,7 +139,7 @@ it.each(["classic", "consumer"])(
 
 describe.skipIf(!hasProgram("kcat"))("librdkafka, if kcat is installed", () => {
   it.each(["gzip", "snappy", "lz4", "zstd"])(
-    "writes by %s what it and our own readers read",
+    "produces %s batches that it and our own client can read",
     async (codec) => {
       const { queue, address } = await served({ users: { ada: "sesame" } });
       const settings = [
@@ -178,5 +180,38 @@ it.skipIf(noKafka)(
     expect(groups.match(/ t +0 +3000 +3000 +0 /g)).toHaveLength(2);
     await tool("TopicCommand", "--delete --topic t");
     expect(await queue.topics()).toEqual([]);
+  },
+);
+
+it.skipIf(noKafka)(
+  `Java's tools describe three nodes, their storage and a group of workers${noKafka}`,
+  async () => {
+    const { nodes, leader } = await threeNodes({ electionTimeoutMs: 3_000 });
+    const servers = await Promise.all(nodes.map(({ queue }) => serveKafka(queue, { port: 0 })));
+    const { queue } = await leader();
+    await until(() => expect(queue.raft.machine.state.brokers.size).toBe(3));
+    await queue.createTopic("t");
+    await queue.topic("t").publish({ value: 1 });
+    const worker = queue.topic("t").work({ group: "workers" }, () => {});
+    await until(async () => expect(await queue.lag("workers")).toMatchObject([{ lag: 0 }]));
+    const follower = servers[nodes.findIndex((node) => node.queue !== queue)];
+    const tool = (name, args) =>
+      run([
+        ...kafkaTool(name, { isShort: true }),
+        "--bootstrap-server",
+        follower.address,
+        ...args.split(" "),
+      ]);
+    const describeGroup = () =>
+      tool("consumer.group.ConsumerGroupCommand", "--describe --group workers");
+    expect(await describeGroup()).toMatch(/workers +t +0 +1 +1 +0 +\w/);
+    await worker.stop();
+    expect(await describeGroup()).toMatch(/workers +t +0 +1 +1 +0 +-/);
+    expect((await tool("LogDirsCommand", "--describe")).match(/"t-0","size":[1-9]/g)).toHaveLength(
+      3,
+    );
+    expect(await tool("MetadataQuorumCommand", "describe --status")).toMatch(
+      /CurrentVoters: +\[(\{"id": \d.*){3}/,
+    );
   },
 );

@@ -30,6 +30,8 @@ const API_KEYS = APIS.map(({ name, key, versions }) => ({
   maxVersion: versions[1],
 }));
 
+/** The API key, the version, the correlation ID and the length of the client ID. */
+const MIN_HEADER_BYTES = 10;
 /** The default of Kafka's `socket.request.max.bytes`. */
 const MAX_REQUEST_BYTES = 100 * 1_024 * 1_024;
 /** Limits for a client that has not authenticated yet. */
@@ -271,7 +273,7 @@ export class Connection {
 }
 
 function apiOf(frame: Buffer): Api<keyof Requests> {
-  if (frame.length < 8) throw new Error("the request is shorter than a header");
+  if (frame.length < MIN_HEADER_BYTES) throw new Error("the request is shorter than a header");
   const api = BY_KEY.get(frame.readInt16BE());
   if (!api) throw new Error(`API ${frame.readInt16BE()} is not supported`);
   return api;
