@@ -67,7 +67,7 @@ describe("a job that kills its process", () => {
 describe("a worker that loses its membership", () => {
   it.each([
     ["with a heartbeat", (argument) => argument],
-    ["to a node of an earlier version", ({ finished: _, ...argument }) => argument],
+    ["to a node of an earlier version", ({ finished: _finished, ...argument }) => argument],
   ])("warns, rejoins, and reports a job's success %s", async (_, rewrite) => {
     const { clock, connect, publish, sleep, lag, deadLetters } = await virtualQueue();
     const app = Object.assign(await connect(), { rewrite });
@@ -290,6 +290,23 @@ describe("work", () => {
     expect(values).toEqual(["new"]);
   });
 
+  it("skips a dead letter that was retried for another group", async () => {
+    const { clock, connect, publish, queue, run, lag } = await virtualQueue();
+    await publish([1]);
+    const runs = [];
+    const app = await connect();
+    app.work({}, () => runs.push("g"));
+    app.work({ group: "failing", attempts: 1 }, () => {
+      runs.push("failing");
+      throw new Error("failed");
+    });
+    await clock.advance(500);
+    runs.length = 0;
+    await run(queue.topic("t").deadLetters().retry("all"));
+    await clock.advance(500);
+    expect([runs, await lag()]).toEqual([["failing"], 0]);
+  });
+
   it("starts delayed jobs in the order of their due times, and none early", async () => {
     const { clock, connect, publish } = await virtualQueue();
     const delays = upTo(40).map((at) => 1_000 + ((at * 17) % 40) * 50);
@@ -303,7 +320,7 @@ describe("work", () => {
 
   it("takes over more jobs than fit in one response", { tags: "long" }, async () => {
     const { clock, connect, publish, run, lag } = await virtualQueue();
-    await publish(upTo(25_000), { delayMs: 5_000 });
+    await publish(upTo(12_000), { delayMs: 5_000 });
     const first = (await connect()).work({}, never);
     await clock.advance(1_000);
     await run(first.stop());
@@ -311,7 +328,7 @@ describe("work", () => {
     const values = [];
     app.work({ concurrency: 1_000 }, ({ value }) => values.push(value));
     await clock.advance(10_000);
-    expect([values.length, new Set(values).size, await lag()]).toEqual([25_000, 25_000, 0]);
+    expect([values.length, new Set(values).size, await lag()]).toEqual([12_000, 12_000, 0]);
     expect(app.calls.filter(({ name }) => name === "readJobs")).toHaveLength(4);
   });
 });

@@ -9,7 +9,7 @@ import { POLL_MS, type TopicWatcher } from "./topic-watcher.ts";
 
 const PAGE_BYTES = 256 * 1_024;
 /** Maximum number of stored jobs in one response. */
-const JOBS_PER_PAGE = 10_000;
+const JOBS_PER_PAGE = 5_000;
 const RETRY_GROUP = Buffer.from(RETRY_GROUP_HEADER);
 
 /** Messages from an offset on, excluding those of aborted and open transactions. */

@@ -1,7 +1,7 @@
 // Runs the jobs of one partition.
 //
 // Before a handler is called, the worker commits the state that the job must have if the process
-// dies: one more interruption. Whoever takes the partition next treats such a job as a suspect and
+// dies: one more interruption. The next owner of the partition treats such a job as a suspect and
 // runs it alone. Only then does the committed state also include the attempt, so a job that kills
 // its process runs out of attempts and the jobs that ran beside it lose none.
 import { pause, type Timer } from "@quorate/runtime";
@@ -19,7 +19,7 @@ import { MAX_ABANDONED_HANDLERS, type Slot, type Slots } from "./slots.ts";
 /** Per partition. At this limit, no new message is read until a waiting job has started. */
 const MAX_WAITING_JOBS = 250_000;
 /** Jobs that are scheduled, started or committed before the worker yields to the event loop. */
-const JOBS_PER_TURN = 5_000;
+const JOBS_PER_TURN = 2_000;
 
 /** The settings and state that all partitions of a worker share. */
 export interface WorkerContext {

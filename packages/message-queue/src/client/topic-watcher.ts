@@ -9,7 +9,7 @@ const FALLBACK_MS = 60_000;
 
 interface Waiter {
   readonly offset: number;
-  wake(): void;
+  readonly wake: () => void;
 }
 
 /** Waits for new messages in all partitions of a member with a single long poll. */
