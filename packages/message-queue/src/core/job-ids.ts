@@ -94,11 +94,11 @@ export function pruneJobIds(partition: FirstPartition, nowMs: number): void {
 
 /** Returns the position of the digest's entry, or `usedBytes` if it has none. */
 function positionOf({ entries, usedBytes }: Bucket, digest: Buffer): number {
-  const view = new DataView(entries.buffer, entries.byteOffset, usedBytes);
-  // The last four bytes, because the first ones are similar within a bucket.
-  const tail = digest.readInt32BE(DIGEST_BYTES - 4);
+  // Two bytes rule out almost every entry without a native call. Bytes 0 and 1 select the bucket.
+  const third = digest[2];
+  const fourth = digest[3];
   for (let at = 0; at < usedBytes; at += ENTRY_BYTES) {
-    if (view.getInt32(at + DIGEST_BYTES - 4) !== tail) continue;
+    if (entries[at + 2] !== third || entries[at + 3] !== fourth) continue;
     if (digest.compare(entries, at, at + DIGEST_BYTES) === 0) return at;
   }
   return usedBytes;
