@@ -11,8 +11,9 @@ import { pacer, parseLists, slicesOf, StepwiseWriter } from "./stepwise-json.ts"
 
 type Entry = readonly [key: unknown, value: unknown];
 
-/** Name of the state's large maps. Their values are tuples of numbers that are never mutated. */
+/** Name of the large maps in the state, and of the large arrays in a backup. Items are immutable. */
 const JOBS_FIELD = "jobs";
+const CHUNK_BYTES = 1_024 * 1_024;
 
 export function pack(value: unknown): Buffer {
   const parts: Uint8Array[] = [];
@@ -21,20 +22,56 @@ export function pack(value: unknown): Buffer {
   return parts.length === 0 ? text : Buffer.concat([text, ...parts]);
 }
 
+/** A byte array in several pieces. It is packed like their concatenation, but never copied whole. */
+export class Pieces {
+  readonly all: readonly Uint8Array[];
+  readonly length: number;
+
+  constructor(all: readonly Uint8Array[]) {
+    this.all = all;
+    this.length = all.reduce((sum, { length }) => sum + length, 0);
+  }
+
+  /** Yields the same bytes, with small pieces combined. */
+  *chunks(): Generator<Uint8Array> {
+    const small: Uint8Array[] = [];
+    let length = 0;
+    for (const piece of this.all) {
+      for (let from = 0; from < piece.length; from += CHUNK_BYTES) {
+        const part = piece.subarray(from, from + CHUNK_BYTES);
+        small.push(part);
+        length += part.length;
+        if (length < CHUNK_BYTES) continue;
+        yield Buffer.concat(small.splice(0));
+        length = 0;
+      }
+    }
+    if (length > 0) yield Buffer.concat(small);
+  }
+}
+
+/** Same as `pack`, but the result shares the memory of the byte arrays in `value`. */
+export function packInPieces(value: unknown): Pieces {
+  const parts: Uint8Array[] = [];
+  return withLength([Buffer.from(JSON.stringify(flatten(value, parts)))], parts);
+}
+
 /**
  * Same as `pack`, for a state with many jobs. Captures `value` immediately, and returns a function
- * that serializes it in short steps. Changes after the capture do not affect the result.
+ * that serializes it in short steps. Later changes to its maps and bytes do not affect the result.
  */
-export function captureForPacking(value: unknown): (clock: Clock) => Promise<Buffer> {
+export function captureForPacking(value: unknown): (clock: Clock) => Promise<Pieces> {
   const parts: Uint8Array[] = [];
   const writer = new StepwiseWriter();
   const writeJson = writer.capture(flatten(value, parts, writer));
   const bytes = Buffer.concat(parts);
-  return async (clock) => {
-    const packed = Buffer.concat([Buffer.alloc(4), ...(await writeJson(clock)), bytes]);
-    packed.writeUInt32BE(packed.length - bytes.length);
-    return packed;
-  };
+  return async (clock) => withLength(await writeJson(clock), [bytes]);
+}
+
+function withLength(json: readonly Uint8Array[], parts: readonly Uint8Array[]): Pieces {
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(length.length + new Pieces(json).length);
+  return new Pieces([length, ...json, ...parts]);
 }
 
 function isObject(value: unknown): value is object {
@@ -50,8 +87,8 @@ function flatten(value: unknown, parts: Uint8Array[], writer?: StepwiseWriter): 
     for (const [key, each] of value) entries.push([key, flatten(each, parts, writer)]);
     return { $map: entries };
   }
-  if (value instanceof Uint8Array) {
-    parts.push(value);
+  if (value instanceof Uint8Array || value instanceof Pieces) {
+    for (const piece of value instanceof Pieces ? value.all : [value]) parts.push(piece);
     return { $bytes: value.length };
   }
   const flat: Record<string, unknown> = { ...value };
@@ -61,6 +98,8 @@ function flatten(value: unknown, parts: Uint8Array[], writer?: StepwiseWriter): 
       const keys = Array.from(field.keys());
       const values = Array.from(field.values());
       flat[name] = { $map: writer.list(keys.length, (at) => [keys[at], values[at]]) };
+    } else if (writer && name === JOBS_FIELD && Array.isArray(field)) {
+      flat[name] = writer.list(field.length, (at) => field[at]);
     } else {
       flat[name] = flatten(field, parts, writer);
     }
@@ -74,7 +113,7 @@ export function unpack(packed: Uint8Array): unknown {
   return revive(bytes.toString("utf8", 4, bytes.readUInt32BE()), bytes, []);
 }
 
-/** Same as `unpack`. It works in short steps if `captureForPacking` produced the bytes. */
+/** Same as `unpack`. It takes short steps for the job maps that `captureForPacking` wrote. */
 export async function unpackInSteps(packed: Uint8Array, clock: Clock): Promise<unknown> {
   const bytes = asBuffer(packed);
   const { text, lists } = await parseLists(bytes.subarray(4, bytes.readUInt32BE()), clock);

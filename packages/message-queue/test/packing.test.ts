@@ -11,7 +11,7 @@ it("packing in steps gives the same value as pack, to both kinds of unpacking", 
   const position = fc.record({ before: bytes, jobs, metadata: text, after: bytes });
   const state = fc.array(fc.tuple(text, position)).map((all) => ({ positions: new Map(all) }));
   const property = fc.asyncProperty(state, async (value) => {
-    const packed = await captureForPacking(value)(systemClock);
+    const packed = Buffer.concat((await captureForPacking(value)(systemClock)).all);
     expect(unpack(packed)).toEqual(value);
     expect(await unpackInSteps(packed, systemClock)).toEqual(value);
     expect(await unpackInSteps(pack(value), systemClock)).toEqual(value);
@@ -31,7 +31,7 @@ it("yields after every 10,000 jobs, and ignores changes after the capture", asyn
   value.table.write("new");
   value.offsets.push(2);
 
-  const packed = await write(clock);
+  const packed = Buffer.concat([...(await write(clock)).chunks()]);
   expect(setTimer).toHaveBeenCalledTimes(3);
   expect(pack(await unpackInSteps(packed, clock)).equals(expected)).toBe(true);
   expect(setTimer).toHaveBeenCalledTimes(9);

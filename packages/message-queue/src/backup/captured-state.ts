@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/runtime";
 import { is, required, type Rule, Validator } from "@quorate/runtime/options";
+import { isDeepStrictEqual } from "node:util";
 import { nextOffsetOf } from "../core/positions.ts";
 import {
   type JobState,
@@ -69,7 +70,7 @@ export function captureState(state: QueueState): (clock: Clock) => Promise<Buffe
   const captureLater = (key: PartitionKey, position: Position): unknown => {
     const offsets = Array.from(position.jobs?.keys() ?? []);
     const states = Array.from(position.jobs?.values() ?? []);
-    const jobs = writer.list(offsets.length, (at) => [offsets[at], states[at]].flat());
+    const jobs = writer.list(offsets.length, (at) => [offsets[at], ...(states[at] ?? [])]);
     return { ...captureOffset(state, key, position), jobs };
   };
   const topics = [...state.topics.values()].map((topic) => captureTopic(state, topic));
@@ -122,6 +123,27 @@ function captureOffset(
 ): Omit<CapturedPosition, "jobs"> {
   const offset = nextOffsetOf(partitionOf(state, key), position);
   return { key, offset, metadata: position.metadata };
+}
+
+/** Same as `isDeepStrictEqual`, which would take most of a second for 250,000 jobs. */
+export function isSameState(a: CapturedState, b: CapturedState): boolean {
+  const jobsOf = ({ groups }: CapturedState): CapturedPosition["jobs"][] =>
+    groups.flatMap(({ positions }) => positions.map(({ jobs }) => jobs));
+  const outlineOf = (state: CapturedState): unknown => ({
+    ...state,
+    groups: state.groups.map((group) => ({
+      ...group,
+      positions: group.positions.map((position) => ({ ...position, jobs: position.jobs.length })),
+    })),
+  });
+  if (!isDeepStrictEqual(outlineOf(a), outlineOf(b))) return false;
+  const others = jobsOf(b);
+  return jobsOf(a).every((jobs, position) =>
+    jobs.every((job, index) => {
+      const other = others[position]?.[index];
+      return job.length === other?.length && job.every((number, at) => number === other[at]);
+    }),
+  );
 }
 
 export function partitionsOf({ topics }: CapturedState): Map<PartitionKey, CapturedPartition> {

@@ -73,7 +73,7 @@ class PartitionExport {
     for (let restarts = 0; restarts <= MAX_RESTARTS; restarts++) {
       if (yield* this.#run(restarts === 0 ? from : this.#partition.start)) return;
     }
-    throw this.#overtaken("it was compacted repeatedly during the export");
+    throw this.#overtaken("the partition was compacted repeatedly during the export");
   }
 
   /** Returns false if the partition must be exported again from its start. */
@@ -94,7 +94,7 @@ class PartitionExport {
       const batches = splitBatches(page.records).filter((batch) => headerOf(batch).offset < end);
       if (hasGaps(batches, offset, next)) {
         if (page.compactedUpTo > stableOffsetOf(this.#partition))
-          throw this.#overtaken("it was compacted beyond the captured offset");
+          throw this.#overtaken("the partition was compacted beyond the captured offset");
         // A gap may be a removed tombstone, whose values were exported before their removal.
         if (page.compactedUpTo > offset && (from > start || page.generation !== generation))
           return false;
@@ -113,7 +113,8 @@ class PartitionExport {
       const message = `cannot back up ${label}: the topic was deleted; start a new backup`;
       throw new QueueError("unknown-topic", message, { cause });
     });
-    if (page.end < end) throw this.#overtaken(`it ends at offset ${page.end} instead of ${end}`);
+    if (page.end < end)
+      throw this.#overtaken(`the partition ends at offset ${page.end} instead of ${end}`);
     return page;
   }
 

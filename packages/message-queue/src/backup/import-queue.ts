@@ -102,7 +102,7 @@ async function planImport(parts: readonly OpenPart[]): Promise<Plan> {
     }
     if (isFirst) throw corruptPart(`part ${index + 1} is empty`);
   }
-  if (!state) throw corruptPart("it has no parts");
+  if (!state) throw corruptPart("the backup has no parts");
 
   const lowest = new Map<PartitionKey, number>();
   for (const run of runs.toReversed()) {

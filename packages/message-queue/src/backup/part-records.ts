@@ -1,7 +1,8 @@
+import type { Clock } from "@quorate/runtime";
 import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
 import { hash } from "node:crypto";
 import type { PartitionKey } from "../core/state.ts";
-import { pack, unpack } from "../packing.ts";
+import { captureForPacking, pack, unpack } from "../packing.ts";
 import { QueueError } from "../queue-error.ts";
 import { type CapturedState, parseState, partitionsOf } from "./captured-state.ts";
 
@@ -27,9 +28,16 @@ export function digestOf(state: CapturedState): string {
   return hash("sha256", JSON.stringify(ranges));
 }
 
-export function writePart(records: AsyncIterable<PartRecord>): AsyncIterable<Uint8Array> {
+export function writePart(
+  records: AsyncIterable<PartRecord>,
+  clock: Clock,
+): AsyncIterable<Uint8Array> {
   async function* packed(): AsyncGenerator<Uint8Array> {
-    for await (const record of records) yield pack(record);
+    for await (const record of records) {
+      if (record.type === "state")
+        yield Buffer.concat((await captureForPacking(record)(clock)).all);
+      else yield pack(record);
+    }
   }
   return writeRecords(KIND, packed());
 }

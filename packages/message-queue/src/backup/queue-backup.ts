@@ -1,7 +1,9 @@
-import { isDeepStrictEqual, promisify } from "node:util";
+import type { Clock } from "@quorate/runtime";
+import { promisify } from "node:util";
 import { inflateRaw } from "node:zlib";
 import { QueueClient } from "../client/queue-client.ts";
-import { parseCapture, parseState } from "./captured-state.ts";
+import { pacer } from "../stepwise-json.ts";
+import { type CapturedState, isSameState, parseCapture, parseState } from "./captured-state.ts";
 import { canContinue, exportRecords } from "./export-queue.ts";
 import { findUsedTopic, importParts, type OpenPart } from "./import-queue.ts";
 import { writePart } from "./part-records.ts";
@@ -68,13 +70,23 @@ export function queueBackup(client: QueueClient): QueueBackup {
       return (await parseCapture(json, link.options.clock)) as Json;
     },
     async export(position, since) {
-      const state = parseState(position);
-      const earlier = since === undefined ? undefined : parseState(since);
-      const isEmpty = isDeepStrictEqual(state, earlier);
+      const state = await parseAndYield(position, link.options.clock);
+      const earlier =
+        since === undefined ? undefined : await parseAndYield(since, link.options.clock);
+      const isEmpty = earlier !== undefined && isSameState(state, earlier);
       const base = earlier && (isEmpty || canContinue(state, earlier)) ? earlier : undefined;
-      return { isFull: !base, isEmpty, chunks: writePart(exportRecords(link, state, base)) };
+      const chunks = writePart(exportRecords(link, state, base), link.options.clock);
+      return { isFull: !base, isEmpty, chunks };
     },
     isEmpty: async () => (await findUsedTopic(link)) === undefined,
     import: (parts) => importParts(link, parts),
   };
+}
+
+/** Validates a state, and yields to the event loop afterwards if the state is large. */
+async function parseAndYield(value: unknown, clock: Clock): Promise<CapturedState> {
+  const state = parseState(value);
+  const positions = state.groups.flatMap((group) => group.positions);
+  await pacer(clock)(positions.reduce((sum, { jobs }) => sum + 1 + jobs.length, 0));
+  return state;
 }

@@ -1,16 +1,16 @@
 import { type FileSystem, rejectEncrypted } from "@quorate/runtime";
 import { crc32 } from "node:zlib";
 import type { PartitionKey } from "../core/state.ts";
-import { pack, unpack } from "../packing.ts";
+import { packInPieces, type Pieces, unpack } from "../packing.ts";
 import { QueueError } from "../queue-error.ts";
 import type { StoredLog } from "./partition-log.ts";
 import { withFile } from "./segments.ts";
 
 /** The contents of the checkpoint file. They are stored packed, after a CRC-32. */
-export interface Checkpoint {
+export interface Checkpoint<Bytes = Uint8Array> {
   readonly format: number;
   /** The packed `QueueState`. */
-  readonly state: Uint8Array;
+  readonly state: Bytes;
   /** Values that the replicated log stores with the state, such as the last applied index. */
   readonly notes: Map<string, Uint8Array>;
   readonly logs: ReadonlyMap<PartitionKey, StoredLog>;
@@ -71,15 +71,19 @@ export class CheckpointFile {
   }
 
   /** Resolves when the new file is durable. The segments that it lists must already be durable. */
-  async write(checkpoint: Checkpoint): Promise<void> {
-    const body = pack(checkpoint);
-    const crc = Buffer.alloc(CRC_BYTES);
-    crc.writeUInt32BE(crc32(body));
+  async write(checkpoint: Checkpoint<Uint8Array | Pieces>): Promise<void> {
+    const body = packInPieces(checkpoint);
     const temporary = `${this.#path}.new`;
     try {
       await withFile(this.#fileSystem.open(temporary, { create: "new" }), async (file) => {
+        const crc = Buffer.alloc(CRC_BYTES);
+        let position = CRC_BYTES;
+        for (const chunk of body.chunks()) {
+          crc.writeUInt32BE(crc32(chunk, crc.readUInt32BE()));
+          await file.write(chunk, position);
+          position += chunk.length;
+        }
         await file.write(crc, 0);
-        await file.write(body, CRC_BYTES);
         await file.sync();
       });
       await this.#fileSystem.rename(temporary, this.#path);

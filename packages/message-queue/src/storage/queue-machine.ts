@@ -288,7 +288,11 @@ export class QueueMachine implements StateMachine {
       const { start } = partitionOf(this.state, key);
       return { key, log, start, batches: log.tail.filter(({ end }) => end > start) };
     });
-    const remaining = all.values();
+    const remaining = all
+      .filter(
+        ({ log, start }) => log.tail.length > 0 || (log.segments[0]?.end ?? Infinity) <= start,
+      )
+      .values();
     const write = async (): Promise<void> => {
       for (const { log, start, batches } of remaining) {
         // An encrypted file would keep the space of every failed append.

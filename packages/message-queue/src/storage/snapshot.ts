@@ -33,7 +33,9 @@ export function writeSnapshot(
     return partition ? [{ key, log: log.copy(), start: partition.start }] : [];
   });
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield* framed(await packHead(clock));
+    const head = await packHead(clock);
+    yield lengthPrefix(head);
+    yield* head.chunks();
     for (const { key, log, start } of views) {
       const blocks: (readonly Batch[])[] = [];
       let length = 0;
@@ -74,7 +76,11 @@ export async function readSnapshot(
 }
 
 function framed(bytes: Buffer): Buffer[] {
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(bytes.length);
-  return [length, bytes];
+  return [lengthPrefix(bytes), bytes];
+}
+
+function lengthPrefix({ length }: { readonly length: number }): Buffer {
+  const prefix = Buffer.alloc(4);
+  prefix.writeUInt32BE(length);
+  return prefix;
 }
