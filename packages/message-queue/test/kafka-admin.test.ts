@@ -1,3 +1,4 @@
+import { systemClock } from "@quorate/runtime";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { DEAD_LETTER_GROUP } from "../src/core/dead-letters.ts";
@@ -6,13 +7,14 @@ import { emptyState } from "../src/core/state.ts";
 import { createTopic, deleteTopic, wasJustDeleted } from "../src/core/topics.ts";
 import { ERROR } from "../src/kafka/handlers.ts";
 import { serveKafka } from "../src/kafka/serve-kafka.ts";
+import { MessageQueue } from "../src/message-queue.ts";
 import { batchOf, started, until, valuesOf } from "./fixtures.ts";
 import { framed, frameClient } from "./kafka-fixtures.ts";
 
 const entries = (configs) => Object.entries(configs).map(([name, value]) => ({ name, value }));
 
-async function served(configs = {}, options = {}) {
-  const queue = await started();
+async function served(configs = {}, options = {}, dependencies = {}) {
+  const queue = await started({}, dependencies);
   const { port } = await serveKafka(queue, { port: 0, ...options });
   const connect = async () => {
     const client = await frameClient(port);
@@ -78,8 +80,17 @@ describe("topic configs", () => {
   });
 
   it("keep both of two concurrent incremental changes", async () => {
-    const { alter, connect, retention } = await served();
+    const { queue, alter, connect, retention } = await served();
     const other = await connect();
+    // Holds both commands back until both requests have read the topic.
+    const { broker } = MessageQueue.partsOf(queue);
+    const propose = broker.command.bind(broker);
+    const held = [];
+    broker.command = async (name, ...rest) => {
+      if (name === "changeTopic")
+        await new Promise((resolve) => held.push(resolve) === 2 && held.forEach((go) => go()));
+      return propose(name, ...rest);
+    };
     await Promise.all([
       alter({ "retention.ms": "1000" }),
       alter({ "retention.bytes": "2000" }, { by: other.ask }),
@@ -117,7 +128,8 @@ describe("topics", () => {
   });
 
   it("are not recreated by a metadata request that follows their deletion", async () => {
-    const { queue, ask } = await served();
+    const clock = Object.create(systemClock, { wallTime: { value: () => 0 } });
+    const { queue, ask } = await served({}, {}, { clock });
     await queue.deleteTopic("t");
     await ask("Metadata", { topics: [{ name: "t" }], allowAutoTopicCreation: true });
     expect(await queue.topics()).toEqual([]);
