@@ -15,7 +15,7 @@ import { lockDataDirectory } from "@quorate/runtime/folder-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { AntiEntropy } from "./anti-entropy.ts";
-import { CLOCK, LeaderlessError, TRANSPORT, validate } from "./leaderless-error.ts";
+import { CLOCK, TRANSPORT, validate } from "./leaderless-error.ts";
 import { protocolOf } from "./protocol.ts";
 import { NODES, RemoteNodes } from "./remote-nodes.ts";
 import { RequestHandler } from "./request-handler.ts";

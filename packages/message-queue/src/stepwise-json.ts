@@ -50,8 +50,11 @@ export class StepwiseWriter {
       const pieces: Buffer[] = [];
       for (const [at, part] of text.split(PLACEHOLDER).entries()) {
         const list = at % 2 === 1 ? this.#lists[Number(part)] : undefined;
-        if (!list) pieces.push(Buffer.from(part));
-        for (let from = 0; list && from < list.length; from += STEP_ITEMS) {
+        if (!list) {
+          pieces.push(Buffer.from(part));
+          continue;
+        }
+        for (let from = 0; from < list.length; from += STEP_ITEMS) {
           const length = Math.min(STEP_ITEMS, list.length - from);
           const items = Array.from({ length }, (_, index) => list.itemAt(from + index));
           const before = from === 0 ? "\n[" : "\t,";

@@ -33,7 +33,7 @@ export class Upkeep {
   readonly #rounds: Promise<void>;
   #sincePruneMs = 0;
   #resizing: Promise<unknown> | undefined;
-  #trimming: Promise<unknown> | undefined;
+  #isTrimming = false;
   /** Ends the pause between rounds when the disk fills up. */
   #wake = new AbortController();
   /** No partition needs a visit before `untilMs`, unless the state or the leader changes. */
@@ -103,11 +103,13 @@ export class Upkeep {
   #trimLog(): void {
     const { raft } = this.#broker;
     const { reserve } = raft.machine.options;
-    this.#trimming ??= raft
+    if (this.#isTrimming) return;
+    this.#isTrimming = true;
+    void raft
       .takeSnapshot()
       .then(() => void (reserve.isLow = reserve.isFull))
       .catch(() => {})
-      .finally(() => (this.#trimming = undefined));
+      .finally(() => (this.#isTrimming = false));
   }
 
   async #cleanTopics(): Promise<void> {

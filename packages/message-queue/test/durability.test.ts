@@ -53,7 +53,7 @@ it("a power loss during a checkpoint never leaves it without its new segments", 
       if (isRenamed) cutPower(fileSystem, seededRandom(seed));
       isRenamed = operation === "rename" && path.endsWith("checkpoint.new");
     };
-    await expect(queue.raft.takeSnapshot()).rejects.toThrow();
+    await expect(queue.raft.takeSnapshot()).rejects.toBeInstanceOf(Error);
     expect(await readAfterRestart(queue, fileSystem)).toEqual([seed]);
   }
 });
@@ -96,7 +96,7 @@ it("close() releases the directory even if the last write fails", async () => {
   const queue = await createMessageQueue({ directory }, { fileSystem });
   await queue.createTopic("t");
   isBroken = true;
-  await expect(queue.close()).rejects.toThrow();
+  await expect(queue.close()).rejects.toBeInstanceOf(Error);
   await using again = await createMessageQueue({ directory });
   expect(await again.topics()).toMatchObject([{ name: "t" }]);
 });

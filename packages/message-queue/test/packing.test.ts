@@ -1,4 +1,4 @@
-import { systemClock } from "@quorate/runtime";
+import { type Clock, systemClock } from "@quorate/runtime";
 import fc from "fast-check";
 import { expect, it, vi } from "vitest";
 import { captureForPacking, pack, unpack, unpackInSteps } from "../src/packing.ts";
@@ -20,7 +20,7 @@ it("packing in steps gives the same value as pack, to both kinds of unpacking", 
 });
 
 it("yields after every 10,000 jobs, and ignores changes after the capture", async () => {
-  const setTimer = vi.fn(systemClock.setTimer);
+  const setTimer = vi.fn<Clock["setTimer"]>((ms, callback) => systemClock.setTimer(ms, callback));
   const clock = { ...systemClock, setTimer };
   const jobs = new Map(upTo(30_001).map((offset) => [offset, [1, offset]]));
   const value = { jobs, table: Buffer.from("old"), offsets: [1] };

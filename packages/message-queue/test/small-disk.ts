@@ -20,7 +20,7 @@ export class SmallDisk extends MemoryFileSystem {
     const stored = this.file(path);
     const pages = this.#pages.get(stored) ?? new Set();
     this.#pages.set(stored, pages);
-    const limited = (write) => async (bytes, position) => {
+    const limited = (method) => async (bytes, position) => {
       let free = this.capacityBytes - this.usedBytes;
       const end = position + bytes.length;
       for (let page = Math.floor(position / PAGE_BYTES); page * PAGE_BYTES < end; page++) {
@@ -31,7 +31,7 @@ export class SmallDisk extends MemoryFileSystem {
         }
         pages.add(page);
       }
-      await write(bytes, position);
+      await file[method](bytes, position);
     };
     const truncate = async (size) => {
       await file.truncate(size);
@@ -39,8 +39,8 @@ export class SmallDisk extends MemoryFileSystem {
     };
     return {
       ...file,
-      write: limited(file.write),
-      writeDurably: limited(file.writeDurably),
+      write: limited("write"),
+      writeDurably: limited("writeDurably"),
       truncate,
     };
   }

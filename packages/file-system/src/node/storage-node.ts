@@ -8,7 +8,7 @@ import {
 } from "@quorate/runtime";
 import { lockDataDirectory } from "@quorate/runtime/folder-lock";
 import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
-import { DfsError, hasCode, validate } from "../dfs-error.ts";
+import { hasCode, validate } from "../dfs-error.ts";
 import type { Layout } from "../file-options.ts";
 import { NodeCalls } from "../node-calls.ts";
 import { decodeRequest, type NodeStatus, protocolOf } from "../node-protocol.ts";

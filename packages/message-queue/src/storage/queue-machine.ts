@@ -151,7 +151,7 @@ export class QueueMachine implements StateMachine {
       try {
         if (reserve.isFull && !(await this.#recoverSpace())) return false;
         if (this.#hasChanged) await this.#writeCheckpoint();
-        for (const { resolve } of this.#blockedFlushes.splice(0, blocked)) resolve();
+        for (const flush of this.#blockedFlushes.splice(0, blocked)) flush.resolve();
         if (reserve.isFull && (await reserve.resize())) reserve.isFull = false;
         return true;
       } catch (error) {
@@ -216,7 +216,7 @@ export class QueueMachine implements StateMachine {
 
   #fail(error: unknown): void {
     this.#failure ??= error;
-    for (const { reject } of this.#blockedFlushes.splice(0)) reject(error);
+    for (const flush of this.#blockedFlushes.splice(0)) flush.reject(error);
   }
 
   #exclusively<T>(work: () => Promise<T>): Promise<T> {
