@@ -5,13 +5,13 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 100,
   mutants: [
     {
-      bug: "a batch that comes again is not known",
+      bug: "a retried batch is not recognized",
       file: "packages/message-queue/src/core/producers.ts",
-      original: "if (earlier) return earlier[2];",
-      planted: "",
+      original: "if (known?.epoch !== epoch) return undefined;",
+      planted: "return undefined;",
     },
     {
-      bug: "a producer that was replaced goes on",
+      bug: "a replaced producer is not fenced",
       file: "packages/message-queue/src/core/transactions.ts",
       original: "if (transaction.epoch !== epoch) throw fenced(id);",
       planted: "",
@@ -29,13 +29,13 @@ const mutants: MutantsOfTarget = {
       planted: "group",
     },
     {
-      bug: "a partition is given away before it is given up",
+      bug: "a partition is reassigned before its owner has released it",
       file: "packages/message-queue/src/core/consumer-group.ts",
       original: "!all.some(({ held }) => held.has(key))",
       planted: "true",
     },
     {
-      bug: "a generation begins without all members",
+      bug: "a generation starts without all members",
       file: "packages/message-queue/src/core/classic-group.ts",
       original: "members.every(({ hasJoined })",
       planted: "members.some(({ hasJoined })",

@@ -22,20 +22,20 @@ function core({ partitions = 1, version = COMMAND_VERSION } = {}) {
     lags: () => lag(state, { name: "g" }).map((each) => each.lag),
     publish: (index, count) =>
       run("append", { key: keyOf("id", index), batch: batchOf(Array(count).fill(0)) }),
-    take(index, from = "earliest") {
+    take: (index, from = "earliest") => {
       run("reconcile", { ...beat, epoch: 0, topics: ["t"], owned: [] });
       return run("take", { ...leaseOf(index), from });
     },
-    stopWithJobs(offset, jobOffsets) {
+    stopWithJobs: (offset, jobOffsets) => {
       const jobs = new Map(jobOffsets.map((each) => [each, [0, 1_000, 1_000]]));
       run("advance", { ...leaseOf(0), change: 1, offset, jobs });
       leave();
     },
-    commit(offset) {
+    commit: (offset) => {
       leave();
       run("commitOffsets", { ...outsider, positions: positionsAt(offset) });
     },
-    commitInTransaction(offset) {
+    commitInTransaction: (offset) => {
       const holder = run("holdTransactions", { id: "x", producer: -1, epoch: -1, timeoutMs: 1 });
       run("addToTransaction", { ...holder, keys: [] });
       run("commitInTransaction", { ...outsider, holder, positions: positionsAt(offset) });

@@ -184,12 +184,12 @@ export class QueueClient implements AsyncDisposable {
   /** Returns a topic's settings and offsets. @throws {QueueError} `unknown-topic`. */
   async describeTopic(name: string): Promise<TopicInfo> {
     validate.argument("the topic's name", name, is.string);
-    return publicFieldsOf(await this.#link.call("topic", { name }));
+    return this.#link.call("topic", { name });
   }
 
   /** Returns all topics, sorted by name. */
-  async topics(): Promise<TopicInfo[]> {
-    return (await this.#link.call("topics", {})).map(publicFieldsOf);
+  topics(): Promise<TopicInfo[]> {
+    return this.#link.call("topics", {});
   }
 
   /** Returns all groups, sorted by name. */
@@ -240,9 +240,4 @@ function validatedSettings(owner: string, settings: TopicSettings): TopicSetting
   if (byKey !== undefined) validate.argument("retention.byKey", byKey, is.boolean);
   requireSettings(checked);
   return checked;
-}
-
-function publicFieldsOf(topic: TopicInfo): TopicInfo {
-  const { id, name, partitions, retention, maxMessageBytes, offsets } = topic;
-  return { id, name, partitions, retention, maxMessageBytes, offsets };
 }

@@ -41,11 +41,6 @@ interface ResolveRequest {
   readonly letters: readonly Resolution[];
 }
 
-interface DeadLetterPartition extends Partition {
-  /** The offsets that each recent request resolved, by request ID, oldest first. */
-  resolveRequests?: Map<string, readonly number[]>;
-}
-
 /** Returns the resolved offsets of a partition that retention has not removed, in order. */
 export function resolvedDeadLetters(
   state: QueueState,
@@ -77,7 +72,7 @@ export function resolveDeadLetters(
   { request, key, letters }: ResolveRequest,
 ): readonly number[] {
   const { state } = step;
-  const partition: DeadLetterPartition = partitionOf(state, key);
+  const partition = partitionOf(state, key);
   const earlierResult = partition.resolveRequests?.get(request);
   if (earlierResult) return earlierResult;
   requireResolutions(state, partition, letters);

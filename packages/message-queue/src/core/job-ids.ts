@@ -30,11 +30,6 @@ interface Bucket {
   usedBytes: number;
 }
 
-/** A topic's table is stored with its partition 0, and so is deleted with the topic. */
-interface FirstPartition extends Partition {
-  jobIdTable?: JobIdTable | undefined;
-}
-
 export type JobLocation = readonly [partition: number, offset: number];
 
 /** Returns the topic's table, creating or pruning it if necessary before `added` IDs are added. */
@@ -44,7 +39,7 @@ export function jobIdsOf(
   nowMs: number,
   added: number,
 ): JobIdTable {
-  const first: FirstPartition = partitionOf(state, keyOf(topicId, 0));
+  const first = partitionOf(state, keyOf(topicId, 0));
   const table = (first.jobIdTable ??= { count: 0, prunedAtMs: nowMs, buckets: new Map() });
   const intervalMs = table.count + added > MAX_JOB_IDS ? FULL_PRUNE_INTERVAL_MS : PRUNE_INTERVAL_MS;
   // A new leader's clock may be behind the previous leader's.
@@ -86,7 +81,7 @@ export function registerJobId(
 }
 
 /** Frees the expired IDs of a topic to which no more jobs are published. */
-export function pruneJobIds(partition: FirstPartition, nowMs: number): void {
+export function pruneJobIds(partition: Partition, nowMs: number): void {
   if (!partition.jobIdTable) return;
   prune(partition.jobIdTable, nowMs);
   if (partition.jobIdTable.count === 0) delete partition.jobIdTable;

@@ -14,7 +14,6 @@ import {
   type Partition,
   type PartitionKey,
   partitionOf,
-  type Producer,
   type QueueState,
   sizeOf,
   splitKey,
@@ -53,11 +52,6 @@ export interface AppendedJobs {
   readonly offset: number;
   /** The records that were not stored, by index: the earlier job with that ID, or `"full"`. */
   readonly skipped: ReadonlyMap<number, JobLocation | "full">;
-}
-
-interface JobProducer extends Producer {
-  /** From the result of the last batch, so that a retry of it gets the same result. */
-  readonly skipped?: AppendedJobs["skipped"];
 }
 
 /** Returns an unused producer ID. */
@@ -100,7 +94,7 @@ export function appendJobs(step: Step, request: AppendJobs): AppendedJobs {
   const originalOffset = originalOffsetOf(partition, header);
   if (originalOffset !== undefined) {
     // A publisher has one batch in flight per partition, so it only awaits the last result.
-    const known: JobProducer | undefined = partition.producers.get(header.producer);
+    const known = partition.producers.get(header.producer);
     return { offset: originalOffset, skipped: known?.skipped ?? new Map() };
   }
   requireSize(state, partition, batch);
@@ -198,9 +192,7 @@ function rememberBatch(
   const known = producers.get(producer);
   const batches = known?.epoch === epoch ? known.batches : [];
   if (batches.push([sequence, span, offset]) > REMEMBERED_BATCHES) batches.shift();
-  const updated: JobProducer = skipped?.size
-    ? { epoch, batches, atMs, skipped }
-    : { epoch, batches, atMs };
+  const updated = skipped?.size ? { epoch, batches, atMs, skipped } : { epoch, batches, atMs };
   // Reinserting keeps the map ordered by the time of the last write.
   producers.delete(producer);
   producers.set(producer, updated);

@@ -16,7 +16,7 @@ import {
 export { resolvedDeadLetters } from "./dead-letters.ts";
 
 /** A topic's settings and offsets. */
-export interface TopicInfo extends TopicState {
+export interface TopicInfo extends Omit<TopicState, "kafkaConfigs"> {
   /** For each partition: the first retained offset, and the offset after the last readable one. */
   readonly offsets: readonly { readonly start: number; readonly end: number }[];
 }
@@ -43,7 +43,7 @@ export interface PartitionLag {
 }
 
 export function topic(state: QueueState, { name }: { readonly name: string }): TopicInfo {
-  const found = topicOf(state, name);
+  const { kafkaConfigs: _, ...found } = topicOf(state, name);
   const partitions = keysOf(found).map((key) => partitionOf(state, key));
   const offsets = partitions.map((each) => ({ start: each.start, end: stableOf(each) }));
   return { ...found, retention: { ...found.retention }, offsets };

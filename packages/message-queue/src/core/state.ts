@@ -1,4 +1,6 @@
 import { QueueError } from "../queue-error.ts";
+import type { JobIdTable } from "./job-ids.ts";
+import type { AppendedJobs } from "./producers.ts";
 
 /**
  * The replicated state, except for the messages. Checkpoints and snapshots store it in this shape,
@@ -19,6 +21,8 @@ export interface QueueState {
   lastProducer: number;
   /** Producers up to this ID may have been evicted from a partition, and may start at any sequence. */
   forgottenProducer: number;
+  /** The deletion times of recently deleted topics, by name. */
+  deletedTopics?: Map<string, number>;
 }
 
 /** The context of a command. A command either throws before any change or is applied completely. */
@@ -86,6 +90,10 @@ export interface Partition {
   aborted: Aborted[];
   /** The end after the last `restoreBatches`, by which a duplicate of that command is detected. */
   restoredEnd?: number;
+  /** The job IDs of the whole topic. Only partition 0 has them. */
+  jobIdTable?: JobIdTable | undefined;
+  /** The dead letters that each recent request resolved, by request ID, oldest first. */
+  resolveRequests?: Map<string, readonly number[]>;
 }
 
 export interface Producer {
@@ -93,6 +101,8 @@ export interface Producer {
   readonly atMs: number;
   /** The producer's most recent batches, for detecting retries. */
   readonly batches: (readonly [sequence: number, count: number, offset: number])[];
+  /** From the result of the last batch, so that a retry of it gets the same result. */
+  readonly skipped?: AppendedJobs["skipped"];
 }
 
 /** A transaction whose messages readers skip. */

@@ -164,12 +164,7 @@ export function deleteTopic(step: Step, { id }: { readonly id: string }): void {
   reassignGroups(state, name);
 }
 
-interface StateWithDeletions extends QueueState {
-  /** The deletion times of recently deleted topics, by name. */
-  deletedTopics?: Map<string, number>;
-}
-
-function recordDeletion(state: StateWithDeletions, name: string, atMs: number): void {
+function recordDeletion(state: QueueState, name: string, atMs: number): void {
   state.deletedTopics ??= new Map();
   for (const other of state.deletedTopics.keys())
     if (!wasJustDeleted(state, other, atMs)) state.deletedTopics.delete(other);
@@ -177,7 +172,7 @@ function recordDeletion(state: StateWithDeletions, name: string, atMs: number): 
 }
 
 /** Whether a request for this topic probably comes from a client that has not seen its deletion. */
-export function wasJustDeleted(state: StateWithDeletions, name: string, nowMs: number): boolean {
+export function wasJustDeleted(state: QueueState, name: string, nowMs: number): boolean {
   return Math.abs(nowMs - (state.deletedTopics?.get(name) ?? Infinity)) < DELETION_GRACE_MS;
 }
 
