@@ -73,6 +73,9 @@ async function fillAndFree({ capacities, way, isRestarted = false, ...options })
   await publish("orders", "before");
   const { committed, outcome } = await fill("logs");
   expect(outcome).toMatchObject({ kind: "rejected", message: expect.stringMatching(/disk.*full/) });
+  // These fill several batches, and the later ones expire without an attempt.
+  const burst = upTo(8).map(() => queues[0].topic("logs").publish({ value: VALUE }));
+  for (const { message } of await run(Promise.all(burst))) expect(message).toMatch(/disk.*full/);
   expect(queues[0].explain()).toContainEqual(expect.stringMatching(/disk of node n\d is full/));
   if (isRestarted) await restart();
   expect(await read("logs")).toHaveLength(committed);

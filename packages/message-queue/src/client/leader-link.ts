@@ -104,6 +104,7 @@ export class LeaderLink {
   readonly #closed = sharedController();
   #reason = "the queue is closed";
   #leader: string | undefined;
+  #lastTimeoutCause: Error | undefined;
   #turn = 0;
 
   constructor(options: LinkOptions) {
@@ -141,7 +142,8 @@ export class LeaderLink {
     const { timeoutMs = this.options.timeoutMs, signal = this.closed } = options;
     const endMs = clock.now() + timeoutMs;
     const isEnded = (): boolean => signal.aborted || this.closed.aborted;
-    let cause: Error | undefined;
+    // A message can expire while it waits behind another batch, whose error then names the cause.
+    let cause = timeoutMs > 0 ? undefined : this.#lastTimeoutCause;
     let isInDoubt = false;
     let backoff: Backoff | undefined;
     while (!isEnded() && clock.now() < endMs) {
@@ -156,6 +158,7 @@ export class LeaderLink {
       backoff ??= new Backoff(RETRY_BACKOFF);
       await pause(clock, backoff.next(), [signal, this.closed]);
     }
+    this.#lastTimeoutCause = cause;
     const message = isEnded()
       ? this.#reason
       : `the queue did not respond in time${cause ? `: ${cause.message}` : ""}`;
