@@ -1,5 +1,5 @@
 import { brandError, QuorateError } from "@quorate/runtime/errors";
-import { Validator } from "@quorate/runtime/options";
+import { describeValue, Validator } from "@quorate/runtime/options";
 
 /**
  * The codes of {@link QueueError}:
@@ -78,7 +78,10 @@ export function isTransient(error: unknown): boolean {
 export function requireInteger(name: string, value: number, least: number, most?: number): void {
   if (Number.isSafeInteger(value) && value >= least && value <= (most ?? value)) return;
   const range = most === undefined ? `from ${least}` : `from ${least} to ${most}`;
-  throw new QueueError("invalid-option", `${name} must be an integer ${range}, not ${value}`);
+  throw new QueueError(
+    "invalid-option",
+    `${name} must be an integer ${range}, not ${describeValue(value)}`,
+  );
 }
 
 export const validate: Validator = new Validator(

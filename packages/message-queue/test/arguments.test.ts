@@ -63,6 +63,9 @@ it("the other calls name the argument that is wrong", async () => {
   const { queue, topic } = await withTopic();
   const transport = createMemoryNetwork().transport("app");
   for (const [call, message] of [
+    [() => topic.publish({ value: 1 }, { delayMs: 5 }), "publish takes one argument"],
+    [() => topic.publish("hi"), "{ value: ... }"],
+    [() => queue.createTopic("u", { retention: { ageMs: "5" } }), 'not "5"'],
     [() => topic.read("latest").next(), "read takes an options object"],
     [() => topic.read({ from: "" }).next(), "from must be"],
     [() => topic.read({ from: new Date("never") }).next(), "from must be"],

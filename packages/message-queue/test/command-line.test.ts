@@ -35,7 +35,7 @@ it("stores the lines of a Windows file through kill -9, and reports invalid inpu
   expect(run("produce t --key-separator :", "\ufeffa:Süß\r\n\r\nb:1:2").stdout).toBe("2 stored\n");
   expect(run("produce t", Buffer.from("\ufeffa", "utf16le")).stderr).toContain("UTF-16");
   expect(run("produce t", `\n${"x".repeat(1_100_000)}`).stderr).toContain(
-    'line 2: topic "t" accepts messages of',
+    "line 2: it exceeds the topic's max-message-bytes",
   );
   await server.process.kill();
   await server.process.start();
@@ -49,12 +49,23 @@ it("stores the lines of a Windows file through kill -9, and reports invalid inpu
   ]);
 });
 
+it.each([
+  ["no separator", "b"],
+  ["a message just above the limit", `b:${"x".repeat(170)}`],
+])("stores no line after one with %s", async (_, line) => {
+  const { run } = await startQueue();
+  run("topics create t --max-message-bytes 200");
+  expect(run("produce t --key-separator :", `a:1\n${line}\nc:3\n`).stderr).toContain("line 2:");
+  expect(run("consume t").stdout).toBe("1\n");
+});
+
 it("changes only the given settings of a topic, and fails if there is nothing to do", async () => {
   const { run } = await startQueue();
   run("topics create t --partitions 2 --age-ms 5000 --bytes 100 --by-key");
   expect(run("topics change t --bytes none").stdout).toMatch(/^t +2 +1048588 +5000 +none +true$/m);
   expect(run("topics change t --no-by-key").stdout).toMatch(/ 5000 +none +false$/m);
   expect(run("topics change t").status).toBe(2);
+  expect(run("topics descibe t").stderr).toContain('unexpected argument "descibe"');
   expect(run("groups delete misspelled").status).toBe(2);
 });
 
@@ -83,6 +94,8 @@ it("lists, retries and discards dead letters, and escapes their contents", async
   expect(first).toMatchObject({ value: "\x1b[2J", group: "g", attempts: 1 });
   expect(second).toMatchObject({ valueBase64: "/w==", origin: { topic: "t", offset: 1 } });
   expect(run("dead-letters discard t").status).toBe(2);
+  expect(run("dead-letters retry t --all --group misspelled").status).toBe(2);
+  expect(run("dead-letters list t --dead-letters misspelled").status).toBe(2);
   expect(run(`dead-letters discard t ${first.id}`)).toMatchObject({
     status: 0,
     stdout: "1 discarded\n",

@@ -64,6 +64,34 @@ describe("a job that kills its process", () => {
   });
 });
 
+describe("a worker that cannot reach the queue", () => {
+  it("warns that it cannot join, and joins when it can", async () => {
+    const { clock, connect, publish, lag } = await virtualQueue();
+    await publish([1]);
+    const app = Object.assign(await connect(), { isCutOff: true });
+    app.work({ sessionTimeoutMs: 2_000 }, () => {});
+    await clock.advance(10_000);
+    expect(app.warnings).toEqual([expect.stringMatching(/cannot join yet.*cut off/)]);
+    app.isCutOff = false;
+    await clock.advance(1_000);
+    expect(await lag()).toBe(0);
+  });
+
+  it("stops soon after stopTimeoutMs, and warns of the success that it could not commit", async () => {
+    const { clock, connect, publish } = await virtualQueue();
+    await publish([1]);
+    const app = await connect();
+    const options = { sessionTimeoutMs: 60_000, stopTimeoutMs: 1_000 };
+    const worker = app.work(options, () => void (app.isCutOff = true));
+    await clock.advance(2_000);
+    let isStopped = false;
+    void worker.stop().then(() => (isStopped = true));
+    await clock.advance(5_500);
+    expect(isStopped).toBe(true);
+    expect(app.warnings).toEqual([expect.stringContaining("1 of its jobs")]);
+  });
+});
+
 describe("a worker that loses its membership", () => {
   it.each([
     ["with a heartbeat", (argument) => argument],
@@ -226,6 +254,7 @@ describe("a failure", () => {
     ["an object without a prototype", Object.assign(Object.create(null), { a: 1 }), "{ a: 1 }"],
     ["a throwing getter", unreadable, "[Getter]"],
     ["a revoked proxy", proxy, "Revoked"],
+    ["an AggregateError", new AggregateError([new Error("a"), "b"]), "Error: a; caused by b"],
     ["a cycle of causes", cyclic, "Error: outer; caused by TypeError: inner"],
   ])("is described if it is %s", (_, thrown, expected) => {
     expect(describeFailure(thrown)).toContain(expected);

@@ -64,6 +64,7 @@ interface ClaimDependencies {
   readonly watcher: TopicWatcher;
   /** Aborted to end the claim. */
   readonly controller: AbortController;
+  readonly disconnected: AbortSignal;
   readonly warn: (warning: Error) => void;
 }
 
@@ -75,6 +76,8 @@ export class Claim {
   readonly position: TakenPosition;
   /** Aborts when the member must release the partition. */
   readonly signal: AbortSignal;
+  /** Aborts when a stopping member abandons its pending commits. */
+  readonly disconnected: AbortSignal;
   readonly #dependencies: ClaimDependencies;
   #changes = 0;
 
@@ -83,6 +86,7 @@ export class Claim {
     this.partition = splitKey(lease.key)[1];
     this.position = position;
     this.signal = dependencies.controller.signal;
+    this.disconnected = dependencies.disconnected;
     this.#dependencies = dependencies;
   }
 
@@ -133,8 +137,8 @@ export class Claim {
 
   /** Commits progress. @throws {QueueError} `revoked` if the lease has ended. */
   advance(progress: Progress): Promise<void> {
-    const change = ++this.#changes;
-    return this.#dependencies.link.call("advance", { ...this.lease, ...progress, change });
+    const commit = { ...this.lease, ...progress, change: ++this.#changes };
+    return this.#dependencies.link.call("advance", commit, { signal: this.disconnected });
   }
 
   /** Warns that retention removed these offsets before the group processed them. */

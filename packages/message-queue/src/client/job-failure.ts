@@ -1,4 +1,4 @@
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 import { randomId } from "../broker.ts";
 import { encodeBatch, type StoredRecord } from "../core/record-batch.ts";
 import { asBuffer } from "../packing.ts";
@@ -10,19 +10,24 @@ import { encodeHeaders, RETRY_GROUP_HEADER } from "./messages.ts";
 /** Limits of the dead letter's headers, in characters. */
 const MAX_ERROR_LENGTH = 4_096;
 const MAX_STACK_LENGTH = 8_192;
-/** Also ends a cycle of causes. */
 const MAX_CAUSES = 5;
 const STACK_HEADER = "quorate-error-stack";
 
 /** Describes any thrown value, followed by its causes. Never throws. */
 export function describeFailure(thrown: unknown): string {
-  const chain = [thrown];
-  while (chain.length <= MAX_CAUSES) {
-    const cause = propertyOf(chain.at(-1), "cause");
-    if (cause === undefined || chain.includes(cause)) break;
-    chain.push(cause);
+  const chain = new Set([thrown]);
+  // A Set also visits the values that are added during the iteration.
+  for (const each of chain) {
+    for (const cause of causesOf(each)) if (chain.size <= MAX_CAUSES) chain.add(cause);
   }
-  return chain.map(describeOne).join("; caused by ").slice(0, MAX_ERROR_LENGTH);
+  return [...chain].map(describeOne).join("; caused by ").slice(0, MAX_ERROR_LENGTH);
+}
+
+/** Includes the errors of an `AggregateError`, whose own message is often empty. */
+function causesOf(thrown: unknown): unknown[] {
+  const errors = types.isNativeError(thrown) ? propertyOf(thrown, "errors") : undefined;
+  const aggregated: unknown[] = Array.isArray(errors) ? errors.slice(0, MAX_CAUSES) : [];
+  return [propertyOf(thrown, "cause"), ...aggregated].filter((cause) => cause !== undefined);
 }
 
 function describeOne(thrown: unknown): string {
@@ -68,7 +73,7 @@ export async function deadLetter(
     topic,
     deadLetters,
   }: { readonly link: LeaderLink; readonly topic: string; readonly deadLetters: string },
-  { lease, partition }: Claim,
+  { lease, partition, disconnected: signal }: Claim,
   { record, attempts, error }: FailedJob,
 ): Promise<Error> {
   const { offset } = record;
@@ -87,11 +92,15 @@ export async function deadLetter(
   const kept = record.headers.filter(([name]) => !replaced.has(asBuffer(name).toString()));
   const batch = encodeBatch([{ ...record, headers: [...kept, ...encodeHeaders(added)] }]);
   try {
-    await link.call("createTopic", { name: deadLetters, id: randomId(link.options.random) });
+    await link.call(
+      "createTopic",
+      { name: deadLetters, id: randomId(link.options.random) },
+      { signal },
+    );
   } catch (failure) {
     if (!hasCode(failure, "topic-exists")) throw failure;
   }
-  await link.call("bury", { ...lease, offset, topic: deadLetters, batch });
+  await link.call("bury", { ...lease, offset, topic: deadLetters, batch }, { signal });
   return new Error(
     `job ${origin} is in "${deadLetters}" after attempt ${attempts}: ${JSON.stringify(reason)}`,
     { cause: error },

@@ -22,6 +22,11 @@ export class LateResults {
   readonly #results = new Map<string, LateResult>();
   readonly #unsent = new Set<LateResult>();
 
+  /** Number of successes that the queue has not confirmed. */
+  get unsent(): number {
+    return this.#unsent.size;
+  }
+
   add(key: PartitionKey, offset: number, result: JobResult): void {
     if (this.take(key, offset) === null) result = null;
     const late = { key, offset, result };

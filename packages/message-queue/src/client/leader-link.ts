@@ -23,7 +23,7 @@ export interface LinkOptions extends BrokerEnvironment {
   readonly broker?: Broker;
 }
 
-interface CallOptions {
+export interface CallOptions {
   readonly timeoutMs?: number;
   /** Aborts the call, which then rejects with `closed` or `unknown`. */
   readonly signal?: AbortSignal;

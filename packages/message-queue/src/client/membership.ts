@@ -1,15 +1,16 @@
 import { pause } from "@quorate/runtime";
-import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { is, messageOf, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { randomId } from "../broker.ts";
 import { orNull } from "../call-rules.ts";
 import { type Assignment, type Heartbeat, JOINS, LEAVES } from "../core/consumer-group.ts";
 import { DEAD_LETTER_GROUP } from "../core/dead-letters.ts";
+import type { TopicInfo } from "../core/queries.ts";
 import { type PartitionKey, splitKey } from "../core/state.ts";
 import { hasCode, isTransient, QueueError, validate } from "../queue-error.ts";
 import { Claim, takePartition } from "./claim.ts";
 import { describeFailure } from "./job-failure.ts";
 import type { LateResults } from "./job-progress.ts";
-import { type LeaderLink, sharedController } from "./leader-link.ts";
+import { type CallOptions, type LeaderLink, sharedController } from "./leader-link.ts";
 import { TopicWatcher } from "./topic-watcher.ts";
 
 /** Options that `Topic.subscribe` and `Topic.work` share. */
@@ -29,8 +30,8 @@ export interface GroupOptions {
   /** Aborting it makes the member leave the group. */
   readonly signal?: AbortSignal;
   /**
-   * Called for dead letters, abandoned jobs, a lost membership, and messages that retention removed
-   * before the group read them.
+   * Called for dead letters, abandoned jobs, an unreachable queue, a lost membership, and messages
+   * that retention removed before the group read them.
    *
    * @default process.emitWarning
    */
@@ -98,6 +99,7 @@ export class Membership {
   readonly #identity: Omit<Heartbeat, "epoch" | "owned">;
   readonly #served = new Map<PartitionKey, ServedPartition>();
   readonly #stopping = new AbortController();
+  readonly #disconnected = sharedController();
   /** Aborted to send the next heartbeat immediately. */
   #wakeUp = new AbortController();
   /** The last assignment, as long as the member is serving exactly those partitions. */
@@ -144,6 +146,11 @@ export class Membership {
     this.#wakeUp.abort();
   }
 
+  /** Stops waiting for pending heartbeats and commits. Call it only after `leave`. */
+  disconnect(): void {
+    this.#disconnected.abort();
+  }
+
   /** Calls `onWarning`. If that throws or rejects, emits a process warning instead. */
   warn(warning: Error): void {
     const onWarning = this.#options.onWarning ?? ((each) => process.emitWarning(each));
@@ -155,10 +162,7 @@ export class Membership {
   async #run(): Promise<void> {
     const signal = this.stopping;
     try {
-      // Without this check, a member with a misspelled topic would wait forever.
-      const name = this.#role.topic;
-      const topic = await this.#link.call("topic", { name }, { timeoutMs: Infinity, signal });
-      this.#firstTopicId = topic.id;
+      this.#firstTopicId = (await this.#findTopic()).id;
       await this.#sendHeartbeats();
     } catch (error) {
       if (!signal.aborted) this.#failure ??= error;
@@ -166,8 +170,28 @@ export class Membership {
     this.leave();
     await this.#allEnded();
     this.#watcher?.stop();
-    await this.#send({ epoch: LEAVES, owned: [] }, LEAVE_TIMEOUT_MS).catch(() => {});
+    await this.#send({ epoch: LEAVES, owned: [] }, { timeoutMs: LEAVE_TIMEOUT_MS }).catch(() => {});
+    const unreported = this.#role.lateResults?.unsent ?? 0;
+    if (unreported > 0) {
+      const message = `the worker stopped before the queue confirmed the success of ${unreported} of its jobs, so they may run again`;
+      this.warn(new QueueError("unknown", message));
+    }
     if (this.#failure) throw this.#failure;
+  }
+
+  /** Waits for the queue without a limit, but throws for a misspelled topic. */
+  async #findTopic(): Promise<TopicInfo> {
+    const find = (timeoutMs: number): Promise<TopicInfo> =>
+      this.#link.call("topic", { name: this.#role.topic }, { timeoutMs, signal: this.stopping });
+    try {
+      return await find(this.#identity.sessionMs);
+    } catch (cause) {
+      if (!isTransient(cause)) throw cause;
+      const member = `a member of the group ${JSON.stringify(this.#identity.group)}`;
+      const message = `${member} cannot join yet and keeps retrying: ${messageOf(cause)}`;
+      this.warn(new QueueError("unavailable", message, { cause }));
+      return find(Infinity);
+    }
   }
 
   async #sendHeartbeats(): Promise<void> {
@@ -183,6 +207,7 @@ export class Membership {
       try {
         assignment = await this.#heartbeat(epoch);
       } catch (error) {
+        if (this.#disconnected.signal.aborted) return;
         const isRemoved = hasCode(error, "unknown-member", "fenced-member");
         if (!isRemoved && !isTransient(error)) throw error;
         if (!isRemoved && clock.now() - renewedAtMs < sessionMs) continue;
@@ -208,16 +233,17 @@ export class Membership {
       ? null
       : [...this.#served].filter(([, { isLost }]) => !isLost).map(([key]) => key);
     const beat = { epoch, owned, assigned: steady?.keys.length };
-    const response = await this.#send(beat, this.#identity.sessionMs / 3);
+    const { signal } = this.#disconnected;
+    const response = await this.#send(beat, { timeoutMs: this.#identity.sessionMs / 3, signal });
     return response.isUnchanged && steady ? { ...response, keys: steady.keys } : response;
   }
 
   #send(
     beat: Pick<Heartbeat, "epoch" | "owned" | "assigned">,
-    timeoutMs: number,
+    options: CallOptions,
   ): Promise<Assignment> {
     const send = (finished?: Heartbeat["finished"]): Promise<Assignment> =>
-      this.#link.call("reconcile", { ...this.#identity, ...beat, finished }, { timeoutMs });
+      this.#link.call("reconcile", { ...this.#identity, ...beat, finished }, options);
     return this.#role.lateResults?.report(send) ?? send();
   }
 
@@ -268,7 +294,9 @@ export class Membership {
     try {
       const position = await takePartition(link, { ...lease, from }, controller.signal);
       const warn = (warning: Error): void => this.warn(warning);
-      await this.#role.serve(new Claim(lease, position, { link, watcher, controller, warn }));
+      const disconnected = this.#disconnected.signal;
+      const dependencies = { link, watcher, controller, disconnected, warn };
+      await this.#role.serve(new Claim(lease, position, dependencies));
     } catch (error) {
       // The partition is taken again if the next heartbeat still assigns it to this member.
       if (isTransient(error) || hasCode(error, "revoked", "closed", "unknown-topic")) return;

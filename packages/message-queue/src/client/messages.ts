@@ -151,7 +151,7 @@ export function encodeHeaders(headers: Readonly<Record<string, string>>): NewRec
 /** Validates a message and encodes it. @throws {QueueError} `invalid-option`. */
 export function recordOf<T>(message: NewMessage<T>, codec: Codec<T>, nowMs: number): NewRecord {
   if (!isValidPlainObject(message)) {
-    if (message === undefined) validate.argument("the message", message, is.object());
+    validate.argument("the message", message, is.object("an object such as { value: ... }"));
     validate.options<object>("publish", message, MESSAGE_RULES);
   }
   if (message.deduplicateForMs !== undefined && message.jobId === undefined)

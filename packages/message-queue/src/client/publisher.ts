@@ -201,7 +201,8 @@ export class Publisher {
       session.epoch++;
       session.sequence = 0;
       if (session.epoch > LAST_EPOCH || hasCode(error, "unknown-topic")) this.#sessions.delete(key);
-      this.#fail(messages, error);
+      const isBeyondLast = hasCode(error, "unknown-topic") && partition >= topic.partitions;
+      this.#fail(messages, isBeyondLast ? unknownPartition(topic, partition) : error);
     }
   }
 
@@ -262,6 +263,11 @@ export class Publisher {
       }
     }
   }
+}
+
+function unknownPartition({ name, partitions }: TopicState, partition: number): QueueError {
+  const message = `topic "${name}" has partitions 0 to ${partitions - 1}, not ${partition}`;
+  return new QueueError("unknown-topic", message);
 }
 
 /** Returns an empty string for a message without a job ID. */

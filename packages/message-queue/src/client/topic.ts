@@ -56,7 +56,13 @@ export class Topic<T> {
    *
    * @throws {QueueError} `unknown-topic`, `too-large`, `invalid-option`.
    */
-  async publish(message: NewMessage<T>): Promise<PublishOutcome> {
+  publish(message: NewMessage<T>): Promise<PublishOutcome>;
+  async publish(message: NewMessage<T>, misplaced?: unknown): Promise<PublishOutcome> {
+    // Other job queues take options here. Ignoring them would drop a delay or a job ID.
+    if (typeof misplaced === "object" && Object.keys(misplaced ?? {}).length > 0) {
+      const problem = "publish takes one argument, such as { value, delayMs, jobId }";
+      throw new QueueError("invalid-option", problem);
+    }
     const nowMs = Math.floor(this.#link.options.clock.wallTime());
     return this.#publisher.publish(recordOf(message, this.#codec, nowMs), message);
   }

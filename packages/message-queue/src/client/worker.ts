@@ -76,6 +76,8 @@ export interface Worker extends AsyncDisposable {
 const MAX_CONCURRENCY = 10_000;
 /** Time to commit and report a handover before the leader's rebalance timeout expires. */
 const HANDOVER_MARGIN_MS = 3_000;
+/** Time to commit results after `stopTimeoutMs`. */
+const LAST_COMMIT_MS = 2_000;
 const DURATION = is.number({ min: 0, max: Infinity });
 
 const WORK_RULES: OptionRules<WorkOptions> = {
@@ -167,7 +169,7 @@ export function startWorker<T>(
     return stopped;
   };
   membership.stopping.addEventListener("abort", () => {
-    void drain(partitions, settings, (ms) => pause(clock, ms, [], stopped));
+    void drain(membership, partitions, settings, (ms) => pause(clock, ms, [], stopped));
   });
   const user = { stop, explain: () => explainAbandoned(context, settings.group) };
   link.users.add(user);
@@ -177,6 +179,7 @@ export function startWorker<T>(
 
 /** Enforces the deadlines of a shutdown. `wait` returns early once the worker has stopped. */
 async function drain(
+  membership: Membership,
   partitions: ReadonlySet<PartitionJobs>,
   { graceMs, stopTimeoutMs }: WorkSettings,
   wait: (ms: number) => Promise<void>,
@@ -186,6 +189,8 @@ async function drain(
   for (const jobs of partitions) jobs.cancelJobs();
   await deadline;
   for (const jobs of partitions) jobs.abandonJobs("stop");
+  await wait(LAST_COMMIT_MS);
+  membership.disconnect();
 }
 
 function explainAbandoned({ slots, topic }: WorkerContext, group: string): string[] {

@@ -39,6 +39,7 @@ export function addDeadLetterCommands(program: Command, withQueue: WithQueue): v
           throw new Error("give either IDs from `dead-letters list` or --all");
         await withQueue(async (queue) => {
           const result = await deadLettersOf(queue, name, flags)[action](flags.all ? "all" : ids);
+          if (result.resolved === 0) await requireKnownNames(queue, flags);
           const printed = printLine(
             flags.json ? JSON.stringify(result) : `${result.resolved} ${done}`,
           );
@@ -65,12 +66,19 @@ function deadLettersOf(queue: QueueClient, name: string, flags: Flags): DeadLett
   });
 }
 
+/** Throws for a misspelled flag, which must not look like an empty list. */
+async function requireKnownNames(queue: QueueClient, { deadLetters, group }: Flags): Promise<void> {
+  if (deadLetters !== undefined) await queue.describeTopic(deadLetters);
+  if (group !== undefined) await queue.lag(group);
+}
+
 async function list(queue: QueueClient, name: string, flags: Flags): Promise<void> {
   let count = 0;
   for await (const letter of deadLettersOf(queue, name, flags).list()) {
     count++;
     await (flags.json ? printLine(toJson(letter)) : write(toText(letter)));
   }
+  if (count === 0) await requireKnownNames(queue, flags);
   if (count > 0 || flags.json) return;
   await printLine(`no dead letters of "${name}" in "${flags.deadLetters ?? `${name}.dead`}"`);
 }

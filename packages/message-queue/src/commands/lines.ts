@@ -14,6 +14,8 @@ export interface ConsumeFlags extends JsonFlag {
 
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
+/** Upper bound of the bytes that a batch adds to a single message without headers. */
+const MAX_OVERHEAD_BYTES = 100;
 /** How often `--follow` checks for added partitions. */
 const PARTITION_POLL_MS = 5_000;
 
@@ -31,19 +33,36 @@ export async function produce(
   let stored = 0;
   const publish = async (line: Buffer): Promise<void> => {
     if (line.length === 0) return;
+    if (line.length > maxLineBytes)
+      throw new Error(`it exceeds the topic's max-message-bytes of ${maxMessageBytes}`);
     const outcome = await topic.publish(parseLine(line, separator));
     if (outcome.kind !== "committed") throw new Error(`${outcome.kind}: ${outcome.message}`);
     stored++;
   };
-  for await (const lines of linesOf(input, maxLineBytes)) {
-    for (const [index, result] of (await Promise.allSettled(lines.map(publish))).entries()) {
-      if (result.status === "fulfilled") continue;
-      const progress = `${stored} of the first ${linesRead + lines.length} lines were stored`;
-      throw new Error(`line ${linesRead + index + 1}: ${messageOf(result.reason)}; ${progress}`);
+  const mayBeInvalid = (line: Buffer): boolean =>
+    line.length + MAX_OVERHEAD_BYTES > maxMessageBytes ||
+    (line.length > 0 && !line.includes(separator ?? ""));
+  for await (const chunk of linesOf(input, maxLineBytes)) {
+    // No line is sent after one that may be invalid until that one is stored.
+    for (const lines of splitAfter(chunk, mayBeInvalid)) {
+      for (const [index, result] of (await Promise.allSettled(lines.map(publish))).entries()) {
+        if (result.status === "fulfilled") continue;
+        const progress = `${stored} of the first ${linesRead + lines.length} lines were stored`;
+        throw new Error(`line ${linesRead + index + 1}: ${messageOf(result.reason)}; ${progress}`);
+      }
+      linesRead += lines.length;
     }
-    linesRead += lines.length;
   }
   return stored;
+}
+
+function* splitAfter<T>(items: readonly T[], isLast: (item: T) => boolean): Generator<T[]> {
+  const group: T[] = [];
+  for (const item of items) {
+    group.push(item);
+    if (isLast(item)) yield group.splice(0);
+  }
+  yield group;
 }
 
 function parseLine(line: Buffer, separator: string | undefined): NewMessage<Buffer> {

@@ -9,8 +9,10 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { isLoopback, serveKafka } from "../kafka/serve-kafka.ts";
-import { createMessageQueue } from "../message-queue.ts";
+import { createMessageQueue, type MessageQueue } from "../message-queue.ts";
 import { printable } from "./output.ts";
+
+const PROBLEM_CHECK_MS = 1_000;
 
 /** The global flags, which specify how a process connects to the nodes. */
 export interface NetworkFlags {
@@ -78,13 +80,30 @@ export async function serve(flags: ServeFlags, signal: AbortSignal): Promise<voi
     if (voters.length > 1)
       queue.raft.onLeader((leader) => console.log(leader ? `${leader} is leader` : "no leader"));
     const failed = new Promise((_, reject) => queue.onFailure(reject));
-    await Promise.race([failed, signal.aborted || once(signal, "abort")]);
+    const reporting = reportProblems(queue);
+    await Promise.race([failed, signal.aborted || once(signal, "abort")]).finally(() =>
+      clearInterval(reporting),
+    );
     // Without a transfer, the other nodes would wait for an election timeout.
     if (voters.length > 1 && queue.raft.status().role === "leader")
       await queue.raft.transferLeadership().catch(() => {});
   } finally {
     await transport.stop();
   }
+}
+
+/** Prints the node's problems, such as a full disk, once they have lasted for two checks. */
+function reportProblems(queue: MessageQueue): NodeJS.Timeout {
+  let previous = "";
+  let reported = "";
+  return setInterval(() => {
+    const current = queue.explain().join("; ");
+    if (current === previous && current !== reported) {
+      console.error(printable(current || "the node is healthy again"));
+      reported = current;
+    }
+    previous = current;
+  }, PROBLEM_CHECK_MS);
 }
 
 function tlsOf({ ca, cert, key }: NetworkFlags): TlsOptions | undefined {
@@ -102,5 +121,6 @@ function readUsers(path: string): Record<string, string> {
     if (line.trim() === "") return [];
     throw new Error(`line ${at + 1} of ${path} is not NAME:PASSWORD in UTF-8`);
   });
+  if (entries.length === 0) throw new Error(`${path} has no users, so no client could connect`);
   return Object.fromEntries(entries);
 }

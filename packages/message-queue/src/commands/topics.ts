@@ -22,7 +22,13 @@ export function addTopicCommands(program: Command, withQueue: WithQueue): void {
     .command("list", { isDefault: true })
     .description("List all topics, with the number of offsets that each retains.")
     .option("--json", "print a JSON array")
-    .action((flags: JsonFlag) => withQueue((queue) => listTopics(queue, flags)));
+    .allowExcessArguments()
+    .action((flags: JsonFlag, { args: [unknown] }: Command) => {
+      // A misspelled subcommand arrives here, because `list` is the default.
+      if (unknown !== undefined)
+        throw new Error(`unexpected argument "${unknown}"; see quorate-queue topics --help`);
+      return withQueue((queue) => listTopics(queue, flags));
+    });
   topics
     .command("describe <topic>")
     .description("Show a topic's settings.")
