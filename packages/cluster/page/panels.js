@@ -2,8 +2,8 @@ import { html, nothing } from "lit-html";
 import { counted, milliseconds, whole } from "./format.js";
 import { button, eventList, panel, processName, replica, table, toggle } from "./parts.js";
 
-/** @typedef {import("../src/administration/page-state.ts").PageState} State */
-/** @typedef {import("../src/administration/page-state.ts").ProcessView} Process */
+/** @typedef {import("../src/gateway/administration/page-state.ts").PageState} State */
+/** @typedef {import("../src/gateway/administration/page-state.ts").ProcessView} Process */
 /**
  * @typedef {object} Actions
  * @property {(id: string, fault: string) => void} drill

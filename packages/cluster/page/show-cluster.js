@@ -7,7 +7,7 @@ import { frame, healthPanel } from "./parts.js";
 import { TrafficCharts } from "./traffic.js";
 
 /** @typedef {import("./parts.js").Content} Content */
-/** @typedef {import("../src/administration/page-state.ts").PageState} State */
+/** @typedef {import("../src/gateway/administration/page-state.ts").PageState} State */
 
 const MAX_EVENTS = 200;
 

@@ -1,8 +1,8 @@
 import { TimeChart } from "./charts.js";
 import { milliseconds, whole } from "./format.js";
 
-/** @typedef {import("../src/administration/traffic.ts").TrafficPoint} Point */
-/** @typedef {import("../src/administration/page-state.ts").PageState["events"]} Events */
+/** @typedef {import("../src/gateway/administration/traffic.ts").TrafficPoint} Point */
+/** @typedef {import("../src/gateway/administration/page-state.ts").PageState["events"]} Events */
 
 /** Five minutes, as the gateway keeps them. */
 const MAX_SECONDS = 300;

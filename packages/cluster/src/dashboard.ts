@@ -11,10 +11,10 @@ import { extname, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ClusterError } from "./cluster-error.ts";
 
-export { listed, type Outage, seconds, type Succession } from "./core/outages.ts";
-export { type Drill, DRILLS, Drills } from "./drills.ts";
-export { type LeadsReport, OutageLog } from "./outage-log.ts";
-export { isFromOwnPage } from "./own-page.ts";
+export { listed, type Outage, seconds, type Succession } from "./gateway/core/outages.ts";
+export { type Drill, DRILLS, Drills } from "./gateway/drills.ts";
+export { type LeadsReport, OutageLog } from "./gateway/outage-log.ts";
+export { isFromOwnPage } from "./gateway/own-page.ts";
 
 /** A page about a cluster. */
 export interface DashboardOptions {

@@ -21,10 +21,14 @@ export {
   type ProcessEvent,
   type ProcessOptions,
   SupervisedProcess,
-} from "./supervised-process.ts";
-export { runSupervised, type SupervisedProgram, type Supervisor } from "./supervised-program.ts";
-export { RestartBackoff, StartTurns } from "./restarts.ts";
-export { freePorts, isFree, listenLocally, requireFree } from "./free-ports.ts";
-export { lockFolder } from "./folder-lock.ts";
-export { EXIT_INTERRUPTED, type StopSignal, stopSignal } from "./stop-signal.ts";
-export { Undo } from "./undo.ts";
+} from "./supervisor/supervised-process.ts";
+export {
+  runSupervised,
+  type SupervisedProgram,
+  type Supervisor,
+} from "./supervisor/supervised-program.ts";
+export { RestartBackoff, StartTurns } from "./supervisor/restarts.ts";
+export { freePorts, isFree, listenLocally, requireFree } from "./supervisor/free-ports.ts";
+export { lockFolder } from "./supervisor/folder-lock.ts";
+export { EXIT_INTERRUPTED, type StopSignal, stopSignal } from "./supervisor/stop-signal.ts";
+export { Undo } from "./supervisor/undo.ts";

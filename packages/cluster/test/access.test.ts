@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Access, drawToken } from "../src/access.ts";
+import { Access, drawToken } from "../src/nodes/machines/access.ts";
 
 const reader = drawToken("page", "read");
 const shop = drawToken("shop", "write");

@@ -5,11 +5,11 @@ import {
   type AdministeredNodes,
   Administration,
   type AdministrationOptions,
-} from "../src/administration/index.ts";
+} from "../src/gateway/administration/index.ts";
 import { ClusterError } from "../src/cluster-error.ts";
-import { createProblemServer } from "../src/http/index.ts";
+import { createProblemServer } from "../src/gateway/http/index.ts";
 import { type ClusterStatus, type ConnectedNodes, featureRules } from "../src/nodes/index.ts";
-import type { ServiceStatus } from "../src/services.ts";
+import type { ServiceStatus } from "../src/gateway/services.ts";
 
 const SHARD = { name: "shard-1", leader: "n1", term: 3, commitIndex: 9 };
 const LED: ClusterStatus = { leader: "n1", term: 3, shards: [SHARD], nodes: [] };

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type AlertRule, AlertRules } from "../src/core/alert-rules.ts";
-import { type ClusterHealth, healthRules } from "../src/health-rules.ts";
+import { type AlertRule, AlertRules } from "../src/gateway/core/alert-rules.ts";
+import { type ClusterHealth, healthRules } from "../src/gateway/health-rules.ts";
 
 /** Wrong are the names of a sample. */
 const rule = (forMs: number, resolveAfterMs: number): AlertRule<readonly string[] | undefined> => ({

@@ -2,10 +2,10 @@ import { type ExtendedKvClient, utf8, withPrefix } from "@quorate/kv";
 import { type LocalKv, startLocalKv } from "@quorate/kv/local";
 import { readRecords, writeRecords } from "@quorate/runtime/backup-records";
 import type { FastifyInstance } from "fastify";
-import { backupRoutes } from "../src/administration/backup-routes.ts";
-import { ConnectedCluster } from "../src/backup/connected-cluster.ts";
-import { type NamedSection, type Section, settingsSection } from "../src/backup/sections.ts";
-import { createProblemServer } from "../src/http/index.ts";
+import { backupRoutes } from "../src/gateway/administration/backup-routes.ts";
+import { ConnectedCluster } from "../src/nodes/backup/connected-cluster.ts";
+import { type NamedSection, type Section, settingsSection } from "../src/nodes/backup/sections.ts";
+import { createProblemServer } from "../src/gateway/http/index.ts";
 
 /** A section that holds an append-only list of strings. Its position is the list's length. */
 export class ListSection implements Section {

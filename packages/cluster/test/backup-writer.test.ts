@@ -3,12 +3,12 @@ import { mkdtemp, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { BackupWriter, type WriterOptions } from "../src/backup/backup-writer.ts";
-import { Catalog } from "../src/backup/catalog.ts";
-import { openPlace, type Place } from "../src/backup/place.ts";
-import { pruneBackups } from "../src/backup/prune-backups.ts";
-import { Restore } from "../src/backup/restore.ts";
-import { verifyBackups } from "../src/backup/verify-backups.ts";
+import { BackupWriter, type WriterOptions } from "../src/nodes/backup/backup-writer.ts";
+import { Catalog } from "../src/nodes/backup/catalog.ts";
+import { openPlace, type Place } from "../src/nodes/backup/place.ts";
+import { pruneBackups } from "../src/nodes/backup/prune-backups.ts";
+import { Restore } from "../src/nodes/backup/restore.ts";
+import { verifyBackups } from "../src/nodes/backup/verify-backups.ts";
 import { BackedUpCluster } from "./backed-up-cluster.ts";
 
 const HOUR_MS = 3_600_000;

@@ -5,8 +5,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { addClusterCommands, restoreBackups, runProgram, timeOf } from "../src/commands/index.ts";
-import { type JoinedCluster, pauseDuringRestore } from "../src/parts.ts";
+import {
+  addClusterCommands,
+  restoreBackups,
+  runProgram,
+  timeOf,
+} from "../src/gateway/commands/index.ts";
+import { type JoinedCluster, pauseDuringRestore } from "../src/nodes/parts.ts";
 import { BackedUpCluster } from "./backed-up-cluster.ts";
 
 const FORMAT = {

@@ -6,7 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { expiryWarning, makeCertificates, readCertificates } from "../src/certificates.ts";
+import {
+  expiryWarning,
+  makeCertificates,
+  readCertificates,
+} from "../src/nodes/machines/certificates.ts";
 
 describe("certificates", () => {
   let folder: string;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { parseClusterFile } from "../src/cluster-file.ts";
+import { parseClusterFile } from "../src/nodes/machines/cluster-file.ts";
 
 const FORMAT = {
   kinds: { nodes: "peers", counters: "nobody", gateways: "public" },

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { stripVTControlCharacters } from "node:util";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { addClusterCommands, runProgram } from "../src/commands/index.ts";
-import { freePorts } from "../src/free-ports.ts";
-import type { FileFormat } from "../src/cluster-file.ts";
+import { addClusterCommands, runProgram } from "../src/gateway/commands/index.ts";
+import { freePorts } from "../src/supervisor/free-ports.ts";
+import type { FileFormat } from "../src/nodes/machines/cluster-file.ts";
 
 const FORMAT: FileFormat<"nodes" | "gateways"> = {
   kinds: { nodes: "peers", gateways: "public" },

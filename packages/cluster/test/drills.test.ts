@@ -1,9 +1,9 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { Drills } from "../src/drills.ts";
-import { EventLog } from "../src/event-log.ts";
-import { OutageLog } from "../src/outage-log.ts";
-import type { ProcessEvent } from "../src/supervised-process.ts";
+import { Drills } from "../src/gateway/drills.ts";
+import { EventLog } from "../src/gateway/event-log.ts";
+import { OutageLog } from "../src/gateway/outage-log.ts";
+import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 
 /** A process that notes what is done to it, and events of which the test tells. */
 class Watched {

@@ -1,6 +1,6 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
-import { EventLog } from "../src/event-log.ts";
+import { EventLog } from "../src/gateway/event-log.ts";
 
 it("an event log has the last 500 events, and tells each at once", async () => {
   const clock = new VirtualClock();

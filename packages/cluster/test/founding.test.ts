@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { systemClock } from "@quorate/runtime";
 import { createMemoryNetwork } from "@quorate/transport";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type Founding, type Introduction, originOf } from "../src/core/founding.ts";
-import { askFounding, enterCluster } from "../src/founding.ts";
+import { type Founding, type Introduction, originOf } from "../src/nodes/core/founding.ts";
+import { askFounding, enterCluster } from "../src/nodes/machines/founding.ts";
 
 const NODES = ["n1", "n2", "n3"];
 

@@ -1,7 +1,7 @@
-import { Access, drawToken, type Role, ROLES } from "../src/access.ts";
+import { Access, drawToken, type Role, ROLES } from "../src/nodes/machines/access.ts";
 import { describe, expect, it } from "vitest";
-import { guard } from "../src/administration/guard.ts";
-import { createProblemServer } from "../src/http/index.ts";
+import { guard } from "../src/gateway/administration/guard.ts";
+import { createProblemServer } from "../src/gateway/http/index.ts";
 
 const tokens = ROLES.map((role) => drawToken(role, role));
 const logged: string[] = [];

@@ -1,7 +1,10 @@
-import type { Outage } from "../src/core/outages.ts";
+import type { Outage } from "../src/gateway/core/outages.ts";
 import { describe, expect, it } from "vitest";
-import { type HealthContext, healthInWords } from "../src/administration/health-in-words.ts";
-import type { AdministeredStatus } from "../src/administration/page-state.ts";
+import {
+  type HealthContext,
+  healthInWords,
+} from "../src/gateway/administration/health-in-words.ts";
+import type { AdministeredStatus } from "../src/gateway/administration/page-state.ts";
 
 const BY_N3 = { leader: "n3", afterMs: 900 };
 

@@ -4,9 +4,9 @@ import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
-import { EventLog } from "../src/event-log.ts";
-import { HealthWatch } from "../src/health-watch.ts";
-import type { ClusterHealth } from "../src/health-rules.ts";
+import { EventLog } from "../src/gateway/event-log.ts";
+import { HealthWatch } from "../src/gateway/health-watch.ts";
+import type { ClusterHealth } from "../src/gateway/health-rules.ts";
 
 it("tells the events, a webhook and whoever asks of an alert, and of its end", async () => {
   const posted: unknown[] = [];

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { createLog } from "../src/log.ts";
+import { createLog } from "../src/supervisor/log.ts";
 
 function logged(write: (log: ReturnType<typeof createLog>) => void, level?: "warn"): string[] {
   const lines: string[] = [];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { MetricsSnapshot } from "../src/metrics.ts";
+import { MetricsSnapshot } from "../src/gateway/metrics.ts";
 
 describe("a snapshot of metrics", () => {
   it("is Prometheus' text: a series for each label, named after the field", async () => {

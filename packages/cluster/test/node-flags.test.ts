@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { inheritedNodeFlags } from "../src/supervised-process.ts";
+import { inheritedNodeFlags } from "../src/supervisor/supervised-process.ts";
 
 describe("the flags that a node's process inherits", () => {
   it("say how modules are loaded, so that children run from source when their parent does", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Outages } from "../src/core/outages.ts";
+import { Outages } from "../src/gateway/core/outages.ts";
 
 /** Three groups, of which n1 leads two. */
 function led(): Outages {

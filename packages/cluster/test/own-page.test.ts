@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { isFromOwnPage } from "../src/own-page.ts";
+import { isFromOwnPage } from "../src/gateway/own-page.ts";
 
 const host = "127.0.0.1:8080";
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { findOwn } from "../src/own-process.ts";
+import { findOwn } from "../src/nodes/machines/own-process.ts";
 
 const at = (host: string) => ({ host, port: 7_000 });
 

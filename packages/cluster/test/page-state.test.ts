@@ -1,8 +1,8 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
-import { PageStates } from "../src/administration/page-state.ts";
-import { EventLog } from "../src/event-log.ts";
-import { OutageLog } from "../src/outage-log.ts";
+import { PageStates } from "../src/gateway/administration/page-state.ts";
+import { EventLog } from "../src/gateway/event-log.ts";
+import { OutageLog } from "../src/gateway/outage-log.ts";
 
 const SEEN = { event: 0, second: 0 };
 

@@ -1,6 +1,6 @@
 import { systemRandom } from "@quorate/runtime";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { freePorts } from "../src/free-ports.ts";
+import { freePorts } from "../src/supervisor/free-ports.ts";
 
 it("a port is not returned twice, even if the same random number comes up", async () => {
   const random = vi.spyOn(systemRandom, "next");

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { createProblemServer, negotiateReads } from "../src/http/index.ts";
+import { createProblemServer, negotiateReads } from "../src/gateway/http/index.ts";
 
 const MENU = { dishes: Array.from({ length: 200 }, (_, at) => `dish ${at}`) };
 const JSON_TYPE = { "content-type": "application/json" };

@@ -3,9 +3,13 @@ import { startLocalKv } from "@quorate/kv/local";
 import { systemClock } from "@quorate/runtime";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it, vi } from "vitest";
-import { MemberList, type Members } from "../src/nodes/member-list.ts";
-import { RemoteProcess, type ServedProcess, serveProcess } from "../src/nodes/remote-nodes.ts";
-import type { ProcessEvent } from "../src/supervised-process.ts";
+import { MemberList, type Members } from "../src/nodes/machines/member-list.ts";
+import {
+  RemoteProcess,
+  type ServedProcess,
+  serveProcess,
+} from "../src/nodes/machines/remote-nodes.ts";
+import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 
 const at = (port: number) => ({ host: "127.0.0.1", port });
 const FOUNDED: Members = { nodeIds: ["n1"], formerIds: [], addresses: { n1: at(7_001) } };

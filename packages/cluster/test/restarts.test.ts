@@ -1,7 +1,7 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { RestartBackoff, StartTurns } from "../src/restarts.ts";
-import { SupervisedProcess } from "../src/supervised-process.ts";
+import { RestartBackoff, StartTurns } from "../src/supervisor/restarts.ts";
+import { SupervisedProcess } from "../src/supervisor/supervised-process.ts";
 
 const never = (): Promise<boolean> => new Promise(() => {});
 

@@ -1,9 +1,9 @@
 import { type Failure, MemoryServices } from "@quorate/test-kit/memory-services";
 import type { FastifyInstance } from "fastify";
 import { afterEach, describe, expect, it } from "vitest";
-import { answered, Api, type ApiRequest, createProblemServer } from "../src/http/index.ts";
-import { MetricsSnapshot } from "../src/metrics.ts";
-import { BalancedServices, forwardRoutes, type ServiceStatus } from "../src/services.ts";
+import { answered, Api, type ApiRequest, createProblemServer } from "../src/gateway/http/index.ts";
+import { MetricsSnapshot } from "../src/gateway/metrics.ts";
+import { BalancedServices, forwardRoutes, type ServiceStatus } from "../src/gateway/services.ts";
 
 const ROUTES = ["POST /orders", "PUT /orders/:id", "GET /orders/:id"];
 const ORDER = { dish: "Ramen" };

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { createKvClient, type KvClient } from "@quorate/kv";
 import { createLeaderlessClient } from "@quorate/leaderless-store";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { freePorts } from "../src/free-ports.ts";
+import { freePorts } from "../src/supervisor/free-ports.ts";
 import { connectCoordination } from "../src/nodes/coordination.ts";
 import { KnownNodes } from "../src/nodes/known-nodes.ts";
 import { askNodeReport } from "../src/nodes/node-report.ts";

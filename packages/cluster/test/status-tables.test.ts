@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, it } from "vitest";
-import { type ShownStatus, statusTables } from "../src/commands/status-tables.ts";
-import type { ServiceStatus } from "../src/services.ts";
+import { type ShownStatus, statusTables } from "../src/gateway/commands/status-tables.ts";
+import type { ServiceStatus } from "../src/gateway/services.ts";
 
 type Node = ShownStatus["nodes"][number];
 

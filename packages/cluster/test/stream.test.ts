@@ -7,7 +7,7 @@ import {
   pipelineProcess,
   type PipelineProgress,
   tellProgress,
-} from "../src/stream.ts";
+} from "../src/supervisor/stream.ts";
 
 const UP = { isUp: true, pid: 7, restarts: 1, lastWords: undefined };
 

@@ -5,7 +5,7 @@ import {
   type ProcessEvent,
   type ProcessOptions,
   SupervisedProcess,
-} from "../src/supervised-process.ts";
+} from "../src/supervisor/supervised-process.ts";
 import { type BuiltWorker, buildWorker } from "./build-worker.ts";
 import { DAMAGE } from "./damage.ts";
 

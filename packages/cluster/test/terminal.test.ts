@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { asJson, printable } from "../src/commands/terminal.ts";
+import { asJson, printable } from "../src/gateway/commands/terminal.ts";
 
 // Clears the screen, sets the window's title (by one character of C1, too), turns the direction.
 const NASTY = "\u001b[2J\u009b2J\u0007\r\n\u202eeton";

@@ -1,6 +1,6 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
-import { Traffic } from "../src/administration/traffic.ts";
+import { Traffic } from "../src/gateway/administration/traffic.ts";
 
 const NOTHING = { count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 };
 

@@ -1,7 +1,7 @@
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
-import type { AlertChange } from "../src/core/alert-rules.ts";
-import { createWebhook } from "../src/webhook.ts";
+import type { AlertChange } from "../src/gateway/core/alert-rules.ts";
+import { createWebhook } from "../src/gateway/webhook.ts";
 
 const change = (subject: string, status: AlertChange["status"] = "firing"): AlertChange => ({
   ...{

@@ -1,5 +1,5 @@
 /** A program that does what it is told, for the tests of its supervisor. */
-import { runSupervised } from "../src/supervised-program.ts";
+import { runSupervised } from "../src/supervisor/supervised-program.ts";
 import { DAMAGE } from "./damage.ts";
 
 const [name, mood] = process.argv.slice(2);

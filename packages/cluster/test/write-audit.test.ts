@@ -1,7 +1,7 @@
 import { KvError } from "@quorate/kv";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
-import { WriteAudit } from "../src/administration/write-audit.ts";
+import { WriteAudit } from "../src/gateway/administration/write-audit.ts";
 
 /** An audit of orders that are there, or what `isThere` says. */
 function audit(isThere: (location: string) => Promise<boolean> = async () => true) {

@@ -1,10 +1,10 @@
 import { createFileSystem, type DistributedFileSystem } from "@quorate/file-system";
 import { createKvClient, type KvClient } from "@quorate/kv";
-import type { BackupCluster } from "../backup/backup-cluster.ts";
-import { type BackupOptions, ConnectedCluster } from "../backup/connected-cluster.ts";
-import { type NamedSection, sectionsOf } from "../backup/sections.ts";
-import type { ClusterHealth } from "../health-rules.ts";
-import type { ProcessEvent } from "../supervised-process.ts";
+import type { BackupCluster } from "./backup/backup-cluster.ts";
+import { type BackupOptions, ConnectedCluster } from "./backup/connected-cluster.ts";
+import { type NamedSection, sectionsOf } from "./backup/sections.ts";
+import type { ClusterHealth } from "../gateway/health-rules.ts";
+import type { ProcessEvent } from "../supervisor/supervised-process.ts";
 import { askCluster, type ClusterStatus } from "./cluster-status.ts";
 import { connectCoordination, COORDINATION } from "./coordination.ts";
 import type { KnownNodes } from "./known-nodes.ts";

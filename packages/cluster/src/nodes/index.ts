@@ -12,7 +12,7 @@ export {
   openClusterFolder,
   requireOptions,
 } from "./cluster-folder.ts";
-export type { BackupOptions } from "../backup/connected-cluster.ts";
+export type { BackupOptions } from "./backup/connected-cluster.ts";
 export { ClusterNodes, type ClusterNodesOptions } from "./cluster-nodes.ts";
 export { type ClusterStatus, isAgreed, isCaughtUp, isWhole, leads } from "./cluster-status.ts";
 export { ConnectedNodes, type ConnectedProcesses, type StoreOptions } from "./connected-nodes.ts";
@@ -51,11 +51,16 @@ export { type FeatureConfig, featureRules } from "./features.ts";
 export { folderOf, type NodeOptions, runNode, type StartedNode, startNode } from "./start-node.ts";
 export { type Admission, askMembers, serveVotes, type ShardNode } from "./node-votes.ts";
 export { type NodeRepair, putAside } from "./repair-node.ts";
-export { type JoinedNodes, joinNodes } from "./joined-nodes.ts";
-export { MachineNode, type MachineNodeOptions } from "./machine-node.ts";
-export { MemberList, type Members } from "./member-list.ts";
-export { type HelperProcess, RemoteCluster } from "./remote-cluster.ts";
-export { type ProcessReport, RemoteNodes, RemoteProcess, repairLost } from "./remote-nodes.ts";
+export { type JoinedNodes, joinNodes } from "./machines/joined-nodes.ts";
+export { MachineNode, type MachineNodeOptions } from "./machines/machine-node.ts";
+export { MemberList, type Members } from "./machines/member-list.ts";
+export { type HelperProcess, RemoteCluster } from "./machines/remote-cluster.ts";
+export {
+  type ProcessReport,
+  RemoteNodes,
+  RemoteProcess,
+  repairLost,
+} from "./machines/remote-nodes.ts";
 export { CONFIG, ConfigNode, type ConfigRules } from "./shared-config.ts";
-export * from "../client.ts";
+export * from "./client.ts";
 export { type OptionalParts, QUEUE } from "./optional-parts.ts";

@@ -5,7 +5,7 @@ import {
   type TcpTransportOptions,
 } from "@quorate/transport/tcp";
 import { ClusterError } from "../cluster-error.ts";
-import { isLoopback } from "../free-ports.ts";
+import { isLoopback } from "../supervisor/free-ports.ts";
 
 /** Where nodes listen, by their names. */
 export type NodeAddresses = Readonly<Record<string, TcpAddress>>;

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { FileSystemError, Listeners } from "@quorate/runtime";
 import type { Unsubscribe } from "@quorate/transport";
 import { WalError } from "@quorate/wal";
-import type { SupervisedProcess } from "../supervised-process.ts";
+import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 
 /**
  * What a node is made of: a member of each shard, and of the configuration's register, and copies of other stores.

@@ -1,5 +1,5 @@
 import type { Transport } from "@quorate/transport";
-import type { SupervisedProcess } from "../supervised-process.ts";
+import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { damagesInWords, damagesOf, type NodeDamage } from "./node-parts.ts";
 import { askNodeReport, type NodeReport, type Numbers, type ShardReport } from "./node-report.ts";
 

@@ -2,7 +2,7 @@ import { rename, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
-import type { SupervisedProcess } from "../supervised-process.ts";
+import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { damagesOf } from "./node-parts.ts";
 import { askAdmission, askHandOver, askStanding, type Standing, tellLoss } from "./node-votes.ts";
 import { CONFIG } from "./shared-config.ts";

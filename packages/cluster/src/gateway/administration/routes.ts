@@ -1,0 +1,178 @@
+import { createLocks } from "@quorate/distributed-lock";
+import { createQuorateStore } from "@quorate/distributed-lock/quorate";
+import type { KvClient } from "@quorate/kv";
+import type { FastifyInstance } from "fastify";
+import { placeOf } from "../../nodes/machines/cluster-file.ts";
+import type { EventLog } from "../event-log.ts";
+import type { HealthWatch } from "../health-watch.ts";
+import { sendProblem } from "../http/answers.ts";
+import type {
+  ConnectedNodes,
+  MemberChanges,
+  WantedChange,
+  WatchedConfig,
+} from "../../nodes/index.ts";
+import type { AdministeredStatus } from "./page-state.ts";
+
+/** What the routes change of the nodes. */
+export interface ChangedNodes extends Pick<ConnectedNodes, "change" | "rotateKeys"> {
+  readonly config: Pick<ConnectedNodes["config"], "get" | "set">;
+  readonly members: Pick<MemberChanges, "repair" | "stop">;
+}
+
+interface OneNode {
+  readonly Params: { readonly id: string };
+}
+interface Joining {
+  /** Of a cluster on several machines. */
+  readonly Body: { readonly id: string; readonly address: string } | undefined;
+}
+interface Setting {
+  readonly Body: { readonly name: string; readonly value: string };
+}
+
+const TEXT = { type: "string" };
+const JOINING = {
+  schema: {
+    body: {
+      type: ["object", "null"],
+      required: ["id", "address"],
+      additionalProperties: false,
+      properties: {
+        id: { type: "string", pattern: "^[a-z][a-z0-9-]{0,30}$" },
+        address: { type: "string", pattern: "^.+:[1-9]\\d{0,4}$" },
+      },
+    },
+  },
+};
+const SETTING = {
+  schema: {
+    body: {
+      type: "object",
+      required: ["name", "value"],
+      additionalProperties: false,
+      properties: { name: TEXT, value: TEXT },
+    },
+  },
+};
+const EVENTS = {
+  schema: {
+    querystring: {
+      type: "object",
+      additionalProperties: false,
+      properties: { after: { type: "string", pattern: "^\\d{1,15}$" } },
+    },
+  },
+};
+
+/**
+ * `GET` and `PATCH /config`; `POST /nodes` adds a node, and `POST /nodes/:id/remove`, `/replace` and `/repair` do that.
+ * `POST /keys/rotate` has their files take the newest key.
+ * 400 when it can never be, 503 when it cannot be now. On several machines, who joins is said with its address.
+ */
+export function changeRoutes(
+  gateway: FastifyInstance,
+  nodes: ChangedNodes,
+  watched: Pick<WatchedConfig, "take">,
+): void {
+  const { config, members } = nodes;
+  gateway.get("/config", () => config.get());
+  gateway.patch<Setting>("/config", SETTING, async ({ body: { name, value } }) => {
+    const changed = await config.set(name, value);
+    watched.take(changed);
+    return changed;
+  });
+  gateway.post<Joining>("/nodes", JOINING, ({ body }) =>
+    nodes.change({ joins: true, ...newNode(body) }),
+  );
+  gateway.post<OneNode>("/nodes/:id/remove", ({ params: { id } }) =>
+    nodes.change({ joins: false, leaves: id }),
+  );
+  gateway.post<OneNode & Joining>("/nodes/:id/replace", JOINING, ({ params: { id }, body }) =>
+    nodes.change({ joins: true, leaves: id, ...newNode(body) }),
+  );
+  gateway.post<OneNode>("/nodes/:id/repair", ({ params: { id } }) => members.repair(id));
+  gateway.post("/keys/rotate", () => nodes.rotateKeys());
+}
+
+function newNode(body: Joining["Body"]): Pick<WantedChange, "newNode"> {
+  return body ? { newNode: { id: body.id, address: placeOf(body.address) } } : {};
+}
+
+/** What `GET` tells of a cluster. */
+export interface ToldOf {
+  readonly status: () => Promise<AdministeredStatus>;
+  /** Whether nothing works without services. */
+  readonly needsServices: boolean;
+  readonly locks: () => Promise<readonly LockStatus[]>;
+  readonly alerts: Pick<HealthWatch, "firing">;
+  readonly events: Pick<EventLog, "after">;
+}
+
+/**
+ * `GET /status`; `/healthz`: 503 while a shard has no leader, or no service is healthy; `/locks`; `/alerts`: those that
+ * there are; `/events?after=ID`: what happened since, of the last 500.
+ */
+export function statusRoutes(
+  gateway: FastifyInstance,
+  { status, needsServices, locks, alerts, events }: ToldOf,
+): void {
+  gateway.get("/status", status);
+  gateway.get("/healthz", async (_request, reply) => {
+    const { leader, shards, services } = await status();
+    if (needsServices && services.every(({ state }) => state !== "healthy")) {
+      return sendProblem(reply, 503, "no service is healthy at the moment");
+    }
+    if (leader !== undefined) return { status: "ok", leader };
+    const without = shards.filter((shard) => shard.leader === undefined).map(({ name }) => name);
+    return sendProblem(reply, 503, `no node leads ${without.join(", ")} at the moment`);
+  });
+  gateway.get("/locks", async (_request, reply) => {
+    try {
+      return { locks: await locks() };
+    } catch (error) {
+      return sendProblem(reply, 503, `the locks cannot be read: ${(error as Error).message}`);
+    }
+  });
+  gateway.get("/alerts", () => ({ alerts: alerts.firing }));
+  gateway.get<{ Querystring: { readonly after?: string } }>(
+    "/events",
+    EVENTS,
+    ({ query: { after = "0" } }) => ({ events: events.after(Number(after)) }),
+  );
+}
+
+/** A lock of the cluster, at this moment. */
+export interface LockStatus {
+  readonly name: string;
+  readonly holders: readonly {
+    /** What it says of itself. */
+    readonly holder: string;
+    /** The fencing token, in decimal. */
+    readonly token: string;
+  }[];
+  readonly waiting: number;
+}
+
+/** Lists the locks in a store, by name. @throws {LockError} {StoreError} when that is out of reach. */
+export function lockList(coordination: KvClient): () => Promise<readonly LockStatus[]> {
+  const store = createQuorateStore(coordination);
+  const locks = createLocks(store);
+  return async () => {
+    const names = await store.queues();
+    return Promise.all(
+      names.map(async (name) => {
+        const contenders = await locks.mutex(name).list();
+        const holders = contenders.filter(({ holds }) => holds);
+        return {
+          name,
+          holders: holders.map(({ metadata, token }) => ({
+            holder: metadata,
+            token: String(token),
+          })),
+          waiting: contenders.length - holders.length,
+        };
+      }),
+    );
+  };
+}

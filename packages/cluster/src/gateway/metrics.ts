@@ -1,0 +1,117 @@
+/**
+ * Snapshots of numbers, as Prometheus reads them.
+ *
+ * @packageDocumentation
+ */
+import { Counter, Gauge, Registry } from "prom-client";
+import type { NodeStatus, ShardReport } from "../nodes/index.ts";
+import type { ServiceStatus } from "./services.ts";
+import type { PipelineProcess } from "../supervisor/stream.ts";
+
+export { LatencyRecorder } from "./latency-recorder.ts";
+
+/** The same names wherever a metric is used. */
+type Labels = Readonly<Record<string, string>>;
+type Numbers = Readonly<Record<string, number>>;
+
+/**
+ * The numbers of one moment, such as `metrics()` of the packages. Made for each answer, so that no series outlives
+ * what it is of. `residentBytes` of the prefix `quorate_process` is `quorate_process_resident_bytes`.
+ */
+export class MetricsSnapshot {
+  readonly #registry = new Registry();
+
+  /** Numbers that rise and fall. */
+  gauges(prefix: string, labels: Labels, values: Numbers): void {
+    for (const [field, value] of Object.entries(values)) {
+      const name = `${prefix}_${snakeCase(field)}`;
+      const known = this.#registry.getSingleMetric(name) as Gauge | undefined;
+      const help = `${field}, as it is reported`;
+      const gauge = known ?? new Gauge({ name, help, ...this.#forLabels(labels) });
+      gauge.set(labels, value);
+    }
+  }
+
+  /** Numbers that only rise; their names end in `_total`. */
+  counters(prefix: string, labels: Labels, values: Numbers): void {
+    for (const [field, value] of Object.entries(values)) {
+      const name = `${prefix}_${snakeCase(field)}_total`;
+      const known = this.#registry.getSingleMetric(name) as Counter | undefined;
+      const help = `${field} since the start of what counts it`;
+      const counter = known ?? new Counter({ name, help, ...this.#forLabels(labels) });
+      counter.inc(labels, value);
+    }
+  }
+
+  /** A node, and its member of each shard; of one that does not answer, only that it is down. */
+  node({ id, state, restarts, report }: NodeStatus): void {
+    const labels = { node: id };
+    this.gauges("quorate", labels, { up: state === "up" ? 1 : 0 });
+    this.counters("quorate", labels, { restarts });
+    if (!report) return;
+    for (const shard of report.shards) this.#shard(id, shard);
+    const { transport, process } = report.metrics;
+    this.counters("quorate_transport", labels, { ...transport });
+    const { residentBytes, cpuSeconds } = process;
+    this.gauges("quorate_process", labels, { residentBytes });
+    this.counters("quorate_process", labels, { cpuSeconds });
+  }
+
+  #shard(node: string, { name: shard, log, state, metrics }: ShardReport): void {
+    const labels = { node, shard };
+    const { term, commitIndex, appliedIndex, firstIndex, lastIndex } = log;
+    const { waitingProposals, waitingReads, ...counts } = metrics;
+    const isLeader = log.role === "leader" ? 1 : 0;
+    this.gauges("quorate_log", labels, { isLeader, term, commitIndex, appliedIndex });
+    const waiting = { waitingProposals, waitingReads };
+    this.gauges("quorate_log", labels, { firstIndex, lastIndex, ...waiting });
+    this.counters("quorate_log", labels, counts);
+    const { keys, revision, hash: _, appliedIndex: __, ...own } = state;
+    this.gauges("quorate_kv", labels, { keys, revision });
+    this.gauges("quorate", labels, own);
+  }
+
+  /** One of the services that a gateway balances over. */
+  service({ id, state, latency, ...status }: ServiceStatus): void {
+    const labels = { service: id };
+    const { restarts, picks, failures, retries, ejections } = status;
+    this.gauges("quorate_service", labels, { healthy: state === "healthy" ? 1 : 0 });
+    this.counters("quorate_service", labels, { restarts, picks, failures, retries, ejections });
+    const { queueMs, processingMs, transmissionMs, meanMs, p99Ms } = latency;
+    this.gauges("quorate_service_mean", labels, {
+      queueSeconds: queueMs / 1_000,
+      processingSeconds: processingMs / 1_000,
+      transmissionSeconds: transmissionMs / 1_000,
+      latencySeconds: meanMs / 1_000,
+    });
+    this.gauges("quorate_service_p99", labels, { latencySeconds: p99Ms / 1_000 });
+  }
+
+  /** A process that runs a pipeline, as `prefix_up` and so on. */
+  pipeline(prefix: string, { state, restarts, checkpoint, watermark }: PipelineProcess): void {
+    const seconds = (time: string): number => Date.parse(time) / 1_000;
+    this.gauges(
+      prefix,
+      {},
+      {
+        up: state === "up" ? 1 : 0,
+        ...(checkpoint && { checkpoint: checkpoint.id, checkpointSeconds: seconds(checkpoint.at) }),
+        ...(watermark !== undefined && { watermarkSeconds: seconds(watermark) }),
+      },
+    );
+    this.counters(prefix, {}, { restarts });
+  }
+
+  /** In Prometheus' text format. */
+  text(): Promise<string> {
+    return this.#registry.metrics();
+  }
+
+  #forLabels(labels: Labels): { labelNames: string[]; registers: Registry[] } {
+    return { labelNames: Object.keys(labels), registers: [this.#registry] };
+  }
+}
+
+function snakeCase(name: string): string {
+  return name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+}

@@ -1,0 +1,211 @@
+import { ALL_KEYS, consistentCut, type ExtendedKvClient, type KvClient } from "@quorate/kv";
+import {
+  critical,
+  is,
+  isProgrammingError,
+  messageOf,
+  type OptionRules,
+} from "@quorate/runtime/options";
+import { ClusterError, validate } from "../../cluster-error.ts";
+import { COORDINATION } from "../coordination.ts";
+import type {
+  BackupCluster,
+  BackupStore,
+  ClusterLayout,
+  Counts,
+  Cut,
+  SectionPart,
+  SectionParts,
+} from "./backup-cluster.ts";
+import { advancePast, restoreCoordination } from "./restore-coordination.ts";
+import {
+  markRestore,
+  requireNoRestore,
+  RESTORE_MARKER,
+  unmarkRestore,
+  untilPaused,
+} from "./restore-marker.ts";
+import type { NamedSection, Section } from "./sections.ts";
+
+/** Facts about the application that its backups need. */
+export interface BackupOptions {
+  /**
+   * JSON that describes which shard holds which key, such as a hash ring. A backup can be restored
+   * only into a cluster with an equal value.
+   */
+  readonly placement?: unknown;
+  /** Key prefixes in the coordination store that are not restored, because they are recomputed. */
+  readonly derivedPrefixes?: readonly string[];
+  /** Descriptions of application data that is in no backup. `create` and `restore` print them. */
+  readonly notIncluded?: readonly string[];
+  /**
+   * Returns the highest fencing token in the restored shards. Later tokens are greater. Only
+   * backups without a restore point need this, because they lack the coordination store.
+   */
+  readonly highestToken?: (stores: ReadonlyMap<string, KvClient>) => Promise<number>;
+}
+
+/** The data of a cluster. */
+export interface ClusterData {
+  readonly shards: ReadonlyMap<string, ExtendedKvClient>;
+  readonly coordination: ExtendedKvClient;
+  readonly sections: () => Promise<readonly NamedSection[]>;
+  /** False if the nodes may have leaderless stores that this process was not told about. */
+  readonly knowsLeaderless?: boolean;
+}
+
+const RULES: OptionRules<BackupOptions> = {
+  placement: critical(is.anything, ["ring"]),
+  derivedPrefixes: critical(is.arrayOf(is.nonEmptyString)),
+  notIncluded: is.arrayOf(is.string),
+  highestToken: critical(is.function),
+};
+const NOT_INCLUDED = [
+  "locks, service registrations and other leased keys of the coordination store",
+  "the list of nodes",
+  "encryption keys, access tokens, certificates and cluster.toml",
+];
+const UNLISTED_STORES = "leaderless stores, unless the gateway's `leaderless` option lists them";
+/** Long enough for an election, or for nodes that are busy. */
+const CALL = { timeoutMs: 30_000 };
+
+/** Backs up and restores a cluster through the clients of its nodes. */
+export class ConnectedCluster implements BackupCluster {
+  readonly #data: ClusterData;
+  readonly #options: BackupOptions;
+
+  constructor(data: ClusterData, options?: BackupOptions) {
+    this.#data = data;
+    this.#options = validate.options("backup", options, RULES);
+  }
+
+  async layout(): Promise<ClusterLayout> {
+    const sections = await this.#data.sections();
+    return {
+      shards: [...this.#data.shards.keys()],
+      sections: sections.map(({ name, mayLag, isAlwaysFull }) => ({ name, mayLag, isAlwaysFull })),
+      placement: this.#options.placement,
+      notIncluded: [
+        ...NOT_INCLUDED,
+        ...(this.#data.knowsLeaderless === false ? [UNLISTED_STORES] : []),
+        ...sections.flatMap(({ section }) => section.notIncluded ?? []),
+        ...(this.#options.notIncluded ?? []),
+      ],
+    };
+  }
+
+  store(name: string): BackupStore {
+    const { shards, coordination } = this.#data;
+    const client = name === COORDINATION ? coordination : shards.get(name);
+    if (!client) throw new ClusterError("invalid-option", `the cluster has no store ${name}`);
+    return {
+      exportFrom: (revision) => client.exportFrom(revision, CALL),
+      importFrom: async (parts, options) => {
+        if (client !== coordination) return client.importFrom(parts, options);
+        await this.#requireRestoring();
+        const skipped = this.#options.derivedPrefixes ?? [];
+        return restoreCoordination(client, parts, { revision: options?.revision, skipped });
+      },
+    };
+  }
+
+  async cut(): Promise<Cut> {
+    const { shards, coordination } = this.#data;
+    await requireNoRestore(coordination);
+    const sections = await this.#data.sections();
+    const capture = (hasHistory: boolean, revisions: ReadonlyMap<string, number>) =>
+      Promise.all(
+        sections
+          .filter((each) => each.hasHistory === hasHistory)
+          .map(async ({ name, section }) => {
+            return [name, await positionOf(section, revisions.get(COORDINATION) ?? 0)] as const;
+          }),
+      );
+    const { revisions, captured } = await consistentCut(
+      new Map([...shards, [COORDINATION, coordination]]),
+      { ...CALL, during: (current) => capture(true, current) },
+    );
+    // Writes are delayed during the cut, so it includes only the sections that gain from it.
+    const later = await capture(false, revisions);
+    return {
+      identity: coordination.storeId ?? "",
+      revisions: Object.fromEntries(revisions),
+      sections: Object.fromEntries([...captured, ...later]),
+    };
+  }
+
+  exportSection(name: string, position: unknown, since?: unknown): Promise<SectionPart> {
+    return this.#withSection(name, (section) => section.export(position, since));
+  }
+
+  async requireEmpty(): Promise<void> {
+    await requireNoRestore(this.#data.coordination);
+    await this.#requireNoData();
+  }
+
+  async beginRestore(): Promise<void> {
+    const { coordination } = this.#data;
+    await markRestore(coordination);
+    try {
+      await untilPaused(coordination);
+      await this.#requireNoData();
+    } catch (error) {
+      // This call wrote the marker, and nothing was restored yet.
+      await unmarkRestore(coordination);
+      throw error;
+    }
+  }
+
+  async importSection(name: string, parts: SectionParts): Promise<Counts> {
+    await this.#requireRestoring();
+    return this.#withSection(name, (section) => section.import(parts));
+  }
+
+  async finishRestore(): Promise<void> {
+    const { shards, coordination } = this.#data;
+    await this.#requireRestoring();
+    const token = await this.#options.highestToken?.(shards);
+    if (token) await advancePast(coordination, token);
+    await unmarkRestore(coordination);
+  }
+
+  async #requireNoData(): Promise<void> {
+    const used: string[] = [];
+    for (const [name, shard] of this.#data.shards) {
+      const { revision } = await shard.range(ALL_KEYS, { ...CALL, limit: 1, keysOnly: true });
+      if (revision > 1) used.push(name);
+    }
+    for (const { name } of await this.#data.sections()) {
+      if (!(await this.#withSection(name, (section) => section.isEmpty()))) used.push(name);
+    }
+    if (used.length === 0) return;
+    const message = `the cluster already has data in ${used.join(", ")}; restore into a new cluster that was never written to`;
+    throw new ClusterError("bad-input", message);
+  }
+
+  async #requireRestoring(): Promise<void> {
+    if (await this.#data.coordination.get(RESTORE_MARKER, CALL)) return;
+    throw new ClusterError("bad-input", "no restore is in progress in this cluster");
+  }
+
+  /** Adds the section's name to its errors, which come from several packages. */
+  async #withSection<T>(name: string, call: (section: Section) => Promise<T>): Promise<T> {
+    const found = (await this.#data.sections()).find((each) => each.name === name);
+    if (!found) throw new ClusterError("invalid-option", `the cluster has no section ${name}`);
+    try {
+      return await call(found.section);
+    } catch (cause) {
+      if (isProgrammingError(cause)) throw cause;
+      throw new ClusterError("not-ready", `${name}: ${messageOf(cause)}`, { cause });
+    }
+  }
+}
+
+async function positionOf(section: Section, revision: number): Promise<Cut["sections"][string]> {
+  try {
+    return { position: await section.capture(revision) };
+  } catch (error) {
+    if (isProgrammingError(error)) throw error;
+    return { failure: messageOf(error) };
+  }
+}

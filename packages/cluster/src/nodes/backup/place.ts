@@ -1,0 +1,66 @@
+import { encryptedObjects, KeyFolder } from "@quorate/encryption";
+import { objectsAt, type ObjectStore, type StoredObject } from "@quorate/kv/archive";
+import { FileSystemError } from "@quorate/runtime";
+import { ClusterError } from "../../cluster-error.ts";
+
+/** A directory or bucket of backups. */
+export interface Place {
+  /** The path or URL, for messages. */
+  readonly name: string;
+  readonly hasKeys: boolean;
+  /** The objects as stored. Manifests are never encrypted, so that `prune` needs no keys. */
+  readonly plain: ObjectStore;
+  /** Reads encrypted and unencrypted parts. */
+  readonly reading: ObjectStore;
+  /** Encrypts new parts if there are keys. */
+  readonly writing: ObjectStore;
+}
+
+/**
+ * @param name A directory, or `s3://BUCKET/PREFIX`.
+ * @param keys The directory of the encryption keys.
+ */
+export async function openPlace(name: string, keys?: string): Promise<Place> {
+  const plain = objectsAt(name);
+  if (keys !== undefined) {
+    const objects = encryptedObjects(plain, { keys: await KeyFolder.open(keys), allowPlain: true });
+    return { name, hasKeys: true, plain, reading: objects, writing: objects };
+  }
+  const reject = (): Promise<never> => Promise.reject(new Error(NEEDS_KEYS));
+  const noKeys = { wrap: reject, unwrap: reject };
+  const reading = encryptedObjects(plain, { keys: noKeys, allowPlain: true });
+  return { name, hasKeys: false, plain, reading, writing: plain };
+}
+
+const NEEDS_KEYS = "pass the directory of its key with --keys";
+
+/** Whether `error` means that an object is encrypted and that no keys were given. */
+export function isMissingKeys(error: unknown): boolean {
+  return error instanceof FileSystemError && error.message.includes(NEEDS_KEYS);
+}
+
+/**
+ * Checks that the start of each part can be decrypted. No single key directory could restore a
+ * chain that was continued with unrelated keys.
+ *
+ * @throws {ClusterError} `invalid-option`.
+ */
+export async function requireKeys(place: Place, parts: readonly StoredObject[]): Promise<void> {
+  for (const { name } of parts) {
+    const chunks = place.reading.get(name)[Symbol.asyncIterator]();
+    try {
+      await chunks.next();
+    } catch (cause) {
+      if (!(cause instanceof FileSystemError)) throw cause;
+      if (!place.hasKeys && cause.code !== "damaged" && !isMissingKeys(cause)) continue;
+      const message = place.hasKeys
+        ? `the backups in ${place.name} cannot be continued with these keys: ${cause.message}; ` +
+          `pass their keys with --keys, or start a new backup with --full`
+        : `the backups in ${place.name} are encrypted: pass the directory of their keys with ` +
+          `--keys, or start an unencrypted backup with --full`;
+      throw new ClusterError("invalid-option", message, { cause });
+    } finally {
+      await chunks.return?.();
+    }
+  }
+}

@@ -1,0 +1,179 @@
+/**
+ * Keeps services away from half-restored data. A restore writes a marker key before its first
+ * write and deletes it after its last. A working process holds a leased key, which it can write
+ * only while the marker is absent. So once the marker exists and no such key is left, no process
+ * is working, and none can start.
+ */
+import { type KvClient, KvError, type KvLease, put, utf8, version, withPrefix } from "@quorate/kv";
+import { pause, systemClock } from "@quorate/runtime";
+import { ClusterError } from "../../cluster-error.ts";
+import type { JoinedCluster, Part } from "../parts.ts";
+import type { SupervisedProgram } from "../../supervisor/supervised-program.ts";
+
+export const RESTORE_MARKER = "quorate/restore";
+const WORKING = "quorate/working/";
+/** A restore waits this long for a process that was killed. */
+const WORKING_TTL_SECONDS = 10;
+const POLL_INTERVAL_MS = 1_000;
+const RETRY_INTERVAL_MS = 100;
+const PAUSE_TIMEOUT_MS = 60_000;
+/** The lease expires on its own if it cannot be revoked within this time. */
+const REVOKE_TIMEOUT_MS = 1_000;
+
+/**
+ * Rejects a cluster into which a restore is running, or has failed.
+ *
+ * @throws {ClusterError} `bad-input`.
+ * @internal
+ */
+export async function requireNoRestore(coordination: KvClient): Promise<void> {
+  if (await coordination.get(RESTORE_MARKER, { timeoutMs: PAUSE_TIMEOUT_MS })) throw unfinished();
+}
+
+function unfinished(): ClusterError {
+  return new ClusterError(
+    "bad-input",
+    "this cluster holds an unfinished restore; unless that restore is still running, " +
+      "stop the cluster, delete its data, and restore into a new one",
+  );
+}
+
+/** @throws {ClusterError} `bad-input` if the marker exists, `not-ready`. */
+export async function markRestore(coordination: KvClient): Promise<void> {
+  const outcome = await coordination.transaction({
+    compares: [version(RESTORE_MARKER, "=", 0)],
+    success: [put(RESTORE_MARKER, "")],
+    failure: [],
+  });
+  if (outcome.kind !== "committed") {
+    throw new ClusterError("not-ready", `the restore could not start: ${outcome.reason}`);
+  }
+  if (!outcome.result.succeeded) throw unfinished();
+}
+
+/** @throws {ClusterError} `not-ready` if a process is still working after a minute. */
+export async function untilPaused(coordination: KvClient): Promise<void> {
+  const deadlineMs = systemClock.now() + PAUSE_TIMEOUT_MS;
+  for (;;) {
+    const { kvs } = await coordination.range(withPrefix(WORKING));
+    if (kvs.length === 0) return;
+    if (systemClock.now() > deadlineMs) {
+      const names = kvs.map(({ key }) => utf8(key).slice(WORKING.length)).join(", ");
+      throw new ClusterError("not-ready", `${names} did not pause; nothing was restored`);
+    }
+    await pause(systemClock, RETRY_INTERVAL_MS, []);
+  }
+}
+
+/** Call it only if the restore has written everything, or nothing. */
+export async function unmarkRestore(coordination: KvClient): Promise<void> {
+  const outcome = await coordination.delete(RESTORE_MARKER, { timeoutMs: PAUSE_TIMEOUT_MS });
+  if (outcome.kind === "committed") return;
+  throw new ClusterError("not-ready", `the services may still be paused: ${outcome.reason}`);
+}
+
+/**
+ * Stops a part while a backup is restored into its cluster, and starts it again afterwards in the
+ * same process. After a failed restore, the part stays stopped.
+ */
+export function pauseDuringRestore<S>(part: Part<S>): Part<S> {
+  return async (cluster) => {
+    const pausable = new PausablePart(part, cluster);
+    await pausable.start();
+    return pausable;
+  };
+}
+
+class PausablePart<S> implements SupervisedProgram {
+  readonly #part: Part<S>;
+  readonly #cluster: JoinedCluster<S>;
+  readonly #stopping = new AbortController();
+  #program: SupervisedProgram | undefined;
+  #lease: KvLease | undefined;
+  #polling: Promise<void> | undefined;
+
+  constructor(part: Part<S>, cluster: JoinedCluster<S>) {
+    this.#part = part;
+    this.#cluster = cluster;
+  }
+
+  /** Resolves when the part runs, or is known to be paused. */
+  async start(): Promise<void> {
+    while (!(await this.#update())) await pause(systemClock, RETRY_INTERVAL_MS, []);
+    this.#polling = this.#poll().catch(this.#cluster.fail);
+  }
+
+  told(message: unknown): void {
+    this.#program?.told?.(message);
+  }
+
+  asked(request: unknown): unknown {
+    if (this.#program?.asked) return this.#program.asked(request);
+    throw new Error(`${this.#cluster.id} is paused for a restore, or handles no requests`);
+  }
+
+  async drain(): Promise<void> {
+    await this.#program?.drain?.();
+  }
+
+  async stop(): Promise<void> {
+    this.#stopping.abort();
+    await this.#polling;
+    await this.#pause();
+  }
+
+  async #poll(): Promise<void> {
+    const { signal } = this.#stopping;
+    for (;;) {
+      await pause(systemClock, POLL_INTERVAL_MS, [signal]);
+      if (signal.aborted) return;
+      await this.#update();
+    }
+  }
+
+  /** Starts or stops the part. Returns false, and changes nothing, if the store is unreachable. */
+  async #update(): Promise<boolean> {
+    const mayWork = await this.#mayWork().catch((error: unknown) => {
+      if (error instanceof KvError || this.#stopping.signal.aborted) return undefined;
+      throw error;
+    });
+    if (mayWork === undefined) return false;
+    if (mayWork) this.#program ??= await this.#part(this.#cluster);
+    else await this.#pause();
+    return true;
+  }
+
+  async #mayWork(): Promise<boolean | undefined> {
+    const { id, coordination } = this.#cluster;
+    const { signal } = this.#stopping;
+    if (await coordination.get(RESTORE_MARKER, { signal })) return false;
+    if (this.#program && this.#lease?.lost.aborted === false) return true;
+    if (this.#lease?.lost.aborted !== false) {
+      this.#lease = await coordination.grantLease({ ttlSeconds: WORKING_TTL_SECONDS, signal });
+    }
+    const outcome = await coordination.transaction(
+      {
+        compares: [version(RESTORE_MARKER, "=", 0)],
+        success: [put(WORKING + id, "", { lease: this.#lease.id })],
+        failure: [],
+      },
+      { signal },
+    );
+    if (outcome.kind === "committed") return outcome.result.succeeded;
+    await this.#release();
+    return undefined;
+  }
+
+  async #pause(): Promise<void> {
+    const program = this.#program;
+    this.#program = undefined;
+    await program?.stop();
+    await this.#release();
+  }
+
+  async #release(): Promise<void> {
+    const lease = this.#lease;
+    this.#lease = undefined;
+    await lease?.revoke({ timeoutMs: REVOKE_TIMEOUT_MS });
+  }
+}
