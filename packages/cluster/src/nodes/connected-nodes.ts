@@ -3,7 +3,7 @@ import { createKvClient, type KvClient } from "@quorate/kv";
 import type { BackupCluster } from "./backup/backup-cluster.ts";
 import { type BackupOptions, ConnectedCluster } from "./backup/connected-cluster.ts";
 import { type NamedSection, sectionsOf } from "./backup/sections.ts";
-import type { ClusterHealth } from "../gateway/health-rules.ts";
+import type { ClusterHealth } from "./cluster-health.ts";
 import type { ProcessEvent } from "../supervisor/supervised-process.ts";
 import { askCluster, type ClusterStatus } from "./cluster-status.ts";
 import { connectCoordination, COORDINATION } from "./coordination.ts";

@@ -1,55 +1,88 @@
+import { join } from "node:path";
 import { KvStateMachine, serveKv } from "@quorate/kv";
 import { createPaxosLog, LogWalStorage } from "@quorate/paxos/log";
 import { createRaftNode, type RaftHost, WalStorage } from "@quorate/raft";
 import type { FileSystem } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
-import { join } from "node:path";
 import { COORDINATION } from "./coordination.ts";
 import type { ShardNode } from "./node-votes.ts";
 
 /**
- * How the replicas of a shard agree; the same on all nodes, as long as the cluster lives. By `multi-raft` the shards
- * of a node share a log, and so their writes to the disk; by the others each has its own.
+ * The consensus protocol of the shards. It is the same on all nodes and never changes. With
+ * `multi-raft`, the shards of a node share one write-ahead log and therefore their disk syncs.
+ * With `raft` and `paxos`, each shard has its own.
  */
 export type Replication = "multi-raft" | "raft" | "paxos";
 
-/** What all shards of a node have in common. */
+/**
+ * The parts and options from which the replicated log of one shard is built. The options name the
+ * directories that backups and repairs expect, so pass those on unchanged.
+ */
+export interface LogContext {
+  /** The name of the shard, or `COORDINATION` for the coordination store. */
+  readonly name: string;
+  readonly replication: Replication;
+  /** The shard's key-value state machine. The log must apply its entries to this instance. */
+  readonly machine: KvStateMachine;
+  /** The node's transport, already started. */
+  readonly transport: Transport;
+  /** The node's file system. It encrypts files if the node has keys. */
+  readonly fileSystem: FileSystem;
+  /** The write-ahead log that all shards share. Defined only for `multi-raft`. */
+  readonly host: RaftHost | undefined;
+  readonly options: {
+    /** For `host.createNode`. */
+    readonly hosted: Parameters<RaftHost["createNode"]>[0];
+    /** For `createRaftNode`. */
+    readonly raft: Parameters<typeof createRaftNode>[0];
+    /** For `new WalStorage`. */
+    readonly raftStorage: ConstructorParameters<typeof WalStorage>[0];
+    /** For `createPaxosLog`. */
+    readonly paxos: Parameters<typeof createPaxosLog>[0];
+    /** For `new LogWalStorage`. */
+    readonly paxosStorage: ConstructorParameters<typeof LogWalStorage>[0];
+  };
+}
+
+/** Options that all shards of a node have in common. */
 export interface ShardOptions {
-  /** Of the node, where each shard with a log of its own has a folder. */
+  /** The node's data directory. Each shard with its own log has a subdirectory. */
   readonly directory: string;
-  /** Whose votes the logs begin with. */
+  /** The initial voters of every log. */
   readonly voters: readonly string[];
   readonly shards: readonly string[];
   readonly replication: Replication;
-  /** Whether this node has never run before. */
+  /** True if this node has never run before. */
   readonly bootstrap: boolean;
-  /** Of logs that are not shared, which are those of `host`. */
+  /** Used by shards with their own log. The shared log uses the file system of its `RaftHost`. */
   readonly fileSystem: FileSystem;
+  readonly createLog?: (context: LogContext) => ShardNode;
 }
 
-/** Failover well below a second, with a timeout that is long beside a round trip and a disk write. */
+/** Gives failover well under a second, with a timeout far above a round trip plus a disk write. */
 const TIMING = { electionTimeoutMs: 300, heartbeatMs: 50 };
 /**
- * Of the coordination store, which is never without work, and so never silent: leases and registrations are for
- * seconds, and wait for a leader without harm.
+ * The coordination store is never idle, so it always sends heartbeats. Slower ones are enough:
+ * leases and registrations last for seconds and can wait for a new leader.
  */
 const COORDINATION_TIMING = { electionTimeoutMs: 1_000, heartbeatMs: 250 };
-/** Of a shard's log: the last one is read to its end at each start, and a node has many shards. */
+/** Segments are small because every start scans the last one of each shard. */
 const SEGMENT_BYTES = 8 * 1_024 * 1_024;
-/** Slots of a Paxos log under way; far above what a shard's clients propose in a round trip. */
-const WINDOW = 4_096;
+/** Maximum Paxos slots in flight. Far above what a shard's clients propose in one round trip. */
+const PAXOS_WINDOW = 4_096;
 /**
- * Of all shards of a node together. What came after a snapshot is applied again at a start, which takes three
- * times as long as to read it from one.
+ * Log bytes that trigger snapshots, divided among the shards of a node. Replaying entries at
+ * startup takes three times as long as loading the same data from a snapshot.
  */
 const SNAPSHOT_AFTER_BYTES = 16 * 1_024 * 1_024;
-/** Of the last snapshot: else a large store would write itself again and again. */
+/** Minimum log growth relative to the last snapshot, so that a large store rarely rewrites itself. */
 const SNAPSHOT_AFTER_PERCENT = 25;
-/** Behind a snapshot; a start reads them all. While a follower that answers lacks more, more are kept. */
+/** Entries retained before a snapshot. More are retained while a live follower needs them. */
 const CATCH_UP_ENTRIES = 2_000;
-/** Of a shard: its past is kept for so many writes, and for twice as many at most, so memory has a bound. */
+/** A shard retains between this many and twice this many past revisions, which bounds memory. */
 const KEEP_REVISIONS = 10_000;
 
+/** A state machine that waits for its turn before it loads a snapshot. */
 class ShardMachine extends KvStateMachine {
   readonly #turn: () => Promise<unknown>;
 
@@ -65,10 +98,10 @@ class ShardMachine extends KvStateMachine {
 }
 
 /**
- * This node's member of a shard: a group of its own, and a store in front of it. Its state is read from a snapshot
- * when `turn` resolves.
+ * Creates this node's replica of a shard and serves its key-value store on the transport.
  *
- * @param host which it shares with the node's other shards, if they share a log
+ * @param host the log shared with the node's other shards, for `multi-raft`
+ * @param turn awaited before the replica loads a snapshot
  */
 export function createShard(
   name: string,
@@ -77,22 +110,36 @@ export function createShard(
   host: RaftHost | undefined,
   turn: () => Promise<unknown> = async () => {},
 ): ShardNode {
-  const log = createLog(name, options, transport, host, new ShardMachine(turn));
+  const { replication, fileSystem, createLog = createDefaultLog } = options;
+  const log = createLog({
+    name,
+    replication,
+    machine: new ShardMachine(turn),
+    transport,
+    fileSystem,
+    host,
+    options: logOptions(name, transport.nodeId, options),
+  });
   serveKv(log, transport, { store: name });
   return log;
 }
 
-function createLog(
-  name: string,
-  { voters, directory, shards, replication, bootstrap, fileSystem }: ShardOptions,
-  transport: Transport,
-  host: RaftHost | undefined,
-  machine: KvStateMachine,
-): ShardNode {
-  const { nodeId } = transport;
-  const own = { directory: join(directory, name), voters };
-  const onDisk = { ...own, nodeId, segmentBytes: SEGMENT_BYTES };
-  const options = {
+function createDefaultLog(context: LogContext): ShardNode {
+  const { replication, machine, transport, fileSystem, host, options } = context;
+  if (host) return host.createNode(options.hosted, machine);
+  if (replication === "paxos") {
+    const storage = new LogWalStorage(options.paxosStorage, fileSystem);
+    return createPaxosLog(options.paxos, { transport, machine, storage });
+  }
+  const storage = new WalStorage(options.raftStorage, fileSystem);
+  return createRaftNode(options.raft, { transport, machine, storage });
+}
+
+function logOptions(name: string, nodeId: string, node: ShardOptions): LogContext["options"] {
+  const { voters, shards, bootstrap } = node;
+  const directory = join(node.directory, name);
+  const storage = { directory, voters, nodeId, segmentBytes: SEGMENT_BYTES };
+  const common = {
     voters,
     group: name,
     ...(name === COORDINATION ? COORDINATION_TIMING : TIMING),
@@ -100,17 +147,15 @@ function createLog(
     snapshotAfterPercent: SNAPSHOT_AFTER_PERCENT,
     catchUpEntries: CATCH_UP_ENTRIES,
   };
-  if (replication !== "paxos") {
-    // Founders ask each other whether one has lost its data. Who joins later may find none of them.
-    const isNew = bootstrap && !voters.includes(nodeId);
-    const all = isNew ? { ...options, bootstrap } : options;
-    if (host) return host.createNode(all, machine);
-    const storage = new WalStorage(onDisk, fileSystem);
-    return createRaftNode({ ...all, ...own }, { transport, machine, storage });
-  }
-  const storage = new LogWalStorage({ ...onDisk, bootstrap, window: WINDOW }, fileSystem);
-  return createPaxosLog(
-    { ...options, ...own, bootstrap, window: WINDOW },
-    { transport, machine, storage },
-  );
+  // Initial Raft voters ask each other whether one of them has lost its data. A node that joins
+  // later cannot do that, because all initial voters may have been replaced.
+  const joinsLater = bootstrap && !voters.includes(nodeId);
+  const hosted = joinsLater ? { ...common, bootstrap } : common;
+  return {
+    hosted,
+    raft: { ...hosted, directory },
+    raftStorage: storage,
+    paxos: { ...common, directory, bootstrap, window: PAXOS_WINDOW },
+    paxosStorage: { ...storage, bootstrap, window: PAXOS_WINDOW },
+  };
 }

@@ -16,7 +16,7 @@ export type { BackupOptions } from "./backup/connected-cluster.ts";
 export { ClusterNodes, type ClusterNodesOptions } from "./cluster-nodes.ts";
 export { type ClusterStatus, isAgreed, isCaughtUp, isWhole, leads } from "./cluster-status.ts";
 export { ConnectedNodes, type ConnectedProcesses, type StoreOptions } from "./connected-nodes.ts";
-export type { Replication } from "./create-shard.ts";
+export type { LogContext, Replication } from "./create-shard.ts";
 export {
   type BegunChange,
   type ChangedMembers,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Listeners } from "@quorate/runtime";
 import { ClusterError } from "../cluster-error.ts";
 import { freePorts } from "../supervisor/free-ports.ts";
-import type { ClusterHealth } from "../gateway/health-rules.ts";
+import type { ClusterHealth } from "./cluster-health.ts";
 import { StartTurns } from "../supervisor/restarts.ts";
 import { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { type ClusterFolder, keepFolder } from "./cluster-folder.ts";

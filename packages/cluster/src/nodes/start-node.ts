@@ -9,10 +9,10 @@ import type { Transport } from "@quorate/transport";
 import { makeDurableDirectory } from "@quorate/wal";
 import { ClusterError } from "../cluster-error.ts";
 import { lockFolder } from "../supervisor/folder-lock.ts";
-import type { LeadsReport } from "../gateway/outage-log.ts";
+import type { LeadsReport } from "./cluster-health.ts";
 import { runSupervised } from "../supervisor/supervised-program.ts";
 import { COORDINATION } from "./coordination.ts";
-import { createShard, type Replication, type ShardOptions } from "./create-shard.ts";
+import { createShard, type LogContext, type Replication, type ShardOptions } from "./create-shard.ts";
 import { KnownNodes } from "./known-nodes.ts";
 import { type OptionalParts, optionalParts, QUEUE } from "./optional-parts.ts";
 import { damagesInWords, type NodeDamage, type NodePart, NodeParts } from "./node-parts.ts";
@@ -45,6 +45,13 @@ export interface NodeOptions<C = unknown> extends NodeStart, OptionalParts {
   readonly config?: ConfigRules<C>;
   /** What the report of each shard has beside the number of its keys. */
   readonly count?: (store: KvStateMachine) => Numbers;
+  /**
+   * Builds the replicated log of each shard and of the coordination store. The node starts and
+   * stops the returned log, and serves the key-value store on it.
+   *
+   * @default Raft or Paxos, according to `replication`
+   */
+  readonly createLog?: (context: LogContext) => ShardNode;
 }
 
 /** A node, and by what it keeps its data. */

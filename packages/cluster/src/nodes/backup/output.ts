@@ -1,6 +1,6 @@
 import { QuorateError } from "@quorate/runtime/errors";
 import { ClusterError } from "../../cluster-error.ts";
-import { grouped, printable } from "../../gateway/commands/terminal.ts";
+import { grouped, printable } from "../../supervisor/terminal-text.ts";
 import type { Counts } from "./backup-cluster.ts";
 
 export function print(line: string): void {

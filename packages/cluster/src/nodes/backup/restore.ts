@@ -10,8 +10,8 @@ import {
 } from "@quorate/runtime/options";
 import { isDeepStrictEqual } from "node:util";
 import { ClusterError, validate } from "../../cluster-error.ts";
-import { Progress } from "../../gateway/commands/progress.ts";
-import { grouped } from "../../gateway/commands/terminal.ts";
+import { Progress } from "../../supervisor/progress.ts";
+import { grouped } from "../../supervisor/terminal-text.ts";
 import { COORDINATION } from "../coordination.ts";
 import type { BackupCluster, ClusterLayout, RestoredStore } from "./backup-cluster.ts";
 import { Catalog, type StoredManifest } from "./catalog.ts";

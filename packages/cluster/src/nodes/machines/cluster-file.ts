@@ -5,7 +5,7 @@ import { parse } from "smol-toml";
 import { type KnownToken, ROLES } from "./access.ts";
 import { ClusterError } from "../../cluster-error.ts";
 import { isLoopback } from "../../supervisor/free-ports.ts";
-import type { HealthLimits } from "../../gateway/health-rules.ts";
+import type { HealthLimits } from "../cluster-health.ts";
 import { LOG_LEVELS, type LogLevel } from "../../supervisor/log.ts";
 
 /** Where a process is. */
@@ -55,6 +55,8 @@ export interface ClusterFile<Kind extends string = string> {
   readonly tokens: readonly KnownToken[];
   readonly logLevel: LogLevel;
   readonly alerts: HealthLimits & { readonly webhook?: string };
+  /** Maximum requests per client in each window at the gateway. Absent: no limit. */
+  readonly rateLimit?: { readonly requests: number; readonly windowMs: number };
   /** The program's own. */
   readonly settings: Readonly<Record<string, unknown>>;
 }
@@ -67,6 +69,7 @@ type Written = Readonly<Record<string, unknown>> & {
   readonly keys?: string;
   readonly listen?: string;
   readonly tokens?: readonly KnownToken[];
+  readonly rate_limit?: { readonly requests: number; readonly window_ms?: number };
   readonly log?: { readonly level?: LogLevel };
   readonly alerts?: Readonly<Record<string, number>> & { readonly webhook?: string };
 };
@@ -104,6 +107,7 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
       },
     }),
   },
+  rate_limit: table("a table", ["requests"], { requests: COUNT, window_ms: COUNT }),
   log: table("a table", [], { level: oneOf(LOG_LEVELS) }),
   alerts: table("a table", [], {
     webhook: { ...matching("^https?://", "an address of http or https"), writeOnly: true },
@@ -208,7 +212,7 @@ function fileOf<Kind extends string>(
   { kinds, settings = {} }: FileFormat<Kind>,
 ): ClusterFile<Kind> {
   const { cluster, data = "data", certificates, keys, listen, tokens = [], log } = written;
-  const { alerts = {} } = written;
+  const { alerts = {}, rate_limit: limit } = written;
   const { webhook, lag_entries, disk_free_percent, error_percent, restarts } = alerts;
   const places = Object.keys(kinds).map((kind) => {
     const all = Object.entries((written[kind] ?? {}) as Readonly<Record<string, string>>);
@@ -230,6 +234,7 @@ function fileOf<Kind extends string>(
       ...(error_percent !== undefined && { errorPercent: error_percent }),
       ...(restarts !== undefined && { restarts }),
     },
+    ...(limit && { rateLimit: { requests: limit.requests, windowMs: limit.window_ms ?? 1_000 } }),
     settings: Object.fromEntries(Object.keys(settings).map((name) => [name, written[name]])),
   };
 }

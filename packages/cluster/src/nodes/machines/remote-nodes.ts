@@ -2,7 +2,7 @@ import { statfs } from "node:fs/promises";
 import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { ClusterError } from "../../cluster-error.ts";
-import type { ClusterHealth } from "../../gateway/health-rules.ts";
+import type { ClusterHealth } from "../cluster-health.ts";
 import type { Log } from "../../supervisor/log.ts";
 import type { ProcessEvent } from "../../supervisor/supervised-process.ts";
 import type { ClusterFolder } from "../cluster-folder.ts";

@@ -1,0 +1,44 @@
+/** The measurements that health rules evaluate. A field is absent while its value is unknown. */
+export interface ClusterHealth {
+  /** The replica groups, each with its leader if it has one. */
+  readonly groups?: readonly { readonly name: string; readonly leader?: string | undefined }[];
+  /** For each replica, the number of committed entries that it has not applied yet. */
+  readonly replicas?: readonly {
+    readonly node: string;
+    readonly group: string;
+    readonly behind: number;
+  }[];
+  /** The disks that hold the nodes' data directories. */
+  readonly disks?: readonly {
+    readonly node: string;
+    readonly freeBytes: number;
+    readonly totalBytes: number;
+  }[];
+  /** Request totals since the counting process started. */
+  readonly requests?: { readonly answered: number; readonly failed: number };
+  /** The processes, each with its number of restarts and, if it is down, the reason. */
+  readonly processes?: readonly {
+    readonly id: string;
+    readonly isUp: boolean;
+    readonly restarts: number;
+    readonly reason?: string | undefined;
+  }[];
+}
+
+/** Thresholds at which health rules raise alerts. */
+export interface HealthLimits {
+  /** Maximum number of entries that a replica may lag. @default 10_000 */
+  readonly lagEntries?: number;
+  /** Minimum free disk space, in percent. @default 10 */
+  readonly diskFreePercent?: number;
+  /** Maximum share of failed requests in one minute, in percent. @default 5 */
+  readonly errorPercent?: number;
+  /** Number of restarts of one process within five minutes that raises an alert. @default 3 */
+  readonly restarts?: number;
+}
+
+/** The report that a node sends to its supervisor when it is elected leader of a shard. */
+export interface LeadsReport {
+  /** The name of the shard. */
+  readonly leads: string;
+}
