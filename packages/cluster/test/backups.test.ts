@@ -241,7 +241,7 @@ describe("`backup create` and `backup restore`", () => {
 });
 
 describe("backups of single shards", () => {
-  it("restore beside later restore points, name what they lack, and raise the tokens", async () => {
+  it("can be restored despite later restore points, list what is missing, and raise fencing tokens", async () => {
     await using old = await BackedUpCluster.start({ isOldGateway: true });
     await old.stock.put("fence", "4000");
     expect(await create(old)).toMatch(/everything but the shards[^]*stock: everything to/);

@@ -1,12 +1,12 @@
 import { Command } from "commander";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { stripVTControlCharacters } from "node:util";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { addClusterCommands, runProgram } from "../src/gateway/commands/index.ts";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 import type { FileFormat } from "../src/nodes/machines/cluster-file.ts";
@@ -16,27 +16,26 @@ const FORMAT: FileFormat<"nodes" | "gateways"> = {
   required: ["nodes", "gateways"],
 };
 
-type Answers = (request: IncomingMessage) => object | Promise<object>;
+type Handler = (request: IncomingMessage) => object | Promise<object>;
 
-describe("the commands of a cluster", () => {
+describe("the cluster commands", () => {
   let gateway: Server;
-  let answers: Answers;
+  let respond: Handler;
   let status = 200;
   let printed = "";
-  let complained = "";
+  let errors = "";
 
   beforeEach(async () => {
     status = 200;
-    [printed, complained] = ["", ""];
+    printed = "";
+    errors = "";
     vi.spyOn(process.stdout, "write").mockImplementation(
       (text) => (printed += String(text)) !== "",
     );
-    vi.spyOn(process.stderr, "write").mockImplementation(
-      (text) => (complained += String(text)) !== "",
-    );
+    vi.spyOn(process.stderr, "write").mockImplementation((text) => (errors += String(text)) !== "");
     gateway = createServer((request, reply) => {
       reply.writeHead(status, { "content-type": "application/json" });
-      void Promise.resolve(answers(request)).then((answer) => reply.end(JSON.stringify(answer)));
+      void Promise.resolve(respond(request)).then((body) => reply.end(JSON.stringify(body)));
     }).listen(0, "127.0.0.1");
     await new Promise((resolve) => gateway.once("listening", resolve));
   });
@@ -55,82 +54,123 @@ describe("the commands of a cluster", () => {
     await runProgram(program, ["node", "stock", ...args]);
   };
 
-  it("print what the gateway answers, and no text in it turns into terminal commands", async () => {
-    const nasty = { name: "stock\u001b[2J", holders: [{ holder: "\u009b2J", token: "7" }] };
-    answers = ({ url }) => (url === "/locks" ? { locks: [{ ...nasty, waiting: 2 }] } : {});
+  it("print the gateway's response without its control characters", async () => {
+    const hostile = { name: "stock\u001b[2J", holders: [{ holder: "\u009b2J", token: "7" }] };
+    respond = ({ url }) => (url === "/locks" ? { locks: [{ ...hostile, waiting: 2 }] } : {});
     await run("locks", "--port", String(port()));
     expect(printed).toMatch(/│ stock�\[2J │ �2J {4}│ 7 {5}│ 2 {7}│/);
     expect(stripVTControlCharacters(printed)).not.toContain("\u001b");
     printed = "";
     await run("locks", "--json", "--port", String(port()));
-    expect(JSON.parse(printed)).toEqual({ locks: [{ ...nasty, waiting: 2 }] });
+    expect(JSON.parse(printed)).toEqual({ locks: [{ ...hostile, waiting: 2 }] });
     expect(printed).not.toContain("\u009b");
   });
 
-  it("change a setting, and show the configuration then", async () => {
-    const asked: unknown[] = [];
-    answers = async (request) => {
-      asked.push([request.method, request.url, await json(request)]);
+  it("change a setting, and print the resulting configuration", async () => {
+    const requests: unknown[] = [];
+    respond = async (request) => {
+      requests.push([request.method, request.url, await json(request)]);
       return { revision: 2, shards: { stock: ["n1", "n2"] }, features: { isOpen: false } };
     };
     await run("config", "set", "features.isOpen", "false", "--port", String(port()));
-    expect(asked).toEqual([["PATCH", "/config", { name: "features.isOpen", value: "false" }]]);
+    expect(requests).toEqual([["PATCH", "/config", { name: "features.isOpen", value: "false" }]]);
     expect(printed).toMatch(
       /^revision 2\n[^]*features\.isOpen │ false [^]*shards\.stock +│ n1 n2 /,
     );
   });
 
-  it("say that a key may be removed only when all nodes have taken another one", async () => {
+  it("list removable keys only after every node has rotated", async () => {
     const nodes = [{ id: "n1", current: "2027", files: 9 }];
-    answers = () => ({ nodes, missing: [], unneeded: ["2026"] });
+    respond = () => ({ nodes, missing: [], unneeded: ["2026"] });
     await run("keys", "rotate", "--port", String(port()));
     expect(printed).toMatch(
       /│ n1 +│ 2027 +│ 9 [^]*They may be removed, unless there are backups that need them:\n {2}2026\.pem\n$/,
     );
-    expect([complained, process.exitCode]).toEqual(["", undefined]);
+    expect([errors, process.exitCode]).toEqual(["", undefined]);
     printed = "";
-    answers = () => ({ nodes, missing: [{ id: "n2", reason: "it is down" }], unneeded: [] });
+    respond = () => ({ nodes, missing: [{ id: "n2", reason: "it is down" }], unneeded: [] });
     await run("keys", "rotate", "--port", String(port()));
     expect(printed).not.toContain("removed");
-    expect(complained).toMatch(
+    expect(errors).toMatch(
       / n2 was not rotated: it is down; keep all keys, and repeat this command/,
     );
     expect(process.exitCode).toBe(2);
   });
 
-  it("say why a gateway refuses, and end with 2", async () => {
+  it("print the detail of an error response, and exit with 2", async () => {
     status = 503;
-    answers = () => ({ detail: "another change goes on\u001b[2J" });
+    respond = () => ({ detail: "another change is in progress\u001b[2J" });
     await run("nodes", "remove", "n2", "--port", String(port()));
-    expect([printed, complained]).toEqual([
+    expect([printed, errors]).toEqual([
       "",
-      expect.stringMatching(/ another change goes on�\[2J\n$/),
+      expect.stringMatching(/ another change is in progress�\[2J\n$/),
     ]);
     expect(process.exitCode).toBe(2);
   });
 
-  it("take no other program for a gateway", async () => {
-    answers = () => ({ hello: "world" });
+  it("report rate limiting as such, not as a missing gateway", async () => {
+    status = 429;
+    respond = () => ({ detail: "too many requests" });
     await run("status", "--port", String(port()));
-    const message = `no gateway of a cluster at http://127.0.0.1:${port()}/status: it answers with status 200`;
-    expect(complained).toContain(message);
+    expect(stripVTControlCharacters(errors)).toBe("stock: too many requests\n");
   });
 
-  it("ask the next gateway of a file when one cannot be reached, with the token of the environment", async () => {
-    const folder = await mkdtemp(join(tmpdir(), "quorate-commands-"));
-    const file = join(folder, "cluster.toml");
+  it("report an unknown outcome if the connection breaks after a change was sent", async () => {
+    respond = (request) => {
+      request.socket.destroy();
+      return {};
+    };
+    await run("config", "set", "features.isOpen", "false", "--port", String(port()));
+    expect(errors).toContain("the outcome is unknown");
+  });
+
+  it("print the version of the script's package, also through a symbolic link", async () => {
+    const root = await mkdtemp(join(tmpdir(), "quorate-version-"));
+    onTestFinished(() => rm(root, { recursive: true }));
+    await mkdir(join(root, "stock/dist/bin"), { recursive: true });
+    await writeFile(join(root, "package.json"), '{ "version": "9.9.9" }');
+    await writeFile(join(root, "stock/package.json"), '{ "version": "1.2.3" }');
+    await writeFile(join(root, "stock/dist/bin/stock.js"), "");
+    await symlink(join(root, "stock/dist/bin/stock.js"), join(root, "link"));
+    const exit = vi.spyOn(process, "exit").mockImplementation(() => {
+      throw new Error("exited");
+    });
+    await runProgram(new Command("stock"), ["node", join(root, "link"), "--version"]);
+    await runProgram(new Command("stock"), ["node", join(root, "missing"), "--version"]);
+    await runProgram(new Command("stock").version("4.0.0"), ["node", "stock", "--version"]);
+    expect(printed).toBe("1.2.3\nunknown\n4.0.0\n");
+    expect(exit.mock.calls).toEqual([[0], [0], [0]]);
+  });
+
+  it("leave a subcommand's own --version option to it", async () => {
+    const program = new Command("stock");
+    const deploy = program.command("deploy").option("--version <number>");
+    await runProgram(program, ["node", "stock", "deploy", "--version", "7"]);
+    expect(deploy.opts()).toEqual({ version: "7" });
+  });
+
+  it("do not mistake another HTTP server for a gateway", async () => {
+    respond = () => ({ hello: "world" });
+    await run("status", "--port", String(port()));
+    const message = `no cluster gateway at http://127.0.0.1:${port()}/status: the response has status 200`;
+    expect(errors).toContain(message);
+  });
+
+  it("try the next gateway of a cluster file if one is unreachable, and send QUORATE_TOKEN", async () => {
+    const directory = await mkdtemp(join(tmpdir(), "quorate-commands-"));
+    const file = join(directory, "cluster.toml");
     const [node, closed] = await freePorts(2);
     const gateways = `{ g1 = "127.0.0.1:${closed}", g2 = "127.0.0.1:${port()}" }`;
     const lines = ['cluster = "stock"', `nodes = { n1 = "127.0.0.1:${node}" }`];
     await writeFile(file, [...lines, `gateways = ${gateways}`].join("\n"));
     vi.stubEnv("QUORATE_TOKEN", "secret");
     let token: string | undefined;
-    answers = ({ headers }) => {
+    respond = ({ headers }) => {
       token = headers.authorization;
       return { locks: [] };
     };
     await run("locks", "--config", file);
-    await rm(folder, { recursive: true });
-    expect([printed, complained, token]).toEqual(["no lock is held\n", "", "Bearer secret"]);
+    await rm(directory, { recursive: true });
+    expect([printed, errors, token]).toEqual(["no lock is held\n", "", "Bearer secret"]);
   });
 });

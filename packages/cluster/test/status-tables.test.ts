@@ -7,13 +7,21 @@ type Node = ShownStatus["nodes"][number];
 
 function service(id: string, state: ServiceStatus["state"]): ServiceStatus {
   return {
-    ...{ id, state, port: 31_999, pid: 4_194_304, restarts: 1_000 },
-    ...{ picks: 9_999_999, share: 0.625, failures: 99_999, retries: 12_345, ejections: 999 },
+    id,
+    state,
+    port: 31_999,
+    pid: 4_194_304,
+    restarts: 1_000,
+    picks: 9_999_999,
+    share: 0.625,
+    failures: 99_999,
+    retries: 12_345,
+    ejections: 999,
     latency: { queueMs: 0.01, processingMs: 20, transmissionMs: 0.5, meanMs: 20.51, p99Ms: 150 },
   };
 }
 
-/** One that leads sixteen shards. */
+/** A node that is the leader of sixteen shards. */
 function node(id: string): Node {
   const log = { role: "leader", term: 99_999, commitIndex: 9_999_999, appliedIndex: 9_999_999 };
   const shards = Array.from({ length: 16 }, (_, at) => ({ name: `shard-${at + 1}`, log }));
@@ -33,8 +41,8 @@ function cells(status: ShownStatus, counted?: string): string[][] {
   return lines.map((line) => line.split(/ *│ */).slice(1, -1));
 }
 
-describe("the tables of a cluster's status", () => {
-  it("show each shard's leader, what it counts, and how the fullest compares with the mean", () => {
+describe("the status tables", () => {
+  it("show each shard's leader and count, and the ratio of the fullest shard to the mean", () => {
     const services = [service("s14", "unhealthy")];
     const shown = cells({ shards: SHARDS, nodes: [node("n1"), DOWN], services }, "orders");
     const rows = (name: string) => shown.filter(([first]) => first === name);
@@ -50,18 +58,21 @@ describe("the tables of a cluster's status", () => {
     expect(rows("n2")[0]).toContain("down");
   });
 
-  it("say why a node is down, how far a change of members is, and what a node waits for", () => {
+  it("show why a node is down, the progress of a membership change, and each node's problems", () => {
     const waits = { ...node("n3"), report: { ...node("n3").report!, explain: ["no leader"] } };
     const change = { what: "n4 joins", steps: ["n4 runs", "shard-1 has its vote"] };
     const status = { shards: SHARDS, nodes: [DOWN, waits], services: [], change };
-    expect(
-      stripVTControlCharacters(statusTables(status, undefined, ["a table of its own"])),
-    ).toMatch(
-      /\nn2: no disk\na table of its own\nn4 joins: shard-1 has its vote\nat this moment: no leader$/,
+    expect(stripVTControlCharacters(statusTables(status, undefined, ["an extra table"]))).toMatch(
+      /\nn2: no disk\nan extra table\nn4 joins: shard-1 has its vote\ncurrently: no leader$/,
     );
   });
 
-  it("have no columns and tables of what a cluster has not", () => {
+  it("show no reason for a node that is up", () => {
+    const nodes: Node[] = [{ ...DOWN, state: "up" }];
+    expect(statusTables({ shards: SHARDS, nodes })).not.toContain("no disk");
+  });
+
+  it("omit the columns and tables of features that the cluster does not use", () => {
     const shards = [{ name: "stock", ...LOG, leader: "n1" }];
     const shown = cells({ shards, nodes: [node("n1")], services: [] });
     expect(shown.filter(([first]) => first === "shard")).toEqual([

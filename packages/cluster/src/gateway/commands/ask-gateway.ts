@@ -1,3 +1,4 @@
+/** The HTTP client that the commands use to call a gateway. */
 import { failureReason } from "@quorate/load-balancer";
 import { type Command, InvalidArgumentError } from "commander";
 import { type IncomingMessage, request as requestHttp } from "node:http";
@@ -10,11 +11,14 @@ import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import type { Problem } from "../http/answers.ts";
 import { printable } from "./terminal.ts";
 
-/** What the options of a `gatewayCommand` come to. */
+/** The parsed options of a `gatewayCommand`. */
 export interface GatewayOptions {
-  /** Of a gateway on this machine. */
+  /** Port of a gateway on this machine. Ignored if `config` is set. */
   readonly port: number;
-  /** The file of a cluster; then the token is in the environment: arguments can be seen by all users. */
+  /**
+   * Path of a cluster file that lists the gateways. The token is then read from `QUORATE_TOKEN`,
+   * because every user of a machine can see command-line arguments.
+   */
   readonly config?: string;
 }
 
@@ -22,46 +26,63 @@ export interface GatewayOptions {
 export interface GatewayCall {
   /** @default "GET" */
   readonly method?: string;
-  /** Sent as JSON. */
+  /** Request body, sent as JSON. */
   readonly body?: object;
-  /** Sent as it is, in place of `body`. */
+  /** Returns a binary request body, which is sent instead of `body`. */
   readonly bytes?: () => AsyncIterable<Uint8Array>;
-  /** Until the answer begins. @default 10_000, which is above what a gateway itself needs for most answers */
+  /**
+   * Timeout for the request and its response, in ms.
+   *
+   * @default 10_000, which exceeds the gateway's own timeout for most routes
+   */
   readonly timeoutMs?: number;
   /** The request fails if no byte is sent or received for this long, in ms. @default no limit */
   readonly idleTimeoutMs?: number;
-  /** Whether 404 means that what the user has named is not there. @default false */
+  /** Whether a 404 means that a resource named by the user does not exist. @default false */
   readonly namesResource?: boolean;
 }
 
-/** The variable that holds the token. */
-const TOKEN = "QUORATE_TOKEN";
+const TOKEN_VARIABLE = "QUORATE_TOKEN";
 const TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 5_000;
-const GATEWAY_PORT = 8_080;
+const DEFAULT_PORT = 8_080;
+const MAX_PORT = 65_535;
+/** Statuses of a gateway that is rate limiting, unavailable or has timed out. */
+const NOT_READY_STATUSES: ReadonlySet<number> = new Set([429, 503, 504]);
 
-/** A command that asks the gateway of a cluster that runs, which its options name. */
+/** Adds a subcommand with the options `--port` and `--config`, which select a gateway. */
 export function gatewayCommand(parent: Command, name: string): Command {
   return parent
     .command(name)
-    .option("--port <number>", "of the cluster's gateway", wholeNumber(0), GATEWAY_PORT)
-    .option("--config <file>", "of a cluster on several machines");
+    .option("--port <number>", "port of the gateway on this machine", parsePort, DEFAULT_PORT)
+    .option("--config <file>", "cluster file, for a cluster on several machines");
 }
 
-/** Parses the value of an option. */
-export function wholeNumber(least: number): (written: string) => number {
-  return (written) => {
-    if (!/^\d{1,9}$/.test(written)) throw new InvalidArgumentError("It must be a whole number.");
-    if (Number(written) >= least) return Number(written);
-    throw new InvalidArgumentError(`It must be ${least} or more.`);
+/** Returns a commander parser for an integer option from `min` to 999,999,999. */
+export function wholeNumber(min: number): (input: string) => number {
+  return (input) => {
+    if (!/^\d{1,9}$/.test(input)) {
+      throw new InvalidArgumentError("It must be an integer of up to 9 digits, without a sign.");
+    }
+    if (Number(input) >= min) return Number(input);
+    throw new InvalidArgumentError(`It must be ${min} or more.`);
   };
 }
 
+function parsePort(input: string): number {
+  const port = wholeNumber(0)(input);
+  if (port > MAX_PORT) throw new InvalidArgumentError(`It must be ${MAX_PORT} or less.`);
+  return port;
+}
+
 /**
- * Asks the gateway of a cluster that runs, and resolves to its answer, which has `field`: else another
- * program listens there. Of several gateways, the first one that can be reached is asked.
+ * Sends a request to the gateway of a running cluster, and resolves to the JSON response. If the
+ * cluster file lists several gateways, the first one that accepts a connection is used. A request
+ * that may have been sent is never retried.
  *
- * @throws {ClusterError} `not-running`; `invalid-option` for a 400, 401 or 403, `not-ready` for a 503.
+ * @param field A property that the response must have. Without it, the server is not a gateway.
+ * @throws {ClusterError} `not-running` if no gateway responds; `invalid-option` for status 400, 401
+ * or 403; `not-ready` for status 429, 503 or 504.
  */
 export async function askGateway<T>(
   options: GatewayOptions,
@@ -71,18 +92,23 @@ export async function askGateway<T>(
   call: GatewayCall = {},
 ): Promise<T> {
   const answer = await sendToGateway(options, format, path, call);
-  const value = parsed(await bodyOf(answer, call));
+  const value = parseObject(await bodyOf(answer, call));
   if (value && field in value) return value as T;
-  throw notRunning(answer.url, new Error("it answers with status 200, and something else"));
+  throw notRunning(answer.url, new Error(`the response has status 200 but no "${field}" field`));
 }
 
-/** An answer whose body is still to be read. */
+/** A response whose body has not been read yet. */
 export interface GatewayAnswer {
   readonly url: string;
   readonly response: IncomingMessage;
 }
 
-/** As `askGateway`, for answers of any kind. @throws as it, and a `Conflict`. */
+/**
+ * Same as `askGateway`, but leaves the response body to the caller.
+ *
+ * @throws {ClusterError} The same codes as `askGateway`.
+ * @throws {Conflict} For status 409.
+ */
 export async function sendToGateway(
   options: GatewayOptions,
   format: FileFormat<string>,
@@ -91,21 +117,27 @@ export async function sendToGateway(
 ): Promise<GatewayAnswer> {
   const answer = await sendToFirst(await gatewaysOf(options, format), path, call);
   const { url, response } = answer;
-  const status = response.statusCode!;
+  const status = response.statusCode ?? 0;
   if (status === 200) return answer;
-  const problem = printable(parsed(await bodyOf(answer, call)) ?? {}) as Partial<Problem>;
+  const problem = printable(parseObject(await bodyOf(answer, call)) ?? {}) as Partial<Problem>;
   const { detail } = problem;
-  const isMistake = status === 400 || (status === 404 && call.namesResource);
-  if (isMistake && detail) throw new ClusterError("invalid-option", detail);
-  if ((status === 401 || status === 403) && detail) {
-    throw new ClusterError("invalid-option", `${detail}; ${TOKEN} has the token of this command`);
+  if (status === 400 && detail) throw new ClusterError("invalid-option", detail);
+  if (status === 404 && call.namesResource && detail) {
+    throw new ClusterError("invalid-option", detail, { cause: new NotFound(url) });
   }
-  if ((status === 503 || status === 504) && detail) throw new ClusterError("not-ready", detail);
+  if ((status === 401 || status === 403) && detail) {
+    const hint = `with --config, this command sends the token in ${TOKEN_VARIABLE}`;
+    throw new ClusterError("invalid-option", `${detail}; ${hint}`);
+  }
+  if (NOT_READY_STATUSES.has(status) && detail) throw new ClusterError("not-ready", detail);
   if (status === 409 && detail) throw new Conflict(detail, problem as Problem);
-  throw notRunning(url, new Error(`it answers with status ${status}`));
+  throw notRunning(url, new Error(`the response has status ${status}`));
 }
 
-/** What a store refuses, whatever the cluster's state: 409, with a `code`. */
+/** The `cause` of the error for a 404 response to a call with `namesResource`. */
+export class NotFound extends Error {}
+
+/** A 409 response: a store rejected the request, and `problem.code` has the store's error code. */
 export class Conflict extends Error {
   readonly problem: Problem;
 
@@ -119,15 +151,15 @@ async function bodyOf({ url, response }: GatewayAnswer, call: GatewayCall): Prom
   try {
     return await text(response);
   } catch (cause) {
-    throw notRunning(url, late(cause as Error, call));
+    throw noResponse(url, explainTimeout(cause as Error, call), call);
   }
 }
 
 interface Gateways {
   readonly origins: readonly string[];
-  /** Of a cluster that has a file. */
+  /** The API token. It is sent only to the gateways of a cluster file. */
   readonly token?: string | undefined;
-  /** The cluster's own authority. */
+  /** The certificate of the cluster's certificate authority. */
   readonly ca?: Buffer;
 }
 
@@ -142,7 +174,7 @@ async function gatewaysOf(
   const origins = Object.values(places["gateways"] ?? {}).map(
     (place) => `${scheme}://${isIPv6(place.host) ? `[${place.host}]` : place.host}:${place.port}`,
   );
-  const token = process.env[TOKEN];
+  const token = process.env[TOKEN_VARIABLE];
   if (certificates === undefined) return { origins, token };
   const { readAuthority } = await import("../../nodes/machines/certificates.ts");
   return { origins, token, ca: await readAuthority(certificates) };
@@ -153,19 +185,19 @@ async function sendToFirst(
   path: string,
   call: GatewayCall,
 ): Promise<GatewayAnswer> {
-  for (const [at, origin] of gateways.origins.entries()) {
+  for (const [index, origin] of gateways.origins.entries()) {
     const url = `${origin}${path}`;
     try {
       return await send(url, gateways, call);
     } catch (cause) {
-      const wasNotSent = failureReason(cause) === "connect";
-      if (!wasNotSent || at === gateways.origins.length - 1) throw notRunning(url, cause as Error);
+      if (failureReason(cause) !== "connect") throw noResponse(url, cause as Error, call);
+      if (index === gateways.origins.length - 1) throw notRunning(url, cause as Error);
     }
   }
-  throw new ClusterError("invalid-option", "the file names no gateway");
+  throw new ClusterError("invalid-option", "the cluster file lists no gateway; add [gateways]");
 }
 
-/** By Node's own client: another one would take longer to load than most answers take. */
+/** Uses `node:http`, because loading an HTTP library takes longer than most requests. */
 function send(url: string, { token, ca }: Gateways, options: GatewayCall): Promise<GatewayAnswer> {
   const { method = "GET", body, bytes, timeoutMs = TIMEOUT_MS, idleTimeoutMs = 0 } = options;
   const request = url.startsWith("https:") ? requestHttps : requestHttp;
@@ -190,10 +222,10 @@ function send(url: string, { token, ca }: Gateways, options: GatewayCall): Promi
       const message = `no connection within ${CONNECT_TIMEOUT_MS / 1_000} s`;
       call.destroy(Object.assign(new Error(message), { code: "unreachable" }));
     });
-    call.on("error", (error) => reject(late(error, options)));
+    call.on("error", (error) => reject(explainTimeout(error, options)));
     call.on("response", (response) => resolve({ url, response }));
     if (!bytes) return void call.end(body && JSON.stringify(body));
-    // Not before there is a connection: another gateway may have to be asked.
+    // Read the body only after connecting, because a failed connection moves on to the next gateway.
     call.on("socket", (socket) =>
       socket.once(
         "connect",
@@ -206,22 +238,34 @@ function send(url: string, { token, ca }: Gateways, options: GatewayCall): Promi
   });
 }
 
-function late(error: Error, { timeoutMs = TIMEOUT_MS }: GatewayCall): Error {
-  return error.name === "AbortError" ? new Error(`no answer within ${timeoutMs / 1_000} s`) : error;
+/** Replaces the generic error of an expired `AbortSignal` with one that names the timeout. */
+function explainTimeout(error: Error, { timeoutMs = TIMEOUT_MS }: GatewayCall): Error {
+  return error.name === "AbortError"
+    ? new Error(`no response within ${timeoutMs / 1_000} s`)
+    : error;
 }
 
-function parsed(body: string): object | undefined {
+function parseObject(body: string): object | undefined {
   try {
     const value: unknown = JSON.parse(body);
     return typeof value === "object" && value !== null ? value : undefined;
   } catch {
-    return undefined; // another program's answer
+    return undefined; // Not JSON, so the server is not a gateway.
   }
+}
+
+/** The error for a request that may have reached the gateway, so a change may have been applied. */
+function noResponse(url: string, cause: Error, { method = "GET" }: GatewayCall): ClusterError {
+  if (method === "GET") return notRunning(url, cause);
+  const message =
+    `${method} ${url} got no complete response: ${cause.message}; ` +
+    "the outcome is unknown, so check the cluster before you repeat the command";
+  return new ClusterError("not-running", message, { cause });
 }
 
 function notRunning(url: string, cause: Error): ClusterError {
   const message =
-    `no gateway of a cluster at ${url}: ${cause.message}; ` +
-    `start one, or name its --port, or the --config of its cluster`;
+    `no cluster gateway at ${url}: ${cause.message}; ` +
+    "start the cluster, or select its gateway with --port or --config";
   return new ClusterError("not-running", message, { cause });
 }

@@ -54,7 +54,7 @@ ${S3_HELP}`,
     .option(...KEYS)
     .action((place: string, options: KeyOptions) => run(({ verify }) => verify(place, options)));
   gatewayCommand(backup, "restore")
-    .description("Restore a backup into a new, running cluster that was never written to.")
+    .description("Restore a backup into a new, running cluster that was never input to.")
     .argument(...PLACE)
     .option("--at <time>", "use the last backup made by then (default: the newest)", timeOf)
     .option(...KEYS)
@@ -116,9 +116,9 @@ const ISO_TIME = /^(\d{4}-\d\d-\d\d)(?:([T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(\S+
  * Parses an ISO 8601 time, and returns ms since 1970. Without a zone, a time is local and a date is
  * midnight UTC; the zone that was used is then printed to stderr.
  */
-export function timeOf(written: string): number {
-  const [, date, time, zone] = ISO_TIME.exec(written) ?? [];
-  const timeMs = date === undefined ? NaN : Date.parse(written);
+export function timeOf(input: string): number {
+  const [, date, time, zone] = ISO_TIME.exec(input) ?? [];
+  const timeMs = date === undefined ? NaN : Date.parse(input);
   // `Date.parse` reads February 30 as a day in March.
   if (Number.isNaN(timeMs) || new Date(date ?? "").toISOString().slice(0, 10) !== date) {
     throw new InvalidArgumentError("It must be a time such as 2026-03-01T12:00:00Z.");
@@ -126,7 +126,7 @@ export function timeOf(written: string): number {
   if (zone === undefined) {
     const used = time === undefined ? "UTC" : Intl.DateTimeFormat().resolvedOptions().timeZone;
     const exact = new Date(timeMs).toISOString();
-    process.stderr.write(`${written} has no time zone; using ${used}, which gives ${exact}\n`);
+    process.stderr.write(`${input} has no time zone; using ${used}, which gives ${exact}\n`);
   }
   return timeMs;
 }

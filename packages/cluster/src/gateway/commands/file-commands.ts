@@ -16,19 +16,19 @@ interface Options extends GatewayOptions {
   readonly recursive?: true;
 }
 
-/** A file may be of any size. */
+/** The timeout is a day, because files have no size limit. */
 const TRANSFER = { timeoutMs: 24 * 3_600_000, namesResource: true };
-const EXIT_MISSING = 1;
+const EXIT_MISSING_BLOCKS = 1;
 
-/** `fs ls|put|get|rm|health`, for a cluster whose gateways have `fileRoutes`. */
+/** Adds `fs ls`, `put`, `get`, `rm` and `health`. The gateways must have `fileRoutes`. */
 export function addFileCommands(program: Command, format: FileFormat<string>): void {
   const fs = program.command("fs").description("List, write, read and remove the cluster's files.");
   const command = (usage: string, description: string): Command =>
     gatewayCommand(fs, usage).description(description);
-  command("ls [path]", "Show what is in a folder.")
-    .option("--json", "as one JSON array")
+  command("ls [path]", "List a directory.")
+    .option("--json", "print one JSON array")
     .action(
-      inWords(async (path: string | undefined, options: Options) => {
+      withFileErrors(async (path: string | undefined, options: Options) => {
         const all: FileStatus[] = [];
         for (let after: string | undefined = ""; after !== undefined;) {
           const page: FileList = await askGateway(
@@ -41,15 +41,15 @@ export function addFileCommands(program: Command, format: FileFormat<string>): v
           all.push(...page.entries);
           after = page.next;
         }
-        show(options.json, all, (entries) => entries.map(lineOf).join("\n"));
+        show(options.json, all, (entries) => entries.map(formatEntry).join("\n"));
       }),
     );
-  command("put <file> <path>", "Store a file; it appears when all of it is there.")
-    .option("--overwrite", "replace one that is there")
+  command("put <file> <path>", "Upload a file. It becomes visible once it is complete.")
+    .option("--overwrite", "replace an existing file")
     .action(
-      inWords(async (file: string, path: string, options: Options) => {
+      withFileErrors(async (file: string, path: string, options: Options) => {
         if ((await stat(file)).isDirectory())
-          throw new Error(`${file} is a folder: put its files one by one`);
+          throw new Error(`${file} is a directory; upload its files one at a time`);
         const query = queryOf(path.endsWith("/") ? path + basename(file) : path, {
           overwrite: `${options.overwrite ?? false}`,
         });
@@ -60,20 +60,20 @@ export function addFileCommands(program: Command, format: FileFormat<string>): v
         });
       }),
     );
-  command("get <path> <file>", "Fetch a file; - is the standard output.").action(
-    inWords(async (path: string, file: string, options: Options) => {
+  command("get <path> <file>", "Download a file. Use - for standard output.").action(
+    withFileErrors(async (path: string, file: string, options: Options) => {
       const { response } = await sendToGateway(options, format, `/files${queryOf(path)}`, TRANSFER);
-      const found = await stat(file).catch(() => undefined);
+      const target = await stat(file).catch(() => undefined);
       if (file === "-") await pipeline(response, process.stdout);
-      else if (found?.isDirectory()) await saveWhole(response, join(file, basename(path)));
-      else if (found && !found.isFile()) await pipeline(response, createWriteStream(file));
-      else await saveWhole(response, file);
+      else if (target?.isDirectory()) await saveAtomically(response, join(file, basename(path)));
+      else if (target && !target.isFile()) await pipeline(response, createWriteStream(file));
+      else await saveAtomically(response, file);
     }),
   );
-  command("rm <path>", "Remove a file, or an empty folder.")
-    .option("-r, --recursive", "a folder with all that is in it")
+  command("rm <path>", "Remove a file or an empty directory.")
+    .option("-r, --recursive", "remove a directory and its contents")
     .action(
-      inWords(async (path: string, options: Options) => {
+      withFileErrors(async (path: string, options: Options) => {
         const query = queryOf(path, { recursive: `${options.recursive ?? false}` });
         await askGateway<{ path: string }>(options, format, `/files${query}`, "path", {
           ...TRANSFER,
@@ -81,12 +81,12 @@ export function addFileCommands(program: Command, format: FileFormat<string>): v
         });
       }),
     );
-  command("health", "Show whether all blocks have their copies; exits with 1 if one has none.")
-    .option("--json", "as one JSON object")
+  command("health", "Check block replication. Exits with 1 if a block has no replica.")
+    .option("--json", "print one JSON object")
     .action(async (options: Options) => {
       const health = await askGateway<Health>(options, format, "/files/health", "blocks");
-      show(options.json, health, healthInWords);
-      if (health.missing > 0) process.exitCode = EXIT_MISSING;
+      show(options.json, health, formatHealth);
+      if (health.missing > 0) process.exitCode = EXIT_MISSING_BLOCKS;
     });
 }
 
@@ -94,7 +94,8 @@ function queryOf(path: string, more?: Readonly<Record<string, string>>): string 
   return `?${new URLSearchParams({ path, ...more }).toString()}`;
 }
 
-async function saveWhole(bytes: AsyncIterable<Buffer>, file: string): Promise<void> {
+/** Writes to a temporary file first, so that a failed download leaves `file` unchanged. */
+async function saveAtomically(bytes: AsyncIterable<Buffer>, file: string): Promise<void> {
   const unfinished = `${file}.${process.pid}.unfinished`;
   try {
     await pipeline(bytes, createWriteStream(unfinished));
@@ -104,8 +105,13 @@ async function saveWhole(bytes: AsyncIterable<Buffer>, file: string): Promise<vo
   }
 }
 
-/** What is wrong with a file, here or there, needs no stack. */
-function inWords<Args extends unknown[]>(action: (...args: Args) => Promise<void>): typeof action {
+/**
+ * Wraps an action so that local and remote file errors are printed without a stack trace. A closed
+ * output pipe, as in `fs get PATH - | head`, is not an error.
+ */
+function withFileErrors<Args extends unknown[]>(
+  action: (...args: Args) => Promise<void>,
+): typeof action {
   return (...args) =>
     action(...args).catch((cause: NodeJS.ErrnoException) => {
       if (cause.code !== "EPIPE")
@@ -113,17 +119,17 @@ function inWords<Args extends unknown[]>(action: (...args: Args) => Promise<void
     });
 }
 
-function lineOf({ name, kind, length, modifiedAtMs }: FileStatus): string {
+function formatEntry({ name, kind, length, modifiedAtMs }: FileStatus): string {
   const time = `${new Date(modifiedAtMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
-  return `${(kind === "file" ? grouped(length) : "folder").padStart(15)}  ${time}  ${name}`;
+  return `${(kind === "file" ? grouped(length) : "directory").padStart(15)}  ${time}  ${name}`;
 }
 
-function healthInWords({ blocks, missing, tooFew, corrupt, nodes }: Health): string {
+function formatHealth({ blocks, missing, tooFew, corrupt, nodes }: Health): string {
   const rows = nodes.map(({ name, isDead, isDraining, isFull, bytes }) => [
     name,
-    isDead ? "does not answer" : isDraining ? "is drained" : isFull ? "is full" : "up",
+    isDead ? "not responding" : isDraining ? "draining" : isFull ? "full" : "up",
     grouped(bytes),
   ]);
-  const counts = `blocks: ${grouped(blocks)}; missing ${missing}, with too few copies ${tooFew}, with a damaged one ${corrupt}`;
+  const counts = `blocks: ${grouped(blocks)}; missing ${missing}, under-replicated ${tooFew}, with a corrupt replica ${corrupt}`;
   return `${tableOf(["node", "state", "bytes"], rows)}\n${counts}`;
 }

@@ -9,7 +9,7 @@ import type {
 import { HEADERS, joinParts } from "../../nodes/backup/wire-format.ts";
 import { ClusterError } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
-import { askGateway, type GatewayOptions, sendToGateway } from "./ask-gateway.ts";
+import { askGateway, type GatewayOptions, NotFound, sendToGateway } from "./ask-gateway.ts";
 import {
   download,
   GatewayStore,
@@ -40,7 +40,7 @@ export class GatewayCluster implements BackupCluster {
       });
       return undefined;
     } catch (error) {
-      const isUnknownRoute = error instanceof ClusterError && error.message.endsWith("GET /backup");
+      const isUnknownRoute = error instanceof ClusterError && error.cause instanceof NotFound;
       if (!isUnknownRoute) throw error;
     }
     const status = await askGateway<ShownStatus>(this.#gateway, this.#format, "/status", "shards");

@@ -23,30 +23,30 @@ import { asJson, printable, show } from "./terminal.ts";
 
 type Options = GatewayOptions & { readonly json?: true };
 
-/** The node reads its logs again, and may be sent all that a shard holds before it votes there. */
+/** A repaired node replays its logs, and may have to receive whole shards before it can vote. */
 const REPAIR_TIMEOUT_MS = 600_000;
-/** As long as it takes to send all data: whoever waits no longer presses Ctrl-C. */
+/** A membership change can copy all data, so the limit is a week. Ctrl-C stops waiting earlier. */
 const CHANGE_TIMEOUT_MS = 7 * 24 * 3_600_000;
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
-/** What the commands of a cluster have to know of it. */
+/** Options for `addClusterCommands`. */
 export interface ClusterCommands<Status extends ShownStatus = ShownStatus> {
-  /** Of its file, whose kinds are `nodes`, `gateways` and others. */
+  /** Format of the cluster file. Its kinds must include `nodes` and `gateways`. */
   readonly format: FileFormat<string>;
-  /** What a shard counts, as its status names it: `status` has a column of it. */
+  /** Name of a number in each shard's status, such as `keys`. `status` shows it as a column. */
   readonly counted?: string;
-  /** More tables for `status`, from the gateway's answer. */
+  /** Returns additional tables for `status`, given the response to `GET /status`. */
   readonly tables?: (status: Status) => readonly string[];
 }
 
-/** `status`, `config`, `nodes`, `backup` and `locks`: for a cluster that runs, by its gateway. */
+/** Adds `status`, `config`, `nodes`, `backup` and `locks`, which call the gateway. */
 export function addGatewayCommands<Status extends ShownStatus>(
   program: Command,
   { format, counted, tables }: ClusterCommands<Status>,
 ): void {
   gatewayCommand(program, "status")
-    .description("Show the shards, the nodes and the services of a cluster that runs.")
-    .option("--json", "print all that its gateway knows as one JSON object")
+    .description("Show the shards, nodes and services of a running cluster.")
+    .option("--json", "print the full status as one JSON object")
     .action(async ({ json, ...gateway }: Options) => {
       const status = await askGateway<Status>(gateway, format, "/status", "shards");
       show(json, status, (shown) => statusTables(shown, counted, tables?.(shown)));
@@ -55,138 +55,145 @@ export function addGatewayCommands<Status extends ShownStatus>(
   addNodes(program, format);
   addBackups(program, format);
   gatewayCommand(program, "locks")
-    .description("List the locks of a cluster that runs: who holds each, and how many wait.")
-    .option("--json", "print them as one JSON object")
+    .description("List the locks, with their holders and number of waiters.")
+    .option("--json", "print one JSON object")
     .action(async ({ json, ...gateway }: Options) => {
       type Locks = { readonly locks: readonly ShownLock[] };
-      const answer = await askGateway<Locks>(gateway, format, "/locks", "locks");
-      show(json, answer, ({ locks }) => lockTable(locks));
+      const response = await askGateway<Locks>(gateway, format, "/locks", "locks");
+      show(json, response, ({ locks }) => lockTable(locks));
     });
 }
 
-/** `config`: the configuration that all nodes share, in a Paxos register. */
+/** Adds `config`, for the settings that all nodes share in a Paxos register. */
 function addConfig(program: Command, format: FileFormat<string>): void {
   const config = program
     .command("config")
-    .description("Show or change the configuration of a cluster that runs.");
-  const ask = async ({ json, ...gateway }: Options, call?: GatewayCall): Promise<void> => {
+    .description("Show or change the settings of a running cluster.");
+  const request = async ({ json, ...gateway }: Options, call?: GatewayCall): Promise<void> => {
     type Config = { readonly revision: number };
     show(json, await askGateway<Config>(gateway, format, "/config", "revision", call), configTable);
   };
   gatewayCommand(config, "get")
-    .description("Show it.")
-    .option("--json", "as one JSON object")
-    .action((options: Options) => ask(options));
+    .description("Show all settings.")
+    .option("--json", "print one JSON object")
+    .action((options: Options) => request(options));
   gatewayCommand(config, "set")
-    .description("Change one setting; every node sees it within a second.")
-    .argument("<name>", "as get shows it")
-    .argument("<value>", "such as true or false")
-    .option("--json", "show what it is then, as one JSON object")
+    .description("Change one setting. Every node sees it within a second.")
+    .argument("<name>", "the setting's name, as `config get` prints it")
+    .argument("<value>", "the new value, such as true or false")
+    .option("--json", "print the resulting settings as one JSON object")
     .action((name: string, value: string, options: Options) =>
-      ask(options, { method: "PATCH", body: { name, value } }),
+      request(options, { method: "PATCH", body: { name, value } }),
     );
 }
 
-/** `nodes`: which nodes a cluster has, and what can be done for a single one. */
+/** Adds `nodes add`, `remove`, `replace` and `repair`. */
 function addNodes(program: Command, format: FileFormat<string>): void {
-  const own = program.name();
+  const programName = program.name();
   const nodes = program
     .command("nodes")
-    .description("Add, remove, replace or repair a node of a cluster that runs.")
+    .description("Add, remove, replace or repair a node of a running cluster.")
     .addHelpText(
       "after",
       `
 Examples:
-  ${own} nodes add          three nodes tolerate the loss of one; two more, of two
-  ${own} nodes replace n2   its disk is gone, or shall be switched off
-  ${own} nodes remove n5
-  ${own} nodes repair n1    after "${own} status" has shown that n1 is damaged
+  ${programName} nodes add          three nodes tolerate one failure, and five tolerate two
+  ${programName} nodes replace n2   n2 has lost its disk, or is being retired
+  ${programName} nodes remove n5
+  ${programName} nodes repair n1    after "${programName} status" reports corrupt data on n1
 
-The cluster serves meanwhile. What a command has begun goes on without it, as
-"${own} status" shows; until it is done, the same command waits for its end.`,
+The cluster keeps serving requests. A change continues if you interrupt the command,
+and "${programName} status" shows its progress. Repeating the command before the change
+has finished waits for it.`,
     );
   const command = (name: string, description: string): Command =>
     gatewayCommand(nodes, name)
       .description(description)
-      .option("--json", "print what was done as one JSON object");
+      .option("--json", "print the result as one JSON object");
   const newNode = [
     "[new-node]",
-    "with --config: who joins, as the file has it; you start it on its machine",
+    "with --config: the new node's name in the cluster file; start it on its machine",
   ] as const;
   const pathOf = (node: string, action: string): string =>
     `/nodes/${encodeURIComponent(node)}/${action}`;
-  command("add", "Start another node; it gets its data from the others, and votes.")
+  command("add", "Add a node. It copies the data from the others, then votes.")
     .argument(...newNode)
-    .action((joins: string | undefined, options: Options) =>
-      changeNodes(options, format, "/nodes", joins),
+    .action((newId: string | undefined, options: Options) =>
+      changeNodes(options, format, "/nodes", newId),
     );
-  command("remove", "Take a node out, and end its process; its folder is kept.")
-    .argument("<node>", "such as n2")
+  command("remove", "Remove a node and stop its process. Its directory is not deleted.")
+    .argument("<node>", "the node's name, such as n2")
     .action((node: string, options: Options) =>
       changeNodes(options, format, pathOf(node, "remove")),
     );
-  command("replace", "Put a new node in the place of one, dead or alive.")
-    .argument("<node>", "such as n2")
+  command("replace", "Replace a running or failed node with a new one.")
+    .argument("<node>", "the node's name, such as n2")
     .argument(...newNode)
-    .action((node: string, joins: string | undefined, options: Options) =>
-      changeNodes(options, format, pathOf(node, "replace"), joins),
+    .action((node: string, newId: string | undefined, options: Options) =>
+      changeNodes(options, format, pathOf(node, "replace"), newId),
     );
   command(
     "repair",
-    "Give a damaged node its data again, from the others; the damaged files are kept.",
+    "Restore a node's corrupt data from the others. The corrupt files are not deleted.",
   )
-    .argument("<node>", "such as n1")
+    .argument("<node>", "the node's name, such as n1")
     .action(async (node: string, { json, ...gateway }: Options) => {
       const call = { method: "POST", timeoutMs: REPAIR_TIMEOUT_MS };
       const path = pathOf(node, "repair");
-      show(json, await askGateway<NodeRepair>(gateway, format, path, "setAside", call), repaired);
+      show(
+        json,
+        await askGateway<NodeRepair>(gateway, format, path, "setAside", call),
+        formatRepair,
+      );
     });
 }
 
-/** Changes the members, and prints each step when it is done. */
+/** Requests a membership change, and polls the status to print each step as it completes. */
 async function changeNodes(
   { json, ...gateway }: Options,
   format: FileFormat<string>,
   path: string,
-  joins?: string,
+  newId?: string,
 ): Promise<void> {
-  const body = joins === undefined ? {} : { body: await joining(joins, gateway, format) };
+  const body = newId === undefined ? {} : { body: await newNodeAddress(newId, gateway, format) };
   const call = { method: "POST", timeoutMs: CHANGE_TIMEOUT_MS, ...body };
-  const asked = askGateway<ChangedMembers>(gateway, format, path, "tolerates", call);
-  if (json) return print(asJson(await asked));
-  if (joins !== undefined)
-    print(`waiting for ${joins}: start it on its machine, if it does not run`);
+  const result = askGateway<ChangedMembers>(gateway, format, path, "tolerates", call);
+  if (json) return print(asJson(await result));
+  if (newId !== undefined)
+    print(`waiting for ${newId}: start it on its machine, if it is not running yet`);
   let printed = 0;
   const printNew = (steps: readonly string[]): void => {
     printable(steps.slice(printed)).forEach(print);
     printed = Math.max(printed, steps.length);
   };
-  const over = asked.then(
+  const settled = result.then(
     () => true,
     () => true,
   );
-  while (!(await Promise.race([over, pause(systemClock, LOOK_EVERY_MS, []).then(() => false)]))) {
-    // Whatever is wrong, the change itself says.
+  while (
+    !(await Promise.race([settled, pause(systemClock, POLL_INTERVAL_MS, []).then(() => false)]))
+  ) {
+    // A failed poll is ignored, because the change request reports its own errors.
     const status = askGateway<ShownStatus>(gateway, format, "/status", "shards");
     printNew((await status.catch(() => undefined))?.change?.steps ?? []);
   }
-  const { steps, ...rest } = await asked;
+  const { steps, ...rest } = await result;
   printNew(steps);
-  print(changed(printable(rest)));
+  print(formatChange(printable(rest)));
 }
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-/** Where the file has the node that joins. */
-async function joining(
+/** Looks up the joining node in the cluster file, and returns the request body that names it. */
+async function newNodeAddress(
   id: string,
   { config }: GatewayOptions,
   format: FileFormat<string>,
 ): Promise<object> {
   if (config === undefined) {
-    throw new ClusterError("invalid-option", `--config is missing: it says where ${id} is`);
+    throw new ClusterError("invalid-option", `--config is required to find the address of ${id}`);
   }
   const { findOwn, readClusterFile } = await import("../../nodes/machines/index.ts");
   const nodes = (await readClusterFile(config, format)).places["nodes"] ?? {};
@@ -194,17 +201,17 @@ async function joining(
   return { id, address: `${isIPv6(host) ? `[${host}]` : host}:${port}` };
 }
 
-function changed({ nodeIds, tolerates, leftBehind }: Omit<ChangedMembers, "steps">): string {
+function formatChange({ nodeIds, tolerates, leftBehind }: Omit<ChangedMembers, "steps">): string {
   const count = nodeIds.length === 1 ? "one node" : `${nodeIds.length} nodes`;
   const loss = tolerates === 0 ? "no loss" : `the loss of ${tolerates}`;
   const lines = [`The cluster has ${count}, ${nodeIds.join(", ")}, and tolerates ${loss}.`];
-  if (leftBehind !== undefined) lines.push(`This may be removed:\n  ${leftBehind}`);
+  if (leftBehind !== undefined) lines.push(`This directory can be deleted:\n  ${leftBehind}`);
   return lines.join("\n");
 }
 
-function repaired({ nodeId, setAside, admitted }: NodeRepair): string {
-  const lines = [`${nodeId} takes part again; the others send it what it lacks.`];
+function formatRepair({ nodeId, setAside, admitted }: NodeRepair): string {
+  const lines = [`${nodeId} has rejoined the cluster; the other nodes send it the missing data.`];
   if (admitted.length > 0) lines.push(`It votes again in ${admitted.join(", ")}.`);
-  if (setAside.length > 0) lines.push("The damaged data may be removed:");
-  return [...lines, ...setAside.map((folder) => `  ${folder}`)].join("\n");
+  if (setAside.length > 0) lines.push("The corrupt data can be deleted:");
+  return [...lines, ...setAside.map((directory) => `  ${directory}`)].join("\n");
 }

@@ -1,6 +1,6 @@
 /**
- * The commands of a cluster, for a program of one's own: they look after a cluster that runs, by its gateway, and
- * prepare machines for one.
+ * Administration commands for your own command-line program. They manage a running cluster through
+ * its gateway, and create the certificates, tokens and keys for a new one.
  *
  * @example
  * ```ts fragment
@@ -13,12 +13,14 @@
  *
  * @packageDocumentation
  */
+import { is, messageOf, required } from "@quorate/runtime/options";
 import type { Command } from "commander";
 import pc from "picocolors";
-import { ClusterError } from "../../cluster-error.ts";
+import { ClusterError, validate } from "../../cluster-error.ts";
 import { addGatewayCommands, type ClusterCommands } from "./gateway-commands.ts";
 import { addKeyCommands } from "./key-commands.ts";
 import { addMachineCommands } from "./machine-commands.ts";
+import { addVersionOption } from "./program-version.ts";
 import type { ShownStatus } from "./status-tables.ts";
 
 export { Command, Option } from "commander";
@@ -36,33 +38,54 @@ export {
 export type { ShownLock, ShownStatus } from "./status-tables.ts";
 export { asJson, grouped, printable, show, showRedrawn, tableOf, type View } from "./terminal.ts";
 
-/** Of a wrong command line, or what could not start. */
-const EXIT_USAGE = 2;
+/** Exit code for an invalid command line, and for a command that throws. */
+const EXIT_FAILURE = 2;
 
 /** Adds `status`, `config`, `nodes`, `backup`, `locks`, `keys`, `certs` and `token` to a program. */
 export function addClusterCommands<Status extends ShownStatus = ShownStatus>(
   program: Command,
   cluster: ClusterCommands<Status>,
 ): void {
+  validate.argument("program", program, is.object("a commander Command", ["command"]));
+  validate.options("addClusterCommands", cluster, {
+    format: required(is.object("a cluster file format")),
+    counted: is.string,
+    tables: is.function,
+  });
   addGatewayCommands(program, cluster);
   addKeyCommands(program, cluster.format);
   addMachineCommands(program, cluster.format);
 }
 
 /**
- * Runs the command that `argv` (as of `process.argv`) asks for. A wrong command line ends the process with exit code 2;
- * so does what a command throws, said in one line if it is a `ClusterError`.
+ * Parses the command line and runs its command.
+ *
+ * An invalid command line exits the process with code 2. If the command throws, the error is
+ * printed and `process.exitCode` is set to 2. A `ClusterError` is printed without its stack trace.
+ *
+ * Adds `--version`, unless the program or a subcommand has that option. It prints the version in
+ * the `package.json` nearest to the script `argv[1]`.
+ *
+ * @param argv The command line, in the form of `process.argv`.
  */
 export async function runProgram(program: Command, argv: readonly string[]): Promise<void> {
-  for (const command of withSubcommands(program)) {
-    command.exitOverride((end) => process.exit(end.exitCode === 0 ? 0 : EXIT_USAGE));
+  validate.argument("argv", argv, is.arrayOf(is.string));
+  const commands = withSubcommands(program);
+  // An option of the program would hide a subcommand's option of the same name.
+  const hasVersion = commands.some(({ options }) =>
+    options.some(({ long }) => long === "--version"),
+  );
+  if (!hasVersion && program.version() === undefined) addVersionOption(program, argv[1]);
+  for (const command of commands) {
+    command.exitOverride((exit) => process.exit(exit.exitCode === 0 ? 0 : EXIT_FAILURE));
   }
   try {
     await program.parseAsync(argv);
   } catch (error) {
-    const message = error instanceof ClusterError ? error.message : String((error as Error).stack);
+    const isUnexpected = error instanceof Error && !(error instanceof ClusterError);
+    const message = (isUnexpected && error.stack) || messageOf(error);
     process.stderr.write(`${pc.red(`${program.name()}:`)} ${message}\n`);
-    process.exitCode = EXIT_USAGE;
+    process.exitCode = EXIT_FAILURE;
   }
 }
 

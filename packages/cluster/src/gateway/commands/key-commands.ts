@@ -29,12 +29,12 @@ A file cannot be recovered without its key. Back up the key directory separately
   keys
     .command("create")
     .description("Generate a key that becomes the newest one in a key directory.")
-    .argument("<folder>", "the key directory; if missing, it is created for your user only")
-    .action(async (folder: string) => {
+    .argument("<directory>", "the key directory; if missing, it is created for your user only")
+    .action(async (directory: string) => {
       const { createKey } = await import("@quorate/encryption");
       const { FileSystemError } = await import("@quorate/runtime");
       try {
-        process.stdout.write(`${await createKey(folder)}\n`);
+        process.stdout.write(`${await createKey(directory)}\n`);
       } catch (cause) {
         if (!(cause instanceof FileSystemError)) throw cause;
         throw new ClusterError("invalid-option", cause.message, { cause });
@@ -51,7 +51,7 @@ A file cannot be recovered without its key. Back up the key directory separately
       if (result.missing.length === 0) return;
       const reasons = result.missing.map(({ id, reason }) => `${id} was not rotated: ${reason}`);
       const remedy = "keep all keys, and repeat this command after fixing the cause";
-      throw new ClusterError("not-ready", `${reasons.join("; ")}; ${remedy}`);
+      throw new ClusterError("not-ready", `${printable(reasons.join("; "))}; ${remedy}`);
     });
 }
 

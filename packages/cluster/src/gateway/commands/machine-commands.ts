@@ -1,37 +1,46 @@
+import { is } from "@quorate/runtime/options";
 import { type Command, Option } from "commander";
 import { type Role, ROLES } from "../../nodes/machines/access.ts";
-import { ClusterError } from "../../cluster-error.ts";
+import { ClusterError, validate } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import type { OwnOptions } from "../../nodes/machines/own-process.ts";
+import { asJson } from "./terminal.ts";
 
 /**
- * `node --config FILE` …: what runs on each machine of a cluster, under systemd or in a container.
+ * Adds one command per kind of process, such as `node --config FILE`. Each machine of a cluster
+ * runs these commands, under systemd or in a container.
  *
- * @param processes each command, and what its help says of it
+ * @param processes The help text of each command, by command name.
+ * @param run Called with the command's name and options to run the process.
  */
 export function addProcesses<Name extends string>(
   program: Command,
   processes: Readonly<Record<Name, string>>,
   run: (name: Name, options: OwnOptions) => Promise<void>,
 ): void {
+  validate.argument("processes", processes, is.object("an object of help texts by command name"));
+  validate.argument("run", run, is.function);
   for (const [name, description] of Object.entries<string>(processes)) {
     program
       .command(name)
       .description(description)
-      .requiredOption("--config <file>", "the file of the cluster, such as cluster.toml")
-      .option("--id <name>", "by the file; else the one whose address this machine has")
+      .requiredOption("--config <file>", "the cluster file, such as cluster.toml")
+      .option(
+        "--id <name>",
+        "the process's name in the file (default: the one with this machine's address)",
+      )
       .action((options: OwnOptions) => run(name as Name, options));
   }
 }
 
-/** `certs` and `token`: what a cluster on several machines needs before it starts. */
+/** Adds `certs` and `token`, which create the credentials of a cluster on several machines. */
 export function addMachineCommands(program: Command, format: FileFormat<string>): void {
   const name = program.name();
   program
     .command("certs")
-    .description("Make an authority, and a certificate for each machine of a cluster.")
-    .requiredOption("--config <file>", "the file of the cluster, such as cluster.toml")
-    .option("--out <folder>", "where they are kept (default: the folder that the file names)")
+    .description("Create a certificate authority, and a certificate for each machine.")
+    .requiredOption("--config <file>", "the cluster file, such as cluster.toml")
+    .option("--out <directory>", "output directory (default: `certificates` in the cluster file)")
     .addHelpText(
       "after",
       `
@@ -39,22 +48,20 @@ Examples:
   ${name} certs --config cluster.toml
   scp certificates/10.0.0.1/* 10.0.0.1:/etc/${name}/certificates/
 
-Keep the folder: a second call makes what is missing or ends soon. Its authority.key belongs
-on none of the machines.`,
+Keep the directory: running the command again creates missing certificates and renews
+those that expire soon. Do not copy authority.key to the machines, or commit it.`,
     )
     .action(({ config, out }: { readonly config: string; readonly out?: string }) =>
       writeCertificates(config, format, out),
     );
   program
     .command("token")
-    .description(
-      "Draw a token for the gateway, and print what the cluster's file has to say of it.",
-    )
-    .argument("<name>", "whose it is, for the log")
+    .description("Generate an API token and print its cluster.toml entry.")
+    .argument("<name>", "the token's owner, as shown in the log")
     .addOption(
       new Option(
         "--role <role>",
-        "read; write: what clients write, too; admin: nodes and settings, too",
+        "read: only reads; write: also client writes; admin: also nodes and settings",
       )
         .choices(ROLES)
         .default("write"),
@@ -62,7 +69,7 @@ on none of the machines.`,
     .action((owner: string, { role }: { readonly role: Role }) => printToken(owner, role));
 }
 
-/** @throws {ClusterError} `invalid-option`. */
+/** @throws {ClusterError} `invalid-option` if the file is invalid or no directory is given. */
 async function writeCertificates(
   config: string,
   format: FileFormat<string>,
@@ -70,29 +77,34 @@ async function writeCertificates(
 ): Promise<void> {
   const { makeCertificates, readClusterFile } = await import("../../nodes/machines/index.ts");
   const { cluster, places, certificates } = await readClusterFile(config, format);
-  const folder = out ?? certificates;
-  if (folder === undefined) {
-    const message = `${config} has no certificates: say there, or with --out, where to keep them`;
+  const directory = out ?? certificates;
+  if (directory === undefined) {
+    const message = `${config} has no "certificates" directory; set it there, or pass --out`;
     throw new ClusterError("invalid-option", message);
   }
   const machines: Record<string, string[]> = {};
   for (const [name, { host }] of Object.values(places).flatMap((kind) => Object.entries(kind))) {
     (machines[host] ??= []).push(name);
   }
-  for (const made of await makeCertificates({ cluster, folder, machines })) {
-    const state = made.isNew ? "made" : "still right";
-    process.stdout.write(`${made.folder}: ${state}, for ${machines[made.host]!.join(", ")}\n`);
+  for (const { folder, host, isNew } of await makeCertificates({
+    cluster,
+    folder: directory,
+    machines,
+  })) {
+    const state = isNew ? "created" : "still valid";
+    process.stdout.write(`${folder}: ${state}, for ${machines[host]?.join(", ")}\n`);
   }
 }
 
-/** The token goes to standard error, so that the lines can be appended to a file. */
+/** Prints the token to stderr, so that stdout can be appended to the cluster file. */
 async function printToken(owner: string, role: Role): Promise<void> {
   if (!/^[ !#-[\]-~]{1,64}$/.test(owner)) {
-    throw new ClusterError("invalid-option", "a name has 1 to 64 printable characters, no quotes");
+    const rule = "1 to 64 printable ASCII characters, without double quotes or backslashes";
+    throw new ClusterError("invalid-option", `the name must have ${rule}, not ${asJson(owner)}`);
   }
   const { drawToken } = await import("../../nodes/machines/access.ts");
   const { token, known } = drawToken(owner, role);
-  process.stderr.write(`The token of ${owner}, which nobody can show again:\n${token}\n`);
+  process.stderr.write(`Token for ${owner} (save it now; it cannot be shown again):\n${token}\n`);
   const { sha256 } = known;
   process.stdout.write(`\n[[tokens]]\nname = "${owner}"\nrole = "${role}"\nsha256 = "${sha256}"\n`);
 }

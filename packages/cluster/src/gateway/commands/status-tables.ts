@@ -4,12 +4,12 @@ import type { NodeStatus, ShardStatus } from "../../nodes/node-status.ts";
 import type { ServiceStatus } from "../services.ts";
 import { grouped, tableOf } from "./terminal.ts";
 
-/** What a gateway answers to `GET /status`, as far as it is shown. */
+/** The fields of the response to `GET /status` that the `status` command prints. */
 export interface ShownStatus extends Pick<ClusterStatus, "change"> {
   readonly nodes: readonly NodeStatus[];
-  /** Each with what it counts, under that name: beside the others, or in its `state`. */
+  /** The number that `counted` names is a property of each shard, or of its `state`. */
   readonly shards: readonly (ShardStatus & {
-    /** Of all keys, those that are placed here: 0 to 1. */
+    /** Fraction of the hash ring that this shard owns, from 0 to 1. */
     readonly shareOfRing?: number;
   })[];
   readonly services?: readonly ServiceStatus[];
@@ -17,15 +17,16 @@ export interface ShownStatus extends Pick<ClusterStatus, "change"> {
 
 type ShownShard = ShownStatus["shards"][number];
 
-/** Of the shards that a node leads: all are in the table of shards. */
-const MOST_NAMED = 6;
+/** Maximum number of shards listed in a node's row. The shard table shows every leader. */
+const MAX_LISTED_SHARDS = 6;
 const COUNTS = ["picks", "failures", "retries", "ejections"] as const;
 
 /**
- * What `status` prints, in 80 columns: the shards and how even they are, the nodes, the services, and a change of members.
+ * Formats the output of `status` for 80 columns: the shards and their balance, the nodes, the
+ * services, and any membership change in progress.
  *
- * @param counted what the shards count, such as "orders"
- * @param more tables of the program's own
+ * @param counted Name of the number to show for each shard, such as "orders".
+ * @param more Additional tables of the program.
  */
 export function statusTables(
   { shards, nodes, services = [], change }: ShownStatus,
@@ -33,9 +34,9 @@ export function statusTables(
   more: readonly string[] = [],
 ): string {
   const reasons = nodes.flatMap(({ report }) => report?.explain ?? []);
-  const waiting = reasons.map((reason) => `at this moment: ${reason}`);
+  const waiting = reasons.map((reason) => `currently: ${reason}`);
   const changing = change
-    ? [`${change.what}: ${change.failure ?? change.steps.at(-1) ?? "it begins"}`]
+    ? [`${change.what}: ${change.failure ?? change.steps.at(-1) ?? "starting"}`]
     : [];
   const tables = [shardTable(shards, counted), nodeTable(nodes)];
   if (services.length > 0) tables.push(serviceTable(services));
@@ -48,16 +49,20 @@ function shardTable(shards: readonly ShownShard[], counted: string | undefined):
     return [name, leader ?? pc.red("none"), grouped(term), grouped(commitIndex)];
   });
   const all = ["all", "", "", ""];
-  const add = (name: string, cells: readonly string[], ofAll: string): void => {
+  const addColumn = (name: string, cells: readonly string[], summary: string): void => {
     head.push(name);
-    rows.forEach((row, at) => row.push(cells[at]!));
-    all.push(ofAll);
+    rows.forEach((row, index) => row.push(cells[index] ?? ""));
+    all.push(summary);
   };
   const addShares = (name: string, shares: readonly number[]): void =>
-    add(`${name} %`, shares.map(percent), `× ${(Math.max(...shares) * shares.length).toFixed(2)}`);
+    addColumn(
+      `${name} %`,
+      shares.map(percent),
+      `× ${(Math.max(...shares) * shares.length).toFixed(2)}`,
+    );
   const counts = counted === undefined ? [] : shards.map((shard) => countOf(shard, counted));
   const sum = counts.reduce((total, count) => total + count, 0);
-  if (counted !== undefined) add(counted, counts.map(grouped), grouped(sum));
+  if (counted !== undefined) addColumn(counted, counts.map(grouped), grouped(sum));
   const placed = shards.flatMap(({ shareOfRing }) => shareOfRing ?? []);
   if (placed.length > 0) addShares("ring", placed);
   if (counted !== undefined) {
@@ -67,7 +72,7 @@ function shardTable(shards: readonly ShownShard[], counted: string | undefined):
     );
   }
   const table = tableOf(head, [...rows, all]);
-  const legend = pc.dim("× of all: how full the fullest is, to the mean");
+  const legend = pc.dim("×: ratio of the fullest shard to the mean");
   return table.includes("×") ? `${table}\n${legend}` : table;
 }
 
@@ -79,25 +84,25 @@ function countOf(shard: ShownShard, counted: string): number {
 function nodeTable(nodes: readonly NodeStatus[]): string {
   const rows = nodes.map(({ id, state, restarts, pid, report }) => {
     const led = report?.shards.filter(({ log }) => log.role === "leader") ?? [];
-    const names = led.slice(0, MOST_NAMED).map(({ name }) => name.replace(/^shard-/, ""));
-    if (led.length > MOST_NAMED) names.push(`${led.length - MOST_NAMED} more`);
+    const names = led.slice(0, MAX_LISTED_SHARDS).map(({ name }) => name.replace(/^shard-/, ""));
+    if (led.length > MAX_LISTED_SHARDS) names.push(`${led.length - MAX_LISTED_SHARDS} more`);
     const config = String(report?.configRevision ?? "");
     return [id, coloured(state), names.join(", "), config, grouped(restarts), String(pid ?? "")];
   });
-  const reasons = nodes.flatMap(({ id, report, reason }) =>
-    report || reason === undefined ? [] : [pc.red(`${id}: ${reason}`)],
+  const reasons = nodes.flatMap(({ id, state, reason }) =>
+    state === "up" || reason === undefined ? [] : [pc.red(`${id}: ${reason}`)],
   );
   const head = ["node", "state", "leads shards", "config", "restarts", "pid"];
   return [tableOf(head, rows), ...reasons].join("\n");
 }
 
-/** What each service got, how it did, and where the time went. */
+/** Formats two tables: the request counts of each service, and its latency by phase. */
 function serviceTable(services: readonly ServiceStatus[]): string {
   const counts = services.map((service) => {
-    const [picks, ...others] = COUNTS.map((field) => grouped(service[field]));
-    return [service.id, coloured(service.state), picks!, percent(service.share), ...others];
+    const [picks = "", ...others] = COUNTS.map((field) => grouped(service[field]));
+    return [service.id, coloured(service.state), picks, percent(service.share), ...others];
   });
-  const [picks, ...others] = COUNTS.map((field) =>
+  const [picks = "", ...others] = COUNTS.map((field) =>
     grouped(services.reduce((sum, service) => sum + service[field], 0)),
   );
   const times = services.map(({ id, latency, restarts, pid }) => {
@@ -108,14 +113,14 @@ function serviceTable(services: readonly ServiceStatus[]): string {
   return [
     tableOf(
       ["service", "state", "picks", "share %", "failures", "retries", "ejections"],
-      [...counts, ["all", "", picks!, "", ...others]],
+      [...counts, ["all", "", picks, "", ...others]],
     ),
     tableOf(["service", "queue", "process", "transmit", "p99 ms", "restarts", "pid"], times),
     pc.dim("queue, process and transmit are means in ms; together they are the latency"),
   ].join("\n");
 }
 
-/** The state of a process, which is good by one of two names. */
+/** Green for a node that is `up` or a service that is `healthy`, otherwise red. */
 function coloured(state: string): string {
   return state === "up" || state === "healthy" ? pc.green(state) : pc.red(state);
 }
@@ -124,7 +129,7 @@ function percent(share: number): string {
   return (100 * share).toFixed(1);
 }
 
-/** The settings that all nodes share: `revision`, and tables of them by their names. */
+/** Formats the shared configuration: its revision, and one `group.name` row per setting. */
 export function configTable({ revision, ...groups }: { readonly revision: number }): string {
   const rows = Object.entries(groups as Readonly<Record<string, object>>)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
@@ -136,15 +141,16 @@ export function configTable({ revision, ...groups }: { readonly revision: number
   return `revision ${revision}\n${tableOf(["setting", "value"], rows)}`;
 }
 
-/** A lock that is held or waited for. */
+/** A lock that has holders or waiters. */
 export interface ShownLock {
   readonly name: string;
-  /** `token`: by which its writes are known, in decimal. */
+  /** `token` is the holder's fencing token, in decimal. */
   readonly holders: readonly { readonly holder: string; readonly token: string }[];
+  /** Number of waiters. */
   readonly waiting: number;
 }
 
-/** The locks that are held or waited for: by whom, under which fencing token. */
+/** Formats each lock with its holders, their fencing tokens and the number of waiters. */
 export function lockTable(locks: readonly ShownLock[]): string {
   if (locks.length === 0) return "no lock is held";
   const rows = locks.map(({ name, holders, waiting }) => {

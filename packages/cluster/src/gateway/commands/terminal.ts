@@ -2,66 +2,64 @@ import { type Clock, pause, systemClock } from "@quorate/runtime";
 import Table from "cli-table3";
 import type { StopSignal } from "../../supervisor/stop-signal.ts";
 
-/** What a terminal may take for an order: control characters, and those that turn the direction of text. */
-const ORDERS = /[\p{Cc}\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/gu;
-/** Those of them that stand as they are in JSON. */
-const ORDERS_IN_JSON = /[\u007F-\u009F\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/g;
+/** Characters that a terminal may interpret: control characters, separators and bidi controls. */
+const UNSAFE = /[\p{Cc}\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/gu;
+/** The unsafe characters that `JSON.stringify` does not escape. */
+const UNSAFE_IN_JSON = /[\u007F-\u009F\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/g;
 
-/** A copy whose texts, which customers may have sent, are safe to print: what is not is a � each. */
+/** Returns a copy of a JSON value in which each unsafe character of a string value is U+FFFD. */
 export function printable<T>(value: T): T {
   const clean = (_: string, each: unknown): unknown =>
-    typeof each === "string" ? each.replaceAll(ORDERS, "\uFFFD") : each;
+    typeof each === "string" ? each.replaceAll(UNSAFE, "\uFFFD") : each;
   return JSON.parse(JSON.stringify(value), clean) as T;
 }
 
-/** The same value for programs, on one line, and as safe to print. */
+/** Serializes a value as one line of JSON, with unsafe characters escaped. */
 export function asJson(value: unknown): string {
   const escaped = (character: string): string =>
     `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return JSON.stringify(value).replaceAll(ORDERS_IN_JSON, escaped);
+  return JSON.stringify(value).replaceAll(UNSAFE_IN_JSON, escaped);
 }
 
-/** Prints an answer on a line of its own: as JSON, or in words, which get it as `printable` leaves it. */
-export function show<T>(
-  json: boolean | undefined,
-  answer: T,
-  inWords: (answer: T) => string,
-): void {
-  process.stdout.write(`${json ? asJson(answer) : inWords(printable(answer))}\n`);
+/** Prints `value` as JSON if `json` is set, and otherwise prints `format(printable(value))`. */
+export function show<T>(json: boolean | undefined, value: T, format: (value: T) => string): void {
+  process.stdout.write(`${json ? asJson(value) : format(printable(value))}\n`);
 }
 
-/** Rows under a head, each cell as it is: colours may be in it. */
+/** Formats a table. Cells may contain colours and are not escaped; use `printable` for user data. */
 export function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const table = new Table({ head: [...head], style: { head: [], border: [] } });
   table.push(...rows.map((row) => [...row]));
   return table.toString();
 }
 
-/** 1234567 as "1,234,567". */
+/** Formats 1234567 as "1,234,567". */
 export function grouped(value: number): string {
   return value.toLocaleString("en");
 }
 
-/** How something that changes is shown. */
+/** Formats a changing state for `showRedrawn`. */
 export interface View<State> {
-  /** On a terminal, in place of what was there. */
+  /** Formats the state for a terminal, where it replaces the previous output. */
   readonly screen: (state: State) => string;
-  /** Where there is no terminal: what is printed now and then. */
+  /** Formats the state as one line, for a pipe or a file. */
   readonly line: (state: State) => string;
+  /** Interval between redraws on a terminal, in ms. */
   readonly redrawMs: number;
+  /** Interval between lines, in ms. */
   readonly lineMs: number;
 }
 
-/** Shows the state again and again until it is told to stop: redrawn on a terminal, else a line each. */
+/** Polls the state and prints it until `stop` is received. A terminal is redrawn in place. */
 export async function showRedrawn<State>(
   output: NodeJS.WriteStream,
   { screen, line, redrawMs, lineMs }: View<State>,
-  look: () => Promise<State>,
+  poll: () => Promise<State>,
   stop: Pick<StopSignal, "received" | "isReceived">,
   clock: Clock = systemClock,
 ): Promise<void> {
   const terminal = output.isTTY && (await import("log-update")).createLogUpdate(output);
-  for (let state = await look(); !stop.isReceived; state = await look()) {
+  for (let state = await poll(); !stop.isReceived; state = await poll()) {
     if (terminal) terminal(screen(state));
     else output.write(`${line(state)}\n`);
     await pause(clock, terminal ? redrawMs : lineMs, [], stop.received);
