@@ -16,11 +16,11 @@ import { readManifest, unlessBroken } from "../../nodes/backup/restore-point.ts"
 import { type Verified, verifyBackups } from "../../nodes/backup/verify-backups.ts";
 import { ClusterError } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
+import { inBytes, Progress } from "../../supervisor/progress.ts";
 import { EXIT_INTERRUPTED, stopSignal } from "../../supervisor/stop-signal.ts";
 import type { GatewayOptions } from "./ask-gateway.ts";
 import { GatewayCluster } from "./gateway-cluster.ts";
 import type { GatewayStore } from "./gateway-store.ts";
-import { inBytes, Progress } from "./progress.ts";
 import { grouped, show, tableOf } from "./terminal.ts";
 
 export { withClusterErrors } from "../../nodes/backup/output.ts";

@@ -1,18 +1,12 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import Table from "cli-table3";
 import type { StopSignal } from "../../supervisor/stop-signal.ts";
+import { printable } from "../../supervisor/terminal-text.ts";
 
-/** Characters that a terminal may interpret: control characters, separators and bidi controls. */
-const UNSAFE = /[\p{Cc}\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/gu;
-/** The unsafe characters that `JSON.stringify` does not escape. */
+export { grouped, printable } from "../../supervisor/terminal-text.ts";
+
+/** Characters that a terminal may interpret, and that `JSON.stringify` does not escape. */
 const UNSAFE_IN_JSON = /[\u007F-\u009F\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/g;
-
-/** Returns a copy of a JSON value in which each unsafe character of a string value is U+FFFD. */
-export function printable<T>(value: T): T {
-  const clean = (_: string, each: unknown): unknown =>
-    typeof each === "string" ? each.replaceAll(UNSAFE, "\uFFFD") : each;
-  return JSON.parse(JSON.stringify(value), clean) as T;
-}
 
 /** Serializes a value as one line of JSON, with unsafe characters escaped. */
 export function asJson(value: unknown): string {
@@ -31,11 +25,6 @@ export function tableOf(head: readonly string[], rows: readonly (readonly string
   const table = new Table({ head: [...head], style: { head: [], border: [] } });
   table.push(...rows.map((row) => [...row]));
   return table.toString();
-}
-
-/** Formats 1234567 as "1,234,567". */
-export function grouped(value: number): string {
-  return value.toLocaleString("en");
 }
 
 /** Formats a changing state for `showRedrawn`. */
