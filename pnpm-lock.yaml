@@ -29,6 +29,9 @@ importers:
       '@aws-sdk/credential-provider-node':
         specifier: ^3.973.0
         version: 3.973.2
+      '@fastify/rate-limit':
+        specifier: ^11.3.0
+        version: 11.3.0
       '@peculiar/x509':
         specifier: ^1.14.3
         version: 1.14.3
@@ -271,6 +274,9 @@ importers:
       '@quorate/file-system':
         specifier: workspace:^
         version: link:../../packages/file-system
+      '@quorate/food-ordering':
+        specifier: workspace:^
+        version: link:../../packages/food-ordering
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -665,6 +671,70 @@ importers:
       undici:
         specifier: ^7.30.2
         version: 7.30.2
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/food-ordering:
+    dependencies:
+      '@quorate/cluster':
+        specifier: workspace:^
+        version: link:../cluster
+      '@quorate/distributed-lock':
+        specifier: workspace:^
+        version: link:../distributed-lock
+      '@quorate/file-system':
+        specifier: workspace:^
+        version: link:../file-system
+      '@quorate/kv':
+        specifier: workspace:^
+        version: link:../kv
+      '@quorate/leaderless-store':
+        specifier: workspace:^
+        version: link:../leaderless-store
+      '@quorate/load-balancer':
+        specifier: workspace:^
+        version: link:../load-balancer
+      '@quorate/message-queue':
+        specifier: workspace:^
+        version: link:../message-queue
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@quorate/sharding':
+        specifier: workspace:^
+        version: link:../sharding
+      '@quorate/stream':
+        specifier: workspace:^
+        version: link:../stream
+      '@quorate/transactions':
+        specifier: workspace:^
+        version: link:../transactions
+      fastify:
+        specifier: ^5.12.8
+        version: 5.12.8
+      picocolors:
+        specifier: ^1.1.1
+        version: 1.1.1
+      undici:
+        specifier: ^7.30.2
+        version: 7.30.2
+    devDependencies:
+      '@quorate/consistent-hashing':
+        specifier: workspace:^
+        version: link:../consistent-hashing
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../transport
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      playwright-core:
+        specifier: ^1.66.1
+        version: 1.66.1
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
@@ -1099,6 +1169,9 @@ importers:
       '@quorate/file-system':
         specifier: workspace:^
         version: link:../file-system
+      '@quorate/food-ordering':
+        specifier: workspace:^
+        version: link:../food-ordering
       '@quorate/kv':
         specifier: workspace:^
         version: link:../kv
@@ -1525,6 +1598,9 @@ importers:
       '@quorate/file-system':
         specifier: workspace:^
         version: link:../../packages/file-system
+      '@quorate/food-ordering':
+        specifier: workspace:^
+        version: link:../../packages/food-ordering
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv

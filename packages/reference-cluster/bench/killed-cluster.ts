@@ -2,7 +2,7 @@ import { timeOrderedId } from "@quorate/runtime";
 import { setTimeout } from "node:timers/promises";
 import { isWhole } from "@quorate/cluster/nodes";
 import { startCluster } from "../src/index.ts";
-import { generateOrders } from "../src/demo/order-generator.ts";
+import { generateOrders } from "@quorate/food-ordering/load";
 
 const CALLERS = 256;
 

@@ -3,7 +3,7 @@ import { Etcd3 } from "etcd3";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Pool } from "pg";
-import { newOrder, type Order, type OrderRequest } from "../src/orders.ts";
+import { newOrder, type Order, type OrderRequest } from "@quorate/food-ordering";
 
 /**
  * `POST /orders` as a team would write it on what it has already: one process of Node, whose only work is to keep

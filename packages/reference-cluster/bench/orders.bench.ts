@@ -14,8 +14,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { Client } from "pg";
 import { LatencyRecorder } from "@quorate/cluster/metrics";
-import { HttpCaller } from "../src/demo/workload.ts";
-import { generateOrders } from "../src/demo/order-generator.ts";
+import { generateOrders, HttpCaller } from "@quorate/food-ordering/load";
 import { Child } from "@quorate/test-kit/built-command";
 
 /** Runs the built packages, as users do. */

@@ -12,7 +12,7 @@ import {
 } from "@quorate/cluster/commands";
 import type { ClusterStatus } from "./gateway.ts";
 import { FORMAT } from "./cluster-format.ts";
-import { addOrderReports, addUp, counterTable } from "./demo/order-commands.ts";
+import { addReportCommands, addUpCommand, counterTable } from "@quorate/food-ordering/commands";
 
 /** What runs on each machine, by the file of a cluster. */
 const PROCESSES = {
@@ -28,13 +28,13 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
   const program = new Command("quorate")
     .description("A food-ordering platform in miniature, on a replicated store of real processes.")
     .addHelpText("after", "\nStart with `quorate up`; `quorate up --help` has examples.");
-  addUp(program);
+  addUpCommand(program, async (options) => (await import("./cluster.ts")).startCluster(options));
   addClusterCommands<ClusterStatus>(program, {
     format: FORMAT,
     counted: "orders",
     tables: ({ live }) => (live ? [counterTable(live)] : []),
   });
-  addOrderReports(program);
+  addReportCommands(program, FORMAT);
   addFileCommands(program, FORMAT);
   // What a command does is loaded when it is known which: help and usage errors come at once.
   addProcesses(program, PROCESSES, async (name, options) =>

@@ -19,20 +19,24 @@ import { checkPackageFile } from "@quorate/runtime/package-files";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { CleanupStack } from "@quorate/runtime";
-import type { Dispatched } from "./dispatcher.ts";
+import {
+  createOrderStores,
+  type DispatchOutcome,
+  LIVE_PROCESS_ID,
+  type OrderStores,
+  type Ranking,
+} from "@quorate/food-ordering";
 import { createGateway, type GatewayReports } from "./gateway.ts";
-import { ORDER_SERVICE } from "./order-service.ts";
-import { Merchants } from "./merchants.ts";
+import { Merchants, ORDER_SERVICE } from "@quorate/food-ordering/service";
 import type { OrderNodeStart } from "./processes.ts";
-import type { Ranking } from "./ranking.ts";
 import { openBackup, startRestored } from "./restore.ts";
 import type { Consensus } from "./cluster-format.ts";
 import { openOrderFolder } from "./settings.ts";
 import { PROGRAM } from "./processes.ts";
-import { type Orders, ordersOf, shardNames, storesOf } from "./settings.ts";
+import { shardNames, storesOf } from "./settings.ts";
 
 /** A cluster of node and service processes, with its gateway in this process. */
-export interface Cluster extends AsyncDisposable, Orders, GatewayReports {
+export interface Cluster extends AsyncDisposable, OrderStores, GatewayReports {
   /** Of the gateway, without a slash at the end. */
   readonly url: string;
   readonly dataDirectory: string;
@@ -63,7 +67,7 @@ export interface Cluster extends AsyncDisposable, Orders, GatewayReports {
    * Has a dispatcher send a courier to an order under the token that it held last, whether or not it still holds the
    * lock. One that is paused does so when it goes on. @throws as `kill`.
    */
-  dispatchBlindly(dispatcher: string, orderId: string): Promise<Dispatched>;
+  dispatchBlindly(dispatcher: string, orderId: string): Promise<DispatchOutcome>;
   /** Gives a damaged node its data again, from the others. @throws as `MemberChanges.repair`. */
   repair(nodeId: string): Promise<NodeRepair>;
   /** Adds a node, under a name that none ever had. @throws as `MemberChanges.change`. */
@@ -117,8 +121,6 @@ const RANGES = {
   port: [0, 65_535],
 } as const;
 const NODE_COUNTS = [1, 3, 5, 7];
-/** The name of the process that counts orders. */
-export const STREAMER = "live";
 /**
  * With so few processors, processes that take turns cost more than they bring: orders that come together are then
  * worked on together, by one service, and the others stand by.
@@ -203,7 +205,7 @@ async function assemble(
   const dispatchers = Array.from({ length: dispatcherCount }, (_, at) =>
     nodes.part("dispatcher", { id: `d${at + 1}` }),
   );
-  const counter = { id: STREAMER, folder: join(path, LIVE_FOLDER) };
+  const counter = { id: LIVE_PROCESS_ID, folder: join(path, LIVE_FOLDER) };
   const streamer = isLive ? nodes.part("streamer", counter) : undefined;
   const others = streamer ? [...dispatchers, streamer] : dispatchers;
   const services = BalancedServices.registered(ORDER_SERVICE, nodes, processes);
@@ -249,7 +251,7 @@ async function assemble(
     },
     serviceIds: processes.map(({ id }) => id),
     dispatcherIds: dispatchers.map(({ id }) => id),
-    ...ordersOf(ring, nodes.stores),
+    ...createOrderStores(ring, nodes.stores),
     merchants: new Merchants(nodes.stores),
     rank,
     live: gateway.live,
@@ -265,7 +267,7 @@ async function assemble(
     replaceNode: (id) => members.replace(id),
     pause: (id) => named(id).pause(),
     resume: (id) => named(id).resume(),
-    dispatchBlindly: async (id, orderId) => (await named(id).ask(orderId)) as Dispatched,
+    dispatchBlindly: async (id, orderId) => (await named(id).ask(orderId)) as DispatchOutcome,
     stop,
     [Symbol.asyncDispose]: stop,
   };

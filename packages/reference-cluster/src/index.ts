@@ -27,9 +27,14 @@ export type {
   NodeRepair,
 } from "@quorate/cluster/nodes";
 export type { ServiceLatency, ServiceStatus } from "@quorate/cluster/services";
-export type { DistrictDelay, DistrictMinute, DistrictTotal, LiveReport } from "./live-report.ts";
-export type { LiveProcess, LiveStatus, StreamerStatus } from "./live-report.ts";
-export type { DishCount, Sales } from "./live-counts.ts";
+export type {
+  DistrictDelay,
+  DistrictMinute,
+  DistrictTotal,
+  LiveReport,
+} from "@quorate/food-ordering/live";
+export type { LiveProcess, LiveStatus, StreamerStatus } from "@quorate/food-ordering/live";
+export type { DishCount, Sales } from "@quorate/food-ordering/live";
 export { askNodeReport } from "@quorate/cluster/nodes";
 export type {
   ClusterStatus,
@@ -48,5 +53,5 @@ export type {
   OrderSummary,
   Placement,
   StoredOrder,
-} from "./orders.ts";
+} from "@quorate/food-ordering";
 export type { TrafficSample } from "@quorate/cluster/administration";

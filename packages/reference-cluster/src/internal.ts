@@ -12,10 +12,10 @@ export {
   collected,
   count,
   type KilledStreamer,
-} from "./demo/check.ts";
+} from "@quorate/food-ordering/load";
 /** @internal */
-export { generateOrders } from "./demo/order-generator.ts";
+export { generateOrders } from "@quorate/food-ordering/load";
 /** @internal */
-export { liveReport } from "./live-report.ts";
+export { liveReport } from "@quorate/food-ordering/live";
 /** @internal */
 export { type ConnectedOrders, connectOrders, foundRing, foundSettings } from "./settings.ts";

@@ -12,7 +12,7 @@ import { BalancedServices } from "@quorate/cluster/services";
 import { fromJSON } from "@quorate/consistent-hashing";
 import { type Consensus, FORMAT, type Kind } from "./cluster-format.ts";
 import { createGateway } from "./gateway.ts";
-import { ORDER_SERVICE } from "./order-service.ts";
+import { ORDER_SERVICE } from "@quorate/food-ordering/service";
 import { PARTS } from "./processes.ts";
 import { foundSettings, orderNode, type OrderSettings, storesOf } from "./settings.ts";
 

@@ -14,8 +14,8 @@ import { moduleUrl } from "@quorate/runtime/package-files";
 import { constants, setPriority } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { DISPATCH, Dispatcher } from "./dispatcher.ts";
-import type { OrderEvents } from "./events.ts";
+import { DISPATCH_LOCK, Dispatcher } from "@quorate/food-ordering";
+import type { OrderEvents } from "@quorate/food-ordering/events";
 import { CARTS, connectOrders, type ConnectedOrders, type OrderSettings } from "./settings.ts";
 
 /**
@@ -30,6 +30,10 @@ export const PROGRAM: string = fileURLToPath(
 const LOCK_TTL_MS = 3_000;
 /** For so long a cart waits for the nodes of a majority, before it does with those that answer. */
 const CART_TIMEOUT_MS = 500;
+/** The live counts show the last checkpoint, so this is also their refresh interval. */
+const CHECKPOINT_INTERVAL_MS = 1_000;
+/** Windows are shown once a second, so no timer needs a finer resolution. */
+const TICK_MS = 200;
 
 type Joined = JoinedCluster<OrderSettings>;
 
@@ -41,27 +45,23 @@ type Joined = JoinedCluster<OrderSettings>;
 export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<OrderSettings>>> = {
   service: pauseDuringRestore(async (cluster) => {
     const { startRegisteredApi } = await import("@quorate/cluster/http");
-    const { ORDER_SERVICE, orderApi } = await import("./order-service.ts");
-    const { purchaseApi, Purchases } = await import("./purchases.ts");
-    const { cartApi, Carts } = await import("./carts.ts");
-    const { merchantApi, Merchants } = await import("./merchants.ts");
+    const { ORDER_SERVICE, startOrderService } = await import("@quorate/food-ordering/service");
     const { createLeaderlessClient } = await import("@quorate/leaderless-store");
     const orders = ordersIn(cluster);
-    const purchases = new Purchases(orders, cluster.coordination);
-    await purchases.start();
     const { transport, ids: nodes } = cluster.nodes;
     const own = { nodes, name: CARTS, timeoutMs: CART_TIMEOUT_MS };
-    const carts = new Carts(createLeaderlessClient(own, { transport }), orders.orders);
-    const api = {
-      ...{ ...orderApi(orders), ...purchaseApi(purchases), ...cartApi(carts) },
-      ...merchantApi(new Merchants(orders.stores)),
-    };
-    const service = await startRegisteredApi(ORDER_SERVICE, api, cluster);
+    const application = await startOrderService({
+      ring: fromJSON(cluster.settings.ring),
+      stores: orders.stores,
+      coordination: cluster.coordination,
+      carts: createLeaderlessClient(own, { transport }),
+    });
+    const service = await startRegisteredApi(ORDER_SERVICE, application.api, cluster);
     return {
       ...service,
       stop: async () => {
         await service.stop();
-        await purchases.stop();
+        await application.stop();
         await orders.stop();
       },
     };
@@ -76,7 +76,12 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
       random: systemRandom,
       events: await eventsIn(cluster, orders),
     };
-    const dispatcher = new Dispatcher(cluster.id, locks.mutex(DISPATCH), orders.deliveries, world);
+    const dispatcher = new Dispatcher(
+      cluster.id,
+      locks.mutex(DISPATCH_LOCK),
+      orders.deliveries,
+      world,
+    );
     return {
       // To send a courier, whoever holds the lock.
       asked: (orderId) => dispatcher.dispatchBlindly(orderId as string),
@@ -89,17 +94,29 @@ export const PARTS: Readonly<Record<"service" | "dispatcher" | "streamer", Part<
   }),
   streamer: pauseDuringRestore(async (cluster) => {
     const { tellProgress } = await import("@quorate/cluster/stream");
-    const { countOrders } = await import("./live-counts.ts");
+    const { fileCheckpoints, runPipeline } = await import("@quorate/stream");
+    const { orderPipeline } = await import("@quorate/food-ordering/live");
     const { coordination, folder, files, warn, fail, report } = cluster;
     await makeDirectories(folder);
     const lock = await lockFolder(folder);
     const orders = ordersIn(cluster);
-    const own = {
-      ...{ folder: join(folder, "checkpoints"), fileSystem: await files() },
+    const checkpoints = fileCheckpoints({
+      dir: join(folder, "checkpoints"),
+      fileSystem: await files(),
+    });
+    const events = await eventsIn(cluster, orders);
+    const pipeline = orderPipeline({
+      stores: orders.stores,
+      counts: coordination,
+      checkpoints,
+      events,
+    });
+    const run = runPipeline(pipeline, {
+      checkpoints,
+      checkpointIntervalMs: CHECKPOINT_INTERVAL_MS,
+      tickMs: TICK_MS,
       onRestart: warn,
-      events: await eventsIn(cluster, orders),
-    };
-    const run = countOrders(orders.stores, coordination, own);
+    });
     run.done.catch(fail);
     const ending = new AbortController();
     void tellProgress(run, "minutes", report, ending.signal);
@@ -122,9 +139,15 @@ async function eventsIn(
   cluster: Joined,
   { stores }: ConnectedOrders,
 ): Promise<OrderEvents | undefined> {
-  return cluster.settings.queue
-    ? new (await import("./events.ts")).OrderEvents(cluster, stores)
-    : undefined;
+  if (!cluster.settings.queue) return undefined;
+  const { OrderEvents } = await import("@quorate/food-ordering/events");
+  const { connectMessageQueue } = await import("@quorate/message-queue");
+  const { ids, transport } = cluster.nodes;
+  return new OrderEvents(
+    connectMessageQueue({ nodes: ids }, { transport }),
+    stores,
+    cluster.coordination,
+  );
 }
 
 /** What a node of this cluster is told beside what every node is. */

@@ -5,26 +5,12 @@ import { moduleUrl } from "@quorate/runtime/package-files";
 import { randomUUID } from "node:crypto";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type MerchantRank, ranked } from "./ranking-job.ts";
-import { REVIEWS } from "./reviews.ts";
+import { type MerchantRank, ranked } from "@quorate/food-ordering/ranking";
+import { type Ranking, REVIEWS } from "@quorate/food-ordering";
 import { PROGRAM } from "./processes.ts";
 
 /** What workers load, seen from `src` and from `dist` alike. */
 const RANKING_JOB = new URL("../bin/ranking-job.js", moduleUrl(import.meta.url));
-
-/** A ranking under way. */
-export interface Ranking {
-  /**
-   * The merchants, the best first.
-   *
-   * @throws {MapReduceError} as a rejection: why there is none.
-   */
-  readonly result: Promise<readonly MerchantRank[]>;
-  /** The workers that have tasks at this moment. */
-  busy(): readonly string[];
-  /** Ends the process of a worker with SIGKILL: another one does its work. */
-  kill(worker: string): void;
-}
 
 /**
  * Ranks the merchants by the reviews there are now, on workers in processes of their own.

@@ -10,29 +10,23 @@ import {
   type StoreOptions,
 } from "@quorate/cluster/nodes";
 import { createRing, fromJSON, type Locator, type LocatorState } from "@quorate/consistent-hashing";
-import { decodeResult, encodeCommand, type KvStateMachine, withPrefix } from "@quorate/kv";
 import { type Consensus, CONSENSUS_NAMES } from "./cluster-format.ts";
 import type { OrderNodeStart } from "./processes.ts";
 import { createKvClient, type KvClient, type KvClientOptions } from "@quorate/kv";
-import { systemClock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
-import { Deliveries, highestToken } from "./dispatcher.ts";
-import { LIVE_PREFIX } from "./live-prefix.ts";
-import { Reviews } from "./reviews.ts";
-import { ORDERS, OrderStore } from "./orders.ts";
+import {
+  countStoredOrders,
+  createOrderStores,
+  FEATURES,
+  highestToken,
+  LIVE_PREFIX,
+  type OrderStores,
+} from "@quorate/food-ordering";
 
 /** As the folder of a cluster has it. Those that were founded earlier have `raft`: a log for each shard of a node. */
 const REPLICATION_NAMES: readonly Replication[] = [...CONSENSUS_NAMES, "multi-raft"];
 /** The store without a leader that has the customers' carts. */
 export const CARTS = "carts";
-
-const COUNT_ORDERS = encodeCommand({ kind: "range", ...withPrefix(ORDERS), countOnly: true });
-
-/** What can be turned on and off while the cluster runs, and what it is at first. */
-export const FEATURES = {
-  /** Whether the gateway takes new orders; reads are answered all the same. */
-  acceptOrders: true,
-};
 
 /** A node whose shards have orders. */
 export function orderNode(start: OrderNodeStart): NodeOptions<FeatureConfig> {
@@ -44,7 +38,7 @@ export function orderNode(start: OrderNodeStart): NodeOptions<FeatureConfig> {
     shards,
     replication,
     config,
-    count: countOrders,
+    count: countStoredOrders,
     leaderless: [CARTS],
     files: true,
   };
@@ -67,11 +61,6 @@ export function storesOf({ ring, queue }: OrderSettings): StoreOptions {
       highestToken,
     },
   };
-}
-
-function countOrders(store: KvStateMachine): { readonly orders: number } {
-  const orders = decodeResult(store.query(COUNT_ORDERS));
-  return { orders: orders.kind === "range" ? orders.count : 0 };
 }
 
 /** What can never change, once a cluster is founded. */
@@ -166,24 +155,8 @@ export function shardNames(ring: Pick<Locator, "nodes">): string[] {
   return names.toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1));
 }
 
-/** All that a cluster keeps, whichever shard has it. */
-export interface Orders {
-  readonly orders: OrderStore;
-  readonly deliveries: Deliveries;
-  readonly reviews: Reviews;
-}
-
-/** `stores`: a client of each shard's store, by its name. */
-export function ordersOf(ring: Locator, stores: ReadonlyMap<string, KvClient>): Orders {
-  return {
-    orders: new OrderStore(ring, stores, systemClock),
-    deliveries: new Deliveries(ring, stores, systemClock),
-    reviews: new Reviews(ring, stores),
-  };
-}
-
 /** The same, and the client of each shard's store by its name. */
-export interface ConnectedOrders extends Orders {
+export interface ConnectedOrders extends OrderStores {
   readonly stores: ReadonlyMap<string, KvClient>;
   /** Ends what is under way early. */
   stop(): Promise<void>;
@@ -202,7 +175,7 @@ export function connectOrders(
     ]),
   );
   return {
-    ...ordersOf(ring, stores),
+    ...createOrderStores(ring, stores),
     stores,
     stop: async () => void (await Promise.all([...stores.values()].map((kv) => kv.stop()))),
   };

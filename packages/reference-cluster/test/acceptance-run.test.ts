@@ -2,7 +2,7 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { firstOrders } from "../src/demo/order-generator.ts";
+import { firstOrders } from "@quorate/food-ordering/load";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
 

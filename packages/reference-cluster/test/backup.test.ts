@@ -1,6 +1,6 @@
 /** @module-tag long */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { LiveStatus } from "../src/live-report.ts";
+import type { LiveStatus } from "@quorate/food-ordering/live";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
 import { place } from "./gateway-calls.ts";

@@ -5,7 +5,7 @@ import type { LockStatus } from "@quorate/cluster/administration";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
 import { ordersIn, place, post, putOrder, statusOf } from "./gateway-calls.ts";
-import type { LiveStatus } from "../src/live-report.ts";
+import type { LiveStatus } from "@quorate/food-ordering/live";
 
 const TIMEOUT_MS = 120_000;
 const SHARDS = ["shard-1", "shard-2", "shard-3", "shard-4", "shard-5"];

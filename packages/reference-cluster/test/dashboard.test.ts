@@ -4,11 +4,11 @@ import fastify, { type FastifyInstance } from "fastify";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import type { PageState } from "@quorate/cluster/administration";
-import type { LiveStatus } from "../src/live-report.ts";
+import type { LiveStatus } from "@quorate/food-ordering/live";
 import { CHROMIUM, complaintsOf, launch, WHERE_CHROMIUM } from "./browser.ts";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder } from "./child.ts";
-import { DASHBOARD } from "../src/gateway.ts";
+import { DASHBOARD } from "@quorate/food-ordering/gateway";
 
 const NASTY = `<img src=x onerror="document.title='pressed'">`;
 const NOW = Date.now();

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { firstOrders } from "../src/demo/order-generator.ts";
+import { firstOrders } from "@quorate/food-ordering/load";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder } from "./child.ts";
 

@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import type { ClusterStatus } from "../src/gateway.ts";
-import { firstOrders } from "../src/demo/order-generator.ts";
-import type { Order } from "../src/orders.ts";
+import { firstOrders } from "@quorate/food-ordering/load";
+import type { Order } from "@quorate/food-ordering";
 
 export const ORDER: object = { ...firstOrders("cluster", 1)[0], district: "Altona" };
 

@@ -3,13 +3,13 @@ import { BalancedServices } from "@quorate/cluster/services";
 import { MemoryServices } from "@quorate/test-kit/memory-services";
 import type { FastifyInstance } from "fastify";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { firstOrders } from "../src/demo/order-generator.ts";
+import { firstOrders } from "@quorate/food-ordering/load";
 import { type ClusterStatus, createGateway, type Gateway } from "../src/gateway.ts";
-import { rankInMemory } from "../src/ranking-job.ts";
-import { orderApi } from "../src/order-service.ts";
+import { rankInMemory } from "@quorate/food-ordering/ranking";
+import { orderApi } from "@quorate/food-ordering/service";
 import { memoryNodes } from "./memory-nodes.ts";
 import { MemoryShards } from "./memory-shards.ts";
-import type { Order } from "../src/orders.ts";
+import type { Order } from "@quorate/food-ordering";
 
 const [ORDER] = firstOrders("gateway", 1);
 describe("the gateway and an order service", () => {

@@ -6,8 +6,7 @@ import {
   type Operation,
   type Sort,
 } from "@quorate/kv";
-import type { DeliveryKv } from "../src/dispatcher.ts";
-import type { OrderKv } from "../src/orders.ts";
+import type { DeliveryKv, OrderKv } from "@quorate/food-ordering";
 
 /** What a store answers when no quorum does. */
 export type Trouble = "no-leader" | "timeout";

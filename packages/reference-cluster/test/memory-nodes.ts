@@ -1,7 +1,7 @@
 import type { AdministeredNodes } from "@quorate/cluster/administration";
 import { type ConnectedNodes, featureRules } from "@quorate/cluster/nodes";
 import type { KvClient } from "@quorate/kv";
-import { FEATURES } from "../src/settings.ts";
+import { FEATURES } from "@quorate/food-ordering";
 import { MemoryKv } from "./memory-kv.ts";
 
 /** The nodes as a gateway has them, with settings in memory; of a cluster in which nothing else happens. */

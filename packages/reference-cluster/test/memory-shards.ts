@@ -1,9 +1,7 @@
 import type { Locator } from "@quorate/consistent-hashing";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { MemoryKv, type Trouble } from "./memory-kv.ts";
-import { Deliveries } from "../src/dispatcher.ts";
-import { Reviews } from "../src/reviews.ts";
-import { OrderStore } from "../src/orders.ts";
+import { Deliveries, OrderStore, Reviews } from "@quorate/food-ordering";
 import { foundRing, shardNames } from "../src/settings.ts";
 
 /** The orders of a cluster whose shards are in memory. */

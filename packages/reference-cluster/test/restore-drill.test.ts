@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type Cluster, startCluster } from "../src/cluster.ts";
-import type { LiveStatus } from "../src/live-report.ts";
+import type { LiveStatus } from "@quorate/food-ordering/live";
 import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
 import { ordersIn, statusOf } from "./gateway-calls.ts";
 

@@ -5,12 +5,17 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { shardsOf } from "@quorate/cluster/nodes";
-import { type NodeReport, shardStatuses } from "../src/gateway.ts";
-import { firstOrders } from "../src/demo/order-generator.ts";
+import {
+  mergePages,
+  type NodeReport,
+  OrderStore,
+  type OrderSummary,
+  shardStatuses,
+} from "@quorate/food-ordering";
+import { firstOrders } from "@quorate/food-ordering/load";
 import { temporaryFolder } from "./child.ts";
 import { MemoryShards } from "./memory-shards.ts";
 import { openOrderFolder } from "../src/settings.ts";
-import { mergePages, OrderStore, type OrderSummary } from "../src/orders.ts";
 import { foundRing, shardNames } from "../src/settings.ts";
 
 const [ORDER] = firstOrders("shards", 1);

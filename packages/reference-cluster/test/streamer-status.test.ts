@@ -3,11 +3,11 @@ import { put } from "@quorate/kv";
 import { stripVTControlCharacters } from "node:util";
 import { MemoryServices } from "@quorate/test-kit/memory-services";
 import { describe, expect, it } from "vitest";
-import { counterTable } from "../src/demo/order-commands.ts";
+import { counterTable } from "@quorate/food-ordering/commands";
 import { MemoryKv } from "./memory-kv.ts";
 import { memoryNodes } from "./memory-nodes.ts";
 import { createGateway } from "../src/gateway.ts";
-import type { StreamerStatus } from "../src/live-report.ts";
+import type { StreamerStatus } from "@quorate/food-ordering/live";
 import { foundRing } from "../src/settings.ts";
 
 describe("how the streaming process is", () => {

@@ -1,0 +1,282 @@
+import { ClusterError } from "@quorate/cluster";
+import { LatencyRecorder } from "@quorate/cluster/metrics";
+import { isAgreed, isCaughtUp, isWhole } from "@quorate/cluster/nodes";
+import { KvError } from "@quorate/kv";
+import { systemClock, timeOrderedId } from "@quorate/runtime";
+import { randomUUID } from "node:crypto";
+import { LIVE_PROCESS_ID, type RunningCluster } from "../running-cluster.ts";
+import type { ClusterStatus } from "../status.ts";
+import { Buyer } from "./buyer.ts";
+import { type BookEntry, check, checkCounts, collected, count, countsOf } from "./check.ts";
+import {
+  drainNode,
+  failoverMs,
+  killService,
+  lastSeen,
+  type LeaderKill,
+  pauseDispatcher,
+  rankWithKill,
+  type Served,
+  type ServiceKill,
+  until,
+} from "./faults.ts";
+import { generateReviews } from "../load/order-generator.ts";
+import { MerchantMover } from "./merchant-mover.ts";
+import type { AcceptanceResult } from "./result.ts";
+import { type Call, HttpCaller } from "../load/workload.ts";
+import type { OrderRequest } from "../orders.ts";
+
+/** An order with a name of its own; with an `id`, it is put under that, else posted. */
+interface LoadedOrder {
+  readonly request: BookEntry["request"];
+  readonly id?: string;
+}
+
+/** Every so many-th order is brought by a courier. */
+const DELIVERY_EVERY = 20;
+/** So many orders are reviewed, for the ranking of the merchants. */
+const MAX_REVIEWS = 1_000;
+/** Every so many-th order is a plain POST: not retried, so that one applied twice would show. */
+const POST_EVERY = 4;
+
+interface RunOptions {
+  readonly callers: number;
+  /** Whether a node may leave for good. */
+  readonly drains: boolean;
+  readonly progress: (placed: number) => void;
+}
+
+/**
+ * Places orders from `callers` at a time, drains a node at first, kills the node that leads the most shards after a quarter and
+ * after three quarters of them, an order service half-way, and the streaming process in between, while a few meals are
+ * paid for and merchants move from shard to shard, and then holds the cluster to everything it said.
+ *
+ * @throws {ClusterError} `not-ready` when the cluster does not become whole again.
+ */
+export async function acceptanceRun(
+  cluster: RunningCluster,
+  requests: readonly OrderRequest[],
+  options: RunOptions,
+): Promise<AcceptanceResult> {
+  const { callers } = options;
+  const { deliveries, dispatcherIds, orders } = cluster;
+  const caller = new HttpCaller(cluster.url, callers, systemClock);
+  const { live, shards } = await cluster.status();
+  const isCounted = live !== undefined;
+  const buyer = new Buyer(caller);
+  const ending = new AbortController();
+  const names = shards.map(({ name }) => name);
+  const mover = names.length > 1 ? new MerchantMover(caller, cluster.merchants, names) : undefined;
+  const others = Promise.all([buyer.run(ending.signal), mover?.run(ending.signal)]);
+  others.catch(() => {}); // it is told below, once the orders are placed
+  const placed = await placeWithKills(cluster, caller, requests, isCounted, options);
+  ending.abort();
+  await others;
+  const { calls, leaders, services } = placed;
+  const served = await servedBy(cluster, calls, leaders);
+
+  // While another dispatcher takes over, the merchants can be ranked.
+  const [pausedDispatcher, killedRanker] = await Promise.all([
+    dispatcherIds.length > 1
+      ? pauseDispatcher(cluster, () => placeDelivery(caller, requests[0]!))
+      : null,
+    review(calls, caller, callers).then(() => rankWithKill(cluster)),
+  ]);
+  const purchases = await buyer.check(orders);
+  const merchants = (await mover?.check()) ?? null;
+  await caller[Symbol.asyncDispose]();
+  const undelivered = await lastSeen(
+    () => (dispatcherIds.length > 0 ? deliveries.countWaiting() : 0),
+    (waiting) => waiting === 0,
+  );
+  const status = await statusOnce(cluster, "all replicas have applied the same", isCaughtUp);
+  const [stored, listed] = await Promise.all([collected(orders.all()), collected(orders.listed())]);
+  const sum = (field: "retries" | "ejections"): number =>
+    cluster.services().reduce((total, service) => total + service[field], 0);
+  return {
+    ...summary(calls, placed.seconds),
+    ...check(calls, { orders: stored, listed: new Set(listed) }),
+    replicasAgree: isAgreed(status),
+    pausedDispatcher,
+    undelivered,
+    purchases,
+    merchants,
+    drainedNode: placed.drainedNode,
+    killedRanker,
+    live: isCounted ? await checkCounts(cluster, calls, 1, stored) : null,
+    failoverMs: leaders.map((kill) => failoverMs(kill, served)),
+    serviceKills: services.length,
+    serviceFailoverMs: services.map(({ tookMs }) => tookMs),
+    serviceFailoverPicks: services.map(({ picks }) => picks),
+    retries: sum("retries"),
+    ejections: sum("ejections"),
+  };
+}
+
+type TimedEntry = BookEntry & Call;
+
+/** What callers were told, and how fast. */
+function summary(calls: readonly TimedEntry[], seconds: number) {
+  const idempotent = calls.filter(({ isIdempotent }) => isIdempotent);
+  const latencies = new LatencyRecorder();
+  for (const { outcome, sentAtMs, endedAtMs } of calls) {
+    if (outcome.kind === "acknowledged") latencies.record(endedAtMs - sentAtMs);
+  }
+  return {
+    orders: calls.length,
+    acknowledged: count(calls, "acknowledged"),
+    rejected: count(calls, "rejected"),
+    unknown: count(calls, "unknown"),
+    errors: count(calls, "failed"),
+    idempotent: idempotent.length,
+    idempotentErrors: idempotent.length - count(idempotent, "acknowledged"),
+    putsPerSecond: count(calls, "acknowledged") / seconds,
+    p50Ms: latencies.p50Ms,
+    p99Ms: latencies.p99Ms,
+  };
+}
+
+async function placeWithKills(
+  cluster: RunningCluster,
+  caller: HttpCaller,
+  requests: readonly OrderRequest[],
+  isCounted: boolean,
+  { callers, drains, progress }: RunOptions,
+) {
+  const leaders: LeaderKill[] = [];
+  const services: ServiceKill[] = [];
+  const killLeader = ({ leader, shards }: ClusterStatus): void => {
+    const led = shards.filter((shard) => shard.leader === leader).map(({ name }) => name);
+    leaders.push({ atMs: systemClock.now(), shards: led });
+    cluster.kill(leader!);
+  };
+  const killBusiest = (before: ClusterStatus): void => {
+    const [busiest, second] = before.services.toSorted((a, b) => b.picks - a.picks);
+    if (second) services.push(killService(cluster, busiest!.id));
+  };
+  const counted = async () => (await countsOf(cluster, 1))?.orders;
+  const countedBefore = isCounted ? await until("the counts can be read", counted) : 0;
+  const killStreamer = async (): Promise<void> => {
+    if (!isCounted) return;
+    await until("an order is counted", async () => {
+      return ((await counted()) ?? 0) > countedBefore || undefined;
+    });
+    cluster.kill(LIVE_PROCESS_ID);
+  };
+  const kills = new Map([
+    [Math.floor(requests.length / 4), killLeader],
+    [Math.floor(requests.length / 2), killBusiest],
+    [Math.floor((requests.length * 5) / 8), killStreamer],
+    [Math.floor((requests.length * 3) / 4), killLeader],
+  ]);
+  const calls: TimedEntry[] = [];
+  const startedAtMs = systemClock.now();
+  const draining = drains
+    ? drainNode(cluster, (await cluster.status()).leader ?? cluster.nodeIds[0]!)
+    : null;
+  draining?.catch(() => {}); // it is told before the first kill
+  const whole = async (): Promise<ClusterStatus> => {
+    await draining;
+    return statusOnce(cluster, "all nodes and services are up", isWhole);
+  };
+  await inTurn(withKills(whole, loaded(requests), callers, kills), callers, async (order) => {
+    const call = await caller.place(order.request, order.id);
+    calls.push({ request: order.request, isIdempotent: order.id !== undefined, ...call });
+    progress(calls.length);
+  });
+  const seconds = (systemClock.now() - startedAtMs) / 1_000;
+  return { calls, leaders, services, seconds, drainedNode: await draining };
+}
+
+/** Each with a name of its own, by which it is found again. */
+function loaded(requests: readonly OrderRequest[]): LoadedOrder[] {
+  const run = randomUUID();
+  return requests.map((request, at) => {
+    const delivery = at % DELIVERY_EVERY === 0 && { delivery: true };
+    const named = { ...request, ...delivery, reference: `${run}/${at}` };
+    return at % POST_EVERY === 0 ? { request: named } : { request: named, id: timeOrderedId() };
+  });
+}
+
+type Kill = (before: ClusterStatus) => void | Promise<void>;
+
+/** The orders in turn; `kills` come before those of their numbers, with `callers` orders under way. */
+async function* withKills(
+  whole: () => Promise<ClusterStatus>,
+  orders: readonly LoadedOrder[],
+  callers: number,
+  kills: ReadonlyMap<number, Kill>,
+): AsyncGenerator<LoadedOrder> {
+  // One death at a time: what was killed is back before the next one is chosen, an eighth of the orders later.
+  const lead = Math.min(callers, Math.floor(orders.length / 8) - 1);
+  let before: ClusterStatus | undefined;
+  for (const [at, order] of orders.entries()) {
+    if (kills.has(at + lead)) before = await whole();
+    if (before) await kills.get(at)?.(before);
+    yield order;
+  }
+}
+
+/** Lets `callers` work at the same time, each on the next one of the same items. */
+async function inTurn<T>(
+  items: AsyncIterator<T> | Iterator<T>,
+  callers: number,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
+  const caller = async (): Promise<void> => {
+    for (let next = await items.next(); !next.done; next = await items.next()) {
+      await work(next.value);
+    }
+  };
+  await Promise.all(Array.from({ length: callers }, caller));
+}
+
+function statusOnce(
+  cluster: RunningCluster,
+  goal: string,
+  isReached: (status: ClusterStatus) => boolean,
+): Promise<ClusterStatus> {
+  return until(goal, async () => {
+    const seen = await cluster.status();
+    return isReached(seen) ? seen : undefined;
+  });
+}
+
+/** What the shards did for callers, and a read of all: in a short run no order may have come to one since its kill. */
+async function servedBy(
+  { orders }: RunningCluster,
+  calls: readonly Call[],
+  kills: readonly LeaderKill[],
+): Promise<readonly Served[]> {
+  const placed = calls.flatMap(({ outcome, ...times }) =>
+    outcome.kind === "acknowledged" ? [{ ...times, shard: orders.shardOf(outcome.id) }] : [],
+  );
+  const sentAtMs = systemClock.now();
+  try {
+    await orders.ofMerchant("anyone", 1);
+  } catch (error) {
+    if (error instanceof KvError) return placed; // the result says which does not serve
+    throw error;
+  }
+  const endedAtMs = systemClock.now();
+  const shards = new Set(kills.flatMap((kill) => kill.shards));
+  return [...placed, ...[...shards].map((shard) => ({ shard, sentAtMs, endedAtMs }))];
+}
+
+/** Has the first orders reviewed, which the ranking is about. */
+async function review(calls: readonly Call[], caller: HttpCaller, callers: number): Promise<void> {
+  const placed = calls.flatMap(({ outcome }) =>
+    outcome.kind === "acknowledged" ? [outcome.id] : [],
+  );
+  const reviews = generateReviews("acceptance");
+  await inTurn(placed.slice(0, MAX_REVIEWS).values(), callers, (id) =>
+    caller.review(id, reviews.next().value),
+  );
+}
+
+/** Places an order that waits for a courier. */
+async function placeDelivery(caller: HttpCaller, request: OrderRequest): Promise<string> {
+  const { outcome } = await caller.place({ ...request, delivery: true }, timeOrderedId());
+  if (outcome.kind === "acknowledged") return outcome.id;
+  throw new ClusterError("not-ready", `an order to deliver was not placed: ${outcome.reason}`);
+}

@@ -1,0 +1,196 @@
+import { printable } from "@quorate/cluster/commands";
+import { leads } from "@quorate/cluster/nodes";
+import type { ServiceStatus } from "@quorate/cluster/services";
+import pc from "picocolors";
+import type { ClusterStatus, NodeStatus, ShardStatus } from "../status.ts";
+import type { TrafficSample } from "@quorate/cluster/administration";
+import { MAX_UNDER_WAY, type WorkloadCounts } from "../load/workload.ts";
+import type { OrderRequest } from "../orders.ts";
+
+/** All that the live view shows. */
+export interface ViewState {
+  readonly url: string;
+  readonly dataDirectory: string;
+  /** An order that is there, for the reader to look at. */
+  readonly exampleId: string;
+  readonly status: ClusterStatus;
+  readonly traffic: TrafficSample;
+  /** Absent without a workload. */
+  readonly workload?: WorkloadCounts;
+}
+
+const WIDTH = 80;
+const HEADINGS = ["node", "leads", "committed", "applied", "restarts", "pid"];
+const WIDTHS = [6, 11, 16, 16, 10, 9];
+
+/** The order of the first line to try, and the one that the second reads. */
+export const EXAMPLE_ORDER: OrderRequest = {
+  merchantId: "ramen-ya",
+  customerId: "you",
+  district: "Altona",
+  items: [{ dish: "Ramen", quantity: 1, priceCents: 1_320 }],
+};
+
+/** The live view: at most 24 lines of 80 columns, for up to seven nodes. */
+export function screen(state: ViewState): string {
+  return [
+    `${pc.bold("Quorate")}   see it in a browser: ${pc.bold(`${state.url}/`)}`,
+    pc.dim(columns(HEADINGS)),
+    ...state.status.nodes.map(nodeLine),
+    "",
+    leadersLine(state),
+    ringLine(state),
+    servicesLine(state),
+    trafficLine(state),
+    workloadLine(state),
+    healthLine(state),
+    "",
+    ...invitation(state.url, state.exampleId),
+    pc.dim(`Ctrl-C ends it; the data stays in ${shortened(state.dataDirectory, 42)}`),
+  ].join("\n");
+}
+
+function nodeLine({ id, state, restarts, pid, reason, report }: NodeStatus): string {
+  if (!report) {
+    const place = id.padEnd(WIDTHS[0]!) + state.padEnd(WIDTHS[1]!);
+    return pc.red(printable(`${place}${reason ?? ""}`).slice(0, WIDTH));
+  }
+  const logs = report.shards.map(({ log }) => log);
+  const led = logs.filter(({ role }) => role === "leader").length;
+  const committed = logs.reduce((sum, { commitIndex }) => sum + commitIndex, 0);
+  const applied = logs.reduce((sum, { appliedIndex }) => sum + appliedIndex, 0);
+  const numbers = [committed, applied, restarts].map((value) => value.toLocaleString("en"));
+  const line = columns([id, `${led} of ${logs.length}`, ...numbers, String(pid)]);
+  return led > 0 ? pc.green(line) : line;
+}
+
+function leadersLine({ status: { leader, shards } }: ViewState): string {
+  const words = leadersInWords(shards);
+  return `shards    ${shards.length}: ${leader === undefined ? pc.red(words) : words}`;
+}
+
+function ringLine({ status: { shards } }: ViewState): string {
+  const hashes = spreadInWords(shards.map(({ shareOfRing }) => shareOfRing));
+  const orders = spreadInWords(shards.map(({ shareOfOrders }) => shareOfOrders));
+  return `ring      each has ${hashes} of it, ${orders} of the orders`;
+}
+
+function servicesLine({ status: { services } }: ViewState): string {
+  const words = servicesInWords(services);
+  const areHealthy = services.every(({ state }) => state === "healthy");
+  return `services  ${areHealthy ? words : pc.yellow(words)}`;
+}
+
+function trafficLine({
+  traffic: { perSecond, p50Ms, p99Ms, answered, failures },
+}: ViewState): string {
+  const rate = `${perSecond.toFixed(0)}/s`;
+  const latency = `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms`;
+  const failed = failures > 0 ? pc.yellow(`${failures} in error`) : "none in error";
+  return `requests  ${rate}, ${latency}; ${answered.toLocaleString("en")} answered, ${failed}`;
+}
+
+function workloadLine({ workload }: ViewState): string {
+  if (!workload) return "orders    none are placed by this command";
+  const { acknowledged, rejected, unknown, failed, held } = workload;
+  const parts = [`${acknowledged.toLocaleString("en")} placed`];
+  if (rejected > 0) parts.push(`${rejected} rejected`);
+  if (unknown > 0) parts.push(`${unknown} unknown`);
+  if (failed > 0) parts.push(pc.red(`${failed} failed`));
+  const why = held > 0 ? `; ${held} held back as ${MAX_UNDER_WAY} wait` : "";
+  return `orders    ${parts.join(", ")}${why}`;
+}
+
+/** What it means that nodes are up or down. Always one line, so that the ones below stay in place. */
+function healthLine({ status: { nodes } }: ViewState): string {
+  const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
+  const quorum = Math.floor(nodes.length / 2) + 1;
+  if (down.length === 0) {
+    return `health    all nodes are up; the cluster tolerates the loss of ${nodes.length - quorum}`;
+  }
+  const up = nodes.length - down.length;
+  const names = `health    ${down.join(", ")} down`;
+  return up >= quorum
+    ? pc.yellow(`${names}: ${up} of ${nodes.length} are still a majority, so orders continue`)
+    : pc.red(`${names}: ${up} of ${nodes.length} are no majority, so no order is placed`);
+}
+
+function columns(cells: readonly string[]): string {
+  return cells
+    .map((cell, at) => cell.padEnd(WIDTHS[at] ?? 0))
+    .join("")
+    .trimEnd();
+}
+
+function shortened(path: string, length: number): string {
+  return path.length <= length ? path : `…${path.slice(1 - length)}`;
+}
+
+/** The live view where there is no terminal: a line now and then. */
+export function plainLine({ status, traffic }: ViewState): string {
+  const { shards, nodes, services } = status;
+  const healthy = services.filter(({ state }) => state === "healthy").length;
+  const up = nodes.filter(({ state }) => state === "up").length;
+  const committed = shards.reduce((sum, { commitIndex }) => sum + commitIndex, 0);
+  const { perSecond, p50Ms, p99Ms } = traffic;
+  return (
+    `${up} of ${nodes.length} nodes up, of ${shards.length} shards ${leadersInWords(shards)}, ` +
+    `${healthy} of ${services.length} services healthy, committed ${committed}; ` +
+    `${perSecond.toFixed(0)} requests/s, p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms`
+  );
+}
+
+/** What to try: to place an order, to read one, to list a merchant's. */
+export function invitation(url: string, exampleId: string): string[] {
+  const { items, ...rest } = EXAMPLE_ORDER;
+  const [first, second] = [JSON.stringify(rest).slice(0, -1), JSON.stringify(items)];
+  return [
+    `Try it, at ${url}:`,
+    `  curl ${url}/orders -H 'content-type: application/json' \\`,
+    `    -d '${first},`,
+    `        "items":${second}}'`,
+    `  curl ${url}/orders/${exampleId}`,
+    `  curl '${url}/merchants/${rest.merchantId}/orders?limit=3'`,
+  ];
+}
+
+/** In a line: "3: all healthy; 12 retries, 1 ejection". */
+function servicesInWords(services: readonly ServiceStatus[]): string {
+  const away = services.filter(({ state }) => state !== "healthy");
+  const [first, second] = away;
+  const more = second ? ` and ${away.length - 1} more` : "";
+  const states = first ? `${first.id} ${first.state}${more}` : "all healthy";
+  const retries = counted(sumOf(services, "retries"), "retry", "retries");
+  const ejections = counted(sumOf(services, "ejections"), "ejection", "ejections");
+  return `${services.length}: ${states}; ${retries}, ${ejections}`;
+}
+
+function counted(value: number, one: string, many: string): string {
+  return `${value.toLocaleString("en")} ${value === 1 ? one : many}`;
+}
+
+function sumOf(services: readonly ServiceStatus[], field: "retries" | "ejections"): number {
+  return services.reduce((sum, service) => sum + service[field], 0);
+}
+
+/** Which node leads how many shards: "n2 leads 2, n1 1"; or which have no leader. */
+function leadersInWords(shards: readonly ShardStatus[]): string {
+  const without = shards.filter(({ leader }) => leader === undefined);
+  const [first] = without;
+  if (first) {
+    const others = without.length > 1 ? ` and ${without.length - 1} more` : "";
+    return `nobody leads ${first.name}${others}`;
+  }
+  return leads(shards)
+    .map(([node, count], at) => (at === 0 ? `${node} leads ${count}` : `${node} ${count}`))
+    .join(", ");
+}
+
+/** From the least to the greatest: "32.8 to 34.1 %". */
+function spreadInWords(shares: readonly number[]): string {
+  return `${percent(Math.min(...shares))} to ${percent(Math.max(...shares))} %`;
+}
+
+function percent(share: number): string {
+  return (100 * share).toFixed(1);
+}

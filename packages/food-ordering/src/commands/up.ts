@@ -1,0 +1,97 @@
+import { ClusterError, stopSignal } from "@quorate/cluster";
+import { showRedrawn } from "@quorate/cluster/commands";
+import { systemClock } from "@quorate/runtime";
+import pc from "picocolors";
+import type { RunningCluster, StartOptions } from "../running-cluster.ts";
+import { Workload } from "../load/workload.ts";
+import { generateOrders } from "../load/order-generator.ts";
+import { EXAMPLE_ORDER, invitation, plainLine, screen, type ViewState } from "./screen.ts";
+
+/** Starts the cluster that `quorate up` drives. */
+export type StartCluster = (options: StartOptions) => Promise<RunningCluster>;
+
+/** What `quorate up` was asked to do. */
+export interface UpOptions extends Omit<StartOptions, "dataDirectory" | "nodes" | "isDemo"> {
+  readonly nodes?: string;
+  readonly data?: string;
+  readonly workload: boolean;
+  readonly rate: number;
+  readonly once?: true;
+  readonly json?: true;
+  readonly orders: number;
+  readonly concurrency: number;
+  readonly input?: string;
+  readonly seed: string;
+}
+
+export function clusterOptions(
+  { nodes, ...options }: UpOptions,
+  dataDirectory: string,
+): StartOptions {
+  return { ...options, dataDirectory, ...(nodes !== undefined && { nodes: Number(nodes) }) };
+}
+
+const DATA_DIRECTORY = ".quorate";
+const VIEW = { screen, line: plainLine, redrawMs: 250, lineMs: 5_000 };
+
+/** `quorate up`: the cluster, a steady load and the live view, until Ctrl-C. */
+export async function up(options: UpOptions, startCluster: StartCluster): Promise<void> {
+  const stop = stopSignal();
+  const cluster = await startCluster({
+    ...clusterOptions(options, options.data ?? DATA_DIRECTORY),
+    isDemo: true,
+  });
+  try {
+    await tellDamages(cluster);
+    const exampleId = await placeExample(cluster);
+    const workload = options.workload ? workloadOf(cluster, options) : undefined;
+    try {
+      if (!process.stdout.isTTY) {
+        const lines = [
+          `See it in a browser: ${cluster.url}/`,
+          ...invitation(cluster.url, exampleId),
+        ];
+        process.stdout.write(`${lines.join("\n")}\n`);
+      }
+      await showRedrawn(process.stdout, VIEW, () => lookAt(cluster, exampleId, workload), stop);
+    } finally {
+      await workload?.[Symbol.asyncDispose]();
+    }
+  } finally {
+    await cluster.stop();
+  }
+  if (process.stdout.isTTY) {
+    process.stdout.write(`The data is in ${cluster.dataDirectory}; the same command goes on.\n`);
+  }
+  stop.ignore();
+}
+
+/** Above the live view, where it stays: its own lines are too short for it. */
+async function tellDamages(cluster: RunningCluster): Promise<void> {
+  for (const { id, damages, reason } of (await cluster.status()).nodes) {
+    if (!damages) continue;
+    process.stderr.write(`${pc.red("quorate:")} ${id} does not take part: ${reason}\n`);
+  }
+}
+
+function workloadOf({ url }: RunningCluster, { seed, rate }: UpOptions): Workload {
+  return new Workload(url, generateOrders(seed), rate, systemClock);
+}
+
+async function lookAt(
+  cluster: RunningCluster,
+  exampleId: string,
+  workload: Workload | undefined,
+): Promise<ViewState> {
+  const { url, dataDirectory } = cluster;
+  const seen = { url, dataDirectory, exampleId, traffic: cluster.traffic() };
+  const status = await cluster.status();
+  return workload ? { ...seen, status, workload: workload.counts } : { ...seen, status };
+}
+
+/** One order that the reader can look at; the same one after a restart. */
+async function placeExample({ orders }: RunningCluster): Promise<string> {
+  const placement = await orders.place(EXAMPLE_ORDER, "example");
+  if ("order" in placement) return placement.order.id;
+  throw new ClusterError("not-ready", `the first order was not placed: ${placement.kind}`);
+}

@@ -1,0 +1,5 @@
+/** The feature flags that can be changed while the cluster runs, with their initial values. */
+export const FEATURES = {
+  /** Whether gateways accept new orders. Reads are served either way. */
+  acceptOrders: true,
+};

@@ -1,0 +1,168 @@
+import {
+  type AdministeredNodes,
+  type Administration,
+  type AdministrationOptions,
+  fileRoutes,
+} from "@quorate/cluster/administration";
+import { sendProblem } from "@quorate/cluster/http";
+import type { ConnectedNodes, FeatureConfig } from "@quorate/cluster/nodes";
+import { type BalancedServices, forwardRoutes } from "@quorate/cluster/services";
+import { pipelineProcess } from "@quorate/cluster/stream";
+import { timeOrderedId } from "@quorate/runtime";
+import type { FastifyInstance } from "fastify";
+import { DASHBOARD } from "../dashboard.ts";
+import { countedOrders, liveReport, type LiveStatus } from "../live/report.ts";
+import type { MerchantRank } from "../ranking.ts";
+import { CART_ORDER, CART_ROUTES } from "../service/carts.ts";
+import { MERCHANT_ROUTES } from "../service/merchants.ts";
+import {
+  ORDER_ID_HEADER,
+  ORDER_ROUTES,
+  unknownPlacement,
+  unknownReview,
+} from "../service/order-routes.ts";
+import { PURCHASE_ROUTES } from "../service/purchases.ts";
+import type { ShardLocator } from "../shard-locator.ts";
+import { type ClusterStatus, type OrderCount, type RingShares, shardStatuses } from "../status.ts";
+import { createOrderStores, type OrderStores } from "../stores.ts";
+import { photoRoutes } from "./photos.ts";
+import { liveRoutes, rankingRoutes } from "./report-routes.ts";
+
+/** The parts of the cluster that the gateway's routes use. */
+export interface OrderGatewayDependencies {
+  readonly nodes: Pick<AdministeredNodes, "coordination"> &
+    Pick<ConnectedNodes, "status" | "stores" | "files">;
+  readonly ring: ShardLocator & RingShares;
+  /** The load balancer over the order services. */
+  readonly services: BalancedServices;
+  /** The process that runs the live pipeline, if the cluster has one. */
+  readonly streamer?: Parameters<typeof pipelineProcess>[0] | undefined;
+  /** Runs a ranking job. */
+  readonly rank: () => Promise<readonly MerchantRank[]>;
+}
+
+type ApplicationOptions = Pick<
+  AdministrationOptions<ClusterStatus>,
+  "status" | "metrics" | "writes" | "notice" | "page"
+>;
+
+/** The number of minutes of live counts on the dashboard. */
+const DASHBOARD_MINUTES = 15;
+const NEW_ORDER_ROUTES = ["POST /orders", "PUT /orders/:id", "PUT /purchases/:id", CART_ORDER];
+const CLOSED_NOTICE = {
+  level: "warning",
+  headline: "No new orders are taken",
+  explanation: "The switch below is off, for all gateways at once. Orders can still be read.",
+} as const;
+
+/**
+ * The application's part of a gateway. Pass `administrationOptions()` to an `Administration`, then
+ * call `addRoutes`.
+ */
+export class OrderGateway {
+  readonly #dependencies: OrderGatewayDependencies;
+  readonly #stores: OrderStores;
+  #config: Administration["config"] | undefined;
+
+  constructor(dependencies: OrderGatewayDependencies) {
+    this.#dependencies = dependencies;
+    this.#stores = createOrderStores(dependencies.ring, dependencies.nodes.stores);
+  }
+
+  /**
+   * Reads the live counts, up to the newest minute. Resolves with undefined without a live pipeline.
+   *
+   * @throws {KvError} `unavailable` if the store of the counts is unreachable.
+   */
+  readonly live = async (lastMinutes: number): Promise<LiveStatus | undefined> => {
+    const { nodes, streamer } = this.#dependencies;
+    if (!streamer) return undefined;
+    const report = await liveReport(nodes.coordination, lastMinutes);
+    return { process: pipelineProcess(streamer), ...report };
+  };
+
+  /** Queries every node, and adds the order counts and the services. Takes at most half a second. */
+  readonly status = async (): Promise<ClusterStatus> => {
+    const { nodes, ring, services, streamer } = this.#dependencies;
+    const [cluster, counted] = await Promise.all([
+      nodes.status<OrderCount>(),
+      streamer && countedOrders(nodes.coordination),
+    ]);
+    const shards = shardStatuses(ring, cluster.shards);
+    const placed = shards.reduce((sum, shard) => sum + shard.orders, 0);
+    // The counts may have been read after the shards, and so be ahead of them.
+    const lag = counted !== undefined && { ordersBehind: Math.max(0, placed - counted) };
+    return {
+      ...cluster,
+      shards,
+      services: services.status(),
+      nodes: cluster.nodes.map((node) => {
+        const remedy = `${node.reason}: quorate nodes repair ${node.id}`;
+        return node.damages ? { ...node, reason: remedy } : node;
+      }),
+      ...(streamer && { live: { ...pipelineProcess(streamer), ...lag } }),
+    };
+  };
+
+  /** Returns the status, metrics and dashboard that the application adds to an `Administration`. */
+  administrationOptions(): ApplicationOptions {
+    const { orders } = this.#stores;
+    return {
+      status: this.status,
+      metrics: (snapshot, { live }) => {
+        if (!live) return;
+        const { ordersBehind } = live;
+        snapshot.pipeline("quorate_live", live);
+        if (ordersBehind !== undefined) snapshot.gauges("quorate_live", {}, { ordersBehind });
+      },
+      writes: {
+        name: "orders",
+        isThere: async (path) =>
+          (await orders.find(path.slice(path.lastIndexOf("/") + 1))) !== undefined,
+      },
+      notice: () => (this.#acceptsOrders() ? undefined : CLOSED_NOTICE),
+      page: {
+        title: "Quorate: orders",
+        folder: DASHBOARD,
+        module: "dashboard.js",
+        state: async () => ({ live: await this.live(DASHBOARD_MINUTES) }),
+      },
+    };
+  }
+
+  /**
+   * Adds the application's routes to the server.
+   *
+   * @param config The `config` of the server's `Administration`, which has the feature flags.
+   */
+  addRoutes(server: FastifyInstance, config: Administration["config"]): void {
+    const {
+      nodes: { files },
+      services,
+      rank,
+    } = this.#dependencies;
+    this.#config = config;
+    server.addHook("onRequest", ({ method, routeOptions: { url } }, reply, done) => {
+      if (this.#acceptsOrders() || !NEW_ORDER_ROUTES.includes(`${method} ${url}`)) return done();
+      sendProblem(reply, 503, "no new orders are taken: features.acceptOrders is false");
+    });
+    const orderRoutes = forwardRoutes(services, [...ORDER_ROUTES, ...PURCHASE_ROUTES, CART_ORDER], {
+      // The gateway generates the ID, so that it can report it if the service crashes mid-request.
+      prepare: (request) => ({ ...request, headers: { [ORDER_ID_HEADER]: timeOrderedId() } }),
+      unknown: (route, reason, { headers, params }) => {
+        const respond = route.endsWith("/review") ? unknownReview : unknownPlacement;
+        return respond(reason, headers[ORDER_ID_HEADER] ?? params["id"]);
+      },
+    });
+    void server.register(orderRoutes);
+    void server.register(forwardRoutes(services, [...CART_ROUTES, ...MERCHANT_ROUTES]));
+    if (files)
+      fileRoutes(server, files, (scope) => photoRoutes(scope, files, this.#stores.reviews));
+    rankingRoutes(server, rank);
+    liveRoutes(server, this.live);
+  }
+
+  #acceptsOrders(): boolean {
+    return (this.#config?.seen as FeatureConfig | undefined)?.features["acceptOrders"] ?? true;
+  }
+}

@@ -1,0 +1,45 @@
+import { bodyOf, sendFile } from "@quorate/cluster/administration";
+import { sendProblem } from "@quorate/cluster/http";
+import type { DistributedFileSystem } from "@quorate/file-system";
+import type { FastifyInstance } from "fastify";
+import { ID_SCHEMA } from "../orders.ts";
+import type { Reviews } from "../reviews.ts";
+
+interface OfOrder {
+  readonly Params: { readonly id: string };
+}
+
+const ROUTE = "/orders/:id/review/photo";
+const OF_ORDER = { schema: { params: { type: "object", properties: { id: ID_SCHEMA } } } };
+const MAX_BYTES = 32 * 1_024 * 1_024;
+/** By its first bytes, as hexadecimal digits; whatever its sender has said. */
+const TYPES = {
+  "image/jpeg": /^ffd8ff/,
+  "image/png": /^89504e47/,
+  "image/webp": /^52494646.{8}57454250/,
+};
+
+/** A review's photo: too large for a store, so it streams through the gateway to the file system and back. */
+export function photoRoutes(
+  gateway: FastifyInstance,
+  files: DistributedFileSystem,
+  reviews: Reviews,
+): void {
+  gateway.put<OfOrder>(ROUTE, OF_ORDER, async (request, reply) => {
+    const { id } = request.params;
+    const length = Number(request.headers["content-length"]);
+    if (!length) return sendProblem(reply, 411, "a photo needs a Content-Length");
+    if (length > MAX_BYTES)
+      return sendProblem(reply, 413, `a photo has at most ${MAX_BYTES} bytes`);
+    if (!(await reviews.find(id))) return sendProblem(reply, 404, `order ${id} was not reviewed`);
+    await files.writeFile(`/photos/${id}`, bodyOf(request));
+    return reply.code(204).send();
+  });
+  gateway.get<OfOrder>(ROUTE, OF_ORDER, async ({ params: { id } }, reply) => {
+    const photo = await files.open(`/photos/${id}`);
+    const head = (await photo.read({ length: 12 }).next()).value?.toString("hex") ?? "";
+    const [type = "application/octet-stream"] =
+      Object.entries(TYPES).find(([, first]) => first.test(head)) ?? [];
+    return sendFile(reply, photo, type);
+  });
+}

@@ -1,0 +1,12 @@
+/**
+ * The order service: orders, carts, purchases, reviews and merchants as one API.
+ *
+ * @packageDocumentation
+ */
+export { Merchants } from "./merchants.ts";
+export { ORDER_SERVICE, orderApi } from "./order-routes.ts";
+export {
+  type OrderService,
+  type OrderServiceDependencies,
+  startOrderService,
+} from "./order-service.ts";

@@ -1,0 +1,72 @@
+import { Api } from "@quorate/cluster/http";
+import { startLocalKv } from "@quorate/kv/local";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { merchantApi, Merchants } from "../src/service/merchants.ts";
+
+const RAMEN_YA = {
+  ...{ name: "Ramen-Ya", district: "Altona" },
+  menu: [{ dish: "Ramen", priceCents: 1_320 }],
+};
+
+describe("merchants", () => {
+  let stores;
+  let services;
+
+  beforeAll(async () => {
+    stores = await Promise.all([1, 2, 3].map(() => startLocalKv()));
+    const clients = await Promise.all(
+      stores.map(async (store, at) => [`shard-${at + 1}`, await store.client()]),
+    );
+    // In different processes, which know nothing of each other; the last one begins later.
+    services = [1, 2, 3].map(() => new Merchants(new Map(clients)));
+  });
+
+  afterAll(() => Promise.all(stores.map((store) => store[Symbol.asyncDispose]())));
+
+  async function ask(service, route, { id, body, ...query } = {}) {
+    const request = { params: { ...(id && { id }) }, query, headers: {} };
+    const sent = body && { body: Buffer.from(JSON.stringify(body)) };
+    const answer = await new Api(merchantApi(services[service])).answer(route, {
+      ...request,
+      ...sent,
+    });
+    return { status: answer.status, ...JSON.parse(String(answer.body)) };
+  }
+  const put = (service, id, body = RAMEN_YA) => ask(service, "PUT /merchants/:id", { id, body });
+
+  it("are what they said last, whichever shard they have moved to since, and are listed by their ids", async () => {
+    const ids = ["a-1", "b-2", "c-3", "d-4", "e-5"];
+    // The first calls of all, at the same moment.
+    await Promise.all(ids.map((id, at) => put(at % 2, id)));
+    const { ranges } = services[0];
+    await ranges.split("c");
+    await ranges.move("c", { to: "shard-2" });
+    expect(await put(1, "d-4", { ...RAMEN_YA, name: "Ramen-Yo" })).toMatchObject({ status: 200 });
+    await ranges.drain("shard-1");
+    expect((await ranges.ranges()).map(({ group }) => group)).not.toContain("shard-1");
+
+    expect(await ask(1, "GET /merchants/:id", { id: "d-4" })).toEqual({
+      ...{ ...RAMEN_YA, status: 200, id: "d-4", name: "Ramen-Yo" },
+    });
+    const seen = [];
+    for (let from = "b"; from !== undefined;) {
+      const { merchants, next } = await ask(1, "GET /merchants", { limit: "2", from });
+      seen.push(merchants.map(({ id }) => id));
+      from = next;
+    }
+    expect(seen).toEqual([
+      ["b-2", "c-3"],
+      ["d-4", "e-5"],
+    ]);
+    expect((await ask(2, "GET /merchants")).merchants).toHaveLength(5);
+  });
+
+  it.each([
+    ["an unknown one", () => ask(0, "GET /merchants/:id", { id: "nobody" }), 404],
+    ["a dish without a price", () => put(0, "a", { ...RAMEN_YA, menu: [{ dish: "Tea" }] }), 400],
+    ["an unknown field", () => put(0, "a", { ...RAMEN_YA, stars: 5 }), 400],
+    ["more than a page", () => ask(0, "GET /merchants", { limit: "101" }), 400],
+  ])("answer %s with a problem", async (_, asked, status) => {
+    expect(await asked()).toMatchObject({ status, detail: expect.any(String) });
+  });
+});

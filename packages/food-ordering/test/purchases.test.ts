@@ -1,0 +1,86 @@
+import { pick, seededRandom } from "@quorate/runtime";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { firstOrders } from "../src/load/order-generator.ts";
+import { purchaseApi, Purchases } from "../src/service/purchases.ts";
+import { MemoryKv } from "./memory-kv.ts";
+import { MemoryShards } from "./memory-shards.ts";
+
+const [ORDER] = firstOrders("purchases", 1);
+const CUSTOMERS = ["ada", "ben", "cem"];
+
+/** A bowl of soup for 10 euros. */
+const soupFor = (customerId) => ({
+  ...ORDER,
+  ...{ merchantId: "ramen-ya", customerId, district: "Altona", delivery: true },
+  items: [{ dish: "Ramen", quantity: 1, priceCents: 1_000 }],
+});
+
+describe("purchases", () => {
+  let shards;
+  let services;
+
+  beforeEach(async () => {
+    shards = new MemoryShards(3);
+    const coordination = new MemoryKv();
+    services = [1, 2].map(() => new Purchases(shards, coordination));
+  });
+
+  afterEach(() => Promise.all(services.map((service) => service.stop())));
+
+  const supply = (more = {}) =>
+    services[0].supply({
+      ...Object.fromEntries(CUSTOMERS.map((customer) => [`money/${customer}`, 5_000])),
+      ...{ "portions/ramen-ya/Ramen": 12, "couriers/Altona": 100, ...more },
+    });
+
+  it("neither make nor lose money, and sell no more than there is, from several services at once", async () => {
+    await supply();
+    const random = seededRandom("buyers");
+    const buyers = Array.from({ length: 20 }, (_, at) => {
+      const request = soupFor(pick(random, CUSTOMERS));
+      return pick(random, services).buy(`soup-${at}`, request);
+    });
+    const kinds = (await Promise.all(buyers)).map(({ kind }) => kind);
+    const placed = kinds.filter((kind) => kind === "placed").length;
+    expect(placed).toBeGreaterThan(0);
+    expect(kinds.filter((kind) => kind === "unknown")).toEqual([]);
+
+    const left = await services[1].supplies();
+    expect(left).toMatchObject({
+      "money/ramen-ya": placed * 1_000,
+      "portions/ramen-ya/Ramen": 12 - placed,
+      "couriers/Altona": 100 - placed,
+    });
+    const money = Object.entries(left).filter(([name]) => name.startsWith("money/"));
+    expect(money.reduce((sum, [, cents]) => sum + cents, 0)).toBe(15_000);
+    const { orders } = await shards.orders.ofMerchant("ramen-ya", 100);
+    expect(orders).toHaveLength(placed);
+  });
+
+  it("take nothing at all when something is missing", async () => {
+    await supply({ "couriers/Altona": 0 });
+    const before = await services[0].supplies();
+    expect(await services[0].buy("soup", soupFor("ada"))).toEqual({
+      kind: "not-enough",
+      reason: "couriers/Altona has 0 left, not 1",
+    });
+    expect(await services[0].supplies()).toEqual(before);
+    expect(await shards.orders.find("soup")).toBeUndefined();
+    const request = { params: { id: "soup" }, query: {}, headers: {}, body: soupFor("ada") };
+    const answer = await purchaseApi(services[1])["PUT /purchases/:id"].handle(request);
+    expect(answer).toMatchObject({ status: 409, body: expect.stringContaining("has 0 left") });
+  });
+
+  it("are made once under an id, whoever repeats them, and never in the place of another order", async () => {
+    await supply();
+    const [first, again] = [
+      await services[0].buy("soup", soupFor("ada")),
+      await services[1].buy("soup", soupFor("ada")),
+    ];
+    expect([first.kind, again.kind]).toEqual(["placed", "repeated"]);
+    expect((await services[1].buy("soup", soupFor("ben"))).kind).toBe("id-taken");
+    await shards.orders.put("plain", ORDER);
+    expect((await services[0].buy("plain", soupFor("ada"))).kind).toBe("id-taken");
+    expect((await services[0].supplies())["money/ada"]).toBe(4_000);
+  });
+});
