@@ -421,6 +421,9 @@ importers:
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
+      ajv-formats:
+        specifier: ^3.0.1
+        version: 3.0.1(ajv@8.20.0)
       cli-table3:
         specifier: ^0.6.5
         version: 0.6.5

@@ -15,7 +15,7 @@ const SHARD = { name: "shard-1", leader: "n1", term: 3, commitIndex: 9 };
 const LED: ClusterStatus = { leader: "n1", term: 3, shards: [SHARD], nodes: [] };
 const RULES = featureRules({ acceptOrders: true }, ["shard-1"], ["n1"]);
 
-describe("the administration of a cluster by its gateway", () => {
+describe("Administration", () => {
   let store: Awaited<ReturnType<typeof startLocalKv>>;
   let gateway: FastifyInstance;
   let status: ClusterStatus;
@@ -39,7 +39,10 @@ describe("the administration of a cluster by its gateway", () => {
         repair: async (nodeId) => {
           if (nodeId === "n1") return { nodeId, setAside: ["/n1/shard-2.damaged-1"], admitted: [] };
           const isUp = nodeId === "n2";
-          throw new ClusterError(isUp ? "invalid-option" : "not-ready", `${nodeId} is no patient`);
+          throw new ClusterError(
+            isUp ? "invalid-option" : "not-ready",
+            `${nodeId} cannot be repaired`,
+          );
         },
         stop: async () => {},
       },
@@ -64,25 +67,35 @@ describe("the administration of a cluster by its gateway", () => {
   const post = async (url: string, payload?: object) =>
     (await gateway.inject({ method: "POST", url, ...(payload && { payload }) })).json();
 
-  it("repairs a node; 400 where there is nothing to repair, 503 where it has to wait", async () => {
+  it("repairs a node, with 400 if it is intact and 503 if it is not ready", async () => {
     administer();
     expect(await post("/nodes/n1/repair")).toMatchObject({ setAside: ["/n1/shard-2.damaged-1"] });
     expect(await post("/nodes/n2/repair")).toMatchObject({
       status: 400,
-      detail: "n2 is no patient",
+      detail: "n2 cannot be repaired",
     });
     expect(await post("/nodes/n3/repair")).toMatchObject({
       status: 503,
-      detail: "n3 is no patient",
+      detail: "n3 cannot be repaired",
     });
   });
 
-  it("has the nodes take their newest key", async () => {
+  it("limits the request rate and validates the limit", async () => {
+    expect(() => administer({ rateLimit: { requests: 0, windowMs: 1 } })).toThrow(/requests/);
+    expect(() => administer({ ratelimit: {} } as never)).toThrow(/rateLimit/);
+    administer({ rateLimit: { requests: 1, windowMs: 3_600_000 } });
+    const statuses = [];
+    for (const url of ["/status", "/status", "/healthz"])
+      statuses.push((await gateway.inject(url)).statusCode);
+    expect(statuses).toEqual([200, 429, 200]);
+  });
+
+  it("rotates the nodes' keys", async () => {
     administer();
     expect(await post("/keys/rotate")).toEqual({ nodes: [], missing: [], unneeded: ["old"] });
   });
 
-  it("adds, removes and replaces nodes; 400 where there is no such node", async () => {
+  it("adds, removes and replaces nodes, with 400 for an unknown node", async () => {
     administer();
     expect(await post("/nodes")).toMatchObject({ joins: "n4", nodeIds: ["n1", "n4"] });
     const named = { id: "n7", address: "10.0.0.7:7000" };
@@ -104,7 +117,7 @@ describe("the administration of a cluster by its gateway", () => {
     expect(answer.json()).toMatchObject({ detail: "no node leads shard-2 at the moment" });
   });
 
-  it("is not healthy when it has services, and none of them is", async () => {
+  it("is unhealthy when none of its services is healthy", async () => {
     let states: ServiceStatus["state"][] = ["unhealthy"];
     const latencySums = () => ({ count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 });
     const seen = () => states.map((state) => ({ state }) as ServiceStatus);
@@ -127,7 +140,7 @@ describe("the administration of a cluster by its gateway", () => {
     ["features.teleport", "true", "there is features.acceptOrders"],
     ["features.acceptOrders", "maybe", "must be true or false, not maybe"],
     ["shards.shard-1", "n1", "shards are fixed"],
-  ])("refuses to set %s to %s", async (name, value, reason) => {
+  ])("rejects setting %s to %s", async (name, value, reason) => {
     administer();
     const payload = { name, value };
     const answer = await gateway.inject({ method: "PATCH", url: "/config", payload });
@@ -136,7 +149,7 @@ describe("the administration of a cluster by its gateway", () => {
     expect((await gateway.inject("/config")).json()).toMatchObject({ revision: 1 });
   });
 
-  it("tells the status, no locks, and metrics by route and of a node that is down", async () => {
+  it("reports status, locks, and metrics per route and node", async () => {
     administer();
     expect((await gateway.inject("/status")).json()).toEqual({ ...LED, services: [] });
     expect((await gateway.inject("/locks")).json()).toEqual({ locks: [] });
@@ -148,7 +161,7 @@ describe("the administration of a cluster by its gateway", () => {
     expect(body).toContain('quorate_restarts_total{node="n2"} 4');
   });
 
-  it("has a page that loads, with what it shows, and no buttons for faults unless it is a demo", async () => {
+  it("serves the dashboard and its state, with drills only in a demo", async () => {
     status = { ...LED, nodes: [{ id: "n1", state: "up", pid: 1, restarts: 0 }] };
     administer({ page: { title: "Stock", state: async () => ({ noodles: 40 }) } });
     const page = await gateway.inject("/");
@@ -161,7 +174,7 @@ describe("the administration of a cluster by its gateway", () => {
   });
 
   it.each(["/processes/n1/kill", "/nodes/n1/remove", "/nodes"])(
-    "does %s for its own page or none, and not for the page of another site",
+    "allows %s from its own page or a non-browser client, but not cross-site",
     async (url) => {
       administer({ isDemo: true });
       const from = async (headers: Record<string, string>) =>

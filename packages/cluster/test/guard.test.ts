@@ -5,9 +5,9 @@ import { createProblemServer } from "../src/gateway/http/index.ts";
 
 const tokens = ROLES.map((role) => drawToken(role, role));
 const logged: string[] = [];
-const tell = (message: string, fields?: object): void =>
+const record = (message: string, fields?: object): void =>
   void logged.push(`${message} ${JSON.stringify(fields)}`);
-const log = { debug: tell, info: tell, warn: tell, error: tell };
+const log = { debug: record, info: record, warn: record, error: record };
 
 const gateway = createProblemServer();
 guard(gateway, new Access(tokens.map(({ known }) => known)), log);
@@ -42,23 +42,20 @@ describe("the guard of a gateway", () => {
     ["PATCH /config", [401, 403, 403, 200]],
     ["POST /keys/rotate", [401, 403, 403, 200]],
     ["POST /nodes/n1/remove", [401, 403, 403, 200]],
-    // All that is in a store, while whoever reads sees one thing after the other.
+    // A backup exposes a whole store, so the read role is not enough.
     ["GET /stores/shard-1/backup", [401, 403, 403, 200]],
     ["GET /backup", [401, 403, 403, 200]],
     ["POST /backup/restore/begin", [401, 403, 403, 200]],
-    // The same route, however it is written.
+    // Different encodings of the same route.
     ["POST /%6eodes/n1/remove", [401, 403, 403, 200]],
     ["POST /nodes/n1/remove?x=/healthz", [401, 403, 403, 200]],
     ["GET /nowhere", [401, 404, 404, 404]],
-  ] as const)(
-    "lets nobody do %s without a token that is good for it",
-    async (request, statuses) => {
-      const found = [undefined, ...ROLES].map((role) => statusOf(request, role));
-      expect(await Promise.all(found)).toEqual(statuses);
-    },
-  );
+  ] as const)("requires a token with a sufficient role for %s", async (request, statuses) => {
+    const found = [undefined, ...ROLES].map((role) => statusOf(request, role));
+    expect(await Promise.all(found)).toEqual(statuses);
+  });
 
-  it("logs who administers, and no token", () => {
+  it("logs the token's name for admin requests, and never the token", () => {
     expect(logged.filter((line) => line.includes('"by":"admin"')).length).toBeGreaterThan(0);
     for (const { token } of tokens) expect(logged.join()).not.toContain(token);
   });

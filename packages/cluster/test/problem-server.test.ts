@@ -2,7 +2,7 @@ import type { FastifyInstance, InjectOptions } from "fastify";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { gunzipSync } from "node:zlib";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { createProblemServer, negotiateReads } from "../src/gateway/http/index.ts";
 
 const MENU = { dishes: Array.from({ length: 200 }, (_, at) => `dish ${at}`) };
@@ -21,8 +21,8 @@ describe("an HTTP server of the cluster", () => {
   afterEach(() => server.close());
 
   it.each<[string, InjectOptions, number, RegExp]>([
-    ["a path that is no text", { url: "/menu/%zz" }, 400, /%zz/],
-    ["an unknown path", { url: "/nothing" }, 404, /no GET \/nothing/],
+    ["a path with invalid percent-encoding", { url: "/menu/%zz" }, 400, /%zz/],
+    ["an unknown path", { url: "/nothing" }, 404, /not found: GET \/nothing/],
     [
       "a known path with another method",
       { method: "DELETE", url: "/menu/1" },
@@ -52,19 +52,19 @@ describe("an HTTP server of the cluster", () => {
       /UTF-8/,
     ],
     [
-      "what is no JSON",
+      "invalid JSON",
       { method: "PUT", url: "/menu/1", headers: JSON_TYPE, payload: "{" },
       400,
       /JSON/,
     ],
-  ])("answers %s with a problem document", async (_, request, status, detail) => {
+  ])("responds to %s with a problem document", async (_, request, status, detail) => {
     const answer = await server.inject(request);
     expect(answer.headers["content-type"]).toContain("application/problem+json");
     expect(answer.json()).toMatchObject({ status, detail: expect.stringMatching(detail) });
     expect(answer.statusCode).toBe(status);
   });
 
-  it("says what a path is for: `Allow` with 405, and for OPTIONS", async () => {
+  it("lists a path's methods in `Allow`, for 405 and OPTIONS", async () => {
     for (const [method, status] of [
       ["POST", 405],
       ["OPTIONS", 204],
@@ -79,7 +79,35 @@ describe("an HTTP server of the cluster", () => {
     }
   });
 
-  it("does not repeat a long path whole", async () => {
+  it("ignores a trailing slash, unless a route has one", async () => {
+    server.post("/orders", async ({ query }) => query);
+    server.get("/a", async () => "without");
+    server.get("/a/", async () => "with");
+    const posted = await server.inject({ method: "POST", url: "/orders/?next=/" });
+    expect(posted.json()).toEqual({ next: "/" });
+    expect((await server.inject("/menu/1/")).json()).toEqual(MENU);
+    expect((await server.inject("/orders/")).headers.allow).toBe("POST, OPTIONS");
+    expect((await server.inject("/a/")).body).toBe("with");
+  });
+
+  it("keeps a route's own ETag, so that clients can send it in If-Match", async () => {
+    server.get("/room", (_, reply) => reply.header("etag", '"v1"').send(MENU));
+    expect((await server.inject("/room")).headers.etag).toBe('"v1"');
+    const headers = { "if-none-match": '"v1"' };
+    expect((await server.inject({ url: "/room", headers })).statusCode).toBe(304);
+  });
+
+  it("writes a route's exception to standard error, with its stack and without the URL", async () => {
+    const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    onTestFinished(() => write.mockRestore());
+    server.get("/bug/:id", () => Promise.reject(new TypeError("no rooms")));
+    expect((await server.inject("/bug/private")).statusCode).toBe(500);
+    const { msg, error } = JSON.parse(String(write.mock.calls[0]?.[0]));
+    expect(msg).toBe("GET /bug/:id failed");
+    expect(error.stack).toMatch(/no rooms[^]*problem-server\.test\.ts/);
+  });
+
+  it("truncates a long path in an error", async () => {
     const { detail } = (await server.inject({ url: `/${"x".repeat(5_000)}` })).json();
     expect(detail.length).toBeLessThan(150);
   });
@@ -90,8 +118,8 @@ describe("an HTTP server of the cluster", () => {
       `GET / HTTP/1.1\r\nhost: a\r\nx: ${"x".repeat(20_000)}\r\n\r\n`,
       431,
     ],
-    ["what is no HTTP", "hello\r\n\r\n", 400],
-  ])("answers %s with a problem document, too", async (_, sent, status) => {
+    ["input that is not HTTP", "hello\r\n\r\n", 400],
+  ])("writes a problem document to the socket for %s", async (_, sent, status) => {
     const { port } = new URL(await server.listen({ host: "127.0.0.1", port: 0 }));
     const socket = connect(Number(port), "127.0.0.1");
     let answer = "";
@@ -102,7 +130,7 @@ describe("an HTTP server of the cluster", () => {
     expect(JSON.parse(answer.split("\r\n\r\n")[1]!)).toMatchObject({ status });
   });
 
-  it("need not send again what has not changed", async () => {
+  it("responds 304 when the ETag matches", async () => {
     const { etag } = (await server.inject({ url: "/menu/1" })).headers;
     const again = (tag: string) =>
       server.inject({ url: "/menu/1", headers: { "if-none-match": tag } });
@@ -118,7 +146,7 @@ describe("an HTTP server of the cluster", () => {
     ["gzip;q=0", false],
     ["identity", false],
     [undefined, false],
-  ])("compresses a longer answer for those who accept it: %j", async (accepted, isZipped) => {
+  ])("compresses a large response if the client accepts gzip: %j", async (accepted, isZipped) => {
     const headers = accepted === undefined ? {} : { "accept-encoding": accepted };
     const { rawPayload, headers: answered } = await server.inject({ url: "/menu/1", headers });
     expect(answered["content-encoding"]).toBe(isZipped ? "gzip" : undefined);

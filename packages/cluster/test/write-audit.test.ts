@@ -3,59 +3,63 @@ import { VirtualClock } from "@quorate/runtime/testing";
 import { expect, it } from "vitest";
 import { WriteAudit } from "../src/gateway/administration/write-audit.ts";
 
-/** An audit of orders that are there, or what `isThere` says. */
+/** Creates an audit. By default, every order exists. */
 function audit(isThere: (location: string) => Promise<boolean> = async () => true) {
   const clock = new VirtualClock();
-  const told: string[] = [];
-  const events = { add: (level: string, text: string) => void told.push(`${level}: ${text}`) };
+  const reported: string[] = [];
+  const events = { add: (level: string, text: string) => void reported.push(`${level}: ${text}`) };
   return {
     clock,
-    told,
+    reported,
     audit: new WriteAudit({ name: "orders", isThere }, events as never, clock),
   };
 }
 
 it("reads back the orders acknowledged from 5 s before a failure to 3 s after it", async () => {
   const read: string[] = [];
-  const { clock, told, audit: own } = audit(async (at) => read.push(at) > 0);
+  const { clock, reported, audit: own } = audit(async (at) => read.push(at) > 0);
   own.acknowledged("too early");
   await clock.advance(6_000);
   own.acknowledged("before");
-  const looking = own.look();
+  const running = own.run();
   await clock.advance(2_000);
   own.acknowledged("after");
   await clock.advance(1_000);
   own.acknowledged("too late");
-  await looking;
+  await running;
   expect(read).toEqual(["before", "after"]);
-  expect(told).toEqual(["info: none of the 2 orders acknowledged around it is missing"]);
+  expect(reported).toEqual([
+    "info: none of the 2 orders acknowledged around the failure is missing",
+  ]);
 });
 
-it("says how many are missing", async () => {
-  const { clock, told, audit: own } = audit(async (at) => at !== "o2");
+it("reports how many are missing", async () => {
+  const { clock, reported, audit: own } = audit(async (at) => at !== "o2");
   for (const id of ["o1", "o2", "o3"]) own.acknowledged(id);
-  const looking = own.look();
+  const running = own.run();
   await clock.advance(3_000);
-  await looking;
-  expect(told).toEqual(["error: of 3 acknowledged orders 1 are missing"]);
+  await running;
+  expect(reported).toEqual(["error: 1 of 3 acknowledged orders are missing"]);
 });
 
-it("tries again while there is no majority to read from", async () => {
+it("retries while there is no majority to read from", async () => {
   let isDown = true;
   const {
     clock,
-    told,
+    reported,
     audit: own,
   } = audit(async () => {
     if (isDown) throw new KvError("unavailable", "no leader");
     return true;
   });
   own.acknowledged("o1");
-  const looking = own.look();
+  const running = own.run();
   await clock.advance(30_000);
-  expect(told).toEqual([]);
+  expect(reported).toEqual([]);
   isDown = false;
   await clock.advance(3_000);
-  await looking;
-  expect(told).toEqual(["info: none of the 1 orders acknowledged around it is missing"]);
+  await running;
+  expect(reported).toEqual([
+    "info: none of the 1 orders acknowledged around the failure is missing",
+  ]);
 });

@@ -1,57 +1,112 @@
-import type { FastifyInstance } from "fastify";
-import { type ApiAnswer, problem, sendAnswer } from "./http/answers.ts";
+import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import { validate } from "../cluster-error.ts";
+import { HAS_TOKENS } from "./administration/guard.ts";
+import { type ApiAnswer, problem, sendAnswer, unknownOutcome } from "./http/answers.ts";
 import { type ApiRequest, apiRequest } from "./http/api.ts";
+import { isReadMethod, parseRouteName } from "./http/route-name.ts";
 import type { BalancedServices } from "./services.ts";
 
-/** What is special about the requests of a program. */
+/** Options for `forwardRoutes`. */
 export interface ForwardOptions {
-  /** Changes a POST that must not be sent twice: it may draw the id of what is new. */
+  /**
+   * Modifies a POST that will not be retried, for example to assign the id of the new resource so
+   * that `unknown` can report it.
+   */
   readonly prepare?: (request: ApiRequest) => ApiRequest;
-  /** Answers a write of which nobody knows whether it was made, and why. @default 504 */
+  /** Builds the response to a write whose outcome is unknown. @default a 504 problem document */
   readonly unknown?: (route: string, reason: string, request: ApiRequest) => ApiAnswer;
+  /**
+   * The routes whose handlers deduplicate requests by `Idempotency-Key`. On other routes the header
+   * does not make a request safe to retry.
+   *
+   * @default all POST routes
+   */
+  readonly idempotencyKeyRoutes?: readonly string[];
+  /**
+   * Headers that services trust because only `prepare` sets them. They are removed from client
+   * requests, as are all headers that start with `quorate-`.
+   */
+  readonly internalHeaders?: readonly string[];
 }
 
-/** With it a POST may be sent twice. All other headers of a client stay here. */
-const IDEMPOTENCY_KEY = "idempotency-key";
-/** Which service gave the answer. */
+const RULES: OptionRules<ForwardOptions> = {
+  prepare: is.function,
+  unknown: is.function,
+  idempotencyKeyRoutes: critical(is.arrayOf(is.string)),
+  internalHeaders: critical(is.arrayOf(is.string)),
+};
+
+/** Response header that names the service that handled the request. */
 const SERVED_BY = "quorate-served-by";
+const INTERNAL_PREFIX = "quorate-";
+/** Headers that apply only to the connection between the client and the gateway. */
+const HOP_BY_HOP = [
+  "connection",
+  "expect",
+  "keep-alive",
+  "proxy-authenticate",
+  "proxy-authorization",
+  "proxy-connection",
+  "te",
+  "trailer",
+  "transfer-encoding",
+  "upgrade",
+];
+const PRECONDITIONS = ["if-match", "if-none-match", "if-unmodified-since"];
 
 /**
- * Routes of a gateway that services answer, for `gateway.register`. Bodies are sent on as they are. What may be sent
- * twice is retried elsewhere: a read, a PUT, and a POST with an idempotency key; any other POST only if no service got it.
+ * Returns a plugin for `gateway.register` that forwards `routes` to services, with their bodies and
+ * end-to-end headers.
  *
- * @param routes such as `GET /orders/:id`
+ * A request that may have reached a service is retried only if it is a read, a PUT or DELETE
+ * without a precondition, or has an `Idempotency-Key` on one of `idempotencyKeyRoutes`.
+ *
+ * @param routes Route names such as `GET /orders/:id`.
+ * @throws {ClusterError} `invalid-option`
  */
 export function forwardRoutes(
   services: Pick<BalancedServices, "forward">,
   routes: readonly string[],
-  { prepare = (request) => request, unknown = notKnown }: ForwardOptions = {},
+  options: ForwardOptions = {},
 ): (gateway: FastifyInstance) => Promise<void> {
+  validate.argument("services", services, is.object("a BalancedServices", ["forward"]));
+  validate.argument("routes", routes, is.arrayOf(is.string));
+  const parsed = routes.map((route) => ({ route, ...parseRouteName(route) }));
+  const {
+    prepare = (request: ApiRequest) => request,
+    unknown = (_route: string, reason: string) => unknownOutcome(reason),
+    idempotencyKeyRoutes = parsed
+      .filter(({ method }) => method === "POST")
+      .map(({ route }) => route),
+    internalHeaders = [],
+  } = validate.options("forwardRoutes", options, RULES);
+  const dropped = new Set([...HOP_BY_HOP, ...internalHeaders.map((name) => name.toLowerCase())]);
+
   return async (gateway) => {
     gateway.removeAllContentTypeParsers();
-    // Not parsed here: the service does that.
+    // The service parses the body.
     gateway.addContentTypeParser("application/json", { parseAs: "buffer" }, (_, body, done) =>
       done(null, body),
     );
-    for (const route of routes) {
-      const [method = "", url = ""] = route.split(" ");
+    for (const { route, method, url } of parsed) {
+      const isRead = isReadMethod(method);
+      const honorsKey = idempotencyKeyRoutes.includes(route);
       gateway.route({
-        ...{ method, url },
+        method,
+        url,
         handler: async (request, reply) => {
-          const asked = apiRequest(request, [IDEMPOTENCY_KEY]);
-          const isIdempotent = method !== "POST" || asked.headers[IDEMPOTENCY_KEY] !== undefined;
-          const sent = isIdempotent ? asked : prepare(asked);
-          const outcome = await services.forward(route, sent, isIdempotent);
+          const received = apiRequest(request, forwardedHeaders(request, dropped));
+          const isRepeatable = isRead || isRepeatableWrite(method, received.headers, honorsKey);
+          const sent = method === "POST" && !isRepeatable ? prepare(received) : received;
+          const outcome = await services.forward(route, sent, isRepeatable);
           if (outcome.kind === "answered") {
-            void reply.header(SERVED_BY, outcome.service);
-            return sendAnswer(reply, outcome.answer);
+            return sendAnswer(reply.header(SERVED_BY, outcome.service), outcome.answer);
           }
           const { kind, reason } = outcome;
-          if (method === "GET") {
-            return sendAnswer(reply, problem(503, `no service answered: ${reason}`));
-          }
+          if (isRead) return sendAnswer(reply, problem(503, `no service responded: ${reason}`));
           if (kind === "unknown") return sendAnswer(reply, unknown(route, reason, sent));
-          const detail = `nothing was written and will not be: ${reason}`;
+          const detail = `no service received the request, so nothing was written and will not be: ${reason}`;
           return sendAnswer(reply, problem(503, detail));
         },
       });
@@ -59,7 +114,29 @@ export function forwardRoutes(
   };
 }
 
-function notKnown(_route: string, reason: string): ApiAnswer {
-  const detail = `the outcome is unknown (${reason}): it may have been done, or be done a little later`;
-  return problem(504, detail, { outcome: "unknown" });
+function isRepeatableWrite(
+  method: string,
+  headers: ApiRequest["headers"],
+  honorsKey: boolean,
+): boolean {
+  if (honorsKey && headers["idempotency-key"]) return true;
+  if (method !== "PUT" && method !== "DELETE") return false;
+  // If the first attempt was applied, a retry would fail its precondition and report 412.
+  return PRECONDITIONS.every((name) => headers[name] === undefined);
+}
+
+/** Returns the names of the request headers that a service receives. */
+function forwardedHeaders(
+  { headers, server }: FastifyRequest,
+  dropped: ReadonlySet<string>,
+): string[] {
+  // `Connection` lists further hop-by-hop headers.
+  const alsoDropped = (headers.connection ?? "")
+    .split(",")
+    .map((name) => name.trim().toLowerCase());
+  if (server.hasDecorator(HAS_TOKENS)) alsoDropped.push("authorization");
+  return Object.keys(headers).filter(
+    (name) =>
+      !dropped.has(name) && !alsoDropped.includes(name) && !name.startsWith(INTERNAL_PREFIX),
+  );
 }

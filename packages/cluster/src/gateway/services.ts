@@ -1,5 +1,6 @@
 /**
- * Services of a cluster as a gateway uses them: balanced, retried where that is safe, and called over its transport.
+ * Load balancing from a gateway to the services of its cluster, with health checks and safe
+ * retries.
  *
  * @packageDocumentation
  */
@@ -10,12 +11,15 @@ import {
   failureReason,
   type HealthEvent,
   type LoadBalancer,
+  type LoadBalancerOptions,
   type Outcome,
   type Pick as PickedService,
   SUCCESS,
 } from "@quorate/load-balancer";
 import { createRegistry } from "@quorate/registry";
+import { is, messageOf } from "@quorate/runtime/options";
 import type { TcpTransport } from "@quorate/transport/tcp";
+import { validate } from "../cluster-error.ts";
 import type { ApiAnswer } from "./http/answers.ts";
 import { type ApiRequest, askApi, TRANSPORT_PORT } from "./http/api.ts";
 import type { ConnectedNodes } from "../nodes/connected-nodes.ts";
@@ -23,57 +27,70 @@ import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 
 export { type ForwardOptions, forwardRoutes } from "./forward-routes.ts";
 
-/** What came of a request. */
+/** The outcome of a forwarded request. */
 export type ServiceOutcome =
   | { readonly kind: "answered"; readonly service: string; readonly answer: ApiAnswer }
-  /** No service got it. */
+  /** No service received the request. */
   | { readonly kind: "rejected"; readonly reason: string }
-  /** A service may have got it, and has not answered. */
+  /** A service may have received the request, but did not respond. */
   | { readonly kind: "unknown"; readonly reason: string };
+
+/** Options for `BalancedServices`. */
+export interface BalancedServicesOptions {
+  /**
+   * Creates the load balancer, for example with another policy. `defaults` holds the endpoints,
+   * health check and limits. @default createLoadBalancer
+   */
+  readonly createBalancer?: ((defaults: LoadBalancerOptions) => LoadBalancer) | undefined;
+}
 
 type Answered = ServiceOutcome & { readonly kind: "answered" };
 
-/** What is needed of the gateway's transport. */
+/** The methods of the gateway's transport that are used to call services. */
 export type ServiceTransport = Pick<TcpTransport, "request" | "addPeer" | "removePeer">;
 
-/** A service that died without a request under way is noticed after two checks, one that is back at the first. */
+/** An idle service is marked unhealthy after two failed checks, and healthy after one success. */
 const HEALTH_CHECK = {
   intervalMs: 500,
   timeoutMs: 500,
   unhealthyThreshold: 2,
   healthyThreshold: 1,
 };
-/** Above what a service itself allows a request (5 s), so that its own answer comes first. */
-const ANSWER_TIMEOUT_MS = 7_000;
-/** Most requests at all services; more wait in the balancer's queue, and then get 503. */
+/**
+ * Timeout for one attempt. Exceeds a store client's 5 s deadline, so the service responds first.
+ */
+const ATTEMPT_TIMEOUT_MS = 7_000;
+/** Maximum requests in flight to all services. Further requests queue, and then get 503. */
 const MAX_IN_FLIGHT = 1_024;
 const PENDING = { max: 1_024, timeoutMs: 1_000 };
 
-const ANSWERED_IN_ERROR: Outcome = { kind: "failure", reason: "status" };
-const NOTHING: ApiRequest = { params: {}, query: {}, headers: {} };
+const ERROR_RESPONSE: Outcome = { kind: "failure", reason: "status" };
+const EMPTY_REQUEST: ApiRequest = { params: {}, query: {}, headers: {} };
 
-/**
- * Services of one kind, which `startRegisteredApi` started: a balancer over all, and the transport to each.
- */
+/** Balances requests over the instances of a service that `startRegisteredApi` started. */
 export class BalancedServices implements AsyncDisposable {
   readonly #balancer: LoadBalancer;
   readonly #transport: ServiceTransport;
-  /** Those that should be there. */
+  /** The processes that are expected to run the service. */
   readonly processes: readonly ServiceProcess[];
-  readonly #work = new Map<string, { answers: number; ms: number }>();
+  readonly #work = new Map<string, { responses: number; ms: number }>();
 
   /**
-   * @param endpoints those that there are, or as they come and go
-   * @param processes that should be among them: `status` has them also while they are not
+   * @param endpoints A fixed list of instances, or a sequence of updated lists.
+   * @param processes The expected instances. `status` lists them even while they are unregistered.
    */
   constructor(
     endpoints: readonly Endpoint[] | AsyncIterable<readonly Endpoint[]>,
     transport: ServiceTransport,
     processes: readonly ServiceProcess[] = [],
+    options: BalancedServicesOptions = {},
   ) {
+    const { createBalancer = createLoadBalancer } = validate.options("BalancedServices", options, {
+      createBalancer: is.function,
+    });
     this.processes = processes;
     this.#transport = transport;
-    this.#balancer = createLoadBalancer({
+    this.#balancer = createBalancer({
       endpoints,
       healthCheck: { check: (endpoint) => this.#check(endpoint), ...HEALTH_CHECK },
       concurrency: { limit: MAX_IN_FLIGHT },
@@ -82,36 +99,38 @@ export class BalancedServices implements AsyncDisposable {
     this.#balancer.onChange(({ type, endpoint: { id } }) => {
       if (type !== "removed") return;
       transport.removePeer(id);
-      this.#work.delete(id); // the balancer begins anew as well
+      this.#work.delete(id); // The balancer resets its statistics too.
     });
   }
 
-  /** Those that register under this name, as the nodes of their cluster know it. @param processes as above */
+  /** Balances over the instances that are registered under the name `service`. */
   static registered(
     service: string,
     { coordination, known }: Pick<ConnectedNodes, "coordination" | "known">,
     processes?: readonly ServiceProcess[],
+    options?: BalancedServicesOptions,
   ): BalancedServices {
     const endpoints = createRegistry(coordination).endpoints(service);
-    return new BalancedServices(endpoints, known.transport, processes);
+    return new BalancedServices(endpoints, known.transport, processes, options);
   }
 
-  /** Waits until it is told which services there are, and begins the health checks. */
+  /** Waits for the first list of instances and starts the health checks. */
   start(): Promise<void> {
     return this.#balancer.start();
   }
 
   /**
-   * Sends it to a service; to another one if that fails and it is idempotent, or surely reached
-   * nobody, within the balancer's retry budget. Never rejects for what happens to services.
+   * Sends a request to one instance. After a failure it is retried on another, within the retry
+   * budget, if it is `idempotent` or definitely was not delivered. Service failures are reported in
+   * the outcome and never reject.
    */
   async forward(route: string, request: ApiRequest, idempotent: boolean): Promise<ServiceOutcome> {
     let mayHaveArrived = false;
     const attempt = async ({ endpoint }: PickedService): Promise<Answered> => {
       const { id } = endpoint;
       try {
-        const answer = await this.#ask(endpoint, route, request, ANSWER_TIMEOUT_MS);
-        this.#worked(id, answer.workedMs);
+        const answer = await this.#call(endpoint, route, request, ATTEMPT_TIMEOUT_MS);
+        this.#recordWork(id, answer.workedMs);
         const answered = { kind: "answered", service: id, answer } as const;
         if (isServiceAtFault(answered)) mayHaveArrived = true;
         return answered;
@@ -125,16 +144,19 @@ export class BalancedServices implements AsyncDisposable {
         idempotent,
         classify: outcomeOf,
       });
-      // "Not written" holds for this attempt only: the one before may have been.
+      // A 503 applies only to this attempt. An earlier one may have been applied.
       if (answered.answer.status !== 503 || !mayHaveArrived) return answered;
-      return { kind: "unknown", reason: "one service died, and another one could not look" };
+      return {
+        kind: "unknown",
+        reason: "the first attempt failed after it was sent and the retry returned 503",
+      };
     } catch (error) {
-      const reason = (error as Error).message;
+      const reason = messageOf(error);
       return { kind: mayHaveArrived ? "unknown" : "rejected", reason };
     }
   }
 
-  /** Those that should be there, in their order, and then any others that are registered. */
+  /** Returns the expected instances in their order, followed by any other registered ones. */
   status(): ServiceStatus[] {
     const registered = this.#registered();
     const ids = new Set([...this.processes.map(({ id }) => id), ...registered.keys()]);
@@ -144,7 +166,7 @@ export class BalancedServices implements AsyncDisposable {
     });
   }
 
-  /** Where the time of all requests went since the start. */
+  /** Returns the total latency of all requests since the start, split by phase. */
   latencySums(): LatencySums {
     const sums = { count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 };
     for (const { id, queue, processing } of this.#balancer.metrics().endpoints) {
@@ -157,12 +179,12 @@ export class BalancedServices implements AsyncDisposable {
     return sums;
   }
 
-  /** Told of each service that leaves the rotation, or comes back. */
+  /** Subscribes to instances leaving or rejoining the rotation. */
   onChange(listener: (event: HealthEvent) => void): () => void {
     return this.#balancer.onChange(listener);
   }
 
-  /** Waits for what is under way. */
+  /** Stops the health checks and waits for requests in flight. */
   async stop(): Promise<void> {
     await this.#balancer.stop();
   }
@@ -171,14 +193,14 @@ export class BalancedServices implements AsyncDisposable {
     return this.stop();
   }
 
-  #worked(id: string, ms = 0): void {
+  #recordWork(id: string, ms = 0): void {
     const before = this.#workOf(id);
-    this.#work.set(id, { answers: before.answers + 1, ms: before.ms + ms });
+    this.#work.set(id, { responses: before.responses + 1, ms: before.ms + ms });
   }
 
-  /** How long this service worked on what it answered, in all: the rest of its latency was on the way. */
-  #workOf(id: string): { readonly answers: number; readonly ms: number } {
-    return this.#work.get(id) ?? { answers: 0, ms: 0 };
+  /** Total handler time that an instance has reported. The rest of its latency is transmission. */
+  #workOf(id: string): { readonly responses: number; readonly ms: number } {
+    return this.#work.get(id) ?? { responses: 0, ms: 0 };
   }
 
   #registered(): ReadonlyMap<string, Registered> {
@@ -187,11 +209,17 @@ export class BalancedServices implements AsyncDisposable {
     for (const [at, { endpoint, state }] of this.#balancer.endpoints.entries()) {
       const { id, port, priority = 0 } = endpoint;
       const { picks, failures, retries, ejections, latency, queue, processing } = metrics[at]!;
-      const { answers, ms } = this.#workOf(id);
-      const processingMs = Math.min(processing.meanMs, answers === 0 ? 0 : ms / answers);
+      const { responses, ms } = this.#workOf(id);
+      const processingMs = Math.min(processing.meanMs, responses === 0 ? 0 : ms / responses);
       registered.set(id, {
-        ...{ state, port, picks, share: all === 0 ? 0 : picks / all },
-        ...{ failures, retries, ejections, ...(priority > 0 && { priority }) },
+        state,
+        port,
+        picks,
+        share: all === 0 ? 0 : picks / all,
+        failures,
+        retries,
+        ejections,
+        ...(priority > 0 && { priority }),
         latency: {
           queueMs: queue.meanMs,
           processingMs,
@@ -206,74 +234,77 @@ export class BalancedServices implements AsyncDisposable {
 
   async #check(endpoint: Endpoint): Promise<void> {
     const { timeoutMs } = HEALTH_CHECK;
-    const { status } = await this.#ask(endpoint, "GET /health/ready", NOTHING, timeoutMs);
-    if (status !== 200) throw new Error(`it answered ${status}`);
+    const { status } = await this.#call(endpoint, "GET /health/ready", EMPTY_REQUEST, timeoutMs);
+    if (status !== 200) throw new Error(`the health check returned ${status}`);
   }
 
-  #ask(
+  #call(
     { id, host, metadata }: Endpoint,
     route: string,
     request: ApiRequest,
     timeoutMs: number,
   ): Promise<ApiAnswer> {
-    // One that is back somewhere else is dialled there.
+    // A restarted instance may have a new address.
     this.#transport.addPeer(id, { host, port: Number(metadata?.[TRANSPORT_PORT]) });
     return askApi(this.#transport, id, route, request, timeoutMs);
   }
 }
 
-/** 503 and 504 tell of shards without a leader: every service would say the same. */
+/** 503 and 504 mean that a store is unavailable, which affects all instances equally. */
 function isServiceAtFault({ answer: { status } }: Answered): boolean {
   return status >= 500 && status !== 503 && status !== 504;
 }
 
 function outcomeOf(answered: Answered): Outcome {
-  return isServiceAtFault(answered) ? ANSWERED_IN_ERROR : SUCCESS;
+  return isServiceAtFault(answered) ? ERROR_RESPONSE : SUCCESS;
 }
 
-/** A service as the balancer sees it at this moment. */
+/** The current state and statistics of one service instance. */
 export interface ServiceStatus {
   readonly id: string;
   /**
-   * Only a healthy one gets requests, unless fewer than half of them are. `unregistered`: the balancer
-   * knows of none of that name.
+   * Only healthy instances get requests, unless fewer than half are healthy. `unregistered` means
+   * that the instance is expected but not in the registry.
    */
   readonly state: EndpointState | "unregistered";
-  /** Absent of one that is not registered. */
+  /** The HTTP port. Absent while the instance is unregistered. */
   readonly port?: number;
-  /** Of one that stands by: it gets requests when those of lower priorities are not healthy. */
+  /** Set for a standby, which gets requests when the instances with lower numbers are unhealthy. */
   readonly priority?: number;
   readonly pid: number | undefined;
   readonly restarts: number;
-  /** Why its process is down, as far as is known. */
+  /** The reason why the process is down, if known. */
   readonly reason?: string;
-  /** Attempts that were sent there; of all services', 0 to 1; 0 when there were none. */
+  /** Number of attempts sent to this instance. */
   readonly picks: number;
+  /** This instance's fraction of all attempts, from 0 to 1. */
   readonly share: number;
   readonly failures: number;
-  /** Attempts here after the same request had failed elsewhere. */
+  /** Attempts that were retries of a request that had failed elsewhere. */
   readonly retries: number;
   readonly ejections: number;
   readonly latency: ServiceLatency;
 }
 
-/** Of all attempts that ended here: the means of the latency's three parts, and of the whole. */
+/**
+ * Latency of an instance's completed attempts. The three phases are means and add up to `meanMs`.
+ */
 export interface ServiceLatency {
-  /** In this process, before it was sent. */
+  /** Time in the gateway before the request was sent. */
   readonly queueMs: number;
-  /** In the service. */
+  /** Time in the service's handler. */
   readonly processingMs: number;
-  /** On the way there and back, with all waiting in between. */
+  /** Time on the network in both directions, including buffering. */
   readonly transmissionMs: number;
   readonly meanMs: number;
   readonly p99Ms: number;
 }
 
-/** What is known of a service's process: on another machine, only its name. */
+/** The process of a service instance. Only `id` is known for a process on another machine. */
 export type ServiceProcess = Pick<SupervisedProcess, "id"> &
   Partial<Pick<SupervisedProcess, "pid" | "isUp" | "restarts" | "lastWords">>;
 
-/** Of all requests since the start. */
+/** Latency totals of all requests since the start. */
 export interface LatencySums {
   readonly count: number;
   readonly queueMs: number;
@@ -284,13 +315,18 @@ export interface LatencySums {
 type Registered = Omit<ServiceStatus, "id" | "pid" | "restarts" | "reason">;
 
 const UNREGISTERED: Registered = {
-  ...{ state: "unregistered", picks: 0, share: 0, failures: 0, retries: 0, ejections: 0 },
+  state: "unregistered",
+  picks: 0,
+  share: 0,
+  failures: 0,
+  retries: 0,
+  ejections: 0,
   latency: { queueMs: 0, processingMs: 0, transmissionMs: 0, meanMs: 0, p99Ms: 0 },
 };
 
 function stateOf(
   process: Partial<ServiceProcess> = {},
 ): Pick<ServiceStatus, "pid" | "restarts" | "reason"> {
-  const { pid, restarts = 0, isUp = true, lastWords = "it is starting" } = process;
+  const { pid, restarts = 0, isUp = true, lastWords = "starting" } = process;
   return isUp ? { pid, restarts } : { pid, restarts, reason: lastWords };
 }

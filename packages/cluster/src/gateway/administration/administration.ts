@@ -1,6 +1,8 @@
 import { type Clock, systemClock } from "@quorate/runtime";
+import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import type { FastifyInstance } from "fastify";
 import { Histogram, Registry } from "prom-client";
+import { validate } from "../../cluster-error.ts";
 import { Access, type KnownToken } from "../../nodes/machines/access.ts";
 import { Drills } from "../drills.ts";
 import { EventLog } from "../event-log.ts";
@@ -13,10 +15,11 @@ import { OutageLog } from "../outage-log.ts";
 import type { BalancedServices, ServiceProcess } from "../services.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { backupRoutes } from "./backup-routes.ts";
-import { guard, refuseOtherSites } from "./guard.ts";
+import { guard, rejectCrossSite } from "./guard.ts";
 import type { HealthInWords } from "./health-in-words.ts";
 import { drillRoutes, PAGE, type PageOptions, pageRoutes } from "./page-routes.ts";
 import { type AdministeredStatus, PageStates } from "./page-state.ts";
+import { limitRate, RATE_LIMIT_RULES, type RateLimitOptions } from "./rate-limit.ts";
 import {
   type ChangedNodes,
   changeRoutes,
@@ -27,7 +30,7 @@ import {
 import { Traffic } from "./traffic.ts";
 import { type AuditedWrites, WriteAudit } from "./write-audit.ts";
 
-/** A process as the page and the alerts see it; events of one that is supervised here are told at once. */
+/** A process as the dashboard and alerts see it. With `onEvent`, failures show immediately. */
 export type OtherProcess = Pick<SupervisedProcess, "id" | "isUp" | "restarts" | "lastWords"> &
   Partial<Pick<SupervisedProcess, "onEvent">>;
 
@@ -43,42 +46,68 @@ export interface AdministeredNodes
   };
 }
 
-/** What a gateway tells of its cluster. All but `nodes` may be left out. */
+/** Options for `Administration`. Only `nodes` is required. */
 export interface AdministrationOptions<S extends AdministeredStatus = AdministeredStatus> {
   readonly nodes: AdministeredNodes;
-  /** Those that the gateway balances over. */
+  /** The services that the gateway balances over. */
   readonly services?: Pick<BalancedServices, "status" | "latencySums" | "processes">;
-  /** All processes beside nodes and services. */
+  /** Processes that are neither nodes nor services. */
   readonly others?: readonly OtherProcess[];
-  /** Where the program has more to say than nodes and services have. */
+  /** Replaces the response of `GET /status`, so that an application can add fields. */
   readonly status?: () => Promise<S>;
-  /** Adds numbers of the program's own to `GET /metrics`. */
+  /** Adds the application's metrics to `GET /metrics`. */
   readonly metrics?: (snapshot: MetricsSnapshot, status: S) => void;
-  /** What clients write. With `isThere`, what was acknowledged around a failure is looked for after it. */
+  /**
+   * Names what clients write. With `isThere`, writes acknowledged around a failure are read back
+   * after it.
+   */
   readonly writes?: Pick<AuditedWrites, "name"> & Partial<AuditedWrites>;
-  /** What the page says first, unless something is worse. */
+  /** Returns a headline for the dashboard, which is shown unless there is an outage. */
   readonly notice?: () => HealthInWords | undefined;
   readonly page?: PageOptions;
-  /** Whether the page has buttons that kill, pause and cut off the processes that are supervised here. */
+  /** Adds dashboard buttons that kill, pause and cut off locally supervised processes. */
   readonly isDemo?: boolean;
-  /** Who may do what; without any, whoever reaches the gateway may do everything. */
+  /** API tokens and their roles. Without tokens there is no authentication. */
   readonly tokens?: readonly KnownToken[];
+  /** Limits the request rate of each client. @default no limit */
+  readonly rateLimit?: RateLimitOptions | undefined;
+  /** Alert thresholds, and a URL that alerts are posted to. */
   readonly alerts?: HealthLimits & { readonly webhook?: string };
+  /** Receives all events, and a line for each admin request. */
   readonly log?: Log;
 }
 
+const RULES: OptionRules<AdministrationOptions<never>> = {
+  nodes: required(is.object("ClusterNodes or a RemoteCluster")),
+  services: is.object("a BalancedServices"),
+  others: is.arrayOf(is.object()),
+  status: is.function,
+  metrics: is.function,
+  writes: is.object(),
+  notice: is.function,
+  page: is.object(),
+  isDemo: is.boolean,
+  tokens: critical(secret(is.arrayOf(is.object("a KnownToken")))),
+  rateLimit: critical(is.options(RATE_LIMIT_RULES)),
+  alerts: is.object(),
+  log: is.object("a Log"),
+};
+
 const DURATION = {
   name: "quorate_http_request_duration_seconds",
-  help: "Time from a request to the end of its answer",
+  help: "Time from receiving a request to finishing its response",
   labelNames: ["method", "route", "status"],
   buckets: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5],
 };
 
-/** What a gateway tells and changes of its cluster. The routes are there at once; the caller makes the server listen. */
+/**
+ * Adds the status, metrics, admin and dashboard routes to a gateway. The constructor adds the
+ * routes, and the caller makes the server listen.
+ */
 export class Administration<S extends AdministeredStatus = AdministeredStatus> {
   readonly events: EventLog;
   readonly traffic: Traffic;
-  /** As they were read last. */
+  /** The shared settings, as last read. */
   readonly config: WatchedConfig;
   readonly locks: () => Promise<readonly LockStatus[]>;
   readonly #options: AdministrationOptions<S>;
@@ -88,15 +117,19 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
   readonly #drills: Drills | undefined;
   readonly #audit: WriteAudit | undefined;
 
-  /** @param gateway of `createProblemServer` */
+  /**
+   * @param gateway A server from `createProblemServer`.
+   * @throws {ClusterError} `invalid-option`
+   */
   constructor(
     gateway: FastifyInstance,
     options: AdministrationOptions<S>,
     clock: Clock = systemClock,
   ) {
-    const { nodes, services, tokens = [], log, isDemo = false } = options;
+    validate.options<AdministrationOptions<S>>("Administration", options, RULES);
+    const { nodes, services, tokens = [], rateLimit, log, isDemo = false } = options;
     this.#options = options;
-    this.#status = options.status ?? (() => this.#plainStatus() as Promise<S>);
+    this.#status = options.status ?? (() => this.#defaultStatus() as Promise<S>);
     this.events = new EventLog(clock);
     this.traffic = new Traffic(clock, services && (() => services.latencySums()));
     this.config = new WatchedConfig(nodes.config, clock);
@@ -109,25 +142,38 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     this.#alerts = new HealthWatch(
       {
         look: () => this.#health(),
-        ...{ limits, events: this.events },
+        limits,
+        events: this.events,
         ...(log && { log }),
         ...(webhook !== undefined && { webhook }),
       },
       clock,
     );
     this.events.onEvent(({ level, text }) => log?.[level === "warning" ? "warn" : level](text));
-    this.#watch();
+    this.#watchProcesses();
 
-    if (tokens.length > 0) guard(gateway, new Access(tokens), log);
-    else refuseOtherSites(gateway);
-    const told = { locks: this.locks, alerts: this.#alerts, events: this.events };
-    statusRoutes(gateway, { status: this.#status, needsServices: services !== undefined, ...told });
+    const access = new Access(tokens);
+    if (rateLimit) limitRate(gateway, rateLimit, access);
+    if (tokens.length > 0) guard(gateway, access, log);
+    else rejectCrossSite(gateway);
+    statusRoutes(gateway, {
+      status: this.#status,
+      needsServices: services !== undefined,
+      locks: this.locks,
+      alerts: this.#alerts,
+      events: this.events,
+    });
     changeRoutes(gateway, nodes, this.config);
     if (nodes.stores) backupRoutes(gateway, nodes.stores, nodes.backup);
-    this.#count(gateway);
+    this.#addMetrics(gateway);
     const states = new PageStates({
-      ...{ status: this.#status, locks: this.locks, config: this.config, events: this.events },
-      ...{ own: options.page?.state ?? (async () => ({})), writes, clock },
+      status: this.#status,
+      locks: this.locks,
+      config: this.config,
+      events: this.events,
+      own: options.page?.state ?? (async () => ({})),
+      writes,
+      clock,
       notice: options.notice ?? (() => undefined),
       alerts: () => this.#alerts.firing,
       outages: () => this.#outages.outages,
@@ -139,30 +185,40 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     if (this.#drills) drillRoutes(gateway, this.#drills);
   }
 
-  /** Begins to look: at settings, alerts and traffic. Resolves when the settings were read once, or could not be. */
+  /**
+   * Starts monitoring settings, alerts and traffic. Resolves after the first attempt to read the
+   * settings.
+   */
   async start(): Promise<void> {
     this.traffic.start();
-    if (this.#drills) this.#outages.onOutage(() => void this.#audit?.look());
+    if (this.#drills) this.#outages.onOutage(() => void this.#audit?.run());
     this.#alerts.start();
     await this.config.start();
   }
 
-  /** Before the processes are ended: from then on, nobody is told that they end. */
+  /**
+   * Stops monitoring. Call it before stopping the processes, so their exits are not reported as
+   * outages.
+   */
   async stop(): Promise<void> {
     this.#outages.stop();
     this.#audit?.stop();
     this.traffic.stop();
-    // Whoever waits for a change of members is answered then.
+    // Stopping `members` completes requests that are waiting for a membership change.
     const { members } = this.#options.nodes;
     await Promise.all([this.config.stop(), this.#alerts.stop(), members.stop()]);
   }
 
-  async #plainStatus(): Promise<AdministeredStatus> {
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #defaultStatus(): Promise<AdministeredStatus> {
     const { nodes, services } = this.#options;
     return { ...(await nodes.status()), services: services?.status() ?? [] };
   }
 
-  /** All that are known at the moment: nodes come and go. */
+  /** Returns the current processes. Nodes can be added and removed at any time. */
   #processes(): readonly (OtherProcess | ServiceProcess)[] {
     const { nodes, services, others = [] } = this.#options;
     return [...nodes.processes.processes, ...(services?.processes ?? []), ...others];
@@ -172,9 +228,9 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     return this.#processes().filter((process) => process instanceof SupervisedProcess);
   }
 
-  /** What the alerts' rules look at. */
+  /** Collects the sample that the alert rules evaluate. */
   async #health(): Promise<ClusterHealth> {
-    this.#watch();
+    this.#watchProcesses();
     const { nodes, others = [] } = this.#options;
     const [status, disks] = await Promise.all([this.#status(), nodes.processes.disks()]);
     const { shards, services } = status;
@@ -188,26 +244,29 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       ...status.nodes.map((node) => ({ ...node, isUp: node.state === "up" })),
       ...services.map((service) => ({ ...service, isUp: service.state !== "unregistered" })),
       ...others.map(({ id, isUp, restarts, lastWords: reason }) => ({
-        ...{ id, isUp, restarts, reason },
+        id,
+        isUp,
+        restarts,
+        reason,
       })),
     ];
     return { groups: shards, replicas, processes, disks, requests: this.traffic.totals };
   }
 
-  /** Has those heard that are new. */
-  #watch(): void {
+  /** Subscribes to the events of processes that were added since the last call. */
+  #watchProcesses(): void {
     for (const process of this.#processes()) this.#outages.watch(process);
   }
 
-  /** Counts what the gateway answers, and `GET /metrics` tells it, with what the nodes say of themselves. */
-  #count(gateway: FastifyInstance): void {
+  /** Records every response, and adds `GET /metrics`. */
+  #addMetrics(gateway: FastifyInstance): void {
     const registry = new Registry();
     const duration = new Histogram({ ...DURATION, registers: [registry] });
     gateway.addHook("onResponse", (request, reply, done) => {
       done();
       const { method, routeOptions } = request;
       const { elapsedTime: ms, statusCode: status } = reply;
-      // The pattern, not the path, or the labels would be without number.
+      // Label by route pattern, because paths would create an unbounded number of series.
       const { url: route = "unknown" } = routeOptions;
       duration.observe({ method, route, status }, ms / 1_000);
       if (route.startsWith(PAGE)) return;
@@ -217,7 +276,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     });
     gateway.get("/metrics", async (_request, reply) => {
       const status = await this.#status();
-      // Anew for each answer: no series outlives its node, no two answers mix.
+      // A new snapshot per request drops removed nodes and keeps concurrent scrapes apart.
       const snapshot = new MetricsSnapshot();
       for (const node of status.nodes) snapshot.node(node);
       for (const service of status.services) snapshot.service(service);

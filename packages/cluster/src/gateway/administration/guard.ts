@@ -4,16 +4,20 @@ import { sendProblem } from "../http/answers.ts";
 import type { Log } from "../../supervisor/log.ts";
 import { isFromOwnPage } from "../own-page.ts";
 
-/** For balancers and monitoring: it says nothing of what is in the cluster. */
-const OPEN = ["/healthz"];
-/** Whoever may write must not change the cluster with that. */
-const ADMINISTRATION = ["/config", "/files", "/keys", "/nodes", "/processes"];
+/** Decorator of a gateway that checks tokens. It must not forward `Authorization` to services. */
+export const HAS_TOKENS = "quorateHasTokens";
+
+/** Routes for load balancers and monitoring. They need no token and expose no stored data. */
+const PUBLIC_ROUTES = ["/healthz"];
+/** Changes under these paths need the admin role. */
+const ADMIN_PATHS = ["/config", "/files", "/keys", "/nodes", "/processes"];
 
 /** Backups expose all data at once, so even reading them needs the admin role. */
 const BACKUPS = /^\/(stores\/|backup(\/|$))/;
 
-/** Lets requests through whose token is good for them; others get 401 or 403. */
+/** Requires a token with the role that each route needs. Other requests get 401 or 403. */
 export function guard(gateway: FastifyInstance, access: Access, log?: Pick<Log, "info">): void {
+  gateway.decorate(HAS_TOKENS, true);
   gateway.addHook("onRequest", (request, reply, done) => {
     const needed = roleFor(request);
     if (needed === undefined) return done();
@@ -25,30 +29,41 @@ export function guard(gateway: FastifyInstance, access: Access, log?: Pick<Log, 
     }
     if (permission.kind === "forbidden") {
       const { name, role } = permission;
-      return void sendProblem(reply, 403, `${name} may ${role}; this takes a token for ${needed}`);
+      return void sendProblem(
+        reply,
+        403,
+        `token ${name} has the ${role} role, but this request requires ${needed}`,
+      );
     }
-    // A browser asks for a password, and is answered when it is the token.
-    void reply.header("www-authenticate", 'Bearer, Basic realm="Quorate: a token as the password"');
-    sendProblem(reply, 401, `this takes a token for ${needed}: "Authorization: Bearer TOKEN"`);
+    // Basic makes a browser prompt for a password, where the user enters the token.
+    void reply.header(
+      "www-authenticate",
+      'Bearer, Basic realm="Quorate: enter a token as the password"',
+    );
+    sendProblem(
+      reply,
+      401,
+      `this request requires a token with the ${needed} role: send "Authorization: Bearer TOKEN"`,
+    );
   });
 }
 
-/** Keeps the pages of other sites from changing the cluster, where no token does. */
-export function refuseOtherSites(gateway: FastifyInstance): void {
+/** Blocks cross-site browser requests to admin routes, for a gateway without tokens. */
+export function rejectCrossSite(gateway: FastifyInstance): void {
   gateway.addHook("onRequest", (request, reply, done) => {
-    // Before a PATCH a browser asks whether that site may, and nobody says so.
-    const isAsked = request.method === "PATCH" || roleFor(request) !== "admin";
-    if (isAsked || isFromOwnPage(request.headers)) return done();
-    sendProblem(reply, 403, "another site's page may not do that");
+    // A cross-site PATCH needs a CORS preflight, which the gateway never approves.
+    const isExempt = request.method === "PATCH" || roleFor(request) !== "admin";
+    if (isExempt || isFromOwnPage(request.headers)) return done();
+    sendProblem(reply, 403, "cross-site requests to admin routes are not allowed");
   });
 }
 
-/** By the route that answers, since a path can be written in many ways. */
+/** Uses the matched route, because the same path can be encoded in many ways. */
 function roleFor({ method, routeOptions: { url: route = "" } }: FastifyRequest): Role | undefined {
-  if (OPEN.includes(route)) return undefined;
+  if (PUBLIC_ROUTES.includes(route)) return undefined;
   if (BACKUPS.test(route)) return "admin";
   if (method === "GET" || method === "HEAD" || method === "OPTIONS") return "read";
-  const isAdministration = ADMINISTRATION.some(
+  const isAdministration = ADMIN_PATHS.some(
     (each) => route === each || route.startsWith(`${each}/`),
   );
   return isAdministration ? "admin" : "write";

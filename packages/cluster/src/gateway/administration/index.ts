@@ -1,5 +1,5 @@
 /**
- * What the gateway of any cluster tells and changes of it, in routes and on a page.
+ * Status, metrics and admin routes for a cluster's gateway, with a dashboard.
  *
  * @example
  * ```ts fragment
@@ -7,7 +7,7 @@
  * import { createProblemServer } from "@quorate/cluster/http";
  *
  * const gateway = createProblemServer();
- * const administration = new Administration(gateway, { nodes }); // of ClusterNodes.open
+ * const administration = new Administration(gateway, { nodes }); // from ClusterNodes.open
  * await administration.start();
  * await gateway.listen({ host: "127.0.0.1", port: 8080 });
  * ```
@@ -24,5 +24,6 @@ export { bodyOf, fileRoutes, sendFile } from "./file-routes.ts";
 export type { HealthInWords } from "./health-in-words.ts";
 export type { PageOptions } from "./page-routes.ts";
 export type { AdministeredStatus, PageState } from "./page-state.ts";
+export type { RateLimitOptions } from "./rate-limit.ts";
 export type { LockStatus } from "./routes.ts";
 export type { TrafficPoint, TrafficSample } from "./traffic.ts";

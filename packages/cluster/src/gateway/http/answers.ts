@@ -1,41 +1,48 @@
 import { KvError } from "@quorate/kv";
+import { QuorateError } from "@quorate/runtime/errors";
+import { messageOf } from "@quorate/runtime/options";
 import type { FastifyReply } from "fastify";
 import { STATUS_CODES } from "node:http";
 import { ClusterError } from "../../cluster-error.ts";
+import { createLog, type Log } from "../../supervisor/log.ts";
+import { isReadMethod } from "./route-name.ts";
 
+/** The response of a route. Create one with `answered` or `problem`. */
 export interface ApiAnswer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
-  /** JSON. */
+  /** Serialized JSON. */
   readonly body: string | Uint8Array;
-  /** For how many milliseconds the other process worked on it; of its own answers a process does not tell. */
+  /** Time that the handler took, in ms. Present only in responses from `askApi`. */
   readonly workedMs?: number;
 }
 
-/** What went wrong, for programs. Source: RFC 9457. */
+/** A machine-readable error response, as defined by RFC 9457. */
 export interface Problem {
   readonly status: number;
   readonly title: string;
   readonly detail: string;
-  /** Members of this kind of problem alone. */
+  /** Extension members, which depend on the kind of problem. */
   readonly [extension: string]: unknown;
 }
 
 const JSON_TYPE = { "content-type": "application/json; charset=utf-8" };
 const PROBLEM_TYPE = { "content-type": "application/problem+json" };
-/** Seconds after which a cluster without a leader usually has one. */
+/** An election usually finishes within one second. */
 const RETRY_AFTER = { "retry-after": "1" };
-/** Of the caller's doing. */
-const BAD_REQUESTS = ["invalid-option", "bad-input"];
+/** `ClusterError` codes that are caused by the request. */
+const CLIENT_ERROR_CODES = ["invalid-option", "bad-input"];
 
+/** Creates a response with `value` as its JSON body. `undefined` gives an empty body. */
 export function answered(
   status: number,
   value: unknown,
   headers: Readonly<Record<string, string>> = {},
 ): ApiAnswer {
-  return { status, headers: { ...JSON_TYPE, ...headers }, body: JSON.stringify(value) };
+  return { status, headers: { ...JSON_TYPE, ...headers }, body: JSON.stringify(value) ?? "" };
 }
 
+/** Creates an error response with a problem document. A 503 includes `Retry-After`. */
 export function problem(
   status: number,
   detail: string,
@@ -47,21 +54,53 @@ export function problem(
   return { status, headers, body: JSON.stringify(document) };
 }
 
-/** What a caller is told of an error: all of it if it is of the caller's doing, or of a cluster that cannot answer. */
-export function failed(
-  error: Error & { readonly statusCode?: number; readonly code?: string },
-): ApiAnswer {
-  // All stores say so when nobody answers.
-  if (error instanceof KvError || error.code === "unavailable") {
-    return problem(503, `the cluster cannot answer now: ${error.message}; nothing was changed`);
+/** The response to a write that may or may not have been applied. */
+export function unknownOutcome(reason: string): ApiAnswer {
+  const detail = `the outcome is unknown (${reason}): the write may have been applied, or may still be applied`;
+  return problem(504, detail, { outcome: "unknown" });
+}
+
+/** The route that threw, and where to report it. */
+interface FailedRoute {
+  readonly method: string;
+  /** The route's pattern. The actual URL is not logged, because it may contain secrets. */
+  readonly url: string;
+  readonly log?: Pick<Log, "error"> | undefined;
+}
+
+/**
+ * Converts whatever a route threw into a response. Client errors and cluster failures are reported
+ * with their message. Anything else is a bug: it is logged with its stack, and the client gets 500
+ * without details.
+ */
+export function errorResponse(error: unknown, { method, url, log }: FailedRoute): ApiAnswer {
+  const { code, statusCode } = Object(error) as { code?: unknown; statusCode?: unknown };
+  const isRead = isReadMethod(method);
+  const isStoreFailure =
+    code === "unavailable" ||
+    (error instanceof QuorateError && code === "unknown") ||
+    (error instanceof KvError && code !== "invalid-option");
+  if (isStoreFailure) {
+    // The handler may have committed a write before the call that failed.
+    if (!isRead) return unknownOutcome(messageOf(error));
+    return problem(503, `the cluster is unavailable: ${messageOf(error)}`);
   }
   if (error instanceof ClusterError) {
-    return problem(BAD_REQUESTS.includes(error.code) ? 400 : 503, error.message);
+    return problem(CLIENT_ERROR_CODES.includes(error.code) ? 400 : 503, error.message);
   }
-  const { statusCode = 500 } = error;
-  if (statusCode < 500) return problem(statusCode, error.message);
-  process.emitWarning(error); // a fault of this program, whose details are none of the caller's
-  return problem(500, "the server failed");
+  if (typeof statusCode === "number" && statusCode >= 400 && statusCode < 500) {
+    return problem(statusCode, messageOf(error));
+  }
+  const logged = error instanceof Error ? error : messageOf(error);
+  (log ?? standardErrorLog()).error(`${method} ${url} failed`, { error: logged });
+  const detail = "internal error; the server's log has the details";
+  return problem(500, detail, isRead ? {} : { outcome: "unknown" });
+}
+
+let defaultLog: Log | undefined;
+
+function standardErrorLog(): Log {
+  return (defaultLog ??= createLog({ write: (line) => void process.stderr.write(line) }));
 }
 
 /** @internal */

@@ -1,28 +1,33 @@
+import { critical, describeKind, is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ValidateFunction } from "ajv";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";
-import { type ApiAnswer, failed, problem, sendAnswer } from "./answers.ts";
-import { ajv, inWords } from "./problem-server.ts";
+import { ClusterError, validate } from "../../cluster-error.ts";
+import { answered, type ApiAnswer, errorResponse, problem, sendAnswer } from "./answers.ts";
+import { SERVER_RULES, type ServerOptions } from "./problem-server.ts";
+import { parseRouteName } from "./route-name.ts";
+import { ajv, describeSchemaErrors, headerSchema } from "./schemas.ts";
 
-type Texts = Readonly<Record<string, string | undefined>>;
+type Strings = Readonly<Record<string, string | undefined>>;
 
-/** A request whose route is known. */
+/** A request that has been matched to a route. Header names are in lower case. */
 export interface ApiRequest {
-  readonly params: Texts;
-  readonly query: Texts;
-  readonly headers: Texts;
-  /** JSON, as it came. */
+  readonly params: Strings;
+  readonly query: Strings;
+  readonly headers: Strings;
+  /** The unparsed JSON body. */
   readonly body?: Uint8Array | undefined;
 }
 
-/** What a route does with a request that is as its schemas say. */
+/** A route: JSON Schemas for the parts of a request, and a handler for valid requests. */
 export interface ApiRoute {
   readonly schemas: Partial<Record<"params" | "query" | "headers" | "body", object>>;
   readonly handle: (request: {
-    readonly params: Texts;
-    readonly query: Texts;
-    readonly headers: Texts;
+    readonly params: Strings;
+    readonly query: Strings;
+    readonly headers: Strings;
+    /** The parsed JSON body, or `undefined` if the request has none. */
     readonly body: unknown;
   }) => Promise<ApiAnswer>;
 }
@@ -31,52 +36,65 @@ export interface ApiRoute {
 export type ApiRoutes<Name extends string = string> = Readonly<Record<Name, ApiRoute>>;
 
 const PROTOCOL = "quorate/api";
-/** Where the transport of a service listens, in the metadata of its registration. */
+/** Key of the service's transport port in the metadata of its registration. */
 export const TRANSPORT_PORT = "transportPort";
-/** Ends the first line of a message, which is JSON and so has none in it. */
+/** Separates a message's JSON head from its body. Serialized JSON contains no raw newline. */
 const NEWLINE = 0x0a;
 
-/** The routes of a service, which it answers over HTTP and over the transport alike. */
-export class Api {
-  readonly #routes: ReadonlyMap<string, { route: ApiRoute; checks: [string, ValidateFunction][] }>;
+type RequestPart = keyof ApiRoute["schemas"];
 
-  constructor(routes: ApiRoutes) {
+const SCHEMA_RULES: OptionRules<ApiRoute["schemas"]> = {
+  params: critical(is.anything),
+  query: critical(is.anything, ["querystring"]),
+  headers: critical(is.anything),
+  body: critical(is.anything),
+};
+
+interface CompiledRoute {
+  readonly method: string;
+  readonly url: string;
+  readonly route: ApiRoute;
+  readonly validators: ReadonlyMap<RequestPart, ValidateFunction>;
+}
+
+/** The routes of a service, which it can serve over HTTP and over the cluster's transport. */
+export class Api {
+  readonly #routes: ReadonlyMap<string, CompiledRoute>;
+  readonly #log: ServerOptions["log"];
+
+  /** @throws {ClusterError} `invalid-option`: a route has an invalid name, handler or schema. */
+  constructor(routes: ApiRoutes, options: ServerOptions = {}) {
+    validate.argument("routes", routes, is.object());
+    this.#log = validate.options("Api", options, SERVER_RULES).log;
     this.#routes = new Map(
-      Object.entries(routes).map(([name, route]) => {
-        const schemas = Object.entries(route.schemas);
-        const checks = schemas.map(([part, schema]): [string, ValidateFunction] => {
-          return [part, ajv.compile(schema)];
-        });
-        return [name, { route, checks }];
-      }),
+      Object.entries(routes).map(([name, route]) => [name, compileRoute(name, route)]),
     );
   }
 
-  /** Never rejects: what goes wrong is a problem document. */
+  /** Validates a request and calls its handler. Never rejects: errors become problem documents. */
   async answer(name: string, request: ApiRequest): Promise<ApiAnswer> {
-    const { route, checks } = this.#routes.get(name) ?? {};
-    if (!route || !checks) return problem(404, `there is no ${name}`);
+    const compiled = this.#routes.get(name);
+    if (!compiled) return problem(404, `route not found: ${name}`);
+    const { method, url, route, validators } = compiled;
     try {
-      const { body } = route.schemas;
-      const parsed = { ...request, body: body && parsedBody(request.body) };
-      for (const [part, isValid] of checks) {
-        if (isValid(parsed[part as keyof typeof parsed])) continue;
-        return problem(400, inWords(isValid.errors ?? [], part));
+      const parsed = { ...request, body: parseBody(request.body, validators.has("body")) };
+      for (const [part, isValid] of validators) {
+        if (isValid(parsed[part])) continue;
+        return problem(400, describeSchemaErrors(isValid.errors ?? [], part));
       }
-      return await route.handle(parsed);
+      return checkResponse(await route.handle(parsed));
     } catch (error) {
-      return failed(error as Error);
+      return errorResponse(error, { method, url, log: this.#log });
     }
   }
 
-  /** For whoever asks the service itself. */
+  /** Adds the routes to an HTTP server, for clients that call the service directly. */
   serveHttp(server: FastifyInstance): void {
     server.removeContentTypeParser("application/json");
     server.addContentTypeParser("application/json", { parseAs: "buffer" }, (_, body, done) =>
       done(null, body),
     );
-    for (const name of this.#routes.keys()) {
-      const [method = "", url = ""] = name.split(" ");
+    for (const [name, { method, url }] of this.#routes) {
       server.route({
         method,
         url,
@@ -86,22 +104,22 @@ export class Api {
     }
   }
 
-  /** For other processes of the cluster: what they ask at the same time travels together. */
+  /** Serves the routes to other processes of the cluster, which call them with `askApi`. */
   serve(transport: Pick<Transport, "onRequest">): Unsubscribe {
     return transport.onRequest(PROTOCOL, async (_from, message) => {
-      const sinceMs = performance.now();
-      const [{ name, ...request }, body] = unpacked<ApiRequest & { name: string }>(message);
+      const startMs = performance.now();
+      const [{ name, ...request }, body] = decodeMessage<ApiRequest & { name: string }>(message);
       const answer = await this.answer(name, { ...request, ...(body.length > 0 && { body }) });
       const { status, headers } = answer;
-      return packed({ status, headers, workedMs: performance.now() - sinceMs }, answer.body);
+      return encodeMessage({ status, headers, workedMs: performance.now() - startMs }, answer.body);
     });
   }
 }
 
 /**
- * Asks another process.
+ * Calls a route of another process over the transport.
  *
- * @throws {TransportError} as `Transport.request`.
+ * @throws {TransportError} Same as `Transport.request`.
  */
 export async function askApi(
   transport: Pick<Transport, "request">,
@@ -110,15 +128,17 @@ export async function askApi(
   { params, query, headers, body }: ApiRequest,
   timeoutMs: number,
 ): Promise<ApiAnswer> {
-  const message = packed({ name, params, query, headers }, body ?? "");
-  const [head, answer] = unpacked<Omit<ApiAnswer, "body">>(
+  const message = encodeMessage({ name, params, query, headers }, body ?? "");
+  const [head, answer] = decodeMessage<Omit<ApiAnswer, "body">>(
     await transport.request(node, PROTOCOL, message, { timeoutMs }),
   );
   return { ...head, body: answer };
 }
 
 /**
- * @param names of the headers that matter; absent: all
+ * Converts a Fastify request.
+ *
+ * @param names The headers to include. By default, all.
  *
  * @internal
  */
@@ -126,38 +146,70 @@ export function apiRequest(
   { params, query, headers, body }: FastifyRequest,
   names: readonly string[] = Object.keys(headers),
 ): ApiRequest {
-  const known = names.flatMap((name) => {
+  const entries = names.flatMap((name) => {
     const value = headers[name];
-    return typeof value === "string" ? [[name, value]] : [];
+    return value === undefined ? [] : [[name, Array.isArray(value) ? value.join(", ") : value]];
   });
   return {
-    params: params as Texts,
-    query: query as Texts,
-    headers: Object.fromEntries(known) as Texts,
+    params: params as Strings,
+    query: query as Strings,
+    headers: Object.fromEntries(entries) as Strings,
     body: body as Uint8Array | undefined,
   };
 }
 
-function parsedBody(bytes: Uint8Array | undefined): unknown {
-  if (!bytes || bytes.length === 0) throw badRequest("the body is empty, and must be JSON");
-  if (!isUtf8(bytes)) throw badRequest("the body is not valid UTF-8");
+function compileRoute(name: string, route: ApiRoute): CompiledRoute {
+  const { method, url } = parseRouteName(name);
+  validate.argument(`route ${name}`, route, is.object("an object with `handle`", ["handle"]));
+  const schemas = validate.options(`the schemas of ${name}`, route.schemas, SCHEMA_RULES);
+  const validators = new Map<RequestPart, ValidateFunction>();
+  for (const [part, schema] of Object.entries(schemas) as [RequestPart, object][]) {
+    try {
+      validators.set(part, ajv.compile(part === "headers" ? headerSchema(schema) : schema));
+    } catch (cause) {
+      const message = `the ${part} schema of ${name} is invalid: ${messageOf(cause)}`;
+      throw new ClusterError("invalid-option", message, { cause });
+    }
+  }
+  return { method, url, route, validators };
+}
+
+/** Catches a handler that returns its data, or nothing, instead of a response. */
+function checkResponse(response: ApiAnswer): ApiAnswer {
+  const { status = 0, headers = {}, body = "" } = Object(response) as Partial<ApiAnswer>;
+  if (!Number.isInteger(status) || status < 200 || status > 599) {
+    const got = describeKind(response);
+    throw new TypeError(`a handler must return answered(...) or problem(...); got ${got}`);
+  }
+  const isSerialized = typeof body === "string" || ArrayBuffer.isView(body);
+  return isSerialized ? { status, headers, body } : answered(status, body, headers);
+}
+
+function parseBody(bytes: Uint8Array | string | undefined, isRequired: boolean): unknown {
+  if (!bytes || bytes.length === 0) {
+    if (isRequired) throw clientError("the body is empty, and must be JSON");
+    return undefined;
+  }
+  // Fastify passes a `text/plain` body as a string.
+  if (typeof bytes === "string") throw clientError("the body must be application/json", 415);
+  if (!isUtf8(bytes)) throw clientError("the body is not valid UTF-8");
   try {
     return JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString());
   } catch (error) {
-    throw badRequest(`the body is not valid JSON: ${(error as Error).message}`);
+    throw clientError(`the body is not valid JSON: ${(error as Error).message}`);
   }
 }
 
-function badRequest(message: string): Error {
-  return Object.assign(new Error(message), { statusCode: 400 });
+function clientError(message: string, statusCode = 400): Error {
+  return Object.assign(new Error(message), { statusCode });
 }
 
-function packed(head: object, body: string | Uint8Array): Uint8Array {
+function encodeMessage(head: object, body: string | Uint8Array): Uint8Array {
   const bytes = typeof body === "string" ? Buffer.from(body) : body;
   return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), bytes]);
 }
 
-function unpacked<T>(message: Uint8Array): [head: T, body: Uint8Array] {
+function decodeMessage<T>(message: Uint8Array): [head: T, body: Uint8Array] {
   const end = message.indexOf(NEWLINE);
   const head = Buffer.from(message.buffer, message.byteOffset, end).toString();
   return [JSON.parse(head) as T, message.subarray(end + 1)];

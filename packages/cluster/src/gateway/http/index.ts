@@ -1,5 +1,6 @@
 /**
- * HTTP as clients expect it, and routes that a process answers over HTTP and over the transport alike.
+ * HTTP servers that report errors as problem documents, and routes that a process serves over both
+ * HTTP and the cluster's transport.
  *
  * @packageDocumentation
  */
@@ -12,5 +13,6 @@ export {
   sendProblem,
 } from "./answers.ts";
 export { Api, type ApiRequest, apiRequest, type ApiRoute, type ApiRoutes, askApi } from "./api.ts";
-export { ajv, createProblemServer, inWords, negotiateReads } from "./problem-server.ts";
+export { createProblemServer, negotiateReads, type ServerOptions } from "./problem-server.ts";
 export { healthRoutes, startRegisteredApi } from "./registered-api.ts";
+export { ajv, describeSchemaErrors, inWords } from "./schemas.ts";

@@ -1,10 +1,5 @@
-import { Ajv, type ErrorObject } from "ajv";
-import fastify, {
-  type FastifyError,
-  type FastifyInstance,
-  type FastifyReply,
-  type FastifyRequest,
-} from "fastify";
+import { is, type OptionRules } from "@quorate/runtime/options";
+import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { METHODS, STATUS_CODES } from "node:http";
@@ -12,90 +7,128 @@ import type { Socket } from "node:net";
 import type { SecureContextOptions } from "node:tls";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { failed, problem, sendAnswer, sendProblem } from "./answers.ts";
+import { validate } from "../../cluster-error.ts";
+import type { Log } from "../../supervisor/log.ts";
+import { errorResponse, problem, sendAnswer, sendProblem } from "./answers.ts";
+import { ajv, describeSchemaErrors } from "./schemas.ts";
 
-/**
- * Takes what is sent as it is: nothing is converted, filled in or left out.
- *
- * @internal
- */
-export const ajv: Ajv = new Ajv();
-
-/** What the first error says of `subject`, such as `body.items must be array`. */
-export function inWords(errors: readonly ErrorObject[], subject: string): string {
-  const [first] = errors;
-  if (!first) return `${subject} is not as it should be`;
-  const extra =
-    first.keyword === "additionalProperties" ? `: ${first.params["additionalProperty"]}` : "";
-  return `${subject}${first.instancePath.replaceAll("/", ".")} ${first.message}${extra}`;
+/** Options for `createProblemServer` and `Api`. */
+export interface ServerOptions {
+  /** Receives unexpected exceptions of routes, with their stacks. @default standard error */
+  readonly log?: Pick<Log, "error"> | undefined;
 }
 
+export const SERVER_RULES: OptionRules<ServerOptions> = { log: is.object("a Log", ["error"]) };
+
 const MAX_BODY_BYTES = 64 * 1_024;
-/** Of a path that is not known: an answer need not repeat all of it. */
-const SHOWN_CHARACTERS = 100;
-/** What Node says of requests that it could not read. All others are 400. */
-const UNREADABLE: Readonly<Record<string, number>> = {
+/** A URL in an error response is truncated to this length. */
+const MAX_SHOWN_CHARACTERS = 100;
+/** Statuses for the error codes of Node's HTTP parser. All other codes give 400. */
+const PARSER_STATUSES: Readonly<Record<string, number>> = {
   HPE_HEADER_OVERFLOW: 431,
   ERR_HTTP_REQUEST_TIMEOUT: 408,
 };
 
 /**
- * An HTTP server whose every failure is a problem document; the caller adds routes and listens.
+ * Creates a Fastify server that reports every error as a problem document and ignores a trailing
+ * slash. The caller adds routes and calls `listen`.
  *
- * @param tls with it, it is a server of https
+ * @param tls If given, the server uses HTTPS.
  */
-export function createProblemServer(tls?: SecureContextOptions): FastifyInstance {
+export function createProblemServer(
+  tls?: SecureContextOptions,
+  options: ServerOptions = {},
+): FastifyInstance {
+  const { log } = validate.options("createProblemServer", options, SERVER_RULES);
+  const routes = new RouteTable();
+  const sendError = (
+    error: unknown,
+    request: FastifyRequest,
+    reply: FastifyReply,
+  ): FastifyReply => {
+    const url = request.routeOptions.url ?? "(no route)";
+    return sendAnswer(reply, errorResponse(error, { method: request.method, url, log }));
+  };
   const server: FastifyInstance = fastify({
     ...(tls && { https: tls as object }),
     bodyLimit: MAX_BODY_BYTES,
     routerOptions: { maxParamLength: 256 },
-    frameworkErrors: (error, _request, reply) =>
-      void sendAnswer(reply as FastifyReply, failed(error)),
-    clientErrorHandler: refuseUnreadable,
+    rewriteUrl: ({ url = "/" }) => routes.withoutTrailingSlash(url),
+    frameworkErrors: (error, request, reply) =>
+      void sendError(error, request as FastifyRequest, reply as FastifyReply),
+    clientErrorHandler: rejectMalformed,
   });
+  server.addHook("onRoute", ({ method, url }) => routes.add([method].flat(), url));
   server.setValidatorCompiler(({ schema }) => ajv.compile(schema));
-  server.setSchemaErrorFormatter((errors, part) => new Error(inWords(errors as never, part)));
-  server.setErrorHandler<FastifyError>((error, _request, reply) =>
-    sendAnswer(reply, failed(error)),
+  server.setSchemaErrorFormatter(
+    (errors, part) => new Error(describeSchemaErrors(errors as never, part)),
   );
-  answerOtherMethods(server);
-  refuseOtherEncodings(server);
+  server.setErrorHandler(sendError);
+  handleUnknownRoutes(server, routes);
+  rejectOtherEncodings(server);
   return server;
 }
 
-/** A known path with another method is 405 with `Allow`, or 204 for OPTIONS; all else is 404. */
-function answerOtherMethods(server: FastifyInstance): void {
-  const routes: { readonly method: string; readonly path: RegExp }[] = [];
-  server.addHook("onRoute", ({ method, url }) => {
-    const path = new RegExp(`^${url.replaceAll(/:\w+/g, "[^/]+")}/?$`);
-    for (const each of [method].flat()) routes.push({ method: each, path });
-  });
-  // Those that Fastify does not know reach no handler otherwise.
+/** The methods that a server supports for each path. */
+class RouteTable {
+  readonly #routes: { readonly methods: readonly string[]; readonly pattern: RegExp }[] = [];
+
+  add(methods: readonly string[], url: string): void {
+    const source = url
+      .replaceAll(/:\w+(\(.*?\))?/g, ":")
+      .replaceAll(/[$()+.?[\\\]^{|}]/g, "\\$&")
+      .replaceAll("*", ".*")
+      .replaceAll(":", "[^/]+");
+    this.#routes.push({ methods, pattern: new RegExp(`^${source}$`) });
+  }
+
+  methodsOf(url: string): readonly string[] {
+    const [path = ""] = url.split("?", 1);
+    const matching = this.#routes.filter(({ pattern }) => pattern.test(path));
+    return [...new Set(matching.flatMap(({ methods }) => methods))];
+  }
+
+  /** Unlike Fastify's `ignoreTrailingSlash`, this still allows separate routes `/a` and `/a/`. */
+  withoutTrailingSlash(url: string): string {
+    const trimmed = url.replace(/^([^?]+)\/(?=\?|$)/, "$1");
+    if (trimmed === url || this.methodsOf(url).length > 0) return url;
+    return this.methodsOf(trimmed).length > 0 ? trimmed : url;
+  }
+}
+
+/** Responds 404 for an unknown path. A known path gets 405 with `Allow`, or 204 for OPTIONS. */
+function handleUnknownRoutes(server: FastifyInstance, routes: RouteTable): void {
+  // Fastify calls no handler for methods that it does not know.
   for (const method of METHODS) {
     if (!server.supportedMethods.includes(method)) server.addHttpMethod(method, { hasBody: true });
   }
   server.setNotFoundHandler((request, reply) => {
     const { method, url } = request;
-    const [path = ""] = url.split("?");
-    const allowed = new Set(
-      routes.filter((route) => route.path.test(path)).map((each) => each.method),
-    );
-    const shown = url.length > SHOWN_CHARACTERS ? `${url.slice(0, SHOWN_CHARACTERS)}…` : url;
-    if (allowed.size === 0) return sendProblem(reply, 404, `there is no ${method} ${shown}`);
+    const allowed = routes.methodsOf(url);
+    const isLong = url.length > MAX_SHOWN_CHARACTERS;
+    const shown = isLong ? `${url.slice(0, MAX_SHOWN_CHARACTERS)}…` : url;
+    // The table ignores constraints on parameters, so it can match where the router does not.
+    if (allowed.length === 0 || allowed.includes(method)) {
+      return sendProblem(reply, 404, `route not found: ${method} ${shown}`);
+    }
     const allow = [...allowed, "OPTIONS"].join(", ");
     void reply.header("allow", allow);
     if (method === "OPTIONS") return reply.code(204).send();
-    return sendProblem(reply, 405, `${method} is not for ${shown}, which has ${allow}`);
+    return sendProblem(reply, 405, `${method} is not allowed for ${shown}; use ${allow}`);
   });
 }
 
-/** A body must be JSON in UTF-8, uncompressed: in any other it would be read as something that was not sent. */
-function refuseOtherEncodings(server: FastifyInstance): void {
+/** Rejects bodies that are compressed or not UTF-8, which would otherwise be misread. */
+function rejectOtherEncodings(server: FastifyInstance): void {
   server.addHook("onRequest", (request, reply, done) => {
     const { "content-encoding": encoding = "identity" } = request.headers;
     if (encoding.toLowerCase() === "identity") return done();
     void reply.header("accept-encoding", "identity");
-    sendProblem(reply, 415, `a body must not be encoded: this one is said to be ${encoding}`);
+    sendProblem(
+      reply,
+      415,
+      `Content-Encoding ${encoding} is not supported; send the body uncompressed`,
+    );
   });
   const parse = server.getDefaultJsonParser("error", "error");
   server.addContentTypeParser<Buffer>(
@@ -108,11 +141,14 @@ function refuseOtherEncodings(server: FastifyInstance): void {
   );
 }
 
-/** What came is no request that has an answer of its own: so none is made of it. */
-function refuseUnreadable(error: Error & { readonly code?: string }, socket: Socket): void {
+/**
+ * Handles input that cannot be parsed as HTTP. There is no reply object, so the error response is
+ * written directly to the socket.
+ */
+function rejectMalformed(error: Error & { readonly code?: string }, socket: Socket): void {
   if (error.code === "ECONNRESET" || !socket.writable) return void socket.destroy();
-  const status = UNREADABLE[error.code ?? ""] ?? 400;
-  const { body } = problem(status, `the request cannot be read: ${error.message}`);
+  const status = PARSER_STATUSES[error.code ?? ""] ?? 400;
+  const { body } = problem(status, `malformed HTTP request: ${error.message}`);
   socket.end(
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\ncontent-type: application/problem+json\r\n` +
       `content-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n\r\n${body}`,
@@ -120,35 +156,37 @@ function refuseUnreadable(error: Error & { readonly code?: string }, socket: Soc
 }
 
 const zip = promisify(gzip);
-/** Shorter ones would hardly become smaller. */
+/** Compressing a smaller body saves too little. */
 const MIN_ZIPPED_BYTES = 1_024;
 const ACCEPTS_GZIP = /(^|,)\s*(gzip|\*)\s*(;\s*q=(1|0?\.\d*[1-9]\d*)[^,]*)?\s*(,|$)/i;
 
 /**
- * What a read is answered has an `ETag`, so that it need not be sent again while it is the same, and is
- * compressed for those who want that.
+ * Adds an `ETag` to successful reads that have none, responds 304 to a matching `If-None-Match`,
+ * and compresses responses for clients that accept gzip.
  */
 export function negotiateReads(server: FastifyInstance): void {
   server.addHook("onSend", (request, reply, payload: unknown, done) => {
     const isRead = request.method === "GET" || request.method === "HEAD";
     if (!isRead || reply.statusCode !== 200 || !isBytes(payload)) return done(null, payload);
-    negotiated(request, reply, payload).then((sent) => done(null, sent), done);
+    negotiate(request, reply, payload).then((sent) => done(null, sent), done);
   });
 }
 
-async function negotiated(
+async function negotiate(
   { headers }: FastifyRequest,
   reply: FastifyReply,
   payload: string | Uint8Array,
 ): Promise<unknown> {
-  // Weak: the compressed one is another row of bytes.
-  const tag = `W/"${createHash("sha1").update(payload).digest("base64url")}"`;
+  const own = reply.getHeader("etag");
+  // A generated tag is weak, because it also stands for the compressed body.
+  const tag = String(own ?? `W/"${createHash("sha1").update(payload).digest("base64url")}"`);
   void reply.header("etag", tag);
-  if (isSame(headers["if-none-match"], tag)) {
+  if (matchesTag(headers["if-none-match"], tag)) {
     void reply.code(304).removeHeader("content-type");
     return null;
   }
-  if (Buffer.byteLength(payload) < MIN_ZIPPED_BYTES) return payload;
+  // A strong tag identifies the exact bytes, so they must not be compressed.
+  if (!tag.startsWith("W/") || Buffer.byteLength(payload) < MIN_ZIPPED_BYTES) return payload;
   const vary = reply.getHeader("vary");
   void reply.header("vary", [vary, "accept-encoding"].filter(Boolean).join(", "));
   const { "accept-encoding": accepted } = headers;
@@ -161,8 +199,8 @@ function isBytes(payload: unknown): payload is string | Uint8Array {
   return typeof payload === "string" || payload instanceof Uint8Array;
 }
 
-/** Weakly compared, as RFC 9110 has it for this field. */
-function isSame(wanted: string | undefined, tag: string): boolean {
-  const tags = wanted?.split(",").map((each) => each.trim().replace(/^W\//, "")) ?? [];
-  return tags.includes("*") || tags.includes(tag.slice(2));
+/** Uses the weak comparison that RFC 9110 specifies for `If-None-Match`. */
+function matchesTag(ifNoneMatch: string | undefined, tag: string): boolean {
+  const tags = ifNoneMatch?.split(",").map((each) => each.trim().replace(/^W\//, "")) ?? [];
+  return tags.includes("*") || tags.includes(tag.replace(/^W\//, ""));
 }

@@ -1,6 +1,9 @@
 import { createRegistry } from "@quorate/registry";
 import { pause, systemClock } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import type { Transport } from "@quorate/transport";
 import type { AddressInfo } from "node:net";
+import { validate } from "../../cluster-error.ts";
 import type { JoinedCluster } from "../../nodes/parts.ts";
 import type { SupervisedProgram } from "../../supervisor/supervised-program.ts";
 import { answered, problem } from "./answers.ts";
@@ -8,40 +11,50 @@ import { Api, type ApiRoutes, TRANSPORT_PORT } from "./api.ts";
 import { createProblemServer } from "./problem-server.ts";
 
 const HOST = "127.0.0.1";
-/** How long one that died without a word stays registered; a gateway's own checks are faster. */
+/** A crashed service stays registered this long. The gateway's health checks notice it sooner. */
 const TTL_SECONDS = 5;
-/** Where nobody answers, such as when all nodes are gone too, it just stays registered for its time. */
+/** Timeout for deregistering. If the nodes are down, the registration expires after its TTL. */
 const LEAVE_TIMEOUT_MS = 1_000;
-/** Longer than a gateway's watch and two of its checks take. */
+/** Long enough for a gateway to see the deregistration, or to fail two health checks. */
 const DRAIN_MS = 2_000;
+/** Maximum time that `stop` waits for requests in flight. */
+const IN_FLIGHT_TIMEOUT_MS = 2_000;
 
 /**
- * A service that `BalancedServices` find: its routes over the cluster's transport, and by HTTP on a free port of
- * 127.0.0.1. It has others besides. `GET /health/live`: the process answers. `GET /health/ready`, and `/health`: it
- * wants requests, else 503. That its stores have no leader is no reason: another service would not have them either.
+ * Starts a service and registers it, so that `BalancedServices` finds it. The routes are served
+ * over the cluster's transport, and over HTTP on a free port of 127.0.0.1.
  *
- * @param service the name that all services of its kind register under
+ * Adds `GET /health/live`, and `GET /health/ready` (also `/health`), which responds 503 during
+ * shutdown. A store without a leader does not affect readiness, because it affects all instances
+ * equally.
+ *
+ * @param service The name that all instances of the service register under.
  */
 export async function startRegisteredApi(
   service: string,
   routes: ApiRoutes,
   { id, host, priority = 0, nodes, coordination }: JoinedCluster,
 ): Promise<SupervisedProgram> {
+  validate.argument("service", service, is.nonEmptyString);
   const { transport } = nodes;
   let isReady = true;
   const api = new Api({ ...routes, ...healthRoutes(() => isReady) });
-  const stopServing = api.serve(transport);
+  const inFlight = new Set<Promise<unknown>>();
+  const stopServing = api.serve(trackRequests(transport, inFlight));
   const server = createProblemServer();
   api.serveHttp(server);
   await server.listen({ host: HOST, port: 0 });
   const { port } = server.server.address() as AddressInfo;
   const metadata = { [TRANSPORT_PORT]: String(transport.address.port) };
-  const registration = await createRegistry(coordination).register(
-    { service, id, host, port, metadata, priority },
-    { ttlSeconds: TTL_SECONDS },
-  );
+  const registration = await createRegistry(coordination)
+    .register({ service, id, host, port, metadata, priority }, { ttlSeconds: TTL_SECONDS })
+    .catch(async (error: unknown) => {
+      stopServing();
+      await server.close();
+      throw error;
+    });
   return {
-    // It goes on with what still comes until the gateways have seen that it is registered no more.
+    // Keep serving until the gateways have seen the deregistration.
     drain: async () => {
       await registration.deregister();
       isReady = false;
@@ -52,8 +65,26 @@ export async function startRegisteredApi(
       const left = registration.deregister();
       await Promise.race([left, pause(systemClock, LEAVE_TIMEOUT_MS, [])]);
       await server.close();
+      await pause(systemClock, IN_FLIGHT_TIMEOUT_MS, [], Promise.allSettled(inFlight));
       stopServing();
     },
+  };
+}
+
+/** Wraps a transport so that `inFlight` holds the requests that are being handled. */
+function trackRequests(
+  transport: Pick<Transport, "onRequest">,
+  inFlight: Set<Promise<unknown>>,
+): Pick<Transport, "onRequest"> {
+  return {
+    onRequest: (protocol, handler) =>
+      transport.onRequest(protocol, (...request) => {
+        const response = Promise.resolve(handler(...request)).finally(() =>
+          inFlight.delete(response),
+        );
+        inFlight.add(response);
+        return response;
+      }),
   };
 }
 
@@ -63,7 +94,7 @@ export function healthRoutes(isReady: () => boolean): ApiRoutes {
   const ready = {
     schemas,
     handle: async () =>
-      isReady() ? answered(200, { status: "ready" }) : problem(503, "it is on its way out"),
+      isReady() ? answered(200, { status: "ready" }) : problem(503, "the service is shutting down"),
   };
   return {
     "GET /health": ready,
