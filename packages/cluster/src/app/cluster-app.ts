@@ -1,0 +1,141 @@
+/**
+ * The handle of a declared cluster. Each method imports what it needs when it is called, so a node
+ * never loads the HTTP server and a service never loads consensus.
+ */
+import type { ClusterFolder } from "../nodes/cluster-folder.ts";
+import type { FileFormat } from "../nodes/machines/cluster-file.ts";
+import type { OwnOptions } from "../nodes/machines/own-process.ts";
+import type { NodeStart } from "../nodes/node-processes.ts";
+import type { Part, PartStart } from "../nodes/parts.ts";
+import type { AppGateway } from "./app-gateway.ts";
+import { ClusterPlan, invalid } from "./cluster-plan.ts";
+import type { ClusterDeclaration } from "./declaration.ts";
+import type { LocalCluster, StartOptions } from "./local-cluster.ts";
+
+/**
+ * Declares a cluster. The cluster's child processes run the same module: in those, this call runs
+ * the child's part and never resolves. Code after `await defineCluster(...)` therefore runs only in
+ * the process that you started, and code before it runs in every process.
+ *
+ * @throws {ClusterError} `invalid-option` if the declaration is invalid.
+ */
+export async function defineCluster<
+  const Store extends string,
+  Settings extends object = object,
+  Gateway extends AppGateway = AppGateway,
+>(
+  declaration: ClusterDeclaration<Store, Settings, Gateway>,
+): Promise<ClusterApp<Store, Settings, Gateway>> {
+  const app = new ClusterApp(declaration);
+  const args = process.argv.slice(2);
+  if (applicationOf(args) === app.name) await app.runChild(args);
+  return app;
+}
+
+/** Returns the name of the cluster whose supervisor passed these arguments, if one did. */
+function applicationOf([, start = ""]: readonly string[]): unknown {
+  try {
+    return (JSON.parse(start) as { readonly application?: unknown }).application;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * A declared cluster. `defineCluster` creates one. Use the constructor directly if `program` is a
+ * separate module, which then calls `runChild`.
+ */
+export class ClusterApp<
+  Store extends string = string,
+  Settings extends object = object,
+  Gateway extends AppGateway = AppGateway,
+> {
+  readonly name: string;
+  /** The tables and settings of the cluster's `cluster.toml`. */
+  readonly format: FileFormat<string>;
+  /** Help text of each command that `runOnMachine` runs, for `addProcesses`. */
+  readonly commands: Readonly<Record<string, string>>;
+  readonly #plan: ClusterPlan;
+
+  /** @throws {ClusterError} `invalid-option` if the declaration is invalid. */
+  constructor(declaration: ClusterDeclaration<Store, Settings, Gateway>) {
+    // The plan only passes stores and settings back to the declaration, so it needs no types.
+    this.#plan = new ClusterPlan(declaration as unknown as ClusterDeclaration);
+    this.name = declaration.name;
+    this.format = this.#plan.format;
+    this.commands = {
+      node: "Run a node from a cluster file. Nodes store the data.",
+      ...Object.fromEntries(this.#plan.kinds.map(({ name, description }) => [name, description])),
+      gateway: "Run a gateway from a cluster file. It serves requests and the dashboard.",
+    };
+  }
+
+  /** Runs the command line, such as `up` or `status`, and sets `process.exitCode`. */
+  async run(argv: readonly string[] = process.argv): Promise<void> {
+    const { runCommandLine } = await import("./command-line.ts");
+    await runCommandLine(this, argv);
+  }
+
+  /**
+   * Starts the whole cluster on this machine, with the gateway in this process. Resolves when every
+   * store has a leader and all processes are up.
+   *
+   * @throws {ClusterError} Any code; `bad-input` concerns a restore. No process is left running.
+   */
+  async start(options: StartOptions): Promise<LocalCluster<Settings, Gateway>> {
+    // Without this check, each child would start another cluster.
+    if (applicationOf(process.argv.slice(2)) === this.name) {
+      throw invalid(`a child process of ${this.name} called start; await defineCluster first`);
+    }
+    const { startLocalCluster } = await import("./local-cluster.ts");
+    const cluster = await startLocalCluster(this.#plan, options);
+    return cluster as unknown as LocalCluster<Settings, Gateway>;
+  }
+
+  /**
+   * Runs one process from `cluster.toml` until SIGTERM or Ctrl-C, and then exits.
+   *
+   * @param name `node`, `gateway`, or the name of a service or background process
+   * @throws {ClusterError} `invalid-option` for an invalid file, name or certificate.
+   */
+  async runOnMachine(name: string, options: OwnOptions): Promise<void> {
+    const { runOnMachine } = await import("./on-machine.ts");
+    await runOnMachine(this.#plan, name, options);
+  }
+
+  /**
+   * Runs a child process of `start` until the supervisor stops it, and then exits.
+   *
+   * @param args `process.argv.slice(2)`
+   */
+  async runChild([name = "", json = ""]: readonly string[]): Promise<void> {
+    if (name !== "node") {
+      const { runPart } = await import("../nodes/parts.ts");
+      return runPart(this.part(name), JSON.parse(json) as PartStart<Settings>);
+    }
+    type Arguments = NodeStart & { readonly application: string; readonly settings: Settings };
+    const { application: _, settings, ...start } = JSON.parse(json) as Arguments;
+    const { runNode } = await import("../nodes/start-node.ts");
+    const configure = await this.#plan.loadNode();
+    return runNode(configure(start, settings));
+  }
+
+  /** Returns a service or background process as a `Part`, for `runPart` and `startPart`. */
+  part(name: string): Part<Settings> {
+    this.#plan.kind(name);
+    return async (cluster) => {
+      const { declaredPart } = await import("./declared-part.ts");
+      return declaredPart(this.#plan, name)(cluster);
+    };
+  }
+
+  /**
+   * Opens or creates a data directory as `start` does, without locking it or starting a process.
+   *
+   * @internal
+   */
+  async openDataDirectory(options: StartOptions): Promise<ClusterFolder<Settings>> {
+    const { openDataDirectory } = await import("./local-cluster.ts");
+    return (await openDataDirectory(this.#plan, options)) as ClusterFolder<Settings>;
+  }
+}

@@ -1,0 +1,238 @@
+/** Validates a declaration and applies its defaults. The rest of this directory reads the result. */
+import { isAbsolute } from "node:path";
+import { fileURLToPath } from "node:url";
+import {
+  critical,
+  describeValue,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  Validator,
+} from "@quorate/runtime/options";
+import { ClusterError } from "../cluster-error.ts";
+import type { Restore } from "../nodes/backup/index.ts";
+import type { StoreOptions } from "../nodes/connected-nodes.ts";
+import type { FileFormat, ReachedBy } from "../nodes/machines/cluster-file.ts";
+import type {
+  ClusterDeclaration,
+  ConfigureNode,
+  InstanceOptions,
+  ProcessDeclaration,
+  ServiceDeclaration,
+  SettingsDeclaration,
+} from "./declaration.ts";
+
+/** A declared service or background process, with its defaults applied. */
+export type ProcessKind = Required<InstanceOptions> & { readonly name: string } & (
+    | { readonly service: ServiceDeclaration; readonly process?: undefined }
+    | { readonly process: ProcessDeclaration; readonly service?: undefined }
+  );
+
+export const validate: Validator = new Validator(invalid);
+
+/** Maximum instances of one kind on a single machine. */
+const MAX_INSTANCES = 64;
+export const INSTANCE_COUNT: Rule = is.integer({ min: 0, max: MAX_INSTANCES });
+/** Names become commands, TOML tables, directories and names in certificates. */
+export const NAME: Rule = {
+  expected: "a name of at most 31 lowercase letters, digits and hyphens that starts with a letter",
+  accepts: (value) => typeof value === "string" && /^[a-z][a-z0-9-]{0,30}$/.test(value),
+};
+
+const COMMANDS = "up node gateway status config nodes backup locks keys certs token fs help";
+const FILE_KEYS = "cluster data certificates keys listen tokens log alerts nodes gateways";
+/** Groups and directories that every node has. */
+const NODE_PARTS = "coordination config raft queue files";
+/** `cluster.json` stores the settings next to these fields. */
+const MANIFEST_FIELDS =
+  "version clusterId nodeIds founders formerIds change hasStarted isRestoring storeNames";
+const ROUTE = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) \/\S*$/;
+
+const DECLARATION: OptionRules<ClusterDeclaration> = {
+  name: required(NAME),
+  program: required({
+    expected: "an absolute path or a file URL, such as import.meta.url",
+    accepts: (value) =>
+      (value instanceof URL && value.protocol === "file:") ||
+      (typeof value === "string" && (value.startsWith("file:") || isAbsolute(value))),
+  }),
+  stores: required(is.either(is.arrayOf(NAME), is.function)),
+  services: critical(is.object()),
+  processes: critical(is.object()),
+  locks: is.either(is.object(), is.oneOf(false)),
+  settings: is.options<SettingsDeclaration<object>>({
+    schemas: is.object(),
+    create: required(is.function),
+    check: is.function,
+  }),
+  node: is.function,
+  gateway: is.function,
+};
+const INSTANCES: OptionRules<InstanceOptions> = {
+  instances: INSTANCE_COUNT,
+  id: is.function,
+  table: NAME,
+  description: is.string,
+};
+const SERVICE: Rule = is.options<ServiceDeclaration>({
+  ...INSTANCES,
+  routes: critical(is.object()),
+  start: is.function,
+  registeredAs: is.nonEmptyString,
+  priority: is.function,
+});
+const PROCESS: Rule = is.options<ProcessDeclaration>({
+  ...INSTANCES,
+  start: required(is.function),
+});
+const ROUTE_OBJECT: Rule = {
+  ...is.options<{ schemas?: object; handle: unknown }>({
+    // A misspelled key would turn validation off.
+    schemas: critical(is.object()),
+    handle: required(is.function) as Rule & { required: true },
+  }),
+  expected: "a function or { schemas, handle }",
+};
+
+/** A validated declaration. */
+export class ClusterPlan {
+  readonly declaration: ClusterDeclaration;
+  /** Path of the module that child processes run. */
+  readonly program: string;
+  /** The services, followed by the background processes. */
+  readonly kinds: readonly ProcessKind[];
+  /** The tables and settings of the cluster's `cluster.toml`. */
+  readonly format: FileFormat<string>;
+
+  /** @throws {ClusterError} `invalid-option`. */
+  constructor(given: ClusterDeclaration) {
+    const declaration = validate.options("defineCluster", given, DECLARATION);
+    const { program, stores, settings } = declaration;
+    if (typeof stores !== "function") checkStoreNames(stores);
+    this.declaration = declaration;
+    const isPath = typeof program === "string" && !program.startsWith("file:");
+    this.program = isPath ? program : fileURLToPath(program);
+    this.kinds = kindsOf(declaration);
+    const tables = this.kinds.map(({ table, service }): [string, ReachedBy] => [
+      table,
+      service ? "peers" : "nobody",
+    ]);
+    const serviceTables = this.kinds.filter(({ service }) => service).map(({ table }) => table);
+    this.format = {
+      kinds: { nodes: "peers", ...Object.fromEntries(tables), gateways: "public" },
+      required: ["nodes", ...serviceTables, "gateways"],
+      settings: settings?.schemas ?? {},
+    };
+  }
+
+  /** @throws {ClusterError} `invalid-option` if no service or process has this name. */
+  kind(name: string): ProcessKind {
+    const found = this.kinds.find((kind) => kind.name === name);
+    if (found) return found;
+    const known = this.kinds.map((kind) => kind.name).join(", ") || "none";
+    throw invalid(`unknown service or process ${describeValue(name)}; declared: ${known}`);
+  }
+
+  /** Returns the settings for a new cluster. They include a fixed list of stores, to detect edits. */
+  createSettings(requested: Readonly<Record<string, unknown>>, backup?: Restore): object {
+    const { stores, settings } = this.declaration;
+    const created = settings ? settings.create(requested, backup) : {};
+    validate.argument("the result of settings.create", created, is.object());
+    for (const key of Object.keys(created)) requireUnreserved("a setting", key, MANIFEST_FIELDS);
+    return typeof stores === "function" ? created : { ...created, storeNames: stores };
+  }
+
+  /** @throws {ClusterError} `wrong-folder` if the cluster was created with other stores. */
+  stores(settings: object): StoreOptions {
+    const { stores } = this.declaration;
+    if (typeof stores === "function") return stores(settings);
+    const { storeNames = stores } = settings as { readonly storeNames?: readonly string[] };
+    if (storeNames.toSorted().join() === stores.toSorted().join()) return { shards: storeNames };
+    throw new ClusterError(
+      "wrong-folder",
+      `the cluster was created with the stores ${storeNames.join(", ")}, but the program ` +
+        `declares ${stores.join(", ")}; declare the original stores, or use a new data directory`,
+    );
+  }
+
+  async loadNode(): Promise<ConfigureNode<object>> {
+    if (this.declaration.node) return this.declaration.node();
+    return (start, settings) => {
+      const { timeoutMs: _timeoutMs, backup: _backup, ...stores } = this.stores(settings);
+      return { ...start, ...stores };
+    };
+  }
+}
+
+export function invalid(message: string): ClusterError {
+  return new ClusterError("invalid-option", message);
+}
+
+/** @throws {ClusterError} `invalid-option` if a name occurs twice. */
+export function requireUnique(what: string, names: readonly string[]): void {
+  const repeated = names.find((name, index) => names.indexOf(name) !== index);
+  if (repeated !== undefined) throw invalid(`the ${what} "${repeated}" is declared twice`);
+}
+
+function requireUnreserved(what: string, name: string, reserved: string): void {
+  if (!reserved.split(" ").includes(name)) return;
+  throw invalid(`${what} cannot be named "${name}", which is reserved; choose another name`);
+}
+
+function checkStoreNames(stores: readonly string[]): void {
+  validate.argument("stores", stores, is.arrayOf(NAME));
+  if (stores.length === 0) throw invalid("stores must name at least one store");
+  requireUnique("store", stores);
+  for (const name of stores) requireUnreserved("a store", name, NODE_PARTS);
+}
+
+function kindsOf({ services = {}, processes = {}, gateway }: ClusterDeclaration): ProcessKind[] {
+  const kinds: ProcessKind[] = [];
+  for (const [name, service] of Object.entries(services)) {
+    validate.argument(`services.${name}`, service, SERVICE);
+    if (!service.routes && !(service.start && gateway)) {
+      throw invalid(`services.${name} needs routes, or start together with a custom gateway`);
+    }
+    checkRoutes(`services.${name}.routes`, service);
+    kinds.push({ ...withDefaults(name, service, "service"), service });
+  }
+  for (const [name, process] of Object.entries(processes)) {
+    validate.argument(`processes.${name}`, process, PROCESS);
+    kinds.push({ ...withDefaults(name, process, "process"), process });
+  }
+  const names = kinds.map(({ name }) => name);
+  const tables = kinds.map(({ table }) => table);
+  const routes = Object.values(services).flatMap((service) => Object.keys(service.routes ?? {}));
+  requireUnique("name", names);
+  requireUnique("table", tables);
+  requireUnique("route", routes);
+  return kinds;
+}
+
+function withDefaults(
+  name: string,
+  options: InstanceOptions,
+  type: "service" | "process",
+): Required<InstanceOptions> & { readonly name: string } {
+  const {
+    instances = type === "service" ? 2 : 1,
+    id = (number: number) => `${name}-${number}`,
+    table = name,
+    description = `Run one instance of the ${name} ${type} from a cluster file.`,
+  } = options;
+  validate.argument(`the name of a ${type}`, name, NAME);
+  requireUnreserved(`a ${type}`, name, COMMANDS);
+  requireUnreserved(`the table of a ${type}`, table, FILE_KEYS);
+  return { name, instances, id, table, description };
+}
+
+function checkRoutes(owner: string, { routes = {} }: ServiceDeclaration): void {
+  for (const [name, route] of Object.entries(routes)) {
+    if (!ROUTE.test(name)) {
+      const expected = 'a method and a path, such as "GET /rooms/:room"';
+      throw invalid(`a key of ${owner} must be ${expected}, not ${describeValue(name)}`);
+    }
+    if (typeof route !== "function") validate.argument(`${owner}["${name}"]`, route, ROUTE_OBJECT);
+  }
+}

@@ -1,0 +1,74 @@
+/** The command line of a declared cluster: `up`, one command per process, and the admin commands. */
+import {
+  addClusterCommands,
+  addProcesses,
+  Command,
+  Option,
+  runProgram,
+  timeOf,
+  wholeNumber,
+} from "../gateway/commands/index.ts";
+import { stopSignal } from "../supervisor/stop-signal.ts";
+import type { ClusterApp } from "./cluster-app.ts";
+
+type App = Pick<ClusterApp, "name" | "format" | "commands" | "runOnMachine"> & {
+  start(options: Parameters<ClusterApp["start"]>[0]): Promise<RunningCluster>;
+};
+
+interface RunningCluster {
+  readonly url: string;
+  readonly dataDirectory: string;
+  stop(): Promise<void>;
+}
+
+interface UpFlags {
+  readonly data: string;
+  readonly nodes?: string;
+  readonly port?: number;
+  readonly keys?: string;
+  readonly restore?: string;
+  readonly at?: number;
+  readonly rateLimit?: number;
+  readonly demo?: true;
+}
+
+/** Runs the command in `argv`, and sets `process.exitCode`. Without a command, prints the help. */
+export async function runCommandLine(app: App, argv: readonly string[]): Promise<void> {
+  const program = new Command(app.name);
+  program
+    .command("up")
+    .description("Run the whole cluster on this machine, until Ctrl-C.")
+    .option("--data <directory>", "the data directory", `.${app.name}`)
+    .addOption(
+      new Option("--nodes <count>", "nodes of a new cluster (default: 3)").choices([..."1357"]),
+    )
+    .option("--port <number>", "the gateway's port, 0 for any (default: 8080)", wholeNumber(0))
+    .option("--keys <directory>", "encrypt the data with the newest key in this directory")
+    .option("--restore <place>", "restore a backup from a directory, or s3://BUCKET/PREFIX")
+    .option("--at <time>", "with --restore: use the last backup made by then", timeOf)
+    .option("--rate-limit <requests>", "maximum requests per second and client", wholeNumber(1))
+    .option("--demo", "add dashboard buttons that kill, pause and cut off processes")
+    .action((flags: UpFlags) => up(app, flags));
+  addClusterCommands(program, { format: app.format });
+  addProcesses(program, app.commands, (name, options) => app.runOnMachine(name, options));
+  if (argv.length > 2) await runProgram(program, argv);
+  else program.outputHelp();
+}
+
+async function up(app: App, { data, nodes, rateLimit, demo, ...flags }: UpFlags): Promise<void> {
+  const signal = stopSignal();
+  try {
+    const cluster = await app.start({
+      ...flags,
+      dataDirectory: data,
+      nodes: nodes === undefined ? undefined : Number(nodes),
+      rateLimit: rateLimit === undefined ? undefined : { requests: rateLimit, windowMs: 1_000 },
+      isDemo: demo,
+    });
+    process.stdout.write(`${app.name} is up at ${cluster.url}/ (data: ${cluster.dataDirectory})\n`);
+    await signal.received;
+    await cluster.stop();
+  } finally {
+    signal.ignore();
+  }
+}

@@ -1,0 +1,156 @@
+import type { Locks, LocksOptions } from "@quorate/distributed-lock";
+import type { ExtendedKvClient } from "@quorate/kv";
+import type { ApiAnswer } from "../gateway/http/answers.ts";
+import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
+import type { Restore } from "../nodes/backup/index.ts";
+import type { ClusterFolder } from "../nodes/cluster-folder.ts";
+import type { StoreOptions } from "../nodes/connected-nodes.ts";
+import type { Setting } from "../nodes/machines/cluster-file.ts";
+import type { NodeStart } from "../nodes/node-processes.ts";
+import type { JoinedCluster } from "../nodes/parts.ts";
+import type { NodeOptions } from "../nodes/start-node.ts";
+import type { SupervisedProgram } from "../supervisor/supervised-program.ts";
+import type { AppGateway, GatewayContext } from "./app-gateway.ts";
+import type { StartOptions } from "./local-cluster.ts";
+
+/**
+ * The stores, services and background processes of a cluster. Every process of the cluster
+ * evaluates the same declaration and runs only its own part.
+ */
+export interface ClusterDeclaration<
+  Store extends string = string,
+  Settings extends object = object,
+  Gateway extends AppGateway = AppGateway,
+> {
+  /** Name of the program in its help and messages: lowercase letters, digits and hyphens. */
+  readonly name: string;
+  /** The module that every process runs, as a path or file URL. Usually `import.meta.url`. */
+  readonly program: string | URL;
+  /**
+   * Names of the replicated key-value stores. Each is its own consensus group on all nodes, and the
+   * list is fixed when the cluster is created. A function derives the stores from the settings, and
+   * can add a queue, files and leaderless stores.
+   */
+  readonly stores: readonly Store[] | ((settings: Settings) => StoreOptions);
+  /** Stateless HTTP services by name. The gateway balances requests over their instances. */
+  readonly services?: Readonly<Record<string, ServiceDeclaration<Store, Settings>>>;
+  /** Background processes by name. They receive no requests. */
+  readonly processes?: Readonly<Record<string, ProcessDeclaration<Store, Settings>>>;
+  /** Options for `context.locks`. With `false`, the lock package is not loaded. @default {} */
+  readonly locks?: LocksOptions | false;
+  /** Settings that are fixed when the cluster is created, such as a hash ring. */
+  readonly settings?: SettingsDeclaration<Settings>;
+  /**
+   * Loads the function that configures a node. It is called only in node processes.
+   *
+   * @default the declared stores on Raft, with one shared write-ahead log
+   */
+  readonly node?: () => Promise<ConfigureNode<Settings>>;
+  /**
+   * Creates the gateway, without starting it.
+   *
+   * @default (context) => context.createGateway()
+   */
+  readonly gateway?: (context: GatewayContext<Settings>) => Gateway | Promise<Gateway>;
+}
+
+/** Returns the options of a node. `NodeOptions<any>` because each program has its own config. */
+// oxlint-disable-next-line typescript/no-explicit-any
+export type ConfigureNode<Settings> = (start: NodeStart, settings: Settings) => NodeOptions<any>;
+
+/** Options that services and background processes have in common. */
+export interface InstanceOptions {
+  /** Number of processes on a single machine. @default 2 for a service, 1 otherwise */
+  readonly instances?: number;
+  /** Names the instances on a single machine, counted from 1. @default "NAME-1", "NAME-2", ... */
+  readonly id?: (number: number) => string;
+  /** The table in `cluster.toml` that lists the instances. @default the name */
+  readonly table?: string;
+  /** Help text of the command that runs one instance from `cluster.toml`. */
+  readonly description?: string;
+}
+
+/** A stateless HTTP service. It needs `routes`, or `start` together with a custom gateway. */
+export interface ServiceDeclaration<
+  Store extends string = string,
+  Settings extends object = object,
+> extends InstanceOptions {
+  /** Routes by method and path, such as `PUT /rooms/:room`. The gateway forwards them. */
+  readonly routes?: Readonly<Record<string, Route<Store, Settings>>>;
+  /**
+   * Called in each instance before it accepts requests, and again after a restore. The routes that
+   * it returns are served too, but only a custom gateway can forward them.
+   */
+  readonly start?: (
+    context: ProcessContext<Store, Settings>,
+  ) => Promise<StartedService | void> | StartedService | void;
+  /** The service's name in the registry. @default the name */
+  readonly registeredAs?: string;
+  /**
+   * Priority of an instance on a single machine, counted from 1. The gateway uses the healthy
+   * instances with the lowest value, and the others stand by.
+   *
+   * @default 0 for all
+   */
+  readonly priority?: (number: number) => number;
+}
+
+/** The result of a service's `start`. */
+export interface StartedService {
+  readonly routes?: ApiRoutes;
+  /** Called after the service has stopped accepting requests, while the stores are still open. */
+  stop?(): Promise<void> | void;
+}
+
+/** A handler, or a handler with JSON schemas for the parts of the request. */
+export type Route<Store extends string = string, Settings extends object = object> =
+  | RouteHandler<Store, Settings>
+  | { readonly schemas?: ApiRoute["schemas"]; readonly handle: RouteHandler<Store, Settings> };
+
+/** Handles a validated request. Build the response with `answered`, `problem` or `uncommitted`. */
+export type RouteHandler<Store extends string = string, Settings extends object = object> = (
+  request: Parameters<ApiRoute["handle"]>[0],
+  context: ProcessContext<Store, Settings>,
+) => Promise<ApiAnswer> | ApiAnswer;
+
+/** A process that works in the background. It is restarted if it exits. */
+export interface ProcessDeclaration<
+  Store extends string = string,
+  Settings extends object = object,
+> extends InstanceOptions {
+  /**
+   * Starts the work and returns without waiting for it. It is called again after a restore. Stop
+   * the work when `context.signal` aborts, or return an object with `stop`.
+   */
+  readonly start: (
+    context: ProcessContext<Store, Settings>,
+  ) => Promise<SupervisedProgram | void> | SupervisedProgram | void;
+}
+
+/** The cluster as a route handler or a background process sees it. */
+export interface ProcessContext<
+  Store extends string = string,
+  Settings extends object = object,
+> extends JoinedCluster<Settings> {
+  /** A client for each declared store. */
+  readonly stores: Readonly<Record<Store, ExtendedKvClient>>;
+  /** Locks shared by the whole cluster. They are stored in the coordination store. */
+  readonly locks: Locks;
+  /** Aborts when the process stops, or pauses for a restore. */
+  readonly signal: AbortSignal;
+}
+
+/** Creates and checks the settings that a cluster stores when it is created. */
+export interface SettingsDeclaration<Settings extends object> {
+  /** JSON schemas of the keys that `cluster.toml` may have at its top level. */
+  readonly schemas?: Readonly<Record<string, Setting>>;
+  /**
+   * Returns the settings for a new cluster, as JSON. An existing cluster ignores the result.
+   *
+   * @param requested `StartOptions.settings`, or the keys of `cluster.toml`
+   * @param backup the backup that will be restored into the new cluster
+   */
+  readonly create: (requested: Readonly<Record<string, unknown>>, backup?: Restore) => Settings;
+  /** Throws if the cluster in a local data directory cannot be started with these options. */
+  readonly check?: (directory: ClusterFolder<Settings>, options: StartOptions) => void;
+}

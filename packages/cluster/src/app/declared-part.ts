@@ -1,0 +1,129 @@
+/** Runs one instance of a declared service or background process, locally or on its own machine. */
+import { createKvClient } from "@quorate/kv";
+import { CleanupStack } from "@quorate/runtime";
+import { describeValue } from "@quorate/runtime/options";
+import { type ApiAnswer, problem } from "../gateway/http/answers.ts";
+import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
+import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
+import type { SupervisedProgram } from "../supervisor/supervised-program.ts";
+import { type ClusterPlan, invalid } from "./cluster-plan.ts";
+import type { ProcessContext, Route, ServiceDeclaration } from "./declaration.ts";
+
+/** Default timeout of a store operation. The gateway waits longer, so the service responds first. */
+const STORE_TIMEOUT_MS = 5_000;
+/** Lock errors that contention or an outage causes, as opposed to a bug in the handler. */
+const TRANSIENT_LOCK_ERRORS: readonly unknown[] = [
+  "acquire-timeout",
+  "lock-lost",
+  "session-expired",
+  "unreachable",
+  "overloaded",
+  "stopped",
+];
+
+/** Returns the part that runs the service or process `name`. It pauses during a restore. */
+export function declaredPart(plan: ClusterPlan, name: string): Part<object> {
+  const { service, process } = plan.kind(name);
+  return pauseDuringRestore(async (cluster) => {
+    const cleanup = new CleanupStack();
+    const stopping = new AbortController();
+    const stop = (): Promise<void> => {
+      stopping.abort();
+      return cleanup.run();
+    };
+    try {
+      const context = await openContext(plan, cluster, stopping.signal, cleanup);
+      const program = service
+        ? await startService(name, service, context, cleanup)
+        : await process.start(context);
+      cleanup.add(() => program?.stop?.());
+      return {
+        ...(program?.told && { told: program.told.bind(program) }),
+        ...(program?.asked && { asked: program.asked.bind(program) }),
+        ...(program?.drain && { drain: program.drain.bind(program) }),
+        stop,
+      };
+    } catch (error) {
+      await stop();
+      throw error;
+    }
+  });
+}
+
+async function openContext(
+  plan: ClusterPlan,
+  cluster: JoinedCluster<object>,
+  signal: AbortSignal,
+  cleanup: CleanupStack,
+): Promise<ProcessContext> {
+  const { transport, ids: nodes } = cluster.nodes;
+  const { shards, timeoutMs = STORE_TIMEOUT_MS } = plan.stores(cluster.settings);
+  const stores = Object.fromEntries(
+    shards.map((store) => [store, createKvClient({ nodes, store, timeoutMs }, { transport })]),
+  );
+  cleanup.add(() => Promise.all(Object.values(stores).map((store) => store.stop())));
+  const { locks: lockOptions = {} } = plan.declaration;
+  if (lockOptions === false) {
+    return {
+      ...cluster,
+      stores,
+      signal,
+      get locks(): never {
+        throw invalid("context.locks is not available, because the declaration has locks: false");
+      },
+    };
+  }
+  const { createLocks } = await import("@quorate/distributed-lock");
+  const { createQuorateStore } = await import("@quorate/distributed-lock/quorate");
+  const locks = createLocks(createQuorateStore(cluster.coordination), lockOptions);
+  cleanup.add(() => locks.stop());
+  return { ...cluster, stores, signal, locks };
+}
+
+async function startService(
+  name: string,
+  { routes = {}, start, registeredAs = name }: ServiceDeclaration,
+  context: ProcessContext,
+  cleanup: CleanupStack,
+): Promise<SupervisedProgram> {
+  const { startRegisteredApi } = await import("../gateway/http/registered-api.ts");
+  const started = await start?.(context);
+  cleanup.add(() => started?.stop?.());
+  const declared: ApiRoutes = Object.fromEntries(
+    Object.entries(routes).map(([key, route]) => [key, bindRoute(key, route, context)]),
+  );
+  return startRegisteredApi(registeredAs, { ...declared, ...started?.routes }, context);
+}
+
+/** Passes the context to a route's handler, and checks that the handler returns a response. */
+export function bindRoute(name: string, route: Route, context: ProcessContext): ApiRoute {
+  const { schemas = {}, handle } = typeof route === "function" ? { handle: route } : route;
+  return {
+    schemas,
+    handle: async (request) => {
+      let response: ApiAnswer;
+      try {
+        response = await handle(request, context);
+      } catch (error) {
+        if (!isTransientLockError(error)) throw error;
+        return lockProblem(name, error);
+      }
+      if (Number.isInteger(response?.status) && response.headers) return response;
+      const expected = "answered(status, value) or problem(status, detail)";
+      throw new TypeError(`${name} must return ${expected}, not ${describeValue(response)}`);
+    },
+  };
+}
+
+/** Checks the name instead of the class, so that this module does not load the lock package. */
+function isTransientLockError(error: unknown): error is Error {
+  if (!(error instanceof Error)) return false;
+  const isLockError = ["LockError", "AcquireTimeout", "LockLost"].includes(error.name);
+  return isLockError && TRANSIENT_LOCK_ERRORS.includes(Reflect.get(error, "code"));
+}
+
+/** The handler may have written before the lock failed, so only a read is known to be harmless. */
+function lockProblem(route: string, { message }: Error): ApiAnswer {
+  if (/^(GET|HEAD) /.test(route)) return problem(503, message);
+  return problem(504, `the outcome is unknown: ${message}`, { outcome: "unknown" });
+}

@@ -1,0 +1,51 @@
+/**
+ * Declare stores, services and background processes once, and run them on one machine or from
+ * `cluster.toml`. The gateway, dashboard, metrics and commands are included.
+ *
+ * @example
+ * ```ts fragment
+ * import { answered, defineCluster } from "@quorate/cluster/app";
+ *
+ * const hotel = await defineCluster({
+ *   name: "hotel",
+ *   program: import.meta.url,
+ *   stores: ["rooms"],
+ *   services: {
+ *     bookings: {
+ *       routes: {
+ *         "GET /motto": async (_, { stores }) =>
+ *           answered(200, { motto: await stores.rooms.getString("motto") }),
+ *       },
+ *     },
+ *   },
+ * });
+ * await hotel.run(); // node hotel.mjs up
+ * ```
+ *
+ * @packageDocumentation
+ */
+export { modRevision, put, remove, utf8, version } from "@quorate/kv";
+export { ClusterError, type ClusterErrorCode } from "../cluster-error.ts";
+export { answered, type ApiAnswer, problem } from "../gateway/http/answers.ts";
+export type {
+  AppGateway,
+  CreateBalancer,
+  GatewayAccess,
+  GatewayContext,
+  GatewayExtensions,
+} from "./app-gateway.ts";
+export { ClusterApp, defineCluster } from "./cluster-app.ts";
+export type {
+  ClusterDeclaration,
+  ConfigureNode,
+  InstanceOptions,
+  ProcessContext,
+  ProcessDeclaration,
+  Route,
+  RouteHandler,
+  ServiceDeclaration,
+  SettingsDeclaration,
+  StartedService,
+} from "./declaration.ts";
+export type { LocalCluster, StartOptions } from "./local-cluster.ts";
+export { uncommitted } from "./responses.ts";

@@ -1,0 +1,257 @@
+/** Runs a declared cluster on one machine: this process is the supervisor and the gateway. */
+import { join } from "node:path";
+import { CleanupStack } from "@quorate/runtime";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { checkPackageFile } from "@quorate/runtime/package-files";
+import { ClusterError } from "../cluster-error.ts";
+import type { RateLimitOptions } from "../gateway/administration/index.ts";
+import type { Restore } from "../nodes/backup/index.ts";
+import {
+  type ClusterFolder,
+  ClusterNodes,
+  makeFolder,
+  openClusterFolder,
+  requireOptions,
+} from "../nodes/index.ts";
+import { requireNoRestore } from "../nodes/parts.ts";
+import { lockFolder } from "../supervisor/folder-lock.ts";
+import { listenLocally, requireFree } from "../supervisor/free-ports.ts";
+import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
+import { type AppGateway, createAppGateway } from "./app-gateway.ts";
+import {
+  type ClusterPlan,
+  INSTANCE_COUNT,
+  invalid,
+  NAME,
+  requireUnique,
+  validate,
+} from "./cluster-plan.ts";
+
+/** Options for starting a cluster on this machine. */
+export interface StartOptions {
+  /** Created if it is missing, and locked while the cluster runs. */
+  readonly dataDirectory: string;
+  /** Nodes of a new cluster: 1, 3, 5 or 7. @default those in the directory, or 3 */
+  readonly nodes?: number | undefined;
+  /** The gateway's port on 127.0.0.1. With 0, any free port. @default 8_080 */
+  readonly port?: number | undefined;
+  /** Overrides the declared number of instances, by the name of the service or process. */
+  readonly instances?: Readonly<Record<string, number>> | undefined;
+  /** Passed to the declaration's `settings.create`. */
+  readonly settings?: Readonly<Record<string, unknown>> | undefined;
+  /** Directory of the keys that encrypt all stored data. @default no encryption */
+  readonly keys?: string | undefined;
+  /** Restores a backup from this directory or `s3://BUCKET/PREFIX` into a new cluster. */
+  readonly restore?: string | undefined;
+  /** With `restore`, selects the last backup made by this time, in ms since 1970. */
+  readonly at?: number | undefined;
+  /** Limits the requests of each client. @default no limit */
+  readonly rateLimit?: RateLimitOptions | undefined;
+  /** Adds dashboard buttons that kill, pause and cut off processes. @default false */
+  readonly isDemo?: boolean | undefined;
+}
+
+/** A cluster that runs on this machine. */
+export interface LocalCluster<
+  Settings extends object = object,
+  Gateway extends AppGateway = AppGateway,
+> extends AsyncDisposable {
+  /** The gateway's URL, without a trailing slash. */
+  readonly url: string;
+  /** Absolute path. */
+  readonly dataDirectory: string;
+  readonly settings: Settings;
+  /** The nodes, with clients for the stores, membership changes and backups. */
+  readonly nodes: ClusterNodes<Settings>;
+  readonly gateway: Gateway;
+  /** The instances of each service and background process, by its declared name. */
+  readonly instances: Readonly<Record<string, readonly SupervisedProcess[]>>;
+  /** Returns a node or an instance by its ID. @throws {ClusterError} `invalid-option`. */
+  process(id: string): SupervisedProcess;
+  /** Stops all processes and unlocks the data directory. Further calls have no effect. */
+  stop(): Promise<void>;
+}
+
+/** Present in the stored settings from the creation of a cluster until its restore has finished. */
+interface RestoreFlag {
+  readonly isRestoring?: true;
+}
+
+const DEFAULT_PORT = 8_080;
+const DEFAULT_NODES = 3;
+const START_OPTIONS: OptionRules<StartOptions> = {
+  dataDirectory: required(critical(is.nonEmptyString, ["data", "directory", "dir"])),
+  nodes: critical(is.oneOf(1, 3, 5, 7)),
+  port: is.integer({ min: 0, max: 65_535 }),
+  instances: is.object(),
+  settings: is.object(),
+  keys: critical(is.nonEmptyString),
+  restore: critical(is.nonEmptyString),
+  at: is.number(),
+  rateLimit: critical(is.object()),
+  isDemo: is.boolean,
+};
+
+/** Resolves when every store has a leader and all processes are up. On failure, none is left. */
+export async function startLocalCluster(
+  plan: ClusterPlan,
+  given: StartOptions,
+): Promise<LocalCluster> {
+  const options = validate.options("start", given, START_OPTIONS);
+  const ids = instanceIds(plan, options);
+  checkPackageFile(plan.program, (message) => new ClusterError("node-failed", message));
+  const cleanup = new CleanupStack();
+  try {
+    const path = await makeFolder(options.dataDirectory);
+    const lock = await lockFolder(path);
+    cleanup.add(() => lock[Symbol.asyncDispose]());
+    // The port and the backup are checked first, so that a mistake leaves no new cluster behind.
+    await requireFree(options.port ?? DEFAULT_PORT);
+    const backup = await openBackup(options);
+    const directory = await openDataDirectory(plan, { ...options, dataDirectory: path }, backup);
+    return await startProcesses(plan, options, { directory, ids, backup }, cleanup);
+  } catch (error) {
+    await cleanup.run();
+    throw error;
+  }
+}
+
+/**
+ * Reads the cluster in a data directory, or creates one there. The caller has locked the directory.
+ *
+ * @throws {ClusterError} `wrong-folder`.
+ */
+export async function openDataDirectory(
+  plan: ClusterPlan,
+  options: StartOptions,
+  backup?: Restore,
+): Promise<ClusterFolder> {
+  const { dataDirectory: path, nodes, settings: requested = {} } = options;
+  const settings = {
+    ...plan.createSettings(requested, backup),
+    ...(backup && { isRestoring: true as const }),
+  };
+  const initial = { nodes: nodes ?? DEFAULT_NODES, settings };
+  const directory = await openClusterFolder<RestoreFlag>(path, initial);
+  if (directory.settings.isRestoring && !backup) {
+    throw new ClusterError(
+      "wrong-folder",
+      `${path} holds an unfinished restore: delete it, and start again with --restore`,
+    );
+  }
+  requireOptions(directory, {}, { nodes });
+  plan.declaration.settings?.check?.(directory, options);
+  return directory;
+}
+
+async function openBackup({ restore, at, keys }: StartOptions): Promise<Restore | undefined> {
+  if (restore === undefined) return undefined;
+  const { Restore } = await import("../nodes/backup/index.ts");
+  return Restore.open(restore, { atMs: at, keys });
+}
+
+/** Returns the IDs of the instances of each service and background process. */
+function instanceIds(plan: ClusterPlan, { instances = {} }: StartOptions): Map<string, string[]> {
+  for (const [name, count] of Object.entries(instances)) {
+    validate.argument(`instances.${plan.kind(name).name}`, count, INSTANCE_COUNT);
+  }
+  const counts = new Map(Object.entries(instances));
+  const ids = new Map<string, string[]>();
+  for (const kind of plan.kinds) {
+    const length = counts.get(kind.name) ?? kind.instances;
+    const own = Array.from({ length }, (_, index) => kind.id(index + 1));
+    for (const id of own) {
+      validate.argument(`the ID of an instance of ${kind.name}`, id, NAME);
+      if (/^(n\d+|gateway)$/.test(id)) throw invalid(`the instance ID "${id}" is reserved`);
+    }
+    ids.set(kind.name, own);
+  }
+  requireUnique("instance ID", [...ids.values()].flat());
+  return ids;
+}
+
+interface Prepared {
+  readonly directory: ClusterFolder;
+  readonly ids: ReadonlyMap<string, readonly string[]>;
+  readonly backup: Restore | undefined;
+}
+
+async function startProcesses(
+  plan: ClusterPlan,
+  { port = DEFAULT_PORT, keys, isDemo = false, rateLimit }: StartOptions,
+  { directory, ids, backup }: Prepared,
+  cleanup: CleanupStack,
+): Promise<LocalCluster> {
+  const { path: dataDirectory, settings } = directory;
+  const application = plan.declaration.name;
+  const nodes = await ClusterNodes.open(directory, {
+    ...plan.stores(settings),
+    nodeId: "gateway",
+    program: plan.program,
+    keys,
+    args: (start) => ["node", JSON.stringify({ ...start, application, settings })],
+  });
+  cleanup.add(() => nodes.stop());
+  const instances = createInstances(plan, nodes, ids);
+  const all = Object.values(instances).flat();
+  const background = Object.entries(instances).filter(([name]) => plan.kind(name).process);
+  const gateway = await createAppGateway(plan, {
+    nodes,
+    settings,
+    instances,
+    tls: undefined,
+    processes: Object.fromEntries(background),
+    administration: { others: background.flatMap(([, each]) => each), isDemo, rateLimit },
+    local: { dataDirectory, nodes },
+  });
+  // These stop concurrently: requests in flight at the gateway end when the services stop.
+  cleanup.add(() =>
+    Promise.all([gateway.stop(), nodes.disconnect(), ...all.map((each) => each.stop())]),
+  );
+  // No request is accepted, and no other process starts, before a restore has finished.
+  if (backup) await restoreInto(nodes, backup);
+  const url = await listenLocally(gateway.server, port);
+  await Promise.all([backup ? undefined : nodes.start(), ...all.map((each) => each.start())]);
+  await requireNoRestore(nodes.coordination);
+  await gateway.start();
+
+  const stop = (): Promise<void> => cleanup.run();
+  const process = (id: string): SupervisedProcess => {
+    const known = [...nodes.processes.processes, ...all];
+    const found = known.find((each) => each.id === id);
+    if (found) return found;
+    const names = known.map((each) => each.id).join(", ");
+    throw invalid(`there is no process ${id}; the cluster has ${names}`);
+  };
+  const cluster = { url, dataDirectory, settings, nodes, gateway, instances, process, stop };
+  return { ...cluster, [Symbol.asyncDispose]: stop };
+}
+
+function createInstances(
+  plan: ClusterPlan,
+  nodes: ClusterNodes,
+  ids: Prepared["ids"],
+): Record<string, SupervisedProcess[]> {
+  const create = (name: string, id: string, index: number): SupervisedProcess => {
+    const { service } = plan.kind(name);
+    const start = {
+      application: plan.declaration.name,
+      id,
+      folder: join(nodes.processes.folder.path, id),
+      isCalled: service !== undefined,
+      priority: service?.priority?.(index + 1),
+    };
+    return nodes.part(name, start);
+  };
+  return Object.fromEntries(
+    [...ids].map(([name, own]) => [name, own.map((id, index) => create(name, id, index))]),
+  );
+}
+
+/** Starts the nodes and restores the backup. Only then can the directory be started normally. */
+async function restoreInto(nodes: ClusterNodes<RestoreFlag>, backup: Restore): Promise<void> {
+  await nodes.start();
+  await backup.into(nodes.backup);
+  const { isRestoring: _, ...settings } = nodes.processes.folder.settings;
+  await nodes.processes.keep({ settings });
+}

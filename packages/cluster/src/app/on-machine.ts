@@ -1,0 +1,84 @@
+/** Runs one process of a declared cluster from `cluster.toml`, under systemd or in a container. */
+import { joinNodes, MachineNode, RemoteCluster } from "../nodes/index.ts";
+import {
+  listenAt,
+  openOwn,
+  type OwnOptions,
+  type OwnProcess,
+  runOwn,
+} from "../nodes/machines/index.ts";
+import { startPart } from "../nodes/parts.ts";
+import type { SupervisedProgram, Supervisor } from "../supervisor/supervised-program.ts";
+import type { ClusterPlan } from "./cluster-plan.ts";
+import { declaredPart } from "./declared-part.ts";
+
+/** Runs `node`, `gateway`, or a declared service or process until SIGTERM or Ctrl-C. */
+export async function runOnMachine(
+  plan: ClusterPlan,
+  name: string,
+  options: OwnOptions,
+): Promise<void> {
+  const table = name === "node" || name === "gateway" ? `${name}s` : plan.kind(name).table;
+  const own = await openOwn<string>(table, options, plan.format);
+  await runOwn(own, (fail) => {
+    if (name === "node") return startNode(plan, own, fail);
+    if (name === "gateway") return startGateway(plan, own);
+    return startPart(declaredPart(plan, name), own, fail);
+  });
+}
+
+/** The settings count only when the cluster is created. Later edits of the file are ignored. */
+async function startNode(
+  plan: ClusterPlan,
+  own: OwnProcess<string>,
+  fail: Supervisor["fail"],
+): Promise<SupervisedProgram> {
+  const node = new MachineNode(own as OwnProcess, {
+    settings: plan.createSettings(own.file.settings),
+    node: await plan.loadNode(),
+    fail,
+    leave: () => void process.kill(process.pid, "SIGTERM"),
+  });
+  await node.start();
+  return node;
+}
+
+/** A cluster can have several gateways. Each one knows all nodes and services. */
+async function startGateway(
+  plan: ClusterPlan,
+  own: OwnProcess<string>,
+): Promise<SupervisedProgram> {
+  const { createAppGateway } = await import("./app-gateway.ts");
+  const { file, log, tls } = own;
+  const { tokens, alerts, rateLimit } = file;
+  const joined = await joinNodes(own as OwnProcess);
+  const settings = joined.founding.settings as object;
+  const nodes = new RemoteCluster(own as OwnProcess, joined, plan.stores(settings));
+  const instances: Record<string, { readonly id: string }[]> = {};
+  const processes: Record<string, ReturnType<RemoteCluster["helpers"]>> = {};
+  for (const { name, table, service } of plan.kinds) {
+    const ids = Object.keys(file.places[table] ?? {});
+    if (service) instances[name] = ids.map((id) => ({ id }));
+    else processes[name] = nodes.helpers(ids);
+  }
+  const gateway = await createAppGateway(plan, {
+    nodes,
+    settings,
+    tls,
+    instances,
+    processes,
+    administration: { others: Object.values(processes).flat(), tokens, alerts, rateLimit, log },
+  });
+  nodes.start();
+  await gateway.start();
+  const url = await gateway.server.listen(listenAt(own as OwnProcess));
+  log.info("the gateway listens", { url });
+  return {
+    stop: async () => {
+      await gateway.stop();
+      await nodes.stop();
+      await joined.stop();
+      await joined.nodes.transport.stop();
+    },
+  };
+}

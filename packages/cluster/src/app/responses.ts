@@ -1,0 +1,19 @@
+import { type ApiAnswer, problem } from "../gateway/http/answers.ts";
+
+/**
+ * Returns the response for a write that did not commit: 503 if it was rejected and will never be
+ * applied, or 504 if its outcome is unknown. If the handler has already committed another write,
+ * a 503 would mislead the client; respond with `problem(504, ...)` instead.
+ */
+export function uncommitted(outcome: {
+  readonly kind: "rejected" | "unknown";
+  readonly reason: string;
+}): ApiAnswer {
+  const { kind, reason } = outcome;
+  if (kind === "rejected") return problem(503, `the write was not applied: ${reason}`);
+  if (kind !== "unknown") {
+    throw new TypeError(`uncommitted takes a rejected or unknown outcome, not ${String(kind)}`);
+  }
+  const detail = `the outcome is unknown (${reason}): the write may have been applied, or may be later`;
+  return problem(504, detail, { outcome: "unknown" });
+}

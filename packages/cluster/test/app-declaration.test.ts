@@ -1,0 +1,85 @@
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { AcquireTimeout } from "@quorate/distributed-lock";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { ClusterPlan } from "../src/app/cluster-plan.ts";
+import { bindRoute } from "../src/app/declared-part.ts";
+import { answered, ClusterApp, type Route, uncommitted } from "../src/app/index.ts";
+
+const handle = () => answered(200, {});
+const routes = { "GET /rooms": handle };
+const HOTEL = {
+  name: "hotel",
+  program: import.meta.url,
+  stores: ["rooms"],
+  services: { bookings: { routes } },
+  processes: { cleaner: { start: () => {} } },
+};
+
+describe("a declaration", () => {
+  it.each([
+    [{ program: "hotel.mjs" }, "program must be an absolute path or a file URL"],
+    [{ stores: "rooms" }, "stores must be an array or a function"],
+    [{ stores: [] }, "at least one store"],
+    [{ stores: ["../rooms"] }, "stores[0] must be a name"],
+    [{ stores: ["a", "a"] }, 'the store "a" is declared twice'],
+    [{ stores: ["coordination"] }, "reserved"],
+    [{ services: undefined, service: {} }, 'did you mean "services"'],
+    [{ services: { status: { routes } } }, "reserved"],
+    [{ services: { a: {} } }, "services.a needs routes"],
+    [{ services: { a: { routes, instances: "2" } } }, "services.a.instances must be an integer"],
+    [{ services: { a: { routes: { "/rooms": handle } } } }, "a method and a path"],
+    [{ services: { a: { routes: { "GET /": { handle, schema: {} } } } } }, "did you mean"],
+    [{ services: { a: { routes }, b: { routes } } }, 'the route "GET /rooms" is declared twice'],
+    [{ processes: { cleaner: {} } }, "processes.cleaner.start must be a function"],
+  ])("is rejected with %j", (change, message) => {
+    expect(() => new ClusterApp({ ...HOTEL, ...change } as never)).toThrow(message);
+  });
+
+  it("determines the tables of cluster.toml", () => {
+    expect(new ClusterApp(HOTEL).format).toMatchObject({
+      kinds: { nodes: "peers", bookings: "peers", cleaner: "nobody", gateways: "public" },
+      required: ["nodes", "bookings", "gateways"],
+    });
+  });
+
+  it("cannot change the stores of an existing cluster", () => {
+    const settings = new ClusterPlan(HOTEL).createSettings({});
+    const edited = new ClusterPlan({ ...HOTEL, stores: ["guests"] });
+    expect(() => edited.stores(settings)).toThrow("was created with the stores rooms");
+  });
+});
+
+it.each([
+  [{ nodes: 2 }, "nodes must be"],
+  [{ instances: { booking: 1 } }, "declared: bookings, cleaner"],
+  [{ key: "keys" }, 'did you mean "keys"'],
+])("start rejects %j before it creates anything", async (options, message) => {
+  const parent = await mkdtemp(join(tmpdir(), "hotel-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const dataDirectory = join(parent, "data");
+  await expect(new ClusterApp(HOTEL).start({ dataDirectory, ...options })).rejects.toThrow(message);
+  expect(await readdir(parent)).toEqual([]);
+});
+
+describe("a route", () => {
+  const call = (name: string, route: Route) =>
+    bindRoute(name, route, {} as never).handle({ params: {}, query: {}, headers: {}, body: 0 });
+
+  it("responds 503 to a rejected write, and 504 to an unknown outcome", () => {
+    expect(uncommitted({ kind: "rejected", reason: "unavailable" }).status).toBe(503);
+    expect(uncommitted({ kind: "unknown", reason: "timeout" }).status).toBe(504);
+  });
+
+  it("never claims that a write changed nothing after a lock failed", async () => {
+    const fail = () => Promise.reject(new AcquireTimeout("waited too long"));
+    expect((await call("GET /", fail)).status).toBe(503);
+    expect((await call("POST /", fail)).status).toBe(504);
+  });
+
+  it("fails if its handler returns something other than a response", async () => {
+    const outcome = () => ({ kind: "rejected" }) as never;
+    await expect(call("PUT /", outcome)).rejects.toThrow("PUT / must return answered(");
+  });
+});
