@@ -1,8 +1,8 @@
 import module from "node:module";
 
-// Since Node 22.1, compiled code is kept between starts, of which a cluster has a dozen.
+// Node 22.1 and later cache compiled code, which speeds up a cluster's dozen process starts.
 module.enableCompileCache?.();
-// The package by its own name: the sources when Node is told to prefer them, else what was built.
+// Importing the package by name selects the sources under --conditions=@quorate/source, else dist.
 const { runProcess } = await import("@quorate/reference-cluster/process");
 
 await runProcess(process.argv.slice(2));

@@ -1,2 +1,2 @@
-// The job by its package's name, for workers to load: from the sources when Node is told to prefer them.
+// Workers load this file. It selects the sources under --conditions=@quorate/source, else dist.
 export { default } from "@quorate/reference-cluster/ranking-job";

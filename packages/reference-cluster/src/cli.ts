@@ -1,5 +1,5 @@
 /**
- * The command `quorate`.
+ * The `quorate` command.
  *
  * @packageDocumentation
  */
@@ -9,36 +9,48 @@ import {
   addProcesses,
   Command,
   runProgram,
+  wholeNumber,
 } from "@quorate/cluster/commands";
-import type { ClusterStatus } from "./gateway.ts";
-import { FORMAT } from "./cluster-format.ts";
+import type { ClusterStatus } from "@quorate/food-ordering";
 import { addReportCommands, addUpCommand, counterTable } from "@quorate/food-ordering/commands";
+import type { ClusterOptions } from "./cluster.ts";
+import { TOPOLOGY } from "./topology.ts";
 
-/** What runs on each machine, by the file of a cluster. */
-const PROCESSES = {
-  node: "Run a node of a cluster: it keeps the data.",
-  service: "Run an order service of a cluster.",
-  dispatcher: "Run a dispatcher of a cluster: it sends couriers.",
-  streamer: "Run the process of a cluster that counts orders while they come.",
-  gateway: "Run a gateway of a cluster: orders, the page and these commands go there.",
-};
-
-/** Runs the command that `argv` (as of `process.argv`) asks for, and sets `process.exitCode`. */
+/** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
 export async function runCommandLine(argv: readonly string[]): Promise<void> {
+  const { format, commands } = TOPOLOGY;
   const program = new Command("quorate")
-    .description("A food-ordering platform in miniature, on a replicated store of real processes.")
+    .description("A small food-ordering platform on a replicated store of real processes.")
     .addHelpText("after", "\nStart with `quorate up`; `quorate up --help` has examples.");
-  addUpCommand(program, async (options) => (await import("./cluster.ts")).startCluster(options));
+  addUp(program);
   addClusterCommands<ClusterStatus>(program, {
-    format: FORMAT,
+    format,
     counted: "orders",
     tables: ({ live }) => (live ? [counterTable(live)] : []),
   });
-  addReportCommands(program, FORMAT);
-  addFileCommands(program, FORMAT);
-  // What a command does is loaded when it is known which: help and usage errors come at once.
-  addProcesses(program, PROCESSES, async (name, options) =>
-    (await import("./machines.ts")).runOnMachine(name, options),
-  );
+  addReportCommands(program, format);
+  addFileCommands(program, format);
+  addProcesses(program, commands, (name, options) => TOPOLOGY.runOnMachine(name, options));
   await runProgram(program, argv);
+}
+
+/** Adds the application's `up` command, and the gateway's `--rate-limit` flag to it. */
+function addUp(program: Command): void {
+  addUpCommand(program, async (flags) => {
+    // Loaded on demand, so that help and usage errors appear immediately.
+    const { CLUSTER_OPTIONS, startCluster } = await import("./cluster.ts");
+    // The other flags configure the load, and `startCluster` would warn about them.
+    const known = Object.entries(flags).filter(([name]) => name in CLUSTER_OPTIONS);
+    const requests = up?.getOptionValue("rateLimit") as number | undefined;
+    return startCluster({
+      ...(Object.fromEntries(known) as unknown as ClusterOptions),
+      rateLimit: requests === undefined ? undefined : { requests, windowMs: 1_000 },
+    });
+  });
+  const up = program.commands.find((command) => command.name() === "up");
+  up?.option(
+    "--rate-limit <requests>",
+    "maximum requests per second and client, including the load (default: no limit)",
+    wholeNumber(1),
+  );
 }

@@ -1,8 +1,9 @@
-import {
-  Administration,
-  type AdministeredNodes,
-  type AdministrationOptions,
-} from "@quorate/cluster/administration";
+/**
+ * The gateway: a load balancer in front of the order services, next to the dashboard, the metrics
+ * and the administration routes that every cluster has.
+ */
+import { Administration, type AdministeredNodes } from "@quorate/cluster/administration";
+import type { AppGateway, GatewayAccess, GatewayContext } from "@quorate/cluster/app";
 import { createProblemServer, negotiateReads } from "@quorate/cluster/http";
 import type { TlsFiles } from "@quorate/cluster/machines";
 import type { ConnectedNodes } from "@quorate/cluster/nodes";
@@ -13,70 +14,93 @@ import type { ClusterStatus } from "@quorate/food-ordering";
 import { OrderGateway } from "@quorate/food-ordering/gateway";
 import type { LiveStatus } from "@quorate/food-ordering/live";
 import type { MerchantRank } from "@quorate/food-ordering/ranking";
-import type { FastifyInstance } from "fastify";
+import {
+  createLoadBalancer,
+  type LoadBalancer,
+  type LoadBalancerOptions,
+} from "@quorate/load-balancer";
+import { loadRing } from "./routing.ts";
+import type { OrderSettings } from "./settings.ts";
 
-export type {
-  ClusterStatus,
-  NodeReport,
-  NodeStatus,
-  ShardReport,
-  ShardStatus,
-  StateReport,
-} from "@quorate/food-ordering";
-
-/** What the gateway stands in front of. */
-export interface GatewayOptions extends Pick<
-  AdministrationOptions,
-  "others" | "isDemo" | "tokens" | "alerts" | "log"
-> {
+/** The parts of the cluster that the gateway uses. */
+export interface GatewayOptions extends GatewayAccess {
   readonly nodes: AdministeredNodes & Pick<ConnectedNodes, "stores" | "files">;
-  /** Which shard has which order. */
   readonly ring: Locator;
   readonly services: BalancedServices;
-  /** The process that counts orders while they come, if there is one. */
+  /** The process that computes the live counts, if there is one. */
   readonly streamer?: Parameters<typeof pipelineProcess>[0] | undefined;
   readonly rank: () => Promise<readonly MerchantRank[]>;
-  /** For https. */
+  /** Set to serve HTTPS. */
   readonly tls?: TlsFiles | undefined;
 }
 
-/** What a gateway tells also whoever has it in the same process. */
+/** The reports that the gateway serves over HTTP, for callers in the same process. */
 export interface GatewayReports {
-  /** Asks every node; takes half a second at most. */
+  /** Queries every node. Takes at most half a second. */
   readonly status: () => Promise<ClusterStatus>;
   /**
-   * What was counted of the last minutes, up to the newest; undefined when nobody counts.
+   * Returns the live counts of the last minutes, or undefined if the cluster has no streamer.
    *
-   * @throws {KvError} when the store of the counts is out of reach.
+   * @throws {KvError} if the coordination store is unreachable.
    */
   readonly live: (lastMinutes: number) => Promise<LiveStatus | undefined>;
-  /** Who holds which lock. @throws {LockError} {StoreError} when their store is out of reach. */
+  /** Lists the locks and their holders. @throws {LockError} {StoreError} if the store is down. */
   readonly locks: Administration["locks"];
 }
 
-/** The HTTP side of the cluster. The caller makes the server listen. */
-export interface Gateway extends GatewayReports {
-  readonly server: FastifyInstance;
+export interface Gateway extends AppGateway, GatewayReports {
+  readonly services: BalancedServices;
   readonly traffic: Administration["traffic"];
-  /** Once the nodes have begun. */
-  start(): Promise<void>;
-  /** Before the nodes end. */
-  stop(): Promise<void>;
 }
 
-/** A gateway on one machine or one of several: orders go to the services, all else is answered here. */
+/** Builds the gateway from the topology's context, on one machine or on several. */
+export function orderGateway(context: GatewayContext<OrderSettings>): Gateway {
+  const { nodes, settings, processes, local, tls } = context;
+  return createGateway({
+    ...context.administration,
+    nodes,
+    tls,
+    ring: loadRing(settings.ring),
+    services: context.balance("service", createBalancer),
+    streamer: processes["streamer"]?.[0],
+    rank: async () => {
+      if (!local) throw new Error("merchants are ranked by quorate up");
+      // MapReduce is loaded on demand, because most clusters never rank.
+      const { startRanking } = await import("./ranking.ts");
+      return (await startRanking(local.nodes)).result;
+    },
+  });
+}
+
+/**
+ * Creates the balancer over the order services. `defaults` has the endpoints, which follow the
+ * service registry, and a health check that removes a dead service within a second.
+ */
+function createBalancer(defaults: LoadBalancerOptions): LoadBalancer {
+  return createLoadBalancer({
+    ...defaults,
+    policy: "adaptive",
+    // Beyond this many requests in flight, a request waits in a bounded queue and then gets 503.
+    concurrency: { limit: 1_024 },
+    pending: { max: 1_024, timeoutMs: 1_000 },
+  });
+}
+
+/** Creates a gateway that forwards orders to the services and handles all other routes itself. */
 export function createGateway(options: GatewayOptions): Gateway {
   const { services, tls } = options;
   const orders = new OrderGateway(options);
   const server = createProblemServer(tls && { cert: tls.cert, key: tls.key });
   negotiateReads(server);
+  const { ring: _ring, streamer: _streamer, rank: _rank, tls: _tls, ...cluster } = options;
   const administration = new Administration<ClusterStatus>(server, {
-    ...options,
+    ...cluster,
     ...orders.administrationOptions(),
   });
   orders.addRoutes(server, administration.config);
   return {
     server,
+    services,
     status: orders.status,
     live: orders.live,
     locks: administration.locks,

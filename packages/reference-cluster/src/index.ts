@@ -1,6 +1,6 @@
 /**
- * A food-ordering platform in miniature: how Quorate's packages compose, on real processes. The
- * command `quorate` does the same from a terminal.
+ * A small food-ordering platform that shows how Quorate's packages compose, on real processes. The
+ * `quorate` command runs it from a terminal. Start reading at `topology.ts`.
  *
  * @example
  * ```ts
@@ -10,7 +10,7 @@
  * const dataDirectory = await mkdtemp("orders-");
  * const cluster = await startCluster({ dataDirectory, port: 0 });
  * const { leader } = await cluster.status();
- * console.log(`${leader} leads; POST orders to ${cluster.url}/orders`);
+ * console.log(`${leader} is the leader; POST orders to ${cluster.url}/orders`);
  * await cluster.stop();
  * await rm(dataDirectory, { recursive: true });
  * ```
@@ -43,7 +43,7 @@ export type {
   ShardReport,
   ShardStatus,
   StateReport,
-} from "./gateway.ts";
+} from "@quorate/food-ordering";
 export type {
   Order,
   OrderItem,

@@ -18,4 +18,6 @@ export { generateOrders } from "@quorate/food-ordering/load";
 /** @internal */
 export { liveReport } from "@quorate/food-ordering/live";
 /** @internal */
-export { type ConnectedOrders, connectOrders, foundRing, foundSettings } from "./settings.ts";
+export { type ConnectedOrders, connectOrders, createShardRing as foundRing } from "./routing.ts";
+/** @internal */
+export { initialSettings as foundSettings } from "./settings.ts";

@@ -1,54 +1,54 @@
-import { startJob } from "@quorate/cluster/mapreduce";
-import type { DistributedFileSystem } from "@quorate/file-system";
-import { type KvInputOptions, kvSplits } from "@quorate/kv/mapreduce";
-import { moduleUrl } from "@quorate/runtime/package-files";
+/**
+ * MapReduce: ranks the merchants by their reviews. The master runs in this process, and workers in
+ * child processes read the shards directly. The job itself is defined in `ranking-job.ts`.
+ */
 import { randomUUID } from "node:crypto";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { type MerchantRank, ranked } from "@quorate/food-ordering/ranking";
+import { startJob } from "@quorate/cluster/mapreduce";
+import type { ClusterNodes } from "@quorate/cluster/nodes";
 import { type Ranking, REVIEWS } from "@quorate/food-ordering";
-import { PROGRAM } from "./processes.ts";
+import { type MerchantRank, ranked } from "@quorate/food-ordering/ranking";
+import { kvSplits } from "@quorate/kv/mapreduce";
+import { moduleUrl } from "@quorate/runtime/package-files";
+import { PROGRAM } from "./topology.ts";
 
-/** What workers load, seen from `src` and from `dist` alike. */
+/** The module that workers load. The path is valid from both `src` and `dist`. */
 const RANKING_JOB = new URL("../bin/ranking-job.js", moduleUrl(import.meta.url));
+/** The latest ranking in the cluster's file system, with one merchant per line. */
+const LATEST_RANKING = "/rankings/latest.jsonl";
 
-/**
- * Ranks the merchants by the reviews there are now, on workers in processes of their own.
- *
- * @param folder a folder of the ranking's own is made in it, and removed
- * @param files has the last one, a merchant a line
- */
-export async function startRanking(
-  folder: string,
-  shards: Omit<KvInputOptions, "prefix">,
-  files: DistributedFileSystem,
-): Promise<Ranking> {
-  const output = join(folder, `ranking-${randomUUID()}`);
+/** Starts a ranking of the current reviews. Its working directory is removed when it ends. */
+export async function startRanking(nodes: ClusterNodes): Promise<Ranking> {
+  const { folder: directory, addresses } = nodes.processes;
+  const output = join(directory.path, "rankings", `ranking-${randomUUID()}`);
   const job = await startJob({
-    ...{ job: RANKING_JOB, output, program: PROGRAM },
-    splits: await kvSplits({ ...shards, prefix: REVIEWS }),
+    job: RANKING_JOB,
+    splits: await kvSplits({
+      clusterId: directory.clusterId,
+      nodes: addresses,
+      stores: [...nodes.stores.keys()],
+      prefix: REVIEWS,
+    }),
+    output,
+    program: PROGRAM,
     args: (start) => ["ranker", JSON.stringify(start)],
   });
-  return { ...job, result: merchantsOf(job.result, output, files) };
+  const result = job.result
+    .then(async () => {
+      const merchants = await readRanking(output);
+      const lines = merchants.map((merchant) => `${JSON.stringify(merchant)}\n`);
+      await nodes.files?.writeFile(LATEST_RANKING, lines);
+      return merchants;
+    })
+    .finally(() => rm(output, { recursive: true, force: true }));
+  return { ...job, result };
 }
 
-async function merchantsOf(
-  job: Promise<unknown>,
-  output: string,
-  files: DistributedFileSystem,
-): Promise<readonly MerchantRank[]> {
-  try {
-    await job;
-    const parts = (await readdir(output)).filter((name) => name.startsWith("part-"));
-    const texts = await Promise.all(parts.map((name) => readFile(join(output, name), "utf8")));
-    const lines = texts.flatMap((text) => text.split("\n").filter((line) => line !== ""));
-    const merchants = ranked(lines.map((line) => JSON.parse(line) as MerchantRank));
-    await files.writeFile(
-      "/rankings/latest.jsonl",
-      merchants.map((each) => `${JSON.stringify(each)}\n`),
-    );
-    return merchants;
-  } finally {
-    await rm(output, { recursive: true, force: true });
-  }
+/** Merges the output files of the reduce tasks, best merchant first. */
+async function readRanking(output: string): Promise<readonly MerchantRank[]> {
+  const parts = (await readdir(output)).filter((name) => name.startsWith("part-"));
+  const contents = await Promise.all(parts.map((name) => readFile(join(output, name), "utf8")));
+  const lines = contents.flatMap((content) => content.split("\n").filter((line) => line !== ""));
+  return ranked(lines.map((line) => JSON.parse(line) as MerchantRank));
 }

@@ -1,53 +1,70 @@
-import { ClusterError } from "@quorate/cluster";
-import {
-  type ClusterFolder,
-  type FeatureConfig,
-  featureRules,
-  type NodeOptions,
-  openClusterFolder,
-  requireOptions,
-  type Replication,
-  type StoreOptions,
-} from "@quorate/cluster/nodes";
-import { createRing, fromJSON, type Locator, type LocatorState } from "@quorate/consistent-hashing";
-import { type Consensus, CONSENSUS_NAMES } from "./cluster-format.ts";
-import type { OrderNodeStart } from "./processes.ts";
-import { createKvClient, type KvClient, type KvClientOptions } from "@quorate/kv";
-import type { Transport } from "@quorate/transport";
-import {
-  countStoredOrders,
-  createOrderStores,
-  FEATURES,
-  highestToken,
-  LIVE_PREFIX,
-  type OrderStores,
-} from "@quorate/food-ordering";
+/** The settings that are fixed when a cluster is created, and the stores that follow from them. */
+import { ClusterError, type SettingsDeclaration, type StartOptions } from "@quorate/cluster/app";
+import type { Restore } from "@quorate/cluster/backup";
+import type { ClusterFolder, Replication, StoreOptions } from "@quorate/cluster/nodes";
+import type { Locator, LocatorState } from "@quorate/consistent-hashing";
+import { highestToken, LIVE_PREFIX } from "@quorate/food-ordering";
+import { createShardRing, loadRing, shardNames } from "./routing.ts";
 
-/** As the folder of a cluster has it. Those that were founded earlier have `raft`: a log for each shard of a node. */
-const REPLICATION_NAMES: readonly Replication[] = [...CONSENSUS_NAMES, "multi-raft"];
-/** The store without a leader that has the customers' carts. */
+/** The consensus algorithm of the shards. */
+export type Consensus = "raft" | "paxos";
+
+/** The stored settings: in `cluster.json` on one machine, and on the nodes on several. */
+export interface OrderSettings {
+  /** The oldest data directories have no value, which means `raft`: one log per shard. */
+  readonly consensus?: Replication;
+  /** Whether orders reach the live counts and the couriers through a message queue. */
+  readonly queue?: boolean;
+  /** The hash ring that assigns orders to shards. */
+  readonly ring: LocatorState;
+  /** Set from the creation of a cluster for a restore until that restore has finished. */
+  readonly isRestoring?: true;
+}
+
+/** The settings that flags or `cluster.toml` request. Both are validated before they get here. */
+interface RequestedSettings {
+  readonly shards?: number;
+  readonly consensus?: Consensus;
+  readonly queue?: boolean;
+}
+
+export const MAX_SHARDS = 16;
+/** Name of the leaderless store that holds the customers' carts. */
 export const CARTS = "carts";
+/** Name of the message queue's section in a backup. */
+const QUEUE_SECTION = "queue";
+const REPLICATIONS: readonly Replication[] = ["raft", "paxos", "multi-raft"];
 
-/** A node whose shards have orders. */
-export function orderNode(start: OrderNodeStart): NodeOptions<FeatureConfig> {
-  const { ring, consensus: replication = "raft", ...node } = start;
-  const shards = shardNames(fromJSON(ring));
-  const config = featureRules(FEATURES, shards, node.voters);
+export const SETTINGS: SettingsDeclaration<OrderSettings> = {
+  schemas: {
+    shards: { type: "integer", minimum: 1, maximum: MAX_SHARDS, description: `1 to ${MAX_SHARDS}` },
+    queue: { type: "boolean", description: "true or false" },
+    consensus: { enum: ["raft", "paxos"], description: "one of raft, paxos" },
+  },
+  create: (requested: RequestedSettings, backup) => ({
+    ...initialSettings(requested.shards, requested.consensus, requested.queue),
+    ...(backup && settingsFromBackup(backup, requested)),
+  }),
+  check: checkDirectory,
+};
+
+/** Returns the settings of a new cluster. With Raft, the shards of a node share one log. */
+export function initialSettings(
+  shards = 3,
+  consensus: Consensus = "raft",
+  queue = false,
+): OrderSettings {
   return {
-    ...node,
-    shards,
-    replication,
-    config,
-    count: countStoredOrders,
-    leaderless: [CARTS],
-    files: true,
+    consensus: consensus === "raft" ? "multi-raft" : consensus,
+    ring: createShardRing(shards).toJSON(),
+    ...(queue && { queue }),
   };
 }
 
-/** Describes all stores of a cluster, for a gateway. */
+/** Lists the stores that the nodes host, and describes them for backups. */
 export function storesOf({ ring, queue }: OrderSettings): StoreOptions {
   return {
-    shards: shardNames(fromJSON(ring)),
+    shards: shardNames(loadRing(ring)),
     queue,
     files: true,
     leaderless: [CARTS],
@@ -63,120 +80,47 @@ export function storesOf({ ring, queue }: OrderSettings): StoreOptions {
   };
 }
 
-/** What can never change, once a cluster is founded. */
-export interface OrderSettings {
-  /** Absent where there was no choice yet: Raft. */
-  readonly consensus?: Replication;
-  /** Whether orders reach the counts and the couriers through a message queue. */
-  readonly queue?: boolean;
-  /** Which shard has which order. */
-  readonly ring: LocatorState;
-  /** Set from the creation of a cluster for a restore until that restore has finished. */
-  readonly isRestoring?: true;
+/** A restored cluster needs the backup's ring, or it would look for orders in the wrong shard. */
+function settingsFromBackup(
+  { point, shards: names }: Restore,
+  { shards, queue }: RequestedSettings,
+): Pick<OrderSettings, "ring" | "queue"> {
+  if (shards !== undefined && shards !== names.length) {
+    throw new ClusterError("bad-input", `the backup has ${names.length} shards, not ${shards}`);
+  }
+  const hasQueue = point !== undefined && QUEUE_SECTION in point.sections;
+  if (hasQueue && queue === false) {
+    throw new ClusterError("bad-input", "the backup has a queue, so the cluster needs one");
+  }
+  const ring = point?.placement as LocatorState | undefined;
+  return { ring: ring ?? createShardRing(names.length).toJSON(), ...(hasQueue && { queue: true }) };
 }
 
-/** Of a new cluster. */
-export function foundSettings(
-  shards = 3,
-  consensus: Consensus = "raft",
-  queue = false,
-): OrderSettings {
-  const replication = consensus === "raft" ? "multi-raft" : consensus;
-  return { consensus: replication, ring: foundRing(shards).toJSON(), ...(queue && { queue }) };
-}
-
-/** What the caller wants of a cluster that it opens; what is undefined is as the folder has it. */
-type Wanted = { readonly [Option in "nodes" | "shards"]?: number | undefined } & {
-  readonly consensus?: Consensus | undefined;
-  readonly queue?: boolean | undefined;
-  /** Settings that a new cluster takes from the backup that is restored into it. */
-  readonly restored?: Pick<OrderSettings, "ring" | "queue"> | undefined;
-};
-
-/**
- * Reads what cluster the folder holds, or founds one in it, with three nodes and shards unless others are wanted. The
- * caller has locked the folder.
- *
- * @throws {ClusterError} `wrong-folder`.
- */
-export async function openOrderFolder(
-  path: string,
-  { queue, restored, ...wanted }: Wanted = {},
-): Promise<{ readonly folder: ClusterFolder<OrderSettings>; readonly ring: Locator }> {
-  const founded: OrderSettings = {
-    ...foundSettings(wanted.shards, wanted.consensus, queue),
-    ...(restored && { ...restored, isRestoring: true }),
-  };
-  const { nodes = 3 } = wanted;
-  const folder = await openClusterFolder<OrderSettings>(path, { nodes, settings: founded });
-  const { consensus = "raft", ring: state } = folder.settings;
-  if (folder.settings.isRestoring && !restored) {
+/** Rejects options that do not fit the stored cluster. Returns the values that flags must match. */
+function checkDirectory(
+  { path, settings }: ClusterFolder<OrderSettings>,
+  { settings: requested, instances }: StartOptions,
+): { readonly shards: number; readonly consensus: Consensus } {
+  if (requested?.["queue"] && !settings.queue) {
     throw new ClusterError(
       "wrong-folder",
-      `${path} holds an unfinished restore: delete it, and start again with --restore`,
+      `${path} holds a cluster without a queue: restore its backup into a new directory with --queue`,
     );
   }
-  if (queue && !folder.settings.queue) {
+  if (settings.queue && instances?.["streamer"] !== 0 && instances?.["dispatcher"] === 0) {
     throw new ClusterError(
-      "wrong-folder",
-      `${path} holds a cluster without a queue: restore its backup into a new folder with --queue`,
+      "invalid-option",
+      "with a queue, live counts need a dispatcher, because it publishes the orders",
     );
   }
+  const { consensus = "raft" } = settings;
+  let ring: Locator;
   try {
-    if (!REPLICATION_NAMES.includes(consensus)) throw new Error(`it agrees by ${consensus}`);
-    const ring = fromJSON(state);
-    const known = consensus === "multi-raft" ? "raft" : consensus;
-    requireOptions(folder, { shards: ring.size, consensus: known }, wanted);
-    return { folder, ring };
+    if (!REPLICATIONS.includes(consensus)) throw new Error(`unknown consensus ${consensus}`);
+    ring = loadRing(settings.ring);
   } catch (cause) {
-    if (cause instanceof ClusterError) throw cause;
     const message = `${path} was not created by this version: ${(cause as Error).message}`;
     throw new ClusterError("wrong-folder", message, { cause });
   }
-}
-
-/** So many that the shards' shares deviate by some 3 %; 13 bytes each. */
-const POINTS_PER_SHARD = 1_024;
-/** How long a request is tried before it is answered with 503 or 504. */
-const REQUEST_TIMEOUT_MS = 5_000;
-
-/**
- * Which shard has which order, by its id, for a new cluster. Kept with the cluster's settings, so that
- * it stays the same whatever a later version would create.
- */
-export function foundRing(shards: number): Locator {
-  const nodes = Array.from({ length: shards }, (_, at) => `shard-${at + 1}`);
-  return createRing({ nodes, pointsPerWeight: POINTS_PER_SHARD });
-}
-
-/** In the order of their numbers. */
-export function shardNames(ring: Pick<Locator, "nodes">): string[] {
-  const names = ring.nodes().map(({ name }) => name);
-  return names.toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1));
-}
-
-/** The same, and the client of each shard's store by its name. */
-export interface ConnectedOrders extends OrderStores {
-  readonly stores: ReadonlyMap<string, KvClient>;
-  /** Ends what is under way early. */
-  stop(): Promise<void>;
-}
-
-/** The caller starts the transport, and stops it after this. */
-export function connectOrders(
-  ring: Locator,
-  nodes: KvClientOptions["nodes"],
-  transport: Transport,
-): ConnectedOrders {
-  const stores = new Map(
-    shardNames(ring).map((store) => [
-      store,
-      createKvClient({ nodes, store, timeoutMs: REQUEST_TIMEOUT_MS }, { transport }),
-    ]),
-  );
-  return {
-    ...createOrderStores(ring, stores),
-    stores,
-    stop: async () => void (await Promise.all([...stores.values()].map((kv) => kv.stop()))),
-  };
+  return { shards: ring.size, consensus: consensus === "multi-raft" ? "raft" : consensus };
 }

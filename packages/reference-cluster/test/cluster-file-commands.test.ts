@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { freePorts } from "@quorate/cluster";
 import { drawToken } from "@quorate/cluster/machines";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { ClusterStatus } from "../src/gateway.ts";
+import type { ClusterStatus } from "../src/index.ts";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 

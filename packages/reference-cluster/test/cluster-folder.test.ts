@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { keepFolder } from "@quorate/cluster/nodes";
 import { temporaryFolder, type TemporaryFolder } from "./child.ts";
-import { openOrderFolder, orderNode } from "../src/settings.ts";
-import { shardNames } from "../src/settings.ts";
+import { orderNode } from "../src/node.ts";
+import { openOrderFolder } from "./data-directory.ts";
+import { shardNames } from "../src/routing.ts";
 
 const CHANGED = {
   nodeIds: ["n1", "n3", "n4", "n5"],
@@ -37,8 +38,8 @@ describe("cluster.json", () => {
     expect({ ...again.folder, settings: ring }).toEqual({ ...opened.folder, settings: ring });
     expect(again.ring.toJSON()).toEqual(ring);
     const own = { nodeId: "n1", clusterId: "c", directory: "n1", bootstrap: false };
-    const start = { ...own, nodes: {}, voters: nodeIds, ...again.folder.settings };
-    expect(orderNode(start)).toMatchObject({ replication: "raft", shards: shardNames(again.ring) });
+    const start = { ...own, nodes: {}, voters: nodeIds };
+    expect(orderNode(start, again.folder.settings)).toMatchObject({ replication: "raft", shards: shardNames(again.ring) });
   });
 
   it("keeps who has left, and a change that has not ended; programs that know of neither refuse it", async () => {

@@ -1,6 +1,6 @@
 /** @module-tag long */
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { ClusterStatus } from "../src/gateway.ts";
+import type { ClusterStatus } from "../src/index.ts";
 import type { LockStatus } from "@quorate/cluster/administration";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { COMMAND, type TemporaryFolder, temporaryFolder } from "./child.ts";
@@ -54,7 +54,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     const { stdout, stderr, process } = await quorate.run("status", ...at);
     expect([process.exitCode, stderr]).toEqual([0, ""]);
     for (const name of SHARDS) expect(stdout).toMatch(new RegExp(`${name} .*│ (n\\d|none) `));
-    expect(stdout).toContain("how full the fullest is");
+    expect(stdout).toContain("ratio of the fullest shard to the mean");
   });
 
   it("shows by `quorate status` how far the streaming process is, and that it is silent while it is paused", async () => {

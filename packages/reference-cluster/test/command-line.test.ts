@@ -7,7 +7,7 @@ import { lockFolder } from "@quorate/cluster";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder } from "./child.ts";
-import { openOrderFolder } from "../src/settings.ts";
+import { openOrderFolder } from "./data-directory.ts";
 
 const TIMEOUT_MS = 120_000;
 
@@ -85,7 +85,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     async (...args) => {
       const { process, stdout, stderr } = await quorate.run(...args, "--port", "1");
       expect([process.exitCode, stdout]).toEqual([2, ""]);
-      expect(stderr).toContain(`no gateway of a cluster at http://127.0.0.1:1/${args[0]}`);
+      expect(stderr).toContain(`no cluster gateway at http://127.0.0.1:1/${args[0]}`);
     },
   );
 
@@ -109,14 +109,14 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
   it.each([
     [["up", "--node", "3"], "Did you mean --nodes?"],
     [["up", "--nodes", "4"], "Allowed choices are 3, 5, 7"],
-    [["up", "--port", "x"], "It must be a whole number"],
-    [["up", "--port", "70000"], "port must be 0 to 65535"],
+    [["up", "--port", "x"], "It must be an integer"],
+    [["up", "--port", "70000"], "port must be an integer from 0 to 65535"],
     [["up", "--shards", "0"], "It must be 1 or more"],
-    [["up", "--shards", "17"], "shards must be 1 to 16"],
+    [["up", "--shards", "17"], "shards must be an integer from 1 to 16"],
     [["up", "--consensus", "zab"], "Allowed choices are raft, paxos"],
     [["up", "--services", "0"], "It must be 1 or more"],
-    [["up", "--services", "x"], "It must be a whole number"],
-    [["up", "--services", "17"], "services must be 1 to 16"],
+    [["up", "--services", "x"], "It must be an integer"],
+    [["up", "--services", "17"], "services must be an integer from 1 to 16"],
     [["up", "--once", "--orders", "3"], "--once needs at least 10 orders"],
     [["nodes", "remove"], "missing required argument 'node'"],
     [["upp"], "Did you mean up?"],

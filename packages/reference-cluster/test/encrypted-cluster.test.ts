@@ -145,7 +145,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     const at = ["--port", new URL(url).port];
     await vi.waitFor(async () => {
       const { stdout } = await quorate.run("nodes", "repair", "n1", ...at);
-      expect(stdout).toContain("n1 takes part again");
+      expect(stdout).toContain("n1 has rejoined the cluster");
     }, SOON);
     // What was set aside is not forgotten.
     await createKey();

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { mkdir, open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { NodeStatus } from "../src/gateway.ts";
+import type { NodeStatus } from "../src/index.ts";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 import { statusOf } from "./gateway-calls.ts";

@@ -1,5 +1,5 @@
 import { expect } from "vitest";
-import type { ClusterStatus } from "../src/gateway.ts";
+import type { ClusterStatus } from "../src/index.ts";
 import { firstOrders } from "@quorate/food-ordering/load";
 import type { Order } from "@quorate/food-ordering";
 

@@ -2,7 +2,7 @@ import type { Locator } from "@quorate/consistent-hashing";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { MemoryKv, type Trouble } from "./memory-kv.ts";
 import { Deliveries, OrderStore, Reviews } from "@quorate/food-ordering";
-import { foundRing, shardNames } from "../src/settings.ts";
+import { createShardRing, shardNames } from "../src/routing.ts";
 
 /** The orders of a cluster whose shards are in memory. */
 export class MemoryShards {
@@ -13,7 +13,7 @@ export class MemoryShards {
   readonly reviews: Reviews;
 
   constructor(shards: number, clock: Clock = systemClock) {
-    this.ring = foundRing(shards);
+    this.ring = createShardRing(shards);
     this.stores = new Map(shardNames(this.ring).map((name) => [name, new MemoryKv()]));
     this.orders = new OrderStore(this.ring, this.stores, clock);
     this.deliveries = new Deliveries(this.ring, this.stores, clock);

@@ -15,8 +15,8 @@ import {
 import { firstOrders } from "@quorate/food-ordering/load";
 import { temporaryFolder } from "./child.ts";
 import { MemoryShards } from "./memory-shards.ts";
-import { openOrderFolder } from "../src/settings.ts";
-import { foundRing, shardNames } from "../src/settings.ts";
+import { openOrderFolder } from "./data-directory.ts";
+import { createShardRing, shardNames } from "../src/routing.ts";
 
 const [ORDER] = firstOrders("shards", 1);
 
@@ -39,21 +39,21 @@ const GOLDEN_STATE: LocatorState = {
 
 describe("the shard of an order", () => {
   it.each(Object.entries(GOLDEN))("is the same for %s for ever", (id, numbers) => {
-    const found = [3, 8, 16].map((shards) => foundRing(shards).locate(id));
+    const found = [3, 8, 16].map((shards) => createShardRing(shards).locate(id));
     expect(found).toEqual(numbers.map((number) => `shard-${number}`));
     expect(fromJSON(GOLDEN_STATE).locate(id)).toBe(found[0]);
   });
 
   it("is by a ring whose shares are within 15 % of each other's mean, for every number of shards", () => {
     for (let shards = 1; shards <= 16; shards++) {
-      for (const share of foundRing(shards).shares().values()) {
+      for (const share of createShardRing(shards).shares().values()) {
         expect(Math.abs(share * shards - 1)).toBeLessThan(0.15);
       }
     }
   });
 
   it("has a name that sorts by its number", () => {
-    const names = shardNames(foundRing(11));
+    const names = shardNames(createShardRing(11));
     expect(names).toEqual(Array.from({ length: 11 }, (_, at) => `shard-${at + 1}`));
   });
 });
@@ -188,7 +188,7 @@ describe("the status of shards", () => {
     return { report: said as unknown as NodeReport };
   }
   function statuses(shards: number, nodes: ReturnType<typeof report>[]) {
-    const ring = foundRing(shards);
+    const ring = createShardRing(shards);
     return shardStatuses(ring, shardsOf(nodes, shardNames(ring)));
   }
 

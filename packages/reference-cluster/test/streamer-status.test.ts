@@ -8,14 +8,14 @@ import { MemoryKv } from "./memory-kv.ts";
 import { memoryNodes } from "./memory-nodes.ts";
 import { createGateway } from "../src/gateway.ts";
 import type { StreamerStatus } from "@quorate/food-ordering/live";
-import { foundRing } from "../src/settings.ts";
+import { createShardRing } from "../src/routing.ts";
 
 describe("how the streaming process is", () => {
   it("is behind by the orders that the shards have and the counts have not; unknown is not none", async () => {
     const nodes = memoryNodes(new Map([["shard-1", new MemoryKv()]])); // which say that they have 2 orders
     const kv = nodes.coordination as unknown as MemoryKv;
     const streamer = { isUp: true, pid: 9, restarts: 0, lastWords: undefined, heard: undefined };
-    const ring = foundRing(1);
+    const ring = createShardRing(1);
     const services = new BalancedServices([], new MemoryServices());
     const gateway = createGateway({ nodes, ring, services, streamer, rank: async () => [] });
     const process = { state: "up", pid: 9, restarts: 0 };

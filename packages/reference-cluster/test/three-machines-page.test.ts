@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { parseClusterFile } from "@quorate/cluster/machines";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { FORMAT } from "../src/cluster-format.ts";
+import { TOPOLOGY } from "../src/topology.ts";
 import { temporaryFolder, type TemporaryFolder } from "./child.ts";
 
 const PAGE = join(import.meta.dirname, "../../../docs/three-machines.md");
@@ -28,7 +28,7 @@ describe("the page about three machines", () => {
 
   it("has a file that describes three machines", () => {
     const token = `[[tokens]]\nname = "me"\nrole = "admin"\nsha256 = "${"0".repeat(64)}"`;
-    const { places } = parseClusterFile(`${blocks.get("toml")}${token}`, "cluster.toml", FORMAT);
+    const { places } = parseClusterFile(`${blocks.get("toml")}${token}`, "cluster.toml", TOPOLOGY.format);
     const hosts = Object.values(places).flatMap((each) => Object.values(each));
     expect(new Set(hosts.map(({ host }) => host)).size).toBe(3);
   });

@@ -3,7 +3,7 @@ import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { drawToken, makeCertificates } from "@quorate/cluster/machines";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import type { ClusterStatus } from "../src/gateway.ts";
+import type { ClusterStatus } from "../src/index.ts";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 import { closeNetwork, Host, openNetwork } from "./namespaces.ts";

@@ -151,6 +151,12 @@ export interface SettingsDeclaration<Settings extends object> {
    * @param backup the backup that will be restored into the new cluster
    */
   readonly create: (requested: Readonly<Record<string, unknown>>, backup?: Restore) => Settings;
-  /** Throws if the cluster in a local data directory cannot be started with these options. */
-  readonly check?: (directory: ClusterFolder<Settings>, options: StartOptions) => void;
+  /**
+   * Throws if the cluster in a local data directory cannot be started with these options. It may
+   * return the stored values by option name; `start` then rejects `settings` that differ from them.
+   */
+  readonly check?: (
+    directory: ClusterFolder<Settings>,
+    options: StartOptions,
+  ) => Readonly<Record<string, string | number>> | void;
 }

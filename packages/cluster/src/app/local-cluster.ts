@@ -36,7 +36,7 @@ export interface StartOptions {
   /** The gateway's port on 127.0.0.1. With 0, any free port. @default 8_080 */
   readonly port?: number | undefined;
   /** Overrides the declared number of instances, by the name of the service or process. */
-  readonly instances?: Readonly<Record<string, number>> | undefined;
+  readonly instances?: Readonly<Record<string, number | undefined>> | undefined;
   /** Passed to the declaration's `settings.create`. */
   readonly settings?: Readonly<Record<string, unknown>> | undefined;
   /** Directory of the keys that encrypt all stored data. @default no encryption */
@@ -88,7 +88,12 @@ const START_OPTIONS: OptionRules<StartOptions> = {
   keys: critical(is.nonEmptyString),
   restore: critical(is.nonEmptyString),
   at: is.number(),
-  rateLimit: critical(is.object()),
+  rateLimit: critical(
+    is.options<RateLimitOptions>({
+      requests: required(is.integer({ min: 1 })),
+      windowMs: required(is.integer({ min: 1 })),
+    }),
+  ),
   isDemo: is.boolean,
 };
 
@@ -139,8 +144,8 @@ export async function openDataDirectory(
       `${path} holds an unfinished restore: delete it, and start again with --restore`,
     );
   }
-  requireOptions(directory, {}, { nodes });
-  plan.declaration.settings?.check?.(directory, options);
+  const stored = plan.declaration.settings?.check?.(directory, options) ?? {};
+  requireOptions(directory, stored, { ...(requested as Record<string, string | number>), nodes });
   return directory;
 }
 
@@ -153,7 +158,8 @@ async function openBackup({ restore, at, keys }: StartOptions): Promise<Restore 
 /** Returns the IDs of the instances of each service and background process. */
 function instanceIds(plan: ClusterPlan, { instances = {} }: StartOptions): Map<string, string[]> {
   for (const [name, count] of Object.entries(instances)) {
-    validate.argument(`instances.${plan.kind(name).name}`, count, INSTANCE_COUNT);
+    plan.kind(name);
+    if (count !== undefined) validate.argument(`instances.${name}`, count, INSTANCE_COUNT);
   }
   const counts = new Map(Object.entries(instances));
   const ids = new Map<string, string[]>();

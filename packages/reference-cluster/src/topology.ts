@@ -1,0 +1,68 @@
+/**
+ * The one declaration of the cluster. `quorate up` runs all of it on this machine, and
+ * `quorate node --config cluster.toml` and its siblings each run one process of it.
+ *
+ * Each kind of process is wired in its own file, which is imported only when that process starts.
+ */
+import { availableParallelism } from "node:os";
+import { fileURLToPath } from "node:url";
+import { ClusterApp, type ProcessContext } from "@quorate/cluster/app";
+import { LIVE_PROCESS_ID } from "@quorate/food-ordering";
+import { moduleUrl } from "@quorate/runtime/package-files";
+import type { Gateway } from "./gateway.ts";
+import { type OrderSettings, SETTINGS, storesOf } from "./settings.ts";
+
+/** The context of a service, a dispatcher or the streamer. */
+export type OrderContext = ProcessContext<string, OrderSettings>;
+
+/**
+ * The module that all child processes run. The path is valid from both `src` and `dist`.
+ *
+ * @internal
+ */
+export const PROGRAM: string = fileURLToPath(
+  new URL("../bin/process.js", moduleUrl(import.meta.url)),
+);
+
+/**
+ * With this many processors or fewer, one service handles all requests and the others stand by.
+ * Orders that arrive together are then batched, instead of competing for a processor.
+ */
+const FEW_PROCESSORS = 2;
+
+export const TOPOLOGY: ClusterApp<string, OrderSettings, Gateway> = new ClusterApp({
+  name: "quorate",
+  program: PROGRAM,
+  settings: SETTINGS,
+  stores: storesOf,
+  // Only the dispatcher needs a lock, and it creates its own.
+  locks: false,
+  node: async () => (await import("./node.ts")).orderNode,
+  gateway: async (context) => (await import("./gateway.ts")).orderGateway(context),
+  services: {
+    service: {
+      description: "Run an order service from a cluster file.",
+      table: "services",
+      registeredAs: "orders",
+      instances: 3,
+      id: (number) => `s${number}`,
+      priority: (number) => (availableParallelism() <= FEW_PROCESSORS ? number - 1 : 0),
+      start: async (context) => (await import("./service.ts")).startService(context),
+    },
+  },
+  processes: {
+    dispatcher: {
+      description: "Run a dispatcher from a cluster file. It assigns couriers to orders.",
+      table: "dispatchers",
+      instances: 2,
+      id: (number) => `d${number}`,
+      start: async (context) => (await import("./dispatcher.ts")).startDispatcher(context),
+    },
+    streamer: {
+      description: "Run the streamer from a cluster file. It computes the live counts.",
+      table: "streamers",
+      id: () => LIVE_PROCESS_ID,
+      start: async (context) => (await import("./live-counts.ts")).startLiveCounts(context),
+    },
+  },
+});
