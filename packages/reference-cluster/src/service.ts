@@ -15,7 +15,10 @@ export async function startService(context: OrderContext): Promise<StartedServic
   const service = await startOrderService({
     ...shardsOf(context),
     coordination: context.coordination,
-    carts: createLeaderlessClient({ nodes, name: CARTS, timeoutMs: CART_TIMEOUT_MS }, { transport }),
+    carts: createLeaderlessClient(
+      { nodes, name: CARTS, timeoutMs: CART_TIMEOUT_MS },
+      { transport },
+    ),
   });
   return { routes: service.api, stop: () => service.stop() };
 }

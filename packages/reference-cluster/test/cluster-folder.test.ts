@@ -39,7 +39,10 @@ describe("cluster.json", () => {
     expect(again.ring.toJSON()).toEqual(ring);
     const own = { nodeId: "n1", clusterId: "c", directory: "n1", bootstrap: false };
     const start = { ...own, nodes: {}, voters: nodeIds };
-    expect(orderNode(start, again.folder.settings)).toMatchObject({ replication: "raft", shards: shardNames(again.ring) });
+    expect(orderNode(start, again.folder.settings)).toMatchObject({
+      replication: "raft",
+      shards: shardNames(again.ring),
+    });
   });
 
   it("keeps who has left, and a change that has not ended; programs that know of neither refuse it", async () => {

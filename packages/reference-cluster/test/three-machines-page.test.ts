@@ -28,7 +28,11 @@ describe("the page about three machines", () => {
 
   it("has a file that describes three machines", () => {
     const token = `[[tokens]]\nname = "me"\nrole = "admin"\nsha256 = "${"0".repeat(64)}"`;
-    const { places } = parseClusterFile(`${blocks.get("toml")}${token}`, "cluster.toml", TOPOLOGY.format);
+    const { places } = parseClusterFile(
+      `${blocks.get("toml")}${token}`,
+      "cluster.toml",
+      TOPOLOGY.format,
+    );
     const hosts = Object.values(places).flatMap((each) => Object.values(each));
     expect(new Set(hosts.map(({ host }) => host)).size).toBe(3);
   });

@@ -12,6 +12,7 @@ import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway
 import type { ClusterNodes, ConnectedNodes, HelperProcess } from "../nodes/index.ts";
 import type { TlsFiles } from "../nodes/machines/index.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
+import type { Route } from "./declaration.ts";
 
 /** An HTTP gateway. The cluster makes `server` listen. */
 export interface AppGateway {
@@ -92,7 +93,7 @@ function standardGateway(
   const server = createProblemServer(tls && { cert: tls.cert, key: tls.key });
   const services = plan.kinds.flatMap(({ name, service }) => {
     if (!service) return [];
-    const routes = Object.keys(service.routes ?? {});
+    const routes = Object.entries(service.routes ?? {});
     return [{ routes, balancer: context.balance(name, createBalancer) }];
   });
   const balancers = services.map(({ balancer }) => balancer);
@@ -104,7 +105,11 @@ function standardGateway(
     page: { title: plan.declaration.name, ...page },
   });
   for (const { balancer, routes } of services) {
-    void server.register(forwardRoutes(balancer, routes));
+    const names = routes.map(([name]) => name);
+    const idempotencyKeyRoutes = routes
+      .filter(([, route]) => declaresIdempotencyKey(route))
+      .map(([name]) => name);
+    void server.register(forwardRoutes(balancer, names, { idempotencyKeyRoutes }));
   }
   if (nodes.files) fileRoutes(server, nodes.files);
   return {
@@ -119,6 +124,13 @@ function standardGateway(
       await Promise.all(balancers.map((balancer) => balancer.stop()));
     },
   };
+}
+
+/** A retry with the same key is safe only if the handler deduplicates, as its schema promises. */
+function declaresIdempotencyKey(route: Route): boolean {
+  if (typeof route === "function") return false;
+  const { properties = {} } = (route.schemas?.headers ?? {}) as { readonly properties?: object };
+  return "idempotency-key" in properties;
 }
 
 /** Presents the instances of all services as one list, for the status and the dashboard. */

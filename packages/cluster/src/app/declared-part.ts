@@ -2,7 +2,7 @@
 import { createKvClient } from "@quorate/kv";
 import { CleanupStack } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options";
-import { type ApiAnswer, problem } from "../gateway/http/answers.ts";
+import { type ApiAnswer, problem, unknownOutcome } from "../gateway/http/answers.ts";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
 import type { SupervisedProgram } from "../supervisor/supervised-program.ts";
@@ -125,5 +125,5 @@ function isTransientLockError(error: unknown): error is Error {
 /** The handler may have written before the lock failed, so only a read is known to be harmless. */
 function lockProblem(route: string, { message }: Error): ApiAnswer {
   if (/^(GET|HEAD) /.test(route)) return problem(503, message);
-  return problem(504, `the outcome is unknown: ${message}`, { outcome: "unknown" });
+  return unknownOutcome(message);
 }

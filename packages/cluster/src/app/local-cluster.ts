@@ -4,7 +4,7 @@ import { CleanupStack } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { checkPackageFile } from "@quorate/runtime/package-files";
 import { ClusterError } from "../cluster-error.ts";
-import type { RateLimitOptions } from "../gateway/administration/index.ts";
+import { RATE_LIMIT_RULES, type RateLimitOptions } from "../gateway/administration/rate-limit.ts";
 import type { Restore } from "../nodes/backup/index.ts";
 import {
   type ClusterFolder,
@@ -88,12 +88,7 @@ const START_OPTIONS: OptionRules<StartOptions> = {
   keys: critical(is.nonEmptyString),
   restore: critical(is.nonEmptyString),
   at: is.number(),
-  rateLimit: critical(
-    is.options<RateLimitOptions>({
-      requests: required(is.integer({ min: 1 })),
-      windowMs: required(is.integer({ min: 1 })),
-    }),
-  ),
+  rateLimit: critical(is.options(RATE_LIMIT_RULES)),
   isDemo: is.boolean,
 };
 

@@ -1,4 +1,4 @@
-import { type ApiAnswer, problem } from "../gateway/http/answers.ts";
+import { type ApiAnswer, problem, unknownOutcome } from "../gateway/http/answers.ts";
 
 /**
  * Returns the response for a write that did not commit: 503 if it was rejected and will never be
@@ -14,6 +14,5 @@ export function uncommitted(outcome: {
   if (kind !== "unknown") {
     throw new TypeError(`uncommitted takes a rejected or unknown outcome, not ${String(kind)}`);
   }
-  const detail = `the outcome is unknown (${reason}): the write may have been applied, or may be later`;
-  return problem(504, detail, { outcome: "unknown" });
+  return unknownOutcome(reason);
 }
