@@ -1,22 +1,22 @@
 import { html, nothing } from "lit-html";
 
-/** What buttons ask the server to change, with a token where that takes one. */
+/** Sends the requests of the page's buttons, and prompts for a token if the server requires one. */
 export class Changes {
-  #answered;
-  #refusal = "";
+  #onSettled;
+  #error = "";
   #needsToken = false;
-  /** Forgotten with the page. */
+  /** Held only in memory. */
   #token = "";
 
-  /** @param {() => void} answered called after each change, whatever came of it */
-  constructor(answered) {
-    this.#answered = answered;
+  /** @param {() => void} onSettled Called after each request, whatever its outcome. */
+  constructor(onSettled) {
+    this.#onSettled = onSettled;
   }
 
   /**
    * @param {"POST" | "PATCH" | "PUT" | "DELETE"} method
    * @param {string} path
-   * @param {object} [body] sent as JSON
+   * @param {object} [body] Sent as JSON
    */
   async send(method, path, body) {
     const headers = {
@@ -24,30 +24,38 @@ export class Changes {
       ...(this.#token && { authorization: `Bearer ${this.#token}` }),
     };
     try {
-      // Without what the browser knows: it would ask for a password, and that may only read.
-      const own = { method, headers, credentials: /** @type {const} */ ("omit") };
-      const answer = await fetch(path, body ? { ...own, body: JSON.stringify(body) } : own);
-      this.#needsToken = answer.status === 401 || answer.status === 403;
-      this.#refusal = answer.ok ? "" : (await answer.json()).detail;
+      // Omit the browser's Basic credentials, which are valid only for reading.
+      const request = { method, headers, credentials: /** @type {const} */ ("omit") };
+      const response = await fetch(
+        path,
+        body ? { ...request, body: JSON.stringify(body) } : request,
+      );
+      this.#needsToken = response.status === 401 || response.status === 403;
+      // After a server error, the change may still have been applied.
+      const outcome =
+        response.status < 500 ? "Nothing was changed" : "The change was not confirmed";
+      this.#error = response.ok ? "" : `${outcome}: ${(await response.json()).detail}`;
     } catch {
-      this.#refusal = "The server does not answer.";
+      this.#error = "The change was not confirmed: the server did not respond.";
     }
-    this.#answered();
+    this.#onSettled();
   }
 
-  /** Why the last change was refused, and a field for a token if it takes one; nothing if it was made. */
+  /**
+   * The error of the last request, with a token field if one is required. Empty after a success.
+   */
   get notice() {
-    if (!this.#refusal) return nothing;
+    if (!this.#error) return nothing;
     /** @param {Event} event */
-    const keep = ({ target }) =>
+    const saveToken = ({ target }) =>
       void (this.#token = /** @type {HTMLInputElement} */ (target).value);
     return html`
       <div class="notice" role="alert">
-        <p>Nothing was changed: ${this.#refusal}</p>
+        <p>${this.#error}</p>
         ${
           this.#needsToken
             ? html`<label
-                >Token <input type="password" autocomplete="off" @change=${keep}
+                >Token <input type="password" autocomplete="off" @change=${saveToken}
               /></label>`
             : nothing
         }

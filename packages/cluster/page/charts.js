@@ -9,24 +9,24 @@ import uPlot from "uplot";
  */
 
 /**
- * @typedef {object} Mark something that happened, as a line from top to bottom
+ * @typedef {object} Mark An event, drawn as a vertical line.
  * @property {number} time seconds since 1970
  * @property {string} color the name of a CSS variable
  */
 
 const HEIGHT = 132;
-/** Seconds from the left to the right, however many are known. */
-const SPAN = 300;
-/** Zero has no place on such a scale. */
-const LEAST_LOGARITHMIC = 0.01;
-/** The name that the library has for it is none at run time. @type {any} */
+/** Width of the time axis, in seconds. */
+const SPAN_SECONDS = 300;
+/** Smaller values are clamped, because a logarithmic scale cannot show zero. */
+const MIN_LOG_VALUE = 0.01;
+/** uPlot's `Distr.Logarithmic`, a const enum that does not exist at run time. @type {any} */
 const LOGARITHMIC = 3;
-/** Charts of one page share the pointer: a moment is looked at in all of them. */
-const together = uPlot.sync("page");
+/** All charts on the page share one cursor. */
+const cursorSync = uPlot.sync("page");
 
-/** Lines over time, above them what they are at the moment, or where the pointer is. */
+/** A time series chart. Its caption shows the latest values, or those under the cursor. */
 export class TimeChart {
-  /** To be put into the page. */
+  /** The element to insert into the page. */
   element = document.createElement("figure");
   #lines;
   #scale;
@@ -35,7 +35,7 @@ export class TimeChart {
   #plot = document.createElement("div");
   /** @type {uPlot | undefined} */
   #chart;
-  /** What is drawn. @type {uPlot.AlignedData} */
+  /** The plotted data. @type {uPlot.AlignedData} */
   #data = [[]];
   /** @type {readonly (readonly (number | null)[])[]} */
   #lineValues = [];
@@ -51,7 +51,7 @@ export class TimeChart {
     this.#lines = lines;
     this.#scale = scale;
     this.element.className = "chart";
-    this.#plot.setAttribute("aria-hidden", "true"); // the values above it say the same
+    this.#plot.setAttribute("aria-hidden", "true"); // The caption has the same values.
     this.element.append(this.#caption(title), this.#plot);
     new ResizeObserver(() => this.#fit()).observe(this.#plot);
     const dark = matchMedia("(prefers-color-scheme: dark)");
@@ -66,14 +66,14 @@ export class TimeChart {
   show(times, values, marks = []) {
     const isLog = this.#scale === "log";
     /** @param {number | null} value */
-    const drawn = (value) => (isLog && value !== null ? Math.max(LEAST_LOGARITHMIC, value) : value);
+    const drawn = (value) => (isLog && value !== null ? Math.max(MIN_LOG_VALUE, value) : value);
     const lines = values.map((each) => each.map(drawn));
     this.#data = /** @type {uPlot.AlignedData} */ ([times, ...lines]);
     this.#lineValues = values;
     this.#marks = marks;
     if (this.#chart) this.#chart.setData(this.#data);
     else this.#draw();
-    this.#tell(this.#chart?.cursor.idx);
+    this.#showValues(this.#chart?.cursor.idx);
   }
 
   /** @param {string} title */
@@ -96,8 +96,8 @@ export class TimeChart {
     return caption;
   }
 
-  /** @param {number | null | undefined} at of the moment that the pointer is at; else the last one */
-  #tell(at) {
+  /** @param {number | null | undefined} at Index under the cursor. Defaults to the latest point. */
+  #showValues(at) {
     const index = at ?? this.#data[0].length - 1;
     for (const [line, value] of this.#values.entries()) {
       const found = this.#lineValues[line]?.[index];
@@ -112,7 +112,7 @@ export class TimeChart {
     }
   }
 
-  /** Anew, since the colours of a chart are fixed when it is made. */
+  /** Recreates the chart, because uPlot fixes its colors at creation. */
   #draw() {
     this.#chart?.destroy();
     const style = getComputedStyle(document.documentElement);
@@ -132,11 +132,14 @@ export class TimeChart {
       padding: [8, 16, 0, 0],
       legend: { show: false },
       tzDate: (time) => uPlot.tzDate(new Date(time * 1_000), "Etc/UTC"),
-      cursor: { sync: { key: together.key }, drag: { x: false, y: false }, y: false },
+      cursor: { sync: { key: cursorSync.key }, drag: { x: false, y: false }, y: false },
       scales: {
-        x: { range: (_, _first, last) => [last - SPAN, last] },
+        x: { range: (_, _first, last) => [last - SPAN_SECONDS, last] },
         y: isLog
-          ? { distr: LOGARITHMIC, range: (_, low, high) => [least(low), greatest(high)] }
+          ? {
+              distr: LOGARITHMIC,
+              range: (_, low, high) => [floorToDecade(low), ceilToDecade(high)],
+            }
           : { range: (_, _low, high) => [0, Math.max(1, high * 1.1)] },
       },
       axes: [
@@ -168,7 +171,7 @@ export class TimeChart {
         })),
       ],
       hooks: {
-        setCursor: [(chart) => this.#tell(chart.cursor.idx)],
+        setCursor: [(chart) => this.#showValues(chart.cursor.idx)],
         drawClear: [(chart) => this.#drawMarks(chart, color)],
       },
     };
@@ -202,17 +205,17 @@ function short(value) {
   return value >= 1_000 ? `${value / 1_000}k` : String(Number(value.toPrecision(3)));
 }
 
-/** Those that get a line and a number. @type {uPlot.Axis.Filter} */
+/** Keeps only powers of ten as axis ticks. @type {uPlot.Axis.Filter} */
 function decades(_, values) {
   return values.map((value) => (Number.isInteger(Math.log10(value)) ? value : null));
 }
 
-/** The power of ten below it. @param {number} low */
-function least(low) {
-  return 10 ** Math.floor(Math.log10(Math.max(LEAST_LOGARITHMIC, low || 1)));
+/** Rounds down to a power of ten. @param {number} low */
+function floorToDecade(low) {
+  return 10 ** Math.floor(Math.log10(Math.max(MIN_LOG_VALUE, low || 1)));
 }
 
-/** The power of ten above it. @param {number} high */
-function greatest(high) {
+/** Rounds up to a power of ten. @param {number} high */
+function ceilToDecade(high) {
   return 10 ** Math.ceil(Math.log10(Math.max(1, high || 1) * 1.001));
 }

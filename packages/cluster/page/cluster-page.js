@@ -1,4 +1,4 @@
-// The page of a cluster that has none of its own.
+// Entry module of the default dashboard.
 import { showCluster } from "./show-cluster.js";
 
 showCluster();

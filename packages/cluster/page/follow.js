@@ -1,44 +1,44 @@
-const EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 const TIMEOUT_MS = 10_000;
 
 /**
- * Asks once a second, one request at a time, as long as somebody can see the page.
+ * Polls a URL once a second, one request at a time, while the page is visible.
  *
  * @template T
- * @param {() => string} address what to ask for; it may say what is known already
- * @param {(answer: T, time: string) => void} show `time`: that of the server, whatever this machine's clock says
- * @param {(reason: string) => void} trouble told, in words, when there is no such answer
- * @returns {() => void} asks at once
+ * @param {() => string} address Returns the URL for the next request.
+ * @param {(response: T, time: string) => void} show Called with each response and the server's time.
+ * @param {(reason: string) => void} onError Called with a message when a request fails.
+ * @returns {() => void} A function that polls immediately.
  */
-export function follow(address, show, trouble) {
+export function follow(address, show, onError) {
   let timer = 0;
-  let isAsking = false;
-  let isAskedAgain = false;
-  async function look() {
+  let isPolling = false;
+  let isPollQueued = false;
+  async function poll() {
     clearTimeout(timer);
-    isAskedAgain = isAsking;
-    if (document.hidden || isAsking) return;
-    isAsking = true;
-    const begunMs = performance.now();
+    isPollQueued = isPolling;
+    if (document.hidden || isPolling) return;
+    isPolling = true;
+    const startMs = performance.now();
     try {
       const headers = { accept: "application/json" };
-      const answer = await fetch(address(), { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
-      const body = await answer.json();
-      const time = new Date(answer.headers.get("date") ?? Date.now()).toISOString();
-      if (answer.ok) show(body, time);
-      else trouble(body.detail ?? `It answers with status ${answer.status}.`);
+      const response = await fetch(address(), { headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+      const body = await response.json();
+      const time = new Date(response.headers.get("date") ?? Date.now()).toISOString();
+      if (response.ok) show(body, time);
+      else onError(body.detail ?? `The server responded with status ${response.status}.`);
     } catch (error) {
-      // What the page does wrong is for its console; all else means that nobody is there.
-      const isOurs = error instanceof TypeError && !/fetch|network|load/i.test(error.message);
-      if (isOurs) console.error(error);
-      trouble("It does not answer.");
+      // Log bugs in the page. Any other error means that the server is unreachable.
+      const isBug = error instanceof TypeError && !/fetch|network|load/i.test(error.message);
+      if (isBug) console.error(error);
+      onError("The request failed or timed out.");
     }
-    isAsking = false;
-    const restMs = Math.max(0, EVERY_MS - (performance.now() - begunMs));
-    timer = window.setTimeout(lookNow, isAskedAgain ? 0 : restMs);
+    isPolling = false;
+    const restMs = Math.max(0, POLL_INTERVAL_MS - (performance.now() - startMs));
+    timer = window.setTimeout(pollNow, isPollQueued ? 0 : restMs);
   }
-  const lookNow = () => void look();
-  document.addEventListener("visibilitychange", lookNow);
-  lookNow();
-  return lookNow;
+  const pollNow = () => void poll();
+  document.addEventListener("visibilitychange", pollNow);
+  pollNow();
+  return pollNow;
 }

@@ -1,4 +1,4 @@
-/** Numbers and times as the page writes them. Every time is UTC, as in logs and in the terminal. */
+/** Formatting of numbers and times. All times are UTC, as in logs and the terminal. */
 
 /** @param {number} value */
 export function whole(value) {
@@ -6,7 +6,7 @@ export function whole(value) {
 }
 
 /**
- * Three digits, whatever the size: 0.42 ms, 4.20 ms, 42.0 ms, 420 ms, 4.20 s.
+ * Formats a duration with three digits: 0.42 ms, 4.20 ms, 42.0 ms, 420 ms, 4.20 s.
  *
  * @param {number} ms
  */

@@ -1,6 +1,6 @@
 /**
- * What a page about a cluster is made of, in the browser. `dashboardFiles` of `@quorate/cluster` serves it, and the
- * two libraries under it: lit-html, which writes data as text alone, and uPlot.
+ * Browser-side building blocks for a cluster's dashboard. `dashboardFiles` serves them together
+ * with uPlot and lit-html, which never interprets data as markup.
  */
 export { html, nothing, render, svg } from "lit-html";
 export { Changes } from "./changes.js";

@@ -10,24 +10,24 @@ import { button, eventList, panel, processName, replica, table, toggle } from ".
  * @property {(name: string, value: boolean) => void} set
  */
 
-/** A column of buttons has no name. */
+/** The column of buttons has no heading. */
 const BUTTONS = { name: "", className: "buttons" };
 
 /**
- * Everything about the cluster but its health and its traffic.
+ * Renders all panels except health and traffic.
  *
  * @param {State} state
  * @param {State["events"]} events the newest first
  * @param {Actions} actions
- * @param {import("./parts.js").Content} own what the cluster is for
- * @param {Readonly<Record<string, string>>} labels of settings
+ * @param {import("./parts.js").Content} own The application's panels.
+ * @param {Readonly<Record<string, string>>} labels Display names of settings.
  */
 export function clusterPanels(state, events, actions, own, labels) {
   const narrow = { className: "narrow" };
   const { services, others } = state;
   return html`
     ${panel("Nodes", nodeTable(state, actions), { className: "wide" })}
-    ${panel("Alerts and events", happened(state, events), { className: "narrow tall", note: "UTC" })}
+    ${panel("Alerts and events", alertsAndEvents(state, events), { className: "narrow tall", note: "UTC" })}
     ${
       services.length > 0
         ? panel("Services", serviceTable(state, actions), { className: "wide" })
@@ -39,38 +39,38 @@ export function clusterPanels(state, events, actions, own, labels) {
   `;
 }
 
-/** The state in a few numbers. @param {State} state */
+/** Returns the key figures shown next to the health summary. @param {State} state */
 export function facts({ nodes, shards, services }) {
   const led = shards.filter(({ name }) =>
     nodes.some((node) => node.replicas[name]?.role === "leader"),
   );
-  /** @type {(all: readonly Process[], well: string) => string} */
-  const those = (all, well) =>
-    `${all.filter((each) => each.state === well).length} of ${all.length}`;
+  /** @type {(all: readonly Process[], healthy: string) => string} */
+  const fraction = (all, healthy) =>
+    `${all.filter((each) => each.state === healthy).length} of ${all.length}`;
   return {
-    "nodes up": those(nodes, "up"),
+    "nodes up": fraction(nodes, "up"),
     "shards with a leader": `${led.length} of ${shards.length}`,
-    ...(services.length > 0 && { "services healthy": those(services, "healthy") }),
+    ...(services.length > 0 && { "services healthy": fraction(services, "healthy") }),
   };
 }
 
 /**
- * What to try first: the death of the node that leads most shards.
+ * Renders the demo's main button, which kills the node that leads the most shards.
  *
  * @param {State} state
  * @param {Actions} actions
  */
-export function invitation({ isDemo, nodes }, { drill }) {
+export function demoButton({ isDemo, nodes }, { drill }) {
   const [first] = nodes.toSorted((one, other) => ledBy(other) - ledBy(one));
   if (!isDemo || !first) return nothing;
   const hasLeader = ledBy(first) > 0;
-  const isWell = hasLeader && nodes.every(({ state }) => state === "up");
-  const whom = `${first.id}, which leads ${counted(ledBy(first), "shard")}`;
-  const label = `Kill ${hasLeader ? whom : "the leader"}`;
+  const isHealthy = hasLeader && nodes.every(({ state }) => state === "up");
+  const target = `${first.id}, which leads ${counted(ledBy(first), "shard")}`;
+  const label = `Kill ${hasLeader ? target : "the leader"}`;
   return html`
     <p class="actions">
-      ${button(label, () => drill(first.id, "kill"), { className: "main", isOff: !isWell })}
-      <span class="hint">It is started again by itself.</span>
+      ${button(label, () => drill(first.id, "kill"), { className: "main", isOff: !isHealthy })}
+      <span class="hint">It restarts automatically.</span>
     </p>
   `;
 }
@@ -105,7 +105,7 @@ function serviceTable({ services, isDemo }, actions) {
   const columns = ["Service", ...numbers.map((name) => ({ name, isNumber: true }))];
   const rows = services.map((service) => {
     const { picks, failures, retries, priority = 0 } = service;
-    const requests = picks === 0 && priority > 0 ? "stands by" : whole(picks);
+    const requests = picks === 0 && priority > 0 ? "standby" : whole(picks);
     const { queueMs, processingMs, transmissionMs, p99Ms } = service.latency;
     return [
       nameOf(service, "healthy"),
@@ -122,7 +122,7 @@ function serviceTable({ services, isDemo }, actions) {
  * @param {State} state
  * @param {State["events"]} events
  */
-function happened({ alerts }, events) {
+function alertsAndEvents({ alerts }, events) {
   const firing = alerts.map(({ text, since }) => ({ time: since, text, level: "error" }));
   return html`${firing.length > 0 ? eventList(firing, "alerts") : nothing} ${eventList(events)}`;
 }
@@ -133,7 +133,7 @@ function lockTable({ locks }) {
     holders.map(({ holder, token }) => [name, holder, token, whole(waiting)]),
   );
   const numbers = ["Token", "Waiting"].map((name) => ({ name, isNumber: true }));
-  const whenEmpty = locks ? "Nobody holds one." : "They cannot be read at the moment.";
+  const whenEmpty = locks ? "No locks are held." : "The locks cannot be read right now.";
   return table(["Lock", "Holder", ...numbers], rows, whenEmpty);
 }
 
@@ -150,14 +150,14 @@ function otherTable({ others, isDemo }, actions) {
 }
 
 /**
- * What can be turned on and off has a switch, and each text is shown.
+ * Renders boolean settings as switches and string settings as text.
  *
  * @param {State} state
  * @param {Actions} actions
  * @param {Readonly<Record<string, string>>} labels
  */
 function settings({ config }, { set }, labels) {
-  if (config === undefined) return html`<p class="empty">They were not read yet.</p>`;
+  if (config === undefined) return html`<p class="empty">The settings have not been read yet.</p>`;
   const all = settingsIn(config).map(([name, value]) => {
     const label = labels[name] ?? name;
     return typeof value === "boolean"
@@ -165,11 +165,11 @@ function settings({ config }, { set }, labels) {
       : html`<p>${label}: ${value}</p>`;
   });
   return html`${all.length > 0 ? all : "None. "}
-    <p class="empty">All processes share them.</p>`;
+    <p class="empty">These settings apply to all processes.</p>`;
 }
 
 /**
- * By their names, such as `features.acceptOrders`.
+ * Flattens settings to dotted names, such as `features.acceptOrders`.
  *
  * @param {unknown} config
  * @param {string} [prefix]
@@ -179,17 +179,17 @@ function settingsIn(config, prefix = "") {
   if (typeof config !== "object" || config === null || Array.isArray(config)) return [];
   return Object.entries(config).flatMap(([key, value]) => {
     const name = prefix + key;
-    const isOne = typeof value === "boolean" || typeof value === "string";
-    return isOne ? [[name, value]] : settingsIn(value, `${name}.`);
+    const isLeaf = typeof value === "boolean" || typeof value === "string";
+    return isLeaf ? [[name, value]] : settingsIn(value, `${name}.`);
   });
 }
 
 /**
  * @param {Process} process
- * @param {string} [well] the state of one that is well
+ * @param {string} [healthy] The state that counts as healthy.
  */
-function nameOf({ id, state, drill }, well = "up") {
-  return processName(id, drill ? "warning" : state === well ? "good" : "bad", drill ?? state);
+function nameOf({ id, state, drill }, healthy = "up") {
+  return processName(id, drill ? "warning" : state === healthy ? "good" : "bad", drill ?? state);
 }
 
 /**

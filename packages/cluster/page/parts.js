@@ -4,9 +4,9 @@ import { clock, whole } from "./format.js";
 /** @typedef {import("lit-html").TemplateResult | typeof nothing | string | number | Node} Content */
 
 /**
- * The whole page: a line that says whose it is and whether it is of now, and below it everything else.
+ * Renders the page: a header with the cluster's name and the time of the data, then `content`.
  *
- * @param {{ name: string, time: string | undefined, trouble: string | undefined, links?: Content }} head `trouble`: why what is shown is old
+ * @param {{ name: string, time: string | undefined, trouble: string | undefined, links?: Content }} head `trouble` is set while the data is stale.
  * @param {Content} content
  */
 export function frame({ name, time, trouble, links = nothing }, content) {
@@ -30,7 +30,7 @@ export function frame({ name, time, trouble, links = nothing }, content) {
 }
 
 /**
- * How the cluster is, in words, and step by step what happened last.
+ * Renders the health summary, with the events of the latest outage.
  *
  * @param {{
  *   level: "good" | "warning" | "bad",
@@ -73,11 +73,11 @@ function factList(facts) {
 }
 
 /**
- * A part of the page with a heading.
+ * Renders a card with a heading.
  *
  * @param {string} title
  * @param {Content} content
- * @param {{ note?: Content, className?: string }} [more] `note`: beside the heading
+ * @param {{ note?: Content, className?: string }} [more] `note` is shown next to the heading.
  */
 export function panel(title, content, { note = nothing, className = "" } = {}) {
   return html`
@@ -92,7 +92,7 @@ export function panel(title, content, { note = nothing, className = "" } = {}) {
 }
 
 /**
- * What happened, as it is given: the newest belongs first.
+ * Renders events in the given order.
  *
  * @param {readonly { time: string, text: string, level?: string }[]} events
  * @param {string} [className]
@@ -111,8 +111,9 @@ export function eventList(events, className = "events") {
 }
 
 /**
- * A table whose first column names its rows. On a phone, columns of the class `spare` are left out; of a table with
- * more than five columns, or with more than two and buttons, each row is a block of its own.
+ * Renders a table whose first column holds the row headers. On a phone, columns with the class
+ * `spare` are hidden, and rows become blocks if there are more than five columns, or more than two
+ * including buttons.
  *
  * @param {readonly (string | { name: string, isNumber?: boolean, className?: string })[]} columns
  * @param {readonly (readonly Content[])[]} rows
@@ -125,7 +126,7 @@ export function table(columns, rows, whenEmpty = "None.") {
   const classOf = (at) => `${all[at]?.isNumber ? "number" : ""} ${all[at]?.className ?? ""}`.trim();
   const hasButtons = all.at(-1)?.className === "buttons";
   const isWide = all.length > (hasButtons ? 2 : 5);
-  // The roles are said again: a table that is shown as blocks is none for a screen reader otherwise.
+  // Explicit roles keep the table readable by screen readers when CSS displays it as blocks.
   return html`
     <table role="table" class=${isWide ? "blocks" : ""}>
       <thead role="rowgroup">
@@ -157,7 +158,7 @@ export function table(columns, rows, whenEmpty = "None.") {
 }
 
 /**
- * A process by its name, with a dot that says how it is: for those who do not see it, in words.
+ * Renders a process's name with a status dot, and the status as text for screen readers.
  *
  * @param {string} id
  * @param {"good" | "warning" | "bad"} level
@@ -170,24 +171,24 @@ export function processName(id, level, state) {
 }
 
 /**
- * A replica of a group: whether it leads, else how far it is behind.
+ * Renders a replica as the leader, or with its lag.
  *
- * @param {{ role: string, behind: number } | undefined} of undefined of one that does not answer
+ * @param {{ role: string, behind: number } | undefined} of `undefined` if its node is not responding.
  */
 export function replica(of) {
-  if (!of) return html`<span class="replica gone">no answer</span>`;
+  if (!of) return html`<span class="replica gone">no response</span>`;
   if (of.role === "leader") return html`<span class="replica leads">leads</span>`;
   const isBehind = of.behind > 0;
-  return html`<span class="replica">${isBehind ? `${whole(of.behind)} behind` : "in step"}</span>`;
+  return html`<span class="replica">${isBehind ? `${whole(of.behind)} behind` : "in sync"}</span>`;
 }
 
 /**
- * Asks before nothing: for what can be undone.
+ * Renders a button that acts without confirmation. Use it only for reversible actions.
  *
  * @param {string} label
  * @param {() => void} press
- * @param {{ describes?: string, className?: string, isOff?: boolean }} [more] `describes`: the whole of it, where the
- *   label alone says too little
+ * @param {{ describes?: string, className?: string, isOff?: boolean }} [more] `describes` is the
+ *   accessible name, for a label that is ambiguous on its own.
  */
 export function button(label, press, { describes, className = "", isOff = false } = {}) {
   return html`<button

@@ -2,7 +2,7 @@ import { html, nothing, render } from "lit-html";
 import { Changes } from "./changes.js";
 import { follow } from "./follow.js";
 import { clock } from "./format.js";
-import { clusterPanels, facts, invitation } from "./panels.js";
+import { clusterPanels, facts, demoButton } from "./panels.js";
 import { frame, healthPanel } from "./parts.js";
 import { TrafficCharts } from "./traffic.js";
 
@@ -12,16 +12,16 @@ import { TrafficCharts } from "./traffic.js";
 const MAX_EVENTS = 200;
 
 /**
- * Shows all that the gateway's administration tells of its cluster, second by second, with panels of the program's own.
+ * Renders the dashboard with optional custom panels, and updates it every second.
  *
- * @template {State} S the state with what the program adds to it
+ * @template {State} S The state, including the application's fields.
  * @param {{
  *   name?: string,
  *   links?: Content,
  *   panels?: (state: S) => Content,
  *   facts?: (state: S) => Readonly<Record<string, string>>,
  *   settings?: Readonly<Record<string, string>>,
- * }} [own] `facts`: numbers beside the health; `settings`: what switches are called, by the settings' names
+ * }} [own] `facts` adds key figures to the health summary. `settings` maps setting names to labels.
  */
 export function showCluster({
   name = document.title,
@@ -31,22 +31,22 @@ export function showCluster({
   settings = {},
 } = {}) {
   const title = document.title;
-  /** What the gateway said last. @type {S | undefined} */
+  /** The gateway's latest response. @type {S | undefined} */
   let last;
   /** The newest first. @type {State["events"]} */
   let events = [];
-  /** Why what is shown is old. @type {string | undefined} */
+  /** The reason why the data is stale. @type {string | undefined} */
   let trouble;
   const traffic = new TrafficCharts();
 
-  const look = follow(
+  const refresh = follow(
     () => `/dashboard?event=${events[0]?.id ?? 0}&second=${traffic.lastSecond}`,
-    (/** @type {S} */ answer) => {
+    (/** @type {S} */ state) => {
       trouble = undefined;
-      last = answer;
-      events = [...answer.events.toReversed(), ...events].slice(0, MAX_EVENTS);
+      last = state;
+      events = [...state.events.toReversed(), ...events].slice(0, MAX_EVENTS);
       show();
-      traffic.add(answer.traffic, events);
+      traffic.add(state.traffic, events);
     },
     (reason) => {
       trouble = reason;
@@ -55,9 +55,9 @@ export function showCluster({
   );
   const changes = new Changes(() => {
     show();
-    look();
+    refresh();
   });
-  /** What the buttons do. */
+  /** Handlers of the buttons. */
   const actions = {
     /** @type {(id: string, fault: string) => void} */
     drill: (id, fault) =>
@@ -71,14 +71,16 @@ export function showCluster({
     const health =
       last && !trouble
         ? { ...last.health, steps: last.story, facts: { ...facts(last), ...ownFacts(last) } }
-        : silence(last?.time, trouble);
-    // Whoever has many windows open sees it there.
+        : connectionHealth(last?.time, trouble);
+    // Show problems in the title, so that they are visible in a background tab.
     document.title = health.level === "good" ? title : `${health.headline} – ${title}`;
     const head = {
-      ...{ name, time: last?.time, trouble },
+      name,
+      time: last?.time,
+      trouble,
       links: html`${links} <a href="/metrics">Metrics</a>`,
     };
-    const buttons = html`${last ? invitation(last, actions) : nothing} ${changes.notice}`;
+    const buttons = html`${last ? demoButton(last, actions) : nothing} ${changes.notice}`;
     const rest = last
       ? html`${traffic.elements(last.services.length > 0)}
         ${clusterPanels(last, events, actions, panels(last), settings)}`
@@ -88,12 +90,12 @@ export function showCluster({
 }
 
 /**
- * @param {string | undefined} time of what is shown
+ * @param {string | undefined} time Time of the data on the page.
  * @param {string | undefined} trouble
  * @returns {Parameters<typeof healthPanel>[0]}
  */
-function silence(time, trouble) {
-  if (!trouble) return { level: "good", headline: "Asking the gateway…", explanation: "" };
-  const since = time ? ` What is shown is of ${clock(time)} UTC.` : "";
-  return { level: "bad", headline: "The gateway does not answer", explanation: trouble + since };
+function connectionHealth(time, trouble) {
+  if (!trouble) return { level: "good", headline: "Connecting to the gateway…", explanation: "" };
+  const since = time ? ` The data shown is from ${clock(time)} UTC.` : "";
+  return { level: "bad", headline: "The gateway is not responding", explanation: trouble + since };
 }

@@ -4,16 +4,16 @@ import { milliseconds, whole } from "./format.js";
 /** @typedef {import("../src/gateway/administration/traffic.ts").TrafficPoint} Point */
 /** @typedef {import("../src/gateway/administration/page-state.ts").PageState["events"]} Events */
 
-/** Five minutes, as the gateway keeps them. */
+/** Five minutes, which is what the gateway retains. */
 const MAX_SECONDS = 300;
 
-/** How many requests there were, how long they took, and where that time went. */
+/** Charts of the request rate, the latency and the phases of the latency. */
 export class TrafficCharts {
   /** The oldest first. @type {readonly Point[]} */
   #points = [];
-  #rate = new TimeChart("Requests a second", [
-    { label: "answered", color: "--accent", write: whole, isFilled: true },
-    { label: "in error", color: "--bad", write: whole },
+  #rate = new TimeChart("Requests per second", [
+    { label: "responses", color: "--accent", write: whole, isFilled: true },
+    { label: "errors", color: "--bad", write: whole },
   ]);
   #latency = new TimeChart(
     "Latency",
@@ -33,21 +33,21 @@ export class TrafficCharts {
     "log",
   );
 
-  /** @param {boolean} hasServices without them, all the time is the gateway's own */
+  /** @param {boolean} hasServices Without services, there are no phases to show. */
   elements(hasServices) {
     const shown = [this.#rate, this.#latency, ...(hasServices ? [this.#parts] : [])];
     for (const { element } of shown) element.classList.toggle("half", !hasServices);
     return shown.map(({ element }) => element);
   }
 
-  /** In seconds since 1970; 0 before there is one. */
+  /** Unix time of the newest point in seconds, or 0 if there is none. */
   get lastSecond() {
     return this.#points.at(-1)?.at ?? 0;
   }
 
   /**
    * @param {readonly Point[]} points
-   * @param {Events} events of which those that are no good news are marked
+   * @param {Events} events Warnings and errors are marked in the charts.
    */
   add(points, events) {
     this.#points = [...this.#points, ...points].slice(-MAX_SECONDS);

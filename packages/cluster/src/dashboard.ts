@@ -1,5 +1,5 @@
 /**
- * A page about a cluster, and what it tells of processes that fail.
+ * The dashboard's files, outage tracking and fault drills.
  *
  * @packageDocumentation
  */
@@ -7,7 +7,7 @@ import { checkPackageFile, moduleUrl } from "@quorate/runtime/package-files";
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { extname, posix } from "node:path";
+import { extname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ClusterError } from "./cluster-error.ts";
 
@@ -16,36 +16,36 @@ export { type Drill, DRILLS, Drills } from "./gateway/drills.ts";
 export { type LeadsReport, OutageLog } from "./gateway/outage-log.ts";
 export { isFromOwnPage } from "./gateway/own-page.ts";
 
-/** A page about a cluster. */
+/** Options for `dashboardFiles`. */
 export interface DashboardOptions {
-  /** Of the window, as text. @default "Quorate" */
+  /** The page's title, as plain text. @default "Quorate" */
   readonly title?: string;
-  /** With the page's own modules and styles, which are all served. */
+  /** A directory of custom modules and styles. All files directly in it are served. */
   readonly folder?: URL;
-  /** The module of the folder that the page runs; unless given, one with the panels for any cluster. */
+  /** The entry module in `folder`. By default, the page shows the standard panels. */
   readonly module?: string;
-  /** Where the page is. @default "/" */
+  /** URL path of the page. @default "/" */
   readonly path?: string;
-  /** Where its files are, with a slash at the end. @default "/dashboard/" */
+  /** URL prefix of the page's files, ending in a slash. @default "/dashboard/" */
   readonly filesPath?: string;
 }
 
-/** How a server answers a GET. */
+/** The response to a GET request for one of the dashboard's files. */
 export interface PageFile {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
 }
 
-/** Seen from `src` and from `dist` alike. */
+/** The built-in page modules. The relative path is the same from `src` and `dist`. */
 const FRAME = new URL("../page/", moduleUrl(import.meta.url));
 /** Three nodes, two of them lit: a quorum. */
 const ICON = `data:image/svg+xml,${encodeURIComponent(
   `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32" fill="#3451b2"><circle cx="16" cy="8" r="6"/><circle cx="8" cy="23" r="6"/><circle cx="24" cy="23" r="6" opacity=".3"/></svg>`,
 )}`;
-/** The libraries under the frame, by the names that its modules import them by. */
+/** Third-party browser libraries, by import specifier. */
 const LIBRARIES = { "lit-html": "lit-html", uplot: "uplot/dist/uPlot.esm.js" };
 const LIBRARY_STYLE = "uplot/dist/uPlot.min.css";
-/** What the frame is imported as: from the package of its own, and from the one package. */
+/** Import specifiers of the built-in modules, in this package and in the all-in-one package. */
 const FRAME_NAMES = ["@quorate/cluster/page", "quorate/cluster/page"];
 const TYPES: Readonly<Record<string, string>> = {
   ".js": "text/javascript; charset=utf-8",
@@ -53,8 +53,8 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * The page, and all that it loads, by path: for whatever server there is. Nothing comes from another site, and
- * nothing runs but the files of the two folders.
+ * Loads the page and all its files, keyed by URL path, for use with any HTTP server. The page's
+ * Content-Security-Policy allows only these files.
  */
 export async function dashboardFiles({
   title = "Quorate",
@@ -80,11 +80,13 @@ export async function dashboardFiles({
     imports[name] = await add(`libraries/${name}.js`, resolve(file));
   }
   const styles = [await add("libraries/uplot.css", resolve(LIBRARY_STYLE))];
-  const folders: [string, URL][] = [["frame/", FRAME]];
-  if (folder) folders.push(["", folder]);
-  for (const [prefix, from] of folders) {
-    for (const name of await readdir(fileURLToPath(from))) {
-      const at = await add(`${prefix}${name}`, new URL(name, from));
+  const directories: [string, URL][] = [["frame/", FRAME]];
+  if (folder) directories.push(["", folder]);
+  for (const [prefix, from] of directories) {
+    for (const entry of await readdir(fileURLToPath(from), { withFileTypes: true })) {
+      if (entry.isDirectory()) continue;
+      const { name } = entry;
+      const at = await add(`${prefix}${name}`, join(fileURLToPath(from), name));
       if (name.endsWith(".css")) styles.push(at);
     }
   }
@@ -122,7 +124,9 @@ ${links}
     "style-src 'self'",
     "img-src data:",
     "connect-src 'self'",
-    ...["base-uri 'none'", "form-action 'none'", "frame-ancestors 'none'"],
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
   ];
   return {
     headers: {

@@ -114,7 +114,7 @@ describe("Administration", () => {
     status = { ...led, shards: [SHARD, second] };
     const answer = await gateway.inject("/healthz");
     expect(answer.statusCode).toBe(503);
-    expect(answer.json()).toMatchObject({ detail: "no node leads shard-2 at the moment" });
+    expect(answer.json()).toMatchObject({ detail: "no leader for shard-2" });
   });
 
   it("is unhealthy when none of its services is healthy", async () => {

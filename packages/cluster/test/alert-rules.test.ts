@@ -3,21 +3,26 @@ import { describe, expect, it } from "vitest";
 import { type AlertRule, AlertRules } from "../src/gateway/core/alert-rules.ts";
 import { type ClusterHealth, healthRules } from "../src/gateway/health-rules.ts";
 
-/** Wrong are the names of a sample. */
+/** A rule that reports each name in a sample as a problem. */
 const rule = (forMs: number, resolveAfterMs: number): AlertRule<readonly string[] | undefined> => ({
-  ...{ name: "wrong", forMs, resolveAfterMs },
+  name: "wrong",
+  forMs,
+  resolveAfterMs,
   find: (sample) => sample && new Map(sample.map((name) => [name, `${name} is wrong`])),
 });
 
 describe("alert rules", () => {
-  it("tell what is wrong for so long, once, and its end when all was well for so long", () => {
+  it("fire once after forMs, and resolve after resolveAfterMs", () => {
     const rules = new AlertRules([rule(10, 20)]);
     const seen = [
       ...[[0, ["a"]] as const, [9, ["a"]] as const, [10, ["a"]] as const, [15, ["a"]] as const],
       ...[[20, []] as const, [30, ["a"]] as const, [49, []] as const, [50, []] as const],
     ].map(([nowMs, wrong]) => rules.look(wrong, { nowMs, time: "1970-01-01T00:00:05.000Z" }));
     const alert = {
-      ...{ rule: "wrong", subject: "a", text: "a is wrong", since: "1970-01-01T00:00:05.000Z" },
+      rule: "wrong",
+      subject: "a",
+      text: "a is wrong",
+      since: "1970-01-01T00:00:05.000Z",
     };
     const [begins, ends] = [
       { ...alert, status: "firing" },
@@ -26,14 +31,14 @@ describe("alert rules", () => {
     expect(seen).toEqual([[], [], [begins], [], [], [], [], [ends]]);
   });
 
-  it("change nothing while nobody can tell", () => {
+  it("leave alerts unchanged while a sample has no data", () => {
     const rules = new AlertRules([rule(0, 0)]);
     rules.look(["a"], { nowMs: 0, time: "" });
     expect(rules.look(undefined, { nowMs: 1_000, time: "" })).toEqual([]);
     expect(rules.firing).toHaveLength(1);
   });
 
-  it("agree with a look at the whole past", () => {
+  it("agree with a naive evaluation of the whole history", () => {
     const samples = fc.array(fc.record({ afterMs: fc.nat(8), isWrong: fc.boolean() }));
     fc.assert(
       fc.property(fc.nat(20), fc.nat(20), samples, (forMs, resolveAfterMs, steps) => {
@@ -58,8 +63,8 @@ describe("alert rules", () => {
   });
 });
 
-describe("the rules for any cluster", () => {
-  /** The alerts after each sample was seen for a minute. */
+describe("the standard rules", () => {
+  /** Returns the alerts after each sample has been seen for a minute. */
   function alertsAfter(...samples: readonly ClusterHealth[]): string[] {
     const rules = new AlertRules(healthRules());
     for (const [at, sample] of samples.entries()) {
@@ -87,12 +92,12 @@ describe("the rules for any cluster", () => {
       "disk: the disk of n1 is nearly full: 9.0 % is free",
       "down: n3 is down: it hangs",
       "lag: n2 is 10001 entries behind in shard-1",
-      "no-leader: shard-2 has no leader: it takes no writes",
+      "no-leader: shard-2 has no leader and cannot accept writes",
     ]);
     expect(alertsAfter(sick, {})).toHaveLength(4);
   });
 
-  it("find a process that keeps dying, and failures by their rate of the last minute", () => {
+  it("find a process that restarts repeatedly, and a high error rate in the last minute", () => {
     const healthy = {
       processes: [{ id: "s1", isUp: true, restarts: 7 }],
       requests: { answered: 1_000, failed: 900 },
@@ -103,7 +108,7 @@ describe("the rules for any cluster", () => {
       requests: { answered: 1_100, failed: 906 },
     };
     expect(alertsAfter(healthy, dying)).toEqual([
-      "keeps-dying: s1 was started again 3 times within 5 minutes",
+      "keeps-dying: s1 was restarted 3 times within 5 minutes",
       "errors: 6.0 % of the requests of the last minute failed",
     ]);
   });

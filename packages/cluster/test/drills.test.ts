@@ -5,7 +5,7 @@ import { EventLog } from "../src/gateway/event-log.ts";
 import { OutageLog } from "../src/gateway/outage-log.ts";
 import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 
-/** A process that notes what is done to it, and events of which the test tells. */
+/** A fake process that records calls and emits the test's events. */
 class Watched {
   readonly id: string;
   pid: number | undefined = 1;
@@ -38,13 +38,13 @@ function watched() {
 }
 
 describe("drills", () => {
-  it("do to a process what they say, and tell who took over after how long", async () => {
+  it("inject the fault, and report the successor and the failover time", async () => {
     const { clock, one, two, texts, drills } = watched();
     one.tellAll({ kind: "reported", report: { leads: "g1" } });
     drills.run("kill", "n1");
     await clock.advance(900);
     two.tellAll({ kind: "reported", report: { leads: "g1" } });
-    // What the supervisor says later is the same failure.
+    // The supervisor's later report belongs to the same outage.
     one.tellAll({ kind: "ended", reason: "its process ended by SIGKILL" });
     await clock.advance(1_100);
     one.tellAll({ kind: "up", pid: 2 });
@@ -57,7 +57,7 @@ describe("drills", () => {
     ]);
   });
 
-  it("are remembered until they are undone, or the process is another one", () => {
+  it("stay active until they are undone or the process restarts", () => {
     const { one, drills } = watched();
     drills.run("cut-off", "n1");
     expect(drills.stateOf("n1")).toBe("cut off");
@@ -72,10 +72,10 @@ describe("drills", () => {
     expect(drills.stateOf("n1")).toBeUndefined();
   });
 
-  it("are refused for a process that is unknown, or does not run", () => {
+  it("are rejected for a process that is unknown or not running", () => {
     const { one, drills } = watched();
-    expect(() => drills.run("kill", "n9")).toThrow("there is no process n9");
+    expect(() => drills.run("kill", "n9")).toThrow("unknown process n9");
     one.pid = undefined;
-    expect(() => drills.run("kill", "n1")).toThrow("n1 does not run");
+    expect(() => drills.run("kill", "n1")).toThrow("n1 is not running");
   });
 });

@@ -8,7 +8,7 @@ import { EventLog } from "../src/gateway/event-log.ts";
 import { HealthWatch } from "../src/gateway/health-watch.ts";
 import type { ClusterHealth } from "../src/gateway/health-rules.ts";
 
-it("tells the events, a webhook and whoever asks of an alert, and of its end", async () => {
+it("reports an alert and its resolution to the event log and the webhook", async () => {
   const posted: unknown[] = [];
   let arePosted = (): void => {};
   const bothPosted = new Promise<void>((resolve) => (arePosted = resolve));
@@ -33,15 +33,15 @@ it("tells the events, a webhook and whoever asks of an alert, and of its end", a
   health = { groups: [{ name: "shard-1", leader: "n1" }] };
   await clock.advance(10_000);
   expect(watch.firing).toEqual([]);
-  const trouble = "shard-1 has no leader: it takes no writes";
+  const trouble = "shard-1 has no leader and cannot accept writes";
   expect(events.after().map(({ level, text }) => [level, text])).toEqual([
     ["error", `alert: ${trouble}`],
-    ["info", `over: ${trouble}`],
+    ["info", `resolved: ${trouble}`],
   ]);
   await bothPosted;
   expect(posted).toMatchObject([
     { status: "firing", text: trouble },
-    { status: "resolved", text: `over: ${trouble}` },
+    { status: "resolved", text: `resolved: ${trouble}` },
   ]);
   await watch.stop();
   receiver.closeAllConnections();

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { MetricsSnapshot } from "../src/gateway/metrics.ts";
 
 describe("a snapshot of metrics", () => {
-  it("is Prometheus' text: a series for each label, named after the field", async () => {
+  it("renders one Prometheus series per label set, named after the field", async () => {
     const snapshot = new MetricsSnapshot();
     for (const [node, residentBytes] of [
       ["n1", 10],
@@ -22,7 +22,7 @@ describe("a snapshot of metrics", () => {
     ]);
   });
 
-  it("keeps what is in a label text, whatever it is", async () => {
+  it("escapes label values", async () => {
     const snapshot = new MetricsSnapshot();
     snapshot.gauges("app", { node: 'n"1\n' }, { up: 1 });
     expect(await snapshot.text()).toContain('app_up{node="n\\"1\\n"} 1\n');

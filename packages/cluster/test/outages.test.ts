@@ -11,7 +11,7 @@ function led(): Outages {
 }
 
 describe("Outages", () => {
-  it("tells what a process led that failed, who took over, and after how long", () => {
+  it("reports a failed process's groups, their new leaders and the failover time", () => {
     const outages = led();
     expect(outages.failed("n1", "was killed", 1_000)).toBe("n1 was killed; it led g1 and g10");
     expect(outages.elected("g10", "n3", 1_520)).toBe("n3 leads g10 after 0.5 s");
@@ -19,7 +19,10 @@ describe("Outages", () => {
     expect(outages.returned("n1", 3_100, false)).toBe("n1 is back after 2.1 s");
     expect(outages.all).toEqual([
       {
-        ...{ id: "n1", cause: "was killed", sinceMs: 1_000, backAfterMs: 2_100 },
+        id: "n1",
+        cause: "was killed",
+        sinceMs: 1_000,
+        backAfterMs: 2_100,
         led: [
           { group: "g1", by: { leader: "n2", afterMs: 900 } },
           { group: "g10", by: { leader: "n3", afterMs: 520 } },
@@ -28,7 +31,7 @@ describe("Outages", () => {
     ]);
   });
 
-  it("counts an outage once, whatever else befalls the process meanwhile", () => {
+  it("counts further failures of a process as the same outage", () => {
     const outages = led();
     outages.failed("n1", "is paused", 1_000);
     expect(outages.failed("n1", "was killed", 2_000)).toBe("n1 was killed");
@@ -38,7 +41,7 @@ describe("Outages", () => {
     expect(outages.returned("n1", 3_000, false)).toBeUndefined();
   });
 
-  it("knows that a process that was only paused leads what nobody took over", () => {
+  it("keeps a resumed process as leader of groups without a successor", () => {
     const outages = led();
     outages.failed("n1", "is paused", 1_000);
     expect(outages.elected("g1", "n3", 1_500)).toBe("n3 leads g1 after 0.5 s");
@@ -47,13 +50,13 @@ describe("Outages", () => {
     expect(outages.elected("g10", "n1", 1_700)).toBeUndefined();
   });
 
-  it("says nothing of a time when nobody had failed", () => {
+  it("reports no failover time for an election without an outage", () => {
     const outages = led();
     expect(outages.elected("g2", "n3", 5_000)).toBe("n3 leads g2");
     expect(outages.failed("s1", "ended", 6_000)).toBe("s1 ended");
   });
 
-  it("forgets all but the last 20 that are over", () => {
+  it("retains only the last 20 finished outages", () => {
     const outages = new Outages();
     for (let at = 0; at < 50; at++) {
       outages.failed("n1", "was killed", at);

@@ -18,7 +18,7 @@ describe("isFromOwnPage", () => {
     { host, origin: "null" },
     { host, "sec-fetch-site": "cross-site" },
     { host, "sec-fetch-site": "same-site" },
-    // A name that its owner has made to lead to this machine.
+    // DNS rebinding: another site's name resolves to this machine.
     { host: "elsewhere.example:8080", origin: "http://elsewhere.example:8080" },
-  ])("refuses %j", (headers) => expect(isFromOwnPage(headers)).toBe(false));
+  ])("rejects %j", (headers) => expect(isFromOwnPage(headers)).toBe(false));
 });

@@ -6,7 +6,7 @@ import { OutageLog } from "../src/gateway/outage-log.ts";
 
 const SEEN = { event: 0, second: 0 };
 
-/** Of a cluster of these processes, whose stores answer after `storeMs`. */
+/** Creates the state of a cluster whose stores respond after `storeMs`. */
 function states(ids: string[], storeMs = 0) {
   const clock = new VirtualClock();
   const events = new EventLog(clock);
@@ -14,29 +14,37 @@ function states(ids: string[], storeMs = 0) {
   const slowly = (): Promise<never[]> =>
     new Promise((resolve) => void clock.setTimer(storeMs, () => resolve([])));
   const status = async () => ({
-    ...{ term: 1, shards: [], services: [] },
+    term: 1,
+    shards: [],
+    services: [],
     nodes: ids.map((id) => ({ id, state: "up", pid: 1, restarts: 0 }) as const),
   });
   const sources = {
-    ...{ status, locks: slowly, own: async () => ({}), events, clock },
+    status,
+    locks: slowly,
+    own: async () => ({}),
+    events,
+    clock,
     ...{ config: { seen: undefined }, writes: "orders", notice: () => undefined },
-    ...{ alerts: () => [], outages: () => outages.outages, traffic: { after: () => [] } },
+    alerts: () => [],
+    outages: () => outages.outages,
+    traffic: { after: () => [] },
     processes: () => ids.map((id) => ({ id, isUp: true, lastWords: undefined })),
   };
   return { clock, events, outages, states: new PageStates(sources) };
 }
 
-it("tells the story of a failure until two minutes after its end", async () => {
+it("shows an outage's events until two minutes after it ends", async () => {
   const { clock, outages, states: own } = states(["n1", "n2", "n3"]);
   const look = async () => {
-    const looking = own.look(SEEN);
+    const looking = own.current(SEEN);
     await clock.advance(10);
     const { health, story } = await looking;
     return [health.headline, ...story.map(({ text }) => text)];
   };
   expect(await look()).toEqual(["All is well"]);
   outages.failed("n1", "was killed");
-  expect(await look()).toEqual(["n1 is away: orders go on", "n1 was killed"]);
+  expect(await look()).toEqual(["n1 is down: orders continue", "n1 was killed"]);
   await clock.advance(1_980);
   outages.returned("n1");
   expect(await look()).toEqual(["All is well again", "n1 was killed", "n1 is back after 2.0 s"]);
@@ -44,20 +52,20 @@ it("tells the story of a failure until two minutes after its end", async () => {
   expect(await look()).toEqual(["All is well"]);
 });
 
-it("does not expect a node back that was taken out", async () => {
+it("does not report a removed node as down", async () => {
   const ids = ["n1", "n2", "n3", "n4"];
   const { clock, outages, states: own } = states(ids);
   outages.failed("n4", "ended");
   ids.pop();
-  const looking = own.look(SEEN);
+  const looking = own.current(SEEN);
   await clock.advance(10);
   expect(await looking).toMatchObject({ health: { headline: "All is well" }, story: [] });
 });
 
-it("does not wait for a store without a leader, and sends a page all events after a new start", async () => {
+it("does not wait for a store without a leader, and resends all events after a restart", async () => {
   const { clock, events, states: own } = states(["n1"], 60_000);
   events.add("info", "n1 leads shard-1");
-  const looking = own.look({ event: 57, second: 0 });
+  const looking = own.current({ event: 57, second: 0 });
   await clock.advance(600);
   const state = await looking;
   expect(state.locks).toBeUndefined();

@@ -4,7 +4,7 @@ import { Traffic } from "../src/gateway/administration/traffic.ts";
 
 const NOTHING = { count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 };
 
-it("keeps each second of the last five minutes, with the means of that second alone", async () => {
+it("retains one point per second for five minutes, with that second's means", async () => {
   const clock = new VirtualClock();
   let sums = NOTHING;
   const history = new Traffic(clock, () => sums);

@@ -30,31 +30,31 @@ function hook(answers: (number | Error)[]) {
 }
 
 describe("a webhook", () => {
-  it("is told of each change in order, and again until it has answered well", async () => {
+  it("receives changes in order, retried until it responds with success", async () => {
     const { clock, posted, lost, webhook } = hook([new Error("refused"), 500]);
     webhook.tell(change("n1"));
     webhook.tell(change("n1", "resolved"));
     await clock.advance(60_000);
     expect(posted).toEqual([
       ...[0, 1_000, 3_000].map((atMs) => ({ text: "n1 is down", atMs })),
-      { text: "over: n1 is down", atMs: 3_000 },
+      { text: "resolved: n1 is down", atMs: 3_000 },
     ]);
     expect(lost).toEqual([]);
   });
 
-  it("is given up after five attempts, which is said", async () => {
+  it("reports a change as lost after five attempts", async () => {
     const { clock, posted, lost, webhook } = hook([404, 404, 404, 404, 404]);
     webhook.tell(change("n1"));
     webhook.tell(change("n2"));
     await clock.advance(60_000);
-    expect(lost).toEqual(["n1: it answered 404"]);
+    expect(lost).toEqual(["n1: the webhook responded 404"]);
     expect(posted.map(({ text }) => text)).toEqual([...Array(5).fill("n1 is down"), "n2 is down"]);
   });
 
-  it("has at most 100 changes wait, and says which it dropped", async () => {
+  it("queues at most 100 changes and reports the dropped ones", async () => {
     const { lost, webhook } = hook([]);
     for (let at = 0; at <= 101; at++) webhook.tell(change(`n${at}`));
-    expect(lost).toEqual(["n1: too many wait"]); // n0 is on its way
+    expect(lost).toEqual(["n1: the queue is full"]); // n0 is in flight
     await webhook.stop();
   });
 });

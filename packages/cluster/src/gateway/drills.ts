@@ -1,58 +1,64 @@
-import { ClusterError } from "../cluster-error.ts";
+import { is } from "@quorate/runtime/options";
+import { ClusterError, validate } from "../cluster-error.ts";
 import type { CutOffMessage } from "../nodes/known-nodes.ts";
 import type { OutageLog } from "./outage-log.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 
-/** What can be done to a process, to see what becomes of its cluster. */
+/** The faults that can be injected into a process, and the actions that undo them. */
 export const DRILLS = ["kill", "pause", "resume", "cut-off", "reconnect"] as const;
 export type Drill = (typeof DRILLS)[number];
 
-type Drilled = Pick<SupervisedProcess, "id" | "pid" | "kill" | "pause" | "resume" | "tell">;
+type DrillTarget = Pick<SupervisedProcess, "id" | "pid" | "kill" | "pause" | "resume" | "tell">;
 
 /**
- * Faults on purpose: they do to processes what happens to them anyway. To be cut off, a process has to pass what it
- * is told to `KnownNodes.told`.
+ * Injects faults into supervised processes. For `cut-off` to work, a process must pass its
+ * supervisor's messages to `KnownNodes.told`.
  */
 export class Drills {
-  readonly #processes: () => readonly Drilled[];
+  readonly #processes: () => readonly DrillTarget[];
   readonly #outages: Pick<OutageLog, "failed" | "returned">;
-  /** By the process that it was done to: one that was started again is as any other. */
+  /** Active drills by pid, so that a restart clears them. */
   readonly #states = new Map<number, "paused" | "cut off">();
 
   constructor(
-    processes: () => readonly Drilled[],
+    processes: () => readonly DrillTarget[],
     outages: Pick<OutageLog, "failed" | "returned">,
   ) {
     this.#processes = processes;
     this.#outages = outages;
   }
 
+  /** Whether a process with this id exists. */
   knows(id: string): boolean {
     return this.#processes().some((process) => process.id === id);
   }
 
-  /** Undefined of a process that is left alone, or does not run. */
+  /** Returns the drill that currently affects a running process, if any. */
   stateOf(id: string): "paused" | "cut off" | undefined {
     const pid = this.#processes().find((process) => process.id === id)?.pid;
     return pid === undefined ? undefined : this.#states.get(pid);
   }
 
-  /** @throws {ClusterError} `invalid-option`: there is no such process; `not-ready`: it does not run. */
+  /**
+   * @throws {ClusterError} `invalid-option`: unknown drill or process; `not-ready`: the process is
+   *   not running.
+   */
   run(drill: Drill, id: string): void {
+    validate.argument("drill", drill, is.oneOf(...DRILLS));
     const process = this.#processes().find((each) => each.id === id);
-    if (!process) throw new ClusterError("invalid-option", `there is no process ${id}`);
+    if (!process) throw new ClusterError("invalid-option", `unknown process ${id}`);
     const { pid } = process;
-    if (pid === undefined) throw new ClusterError("not-ready", `${id} does not run`);
+    if (pid === undefined) throw new ClusterError("not-ready", `${id} is not running`);
     switch (drill) {
       case "kill":
         process.kill();
-        return this.#outages.failed(id, "was killed"); // its supervisor tells the rest
+        return this.#outages.failed(id, "was killed"); // The supervisor reports the restart.
       case "pause":
         process.pause();
-        return this.#away(pid, id, "paused");
+        return this.#startOutage(pid, id, "paused");
       case "cut-off":
         process.tell({ isCutOff: true } satisfies CutOffMessage);
-        return this.#away(pid, id, "cut off");
+        return this.#startOutage(pid, id, "cut off");
       case "resume":
       case "reconnect":
         if (drill === "resume") process.resume();
@@ -61,7 +67,7 @@ export class Drills {
     }
   }
 
-  #away(pid: number, id: string, state: "paused" | "cut off"): void {
+  #startOutage(pid: number, id: string, state: "paused" | "cut off"): void {
     this.#states.set(pid, state);
     this.#outages.failed(id, `is ${state}`);
   }

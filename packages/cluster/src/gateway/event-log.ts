@@ -1,8 +1,8 @@
 import { type Clock, Listeners } from "@quorate/runtime";
 
-/** Something that happened in a cluster, for people to read. */
+/** A human-readable event in a cluster. */
 export interface ClusterEvent {
-  /** One more than that of the event before. */
+  /** Sequence number, starting at 1. */
   readonly id: number;
   /** ISO 8601, in UTC. */
   readonly time: string;
@@ -11,9 +11,9 @@ export interface ClusterEvent {
   readonly text: string;
 }
 
-/** Older ones are forgotten. */
+/** Older events are evicted. */
 const MAX_EVENTS = 500;
-/** Of a text: some quote what processes said. */
+/** Longer text is truncated, because some events quote a process's output. */
 const MAX_CHARACTERS = 500;
 
 /** The last 500 events, in memory. */
@@ -27,6 +27,7 @@ export class EventLog {
     this.#clock = clock;
   }
 
+  /** Appends an event and notifies the listeners. */
   add(level: ClusterEvent["level"], text: string): ClusterEvent {
     const isLong = text.length > MAX_CHARACTERS;
     const event = {
@@ -40,12 +41,12 @@ export class EventLog {
     return event;
   }
 
-  /** Those after the event `id`, the oldest first. */
+  /** Returns the events after `id`, oldest first. */
   after(id = 0): readonly ClusterEvent[] {
     return this.#events.filter((event) => event.id > id);
   }
 
-  /** Told of each event at once. */
+  /** Subscribes to new events. The listener is called synchronously. */
   onEvent(listener: (event: ClusterEvent) => void): () => void {
     return this.#listeners.add(listener);
   }

@@ -6,27 +6,27 @@ import type { Log } from "../supervisor/log.ts";
 import { createWebhook, type Webhook } from "./webhook.ts";
 
 /**
- * Of whose health people are to be told, and how.
+ * Options for `HealthWatch`.
  *
  * @internal
  */
 export interface HealthWatchOptions {
-  /** How the cluster is at this moment. What it rejects with is logged, and the next look is the next chance. */
+  /** Samples the cluster's health. A rejection is logged, and polling continues. */
   readonly look: () => Promise<ClusterHealth>;
   readonly limits?: HealthLimits;
-  /** Gets a line for each alert that begins, and one for its end; `onEvent` hands them on to a log. */
+  /** Receives an event when an alert fires and when it resolves. */
   readonly events: Pick<EventLog, "add">;
-  /** Told of what could not be seen, or delivered. */
+  /** Receives failures to sample the cluster or to deliver to the webhook. */
   readonly log?: Pick<Log, "warn">;
-  /** The address that changes are posted to. */
+  /** The URL that alert changes are posted to. */
   readonly webhook?: string;
 }
 
-/** Shorter than any rule waits. */
-const LOOK_EVERY_MS = 2_000;
+/** Shorter than any rule's delay. */
+const POLL_INTERVAL_MS = 2_000;
 
 /**
- * Looks at a cluster every two seconds, and tells of alerts by the rules for any cluster.
+ * Polls a cluster every two seconds and reports the alerts of `healthRules`.
  *
  * @internal
  */
@@ -35,8 +35,8 @@ export class HealthWatch {
   readonly #clock: Clock;
   readonly #rules: AlertRules<ClusterHealth>;
   readonly #webhook: Webhook | undefined;
-  readonly #ending = new AbortController();
-  #looking: Promise<void> | undefined;
+  readonly #stopping = new AbortController();
+  #polling: Promise<void> | undefined;
 
   constructor(options: HealthWatchOptions, clock: Clock = systemClock) {
     this.#options = options;
@@ -44,40 +44,40 @@ export class HealthWatch {
     this.#rules = new AlertRules(healthRules(options.limits));
     const { webhook: url, log } = options;
     const onLost = (alert: Alert, reason: string): void =>
-      log?.warn(`the webhook was not told: ${reason}`, { alert });
+      log?.warn(`could not deliver an alert to the webhook: ${reason}`, { alert });
     this.#webhook = url === undefined ? undefined : createWebhook({ url, onLost }, { clock });
   }
 
-  /** The alerts that there are, the oldest first. */
+  /** The firing alerts, oldest first. */
   get firing(): readonly Alert[] {
     return this.#rules.firing;
   }
 
   start(): void {
-    this.#looking = this.#lookOn();
+    this.#polling = this.#poll();
   }
 
   async stop(): Promise<void> {
-    this.#ending.abort();
-    await Promise.all([this.#looking, this.#webhook?.stop()]);
+    this.#stopping.abort();
+    await Promise.all([this.#polling, this.#webhook?.stop()]);
   }
 
-  async #lookOn(): Promise<void> {
-    while (!this.#ending.signal.aborted) {
+  async #poll(): Promise<void> {
+    while (!this.#stopping.signal.aborted) {
       try {
-        this.#judge(await this.#options.look());
+        this.#evaluate(await this.#options.look());
       } catch (error) {
-        this.#options.log?.warn("the cluster's health cannot be seen", { error });
+        this.#options.log?.warn("could not sample the cluster's health", { error });
       }
-      await pause(this.#clock, LOOK_EVERY_MS, [this.#ending.signal]);
+      await pause(this.#clock, POLL_INTERVAL_MS, [this.#stopping.signal]);
     }
   }
 
-  #judge(health: ClusterHealth): void {
+  #evaluate(health: ClusterHealth): void {
     const time = new Date(this.#clock.wallTime()).toISOString();
     for (const change of this.#rules.look(health, { nowMs: this.#clock.now(), time })) {
       const isFiring = change.status === "firing";
-      const text = isFiring ? `alert: ${change.text}` : `over: ${change.text}`;
+      const text = isFiring ? `alert: ${change.text}` : `resolved: ${change.text}`;
       this.#options.events.add(isFiring ? "error" : "info", text);
       this.#webhook?.tell(change);
     }

@@ -1,5 +1,5 @@
 /**
- * What a cluster tells of its health: alerts by rules, events, and a webhook.
+ * Health monitoring: alert rules, an event log and a webhook.
  *
  * @packageDocumentation
  */

@@ -1,18 +1,19 @@
 import { build, type Histogram } from "hdr-histogram-js";
 
 const MICROSECONDS_PER_MS = 1_000;
-/** Longer ones count as this long. */
-const LONGEST_US = 60_000_000;
+/** Longer latencies are clamped to this value. */
+const MAX_LATENCY_US = 60_000_000;
 
 /**
- * Latencies in milliseconds, kept to three digits in bounded memory. All are 0 while there is none.
+ * A latency histogram with three significant digits and bounded memory. Percentiles are in ms, and
+ * are 0 while it is empty.
  *
  * @internal
  */
 export class LatencyRecorder {
   readonly #histogram: Histogram = build({
     lowestDiscernibleValue: 1,
-    highestTrackableValue: LONGEST_US,
+    highestTrackableValue: MAX_LATENCY_US,
     numberOfSignificantValueDigits: 3,
   });
 
@@ -34,7 +35,7 @@ export class LatencyRecorder {
 
   record(ms: number): void {
     const microseconds = Math.round(ms * MICROSECONDS_PER_MS);
-    this.#histogram.recordValue(Math.min(LONGEST_US, Math.max(1, microseconds)));
+    this.#histogram.recordValue(Math.min(MAX_LATENCY_US, Math.max(1, microseconds)));
   }
 
   reset(): void {

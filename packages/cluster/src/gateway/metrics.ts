@@ -1,5 +1,5 @@
 /**
- * Snapshots of numbers, as Prometheus reads them.
+ * Metrics in the Prometheus text format.
  *
  * @packageDocumentation
  */
@@ -10,40 +10,45 @@ import type { PipelineProcess } from "../supervisor/stream.ts";
 
 export { LatencyRecorder } from "./latency-recorder.ts";
 
-/** The same names wherever a metric is used. */
+/** Every series of a metric must use the same label names. */
 type Labels = Readonly<Record<string, string>>;
 type Numbers = Readonly<Record<string, number>>;
 
 /**
- * The numbers of one moment, such as `metrics()` of the packages. Made for each answer, so that no series outlives
- * what it is of. `residentBytes` of the prefix `quorate_process` is `quorate_process_resident_bytes`.
+ * Converts plain numbers, such as the `metrics()` of Quorate's packages, to Prometheus metrics.
+ * Create one per scrape, so that removed nodes leave no stale series.
+ *
+ * The field `residentBytes` with the prefix `quorate_process` becomes
+ * `quorate_process_resident_bytes`.
  */
 export class MetricsSnapshot {
   readonly #registry = new Registry();
 
-  /** Numbers that rise and fall. */
+  /** Adds a gauge for each field of `values`. */
   gauges(prefix: string, labels: Labels, values: Numbers): void {
     for (const [field, value] of Object.entries(values)) {
       const name = `${prefix}_${snakeCase(field)}`;
       const known = this.#registry.getSingleMetric(name) as Gauge | undefined;
-      const help = `${field}, as it is reported`;
+      const help = `${field}, current value`;
       const gauge = known ?? new Gauge({ name, help, ...this.#forLabels(labels) });
       gauge.set(labels, value);
     }
   }
 
-  /** Numbers that only rise; their names end in `_total`. */
+  /** Adds a counter for each field of `values`. The names end in `_total`. */
   counters(prefix: string, labels: Labels, values: Numbers): void {
     for (const [field, value] of Object.entries(values)) {
       const name = `${prefix}_${snakeCase(field)}_total`;
       const known = this.#registry.getSingleMetric(name) as Counter | undefined;
-      const help = `${field} since the start of what counts it`;
+      const help = `${field}, total since the process started`;
       const counter = known ?? new Counter({ name, help, ...this.#forLabels(labels) });
       counter.inc(labels, value);
     }
   }
 
-  /** A node, and its member of each shard; of one that does not answer, only that it is down. */
+  /**
+   * Adds the metrics of a node and its replicas. A node that is down has only `up` and `restarts`.
+   */
   node({ id, state, restarts, report }: NodeStatus): void {
     const labels = { node: id };
     this.gauges("quorate", labels, { up: state === "up" ? 1 : 0 });
@@ -71,7 +76,7 @@ export class MetricsSnapshot {
     this.gauges("quorate", labels, own);
   }
 
-  /** One of the services that a gateway balances over. */
+  /** Adds the metrics of one service instance. */
   service({ id, state, latency, ...status }: ServiceStatus): void {
     const labels = { service: id };
     const { restarts, picks, failures, retries, ejections } = status;
@@ -87,7 +92,7 @@ export class MetricsSnapshot {
     this.gauges("quorate_service_p99", labels, { latencySeconds: p99Ms / 1_000 });
   }
 
-  /** A process that runs a pipeline, as `prefix_up` and so on. */
+  /** Adds the metrics of a stream pipeline's process, such as `PREFIX_up`. */
   pipeline(prefix: string, { state, restarts, checkpoint, watermark }: PipelineProcess): void {
     const seconds = (time: string): number => Date.parse(time) / 1_000;
     this.gauges(
@@ -102,7 +107,7 @@ export class MetricsSnapshot {
     this.counters(prefix, {}, { restarts });
   }
 
-  /** In Prometheus' text format. */
+  /** Returns all metrics in the Prometheus text format. */
   text(): Promise<string> {
     return this.#registry.metrics();
   }

@@ -1,9 +1,9 @@
-/** The headers of a request, as Node has them. */
+/** Request headers in the form that Node.js provides. */
 type Headers = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 /**
- * Whether a request that changes something may come from the server's own page, or from no page at all: a page of
- * another site must not be able to press this one's buttons, whatever name it gives to this machine.
+ * Whether a request comes from the server's own page or from a client that is not a browser. Check
+ * it before changing anything, to prevent cross-site request forgery.
  */
 export function isFromOwnPage(headers: Headers): boolean {
   const { host, origin, "sec-fetch-site": site = "none" } = headers;
@@ -11,7 +11,7 @@ export function isFromOwnPage(headers: Headers): boolean {
   if (origin === undefined) return true;
   if (typeof host !== "string" || typeof origin !== "string" || !URL.canParse(origin)) return false;
   const url = new URL(origin);
-  // Another site's name may be made to lead here; an address cannot.
+  // DNS rebinding can point another site's name at this server, so only addresses are trusted.
   return url.host === host && isAddress(url.hostname);
 }
 

@@ -1,75 +1,79 @@
 import { type Clock, pause } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { AlertChange } from "./core/alert-rules.ts";
 
-/** Posts what it is given, until it is stopped. */
+/** Delivers alert changes to a URL. */
 export interface Webhook {
-  /** Never waits. Beyond 100 that wait, the oldest is dropped. */
+  /** Queues a change and returns immediately. If 100 are already queued, the oldest is dropped. */
   tell(change: AlertChange): void;
-  /** Gives up what waits. */
+  /** Discards the queue and aborts the request in flight. */
   stop(): Promise<void>;
 }
 
+/** Options for `createWebhook`. */
 export interface WebhookOptions {
   readonly url: string;
-  /** Told of a change that could not be delivered, and why. */
+  /** Called when a change is dropped or cannot be delivered. */
   readonly onLost: (change: AlertChange, reason: string) => void;
 }
 
-const MAX_WAITING = 100;
-const ATTEMPTS = 5;
+const MAX_QUEUED = 100;
+const MAX_ATTEMPTS = 5;
 const TIMEOUT_MS = 10_000;
-const FIRST_PAUSE_MS = 1_000;
+const FIRST_BACKOFF_MS = 1_000;
 
 /**
- * Posts each change as JSON, one after the other: the alert, its `status`, and a `text` that chat programs show. An
- * answer that is no 2xx is tried again, five times within half a minute.
+ * Creates a webhook that posts changes as JSON, one at a time: the alert, its `status`, and a
+ * `text` for chat applications. Each change is attempted up to five times with exponential backoff,
+ * until the response is 2xx.
  */
 export function createWebhook(
   { url, onLost }: WebhookOptions,
   { clock, send = fetch }: { readonly clock: Clock; readonly send?: typeof fetch },
 ): Webhook {
-  const waiting: AlertChange[] = [];
-  const ending = new AbortController();
+  const queue: AlertChange[] = [];
+  const stopping = new AbortController();
   let posting: Promise<void> | undefined;
 
   const attempt = async (change: AlertChange): Promise<string | undefined> => {
-    const text = change.status === "firing" ? change.text : `over: ${change.text}`;
+    const text = change.status === "firing" ? change.text : `resolved: ${change.text}`;
     try {
       const { ok, status, body } = await send(url, {
         method: "POST",
         headers: { "content-type": "application/json" },
         body: JSON.stringify({ ...change, text }),
         redirect: "error",
-        signal: AbortSignal.any([ending.signal, AbortSignal.timeout(TIMEOUT_MS)]),
+        signal: AbortSignal.any([stopping.signal, AbortSignal.timeout(TIMEOUT_MS)]),
       });
       await body?.cancel();
-      return ok ? undefined : `it answered ${status}`;
+      return ok ? undefined : `the webhook responded ${status}`;
     } catch (error) {
-      return (error as Error).message;
+      // The URL of a webhook is usually a secret, and `fetch` quotes one that it rejects.
+      return messageOf(error).replaceAll(url, "the webhook's URL");
     }
   };
   const post = async (change: AlertChange): Promise<void> => {
     for (let failures = 1; ; failures++) {
       const reason = await attempt(change);
       if (reason === undefined) return;
-      if (failures === ATTEMPTS || ending.signal.aborted) return onLost(change, reason);
-      await pause(clock, FIRST_PAUSE_MS * 2 ** (failures - 1), [ending.signal]);
+      if (failures === MAX_ATTEMPTS || stopping.signal.aborted) return onLost(change, reason);
+      await pause(clock, FIRST_BACKOFF_MS * 2 ** (failures - 1), [stopping.signal]);
     }
   };
   const postAll = async (): Promise<void> => {
-    for (let next = waiting.shift(); next; next = waiting.shift()) await post(next);
+    for (let next = queue.shift(); next; next = queue.shift()) await post(next);
     posting = undefined;
   };
   return {
     tell: (change) => {
-      if (ending.signal.aborted) return;
-      if (waiting.length === MAX_WAITING) onLost(waiting.shift()!, "too many wait");
-      waiting.push(change);
+      if (stopping.signal.aborted) return;
+      if (queue.length === MAX_QUEUED) onLost(queue.shift()!, "the queue is full");
+      queue.push(change);
       posting ??= postAll();
     },
     stop: async () => {
-      waiting.length = 0;
-      ending.abort();
+      queue.length = 0;
+      stopping.abort();
       await posting;
     },
   };

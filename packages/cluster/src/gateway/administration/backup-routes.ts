@@ -36,7 +36,7 @@ const FROM = {
       type: "object",
       required: ["from"],
       additionalProperties: false,
-      properties: { from: { type: "string", pattern: "^\\d{1,15}$" } },
+      properties: { from: { type: "string", pattern: "^\\d{1,15}$", description: "a revision" } },
     },
   },
 };

@@ -9,7 +9,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Readable } from "node:stream";
 import { sendProblem } from "../http/answers.ts";
 
-/** What `GET /files/list` answers; a file lists itself. */
+/** The response of `GET /files/list`. The listing of a file contains only that file. */
 export interface FileList {
   readonly entries: readonly FileStatus[];
   /** Pass it as `after` for the next page; absent on the last one. */
@@ -25,14 +25,15 @@ interface OnePath {
   };
 }
 
-const PAGE = 1_000;
-const [TEXT, FLAG] = [{ type: "string" }, { enum: ["true", "false"] }];
+const PAGE_SIZE = 1_000;
+const STRING = { type: "string" };
+const FLAG = { enum: ["true", "false"] };
 const PATH = {
   schema: {
     querystring: {
       type: "object",
       required: ["path"],
-      properties: { path: TEXT, after: TEXT, recursive: FLAG, overwrite: FLAG },
+      properties: { path: STRING, after: STRING, recursive: FLAG, overwrite: FLAG },
     },
   },
 };
@@ -54,7 +55,8 @@ const STATUSES: Readonly<Record<DfsErrorCode, number>> = {
 /**
  * Serves the cluster's file system under `/files`.
  *
- * @param more adds routes whose bodies are not read for them, and whose errors of the file system become problems
+ * @param more Adds further routes. Their bodies are left unparsed for `bodyOf`, and their file
+ *   system errors become problem documents.
  */
 export function fileRoutes(
   gateway: FastifyInstance,
@@ -78,8 +80,8 @@ export function fileRoutes(
         if (own?.kind === "file") return { entries: [own] };
         const entries: FileStatus[] = [];
         for await (const each of files.list(path, { after }))
-          if (entries.push(each) === PAGE) break;
-        return { entries, next: entries[PAGE - 1]?.name };
+          if (entries.push(each) === PAGE_SIZE) break;
+        return { entries, next: entries[PAGE_SIZE - 1]?.name };
       },
     );
     scope.get<OnePath>("/files", PATH, async ({ query }, reply) =>
@@ -91,15 +93,15 @@ export function fileRoutes(
       return { path };
     });
     scope.delete<OnePath>("/files", PATH, async ({ query: { path, recursive } }, reply) => {
-      const wasThere = await files.remove(path, { recursive: recursive === "true" });
-      return wasThere ? { path } : sendProblem(reply, 404, `${path} does not exist`);
+      const existed = await files.remove(path, { recursive: recursive === "true" });
+      return existed ? { path } : sendProblem(reply, 404, `${path} does not exist`);
     });
     more?.(scope);
   });
 }
 
 /**
- * Whoever stops reading it can still answer.
+ * Streams a request's body. A handler that stops reading early can still send a response.
  *
  * @internal
  */
@@ -108,7 +110,7 @@ export function bodyOf({ raw }: Pick<FastifyRequest, "raw">): AsyncIterable<Buff
 }
 
 /**
- * No browser takes it for anything but `type`.
+ * Streams a file as `type`, and forbids browsers to guess another type.
  *
  * @internal
  */

@@ -1,29 +1,29 @@
 import { listed, type Outage, seconds } from "../core/outages.ts";
 import type { AdministeredStatus } from "./page-state.ts";
 
-/** How the cluster is, for whoever looks at it for the first time. */
+/** A human-readable summary of the cluster's health. */
 export interface HealthInWords {
   readonly level: "good" | "warning" | "bad";
   readonly headline: string;
   readonly explanation: string;
 }
 
-/** What is known beside the status. */
+/** Inputs to the summary in addition to the status. */
 export interface HealthContext {
-  /** Of all processes; the last one began last. */
+  /** Outages of all processes, ordered by start time. */
   readonly outages: readonly Outage[];
-  /** What clients write, in the plural, such as "orders". */
+  /** A plural noun for what clients write, such as "orders". */
   readonly writes: string;
-  /** What the program has to say itself, where nothing is worse. */
+  /** The application's own notice, which is shown unless there is an outage. */
   readonly own: HealthInWords | undefined;
   readonly alerts: readonly { readonly text: string }[];
 }
 
-type Seen = Pick<AdministeredStatus, "nodes" | "shards" | "services">;
+type Snapshot = Pick<AdministeredStatus, "nodes" | "shards" | "services">;
 
-/** The worst comes first: one thing at a time. */
-export function healthInWords(status: Seen, context: HealthContext): HealthInWords {
-  const seen = asOfNow(status, context);
+/** Describes the most severe current problem, or reports that the cluster is healthy. */
+export function healthInWords(status: Snapshot, context: HealthContext): HealthInWords {
+  const seen = withOutages(status, context);
   return (
     withoutMajority(seen, context) ??
     withoutLeader(seen, context) ??
@@ -31,15 +31,15 @@ export function healthInWords(status: Seen, context: HealthContext): HealthInWor
     withoutServices(seen) ??
     withoutOthers(seen, context) ??
     context.own ??
-    alerted(context) ??
+    withAlerts(context) ??
     well(seen, context)
   );
 }
 
-/** A failure is known before any status can tell of it. */
-function asOfNow({ nodes, shards, services }: Seen, { outages }: HealthContext): Seen {
-  const lasting = outages.filter(({ backAfterMs }) => backAfterMs === undefined);
-  const away = namesOf(lasting);
+/** Applies ongoing outages to the status, because the supervisor notices failures first. */
+function withOutages({ nodes, shards, services }: Snapshot, { outages }: HealthContext): Snapshot {
+  const ongoing = outages.filter(({ backAfterMs }) => backAfterMs === undefined);
+  const away = namesOf(ongoing);
   return {
     services,
     nodes: nodes.map((node) => (away.includes(node.id) ? { ...node, state: "down" } : node)),
@@ -49,9 +49,12 @@ function asOfNow({ nodes, shards, services }: Seen, { outages }: HealthContext):
   };
 }
 
-function withoutMajority({ nodes }: Seen, { writes }: HealthContext): HealthInWords | undefined {
+function withoutMajority(
+  { nodes }: Snapshot,
+  { writes }: HealthContext,
+): HealthInWords | undefined {
   if (nodes.length === 0) {
-    return { level: "warning", headline: "The nodes are being asked", explanation: "" };
+    return { level: "warning", headline: "Waiting for the status of the nodes", explanation: "" };
   }
   const down = namesOf(nodes.filter(({ state }) => state === "down"));
   const majority = majorityOf(nodes.length);
@@ -59,33 +62,31 @@ function withoutMajority({ nodes }: Seen, { writes }: HealthContext): HealthInWo
   if (up >= majority) return undefined;
   return {
     level: "bad",
-    headline: `${listed(down)} ${areOrIs(down)} away: no ${writes} are taken`,
+    headline: `${listed(down)} ${areOrIs(down)} down: no ${writes} are accepted`,
     explanation:
-      `${up} of ${nodes.length} nodes are no majority, and might decide what the others never hear of. ` +
-      `So ${writes} are refused, and none that was acknowledged is lost. ` +
-      `All goes on when ${majority} nodes are back.`,
+      `Only ${up} of ${nodes.length} nodes ${up === 1 ? "is" : "are"} up, which is not a majority. ` +
+      `Acknowledged ${writes} are safe, but new ones cannot be committed. ` +
+      `The cluster resumes when ${majority} ${majority === 1 ? "node is" : "nodes are"} up.`,
   };
 }
 
 function withoutLeader(
-  { shards }: Seen,
+  { shards }: Snapshot,
   { outages, writes }: HealthContext,
 ): HealthInWords | undefined {
   const without = shards.filter(({ leader }) => leader === undefined).map(({ name }) => name);
   if (without.length === 0) return undefined;
   const cause = outages.findLast(({ led }) => led.some(({ group }) => without.includes(group)));
-  const why = cause
-    ? `${cause.id} ${cause.cause}, and led ${without.length > 1 ? "them" : "it"}. `
-    : "";
+  const why = cause ? `The previous leader ${cause.id} ${cause.cause}. ` : "";
   return {
     level: "warning",
-    headline: `${listed(without)} ${without.length > 1 ? "elect new leaders" : "elects a new leader"}`,
-    explanation: `${why}That takes about half a second. Meanwhile ${writes} wait, and each is then taken once.`,
+    headline: `${listed(without)} ${without.length > 1 ? "are electing new leaders" : "is electing a new leader"}`,
+    explanation: `${why}An election takes about half a second. Pending ${writes} wait for it and are applied once.`,
   };
 }
 
 function withoutNodes(
-  { nodes }: Seen,
+  { nodes }: Snapshot,
   { outages, writes }: HealthContext,
 ): HealthInWords | undefined {
   const down = nodes.filter(({ state }) => state === "down");
@@ -99,17 +100,19 @@ function withoutNodes(
   return {
     level: "warning",
     headline:
-      (outage && successionInWords(outage)) ??
-      `${listed(names)} ${areOrIs(names)} away: ${writes} go on`,
+      (outage && describeSuccession(outage)) ??
+      `${listed(names)} ${areOrIs(names)} down: ${writes} continue`,
     explanation:
-      `${up} of ${nodes.length} nodes are a majority, so ${writes} go on` +
-      (tolerates > 0 ? `, and ${tolerates} more may fail. ` : "; one more must not fail. ") +
-      remedyFor(outage, names),
+      `${up} of ${nodes.length} nodes are a majority, so ${writes} continue` +
+      (tolerates > 0
+        ? `, and ${tolerates} more may fail. `
+        : ", but another failure would stop them. ") +
+      describeRecovery(outage, names),
   };
 }
 
-/** "n3 took over from n1 after 0.9 s": undefined where there was nothing to take over, or nobody did yet. */
-function successionInWords({ id, led }: Outage): string | undefined {
+/** Returns text such as "n3 took over from n1 after 0.9 s", if a successor has been elected. */
+function describeSuccession({ id, led }: Outage): string | undefined {
   const successions = led.flatMap(({ by }) => by ?? []);
   if (successions.length === 0) return undefined;
   const leaders = listed([...new Set(successions.map(({ leader }) => leader))]);
@@ -117,17 +120,17 @@ function successionInWords({ id, led }: Outage): string | undefined {
   return `${leaders} took over from ${id} after ${seconds(lastMs)}`;
 }
 
-function remedyFor(outage: Outage | undefined, down: readonly string[]): string {
+function describeRecovery(outage: Outage | undefined, down: readonly string[]): string {
   if (outage?.cause === "is paused") {
-    return `${outage.id} does not know that it is paused; when it goes on, it follows the new leaders.`;
+    return `${outage.id} is paused. When it resumes, it will follow the new leaders.`;
   }
   if (outage?.cause === "is cut off") {
-    return `${outage.id} runs, but reaches nobody, and without a majority it can decide nothing.`;
+    return `${outage.id} is running but cannot reach the other nodes, so it cannot commit anything.`;
   }
-  return `${listed(down)} ${areOrIs(down)} being started again, and will catch up.`;
+  return `${listed(down)} ${areOrIs(down)} being restarted and will catch up.`;
 }
 
-function withoutServices({ services }: Seen): HealthInWords | undefined {
+function withoutServices({ services }: Snapshot): HealthInWords | undefined {
   const away = namesOf(services.filter(({ state }) => state !== "healthy"));
   if (away.length === 0) return undefined;
   const left = services.length - away.length;
@@ -135,21 +138,21 @@ function withoutServices({ services }: Seen): HealthInWords | undefined {
     return {
       level: "bad",
       headline: "No service is healthy",
-      explanation: "Requests are still sent to them, in case that the checks are wrong.",
+      explanation: "Requests are still sent to them, in case the health checks are wrong.",
     };
   }
   return {
     level: "warning",
     headline: `${listed(away)} ${areOrIs(away)} out of the rotation`,
     explanation:
-      `${left === 1 ? "The other one gets" : `The other ${left} get`} all requests. What was under way is sent ` +
-      `again where that is safe. Services keep nothing, so nothing can be lost with one.`,
+      `${left === 1 ? "The other one gets" : `The other ${left} get`} all requests. Requests in flight are ` +
+      `retried where that is safe. Services are stateless, so no data is lost.`,
   };
 }
 
-/** Those that nobody calls. */
+/** Describes an outage of a background process. */
 function withoutOthers(
-  { nodes, services }: Seen,
+  { nodes, services }: Snapshot,
   { outages, writes }: HealthContext,
 ): HealthInWords | undefined {
   const known = namesOf([...nodes, ...services]);
@@ -159,28 +162,28 @@ function withoutOthers(
   if (!outage) return undefined;
   return {
     level: "warning",
-    headline: `${outage.id} ${outage.cause}: ${writes} go on`,
+    headline: `${outage.id} ${outage.cause}: ${writes} continue`,
     explanation:
-      "Clients do not need it. Another process takes over what it does, or it catches up when it is back.",
+      "This is a background process. Another one takes over its work, or it catches up when it returns.",
   };
 }
 
-function alerted({ alerts }: HealthContext): HealthInWords | undefined {
+function withAlerts({ alerts }: HealthContext): HealthInWords | undefined {
   const [first, ...more] = alerts;
   if (!first) return undefined;
   const others = more.length === 0 ? "" : ` ${more.length} more below.`;
   return {
     level: "warning",
-    headline: "Everything runs, and there is an alert",
+    headline: "All processes are up, but an alert is firing",
     explanation: `${first.text}.${others}`,
   };
 }
 
-function well({ nodes }: Seen, { outages, writes }: HealthContext): HealthInWords {
+function well({ nodes }: Snapshot, { outages, writes }: HealthContext): HealthInWords {
   const majority = majorityOf(nodes.length);
   const spare = nodes.length - majority;
   const last = outages.at(-1);
-  const succession = last && successionInWords(last);
+  const succession = last && describeSuccession(last);
   const back = `, and it was back after ${seconds(last?.backAfterMs ?? 0)}. `;
   return {
     level: "good",
@@ -188,8 +191,8 @@ function well({ nodes }: Seen, { outages, writes }: HealthContext): HealthInWord
     explanation:
       (succession ? succession + back : "") +
       (spare === 0
-        ? `There is one node: while it is down, no ${writes} are taken.`
-        : `What is acknowledged is on the disks of at least ${majority} of ${nodes.length} nodes, ` +
+        ? `No ${writes} are accepted while a node is down. Run three nodes to tolerate a failure.`
+        : `Acknowledged ${writes} are stored on at least ${majority} of ${nodes.length} nodes, ` +
           `so any ${spare === 1 ? "one" : spare} of them may fail.`),
   };
 }

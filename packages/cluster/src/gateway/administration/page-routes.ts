@@ -4,21 +4,25 @@ import { type Drill, DRILLS, type Drills } from "../drills.ts";
 import { sendProblem } from "../http/answers.ts";
 import type { PageStates } from "./page-state.ts";
 
-/** A page with panels of the program's own. */
+/** Options for a dashboard with custom panels. */
 export interface PageOptions extends Partial<DashboardOptions> {
-  /** What its panels show, beside what every page does. */
+  /** Returns data for the custom panels. Its fields are added to the dashboard's state. */
   readonly state?: () => Promise<object>;
 }
 
-/** Where the page's files are, and what it asks for. */
+/** Path of the dashboard's state, and prefix of its files. */
 export const PAGE = "/dashboard";
 
-const SEEN = {
+const CURSOR = {
   type: "object",
   additionalProperties: false,
   properties: {
-    event: { type: "string", pattern: "^\\d{1,15}$" },
-    second: { type: "string", pattern: "^\\d{1,15}(\\.\\d{1,3})?$" },
+    event: { type: "string", pattern: "^\\d{1,15}$", description: "an event id" },
+    second: {
+      type: "string",
+      pattern: "^\\d{1,15}(\\.\\d{1,3})?$",
+      description: "a Unix time in seconds",
+    },
   },
 };
 const ONE_PROCESS = {
@@ -26,7 +30,10 @@ const ONE_PROCESS = {
   properties: { id: { type: "string" }, drill: { enum: DRILLS } },
 };
 
-/** The page at `/`, and `GET /dashboard?event=ID&second=TIME`: what it shows, after what it knows already. */
+/**
+ * Serves the dashboard at `/` and its state at `GET /dashboard?event=ID&second=TIME`. The state
+ * includes only events and traffic newer than the query.
+ */
 export function pageRoutes(
   gateway: FastifyInstance,
   states: PageStates,
@@ -34,10 +41,10 @@ export function pageRoutes(
 ): void {
   gateway.get<{ Querystring: { readonly event?: string; readonly second?: string } }>(
     PAGE,
-    { schema: { querystring: SEEN } },
+    { schema: { querystring: CURSOR } },
     ({ query: { event = "0", second = "0" } }, reply) => {
       void reply.header("cache-control", "no-store");
-      return states.look({ event: Number(event), second: Number(second) });
+      return states.current({ event: Number(event), second: Number(second) });
     },
   );
   void gateway.register(async (pages) => {
@@ -47,13 +54,13 @@ export function pageRoutes(
   });
 }
 
-/** `POST /processes/:id/kill` and the others of `DRILLS`. */
+/** Adds `POST /processes/:id/:drill` for each of `DRILLS`. */
 export function drillRoutes(gateway: FastifyInstance, drills: Drills): void {
   gateway.post<{ Params: { readonly id: string; readonly drill: Drill } }>(
     "/processes/:id/:drill",
     { schema: { params: ONE_PROCESS } },
     ({ params: { id, drill } }, reply) => {
-      if (!drills.knows(id)) return sendProblem(reply, 404, `there is no process ${id}`);
+      if (!drills.knows(id)) return sendProblem(reply, 404, `unknown process ${id}`);
       drills.run(drill, id);
       return reply.code(204).send();
     },

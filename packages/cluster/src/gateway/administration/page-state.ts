@@ -8,81 +8,81 @@ import { type HealthInWords, healthInWords } from "./health-in-words.ts";
 import type { LockStatus } from "./routes.ts";
 import type { TrafficPoint } from "./traffic.ts";
 
-/** What `GET /status` answers at least. */
+/** The fields that every response of `GET /status` has. */
 export interface AdministeredStatus extends Omit<ClusterStatus, "shards" | "nodes"> {
   readonly nodes: readonly NodeStatus[];
   readonly shards: readonly Omit<ClusterStatus["shards"][number], "state">[];
-  /** Those that the gateway balances over. */
+  /** The services that the gateway balances over. */
   readonly services: readonly ServiceStatus[];
 }
 
-/** What any page about a cluster shows; of events and seconds, those that it has not seen. */
+/** The dashboard's data. `events` and `traffic` hold only entries that the page has not seen. */
 export interface PageState {
-  /** Of the gateway: ISO 8601, UTC. */
+  /** The gateway's time, in ISO 8601 and UTC. */
   readonly time: string;
   readonly health: HealthInWords;
-  /** What happened since the last failure began, the oldest first; empty when that is long over. */
+  /** Events since the latest outage started, oldest first. Empty from two minutes after it ends. */
   readonly story: readonly ClusterEvent[];
   readonly nodes: readonly NodeView[];
   readonly shards: readonly { readonly name: string; readonly term: number }[];
   readonly services: readonly ServiceView[];
-  /** Absent while their store does not answer. */
+  /** Absent while the coordination store is unavailable. */
   readonly locks?: readonly LockStatus[];
-  /** The settings that all share; absent before they were read once. */
+  /** The shared settings. Absent until they have been read. */
   readonly config?: unknown;
   readonly alerts: readonly { readonly text: string; readonly since: string }[];
   readonly events: readonly ClusterEvent[];
   readonly traffic: readonly TrafficPoint[];
-  /** Whether there are buttons for faults. */
+  /** Whether the page shows buttons for drills. */
   readonly isDemo: boolean;
-  /** Processes that have no table of their own. */
+  /** Processes that are neither nodes nor services. */
   readonly others: readonly ProcessView[];
 }
 
 export interface ProcessView {
   readonly id: string;
-  /** "up", or what is wrong. */
+  /** "up", or a description of the problem. */
   readonly state: string;
   readonly drill?: "paused" | "cut off";
 }
 
 export interface NodeView extends ProcessView {
   readonly restarts: number;
-  /** Its replicas, by the shards' names; none while it does not answer. `behind`: entries not applied yet. */
+  /** Replicas by shard name; empty while the node is down. `behind` counts unapplied entries. */
   readonly replicas: Readonly<Record<string, { readonly role: string; readonly behind: number }>>;
 }
 
 export type ServiceView = ProcessView &
   Pick<ServiceStatus, "picks" | "failures" | "retries" | "restarts" | "latency" | "priority">;
 
-/** Whom the state is asked of. */
+/** The sources of the dashboard's state. */
 export interface StateSources {
   readonly status: () => Promise<AdministeredStatus>;
   readonly locks: () => Promise<readonly LockStatus[]>;
-  /** What the program's own panels show. */
+  /** Returns the data for custom panels. */
   readonly own: () => Promise<object>;
   readonly config: { readonly seen: unknown };
-  /** As of `HealthContext`. */
+  /** Same as in `HealthContext`. */
   readonly writes: string;
   readonly notice: () => HealthInWords | undefined;
   readonly alerts: () => readonly { readonly text: string; readonly since: string }[];
   readonly events: { after(id?: number): readonly ClusterEvent[] };
   readonly outages: () => readonly Outage[];
   readonly traffic: { after(seconds: number): readonly TrafficPoint[] };
-  /** Absent where processes are not to be harmed. */
+  /** Absent unless drills are enabled. */
   readonly drills?: Pick<Drills, "stateOf"> | undefined;
   readonly processes: () => readonly ServiceProcess[];
   readonly clock: Clock;
 }
 
-/** Whoever looks waits for so long for what takes longer, and gets what was known before. */
-const PATIENCE_MS = 600;
-/** A failure is told of for so long after it is over. */
+/** Maximum wait for a slow source. After it, the source's previous value is used. */
+const MAX_WAIT_MS = 600;
+/** An outage stays on the dashboard for this long after it ends. */
 const STORY_MS = 120_000;
-/** Of what happened since; the list of events has all. */
+/** Maximum number of events shown next to the health summary. */
 const MAX_STORY = 8;
 
-/** Puts together what the page shows; however many look, each question is asked once at a time. */
+/** Builds the dashboard's state. Concurrent viewers share one call to each source. */
 export class PageStates {
   readonly #sources: StateSources;
   readonly #status: Latest<AdministeredStatus>;
@@ -97,8 +97,10 @@ export class PageStates {
     this.#own = new Latest(own, clock);
   }
 
-  /** @param seen the last event and the last second that the page knows */
-  async look(seen: { readonly event: number; readonly second: number }): Promise<PageState> {
+  /**
+   * @param seen The id of the last event and the time of the last traffic point that the page has.
+   */
+  async current(seen: { readonly event: number; readonly second: number }): Promise<PageState> {
     const { config, writes, notice, alerts, events, traffic, drills, processes, clock } =
       this.#sources;
     const [status, locks, own] = await Promise.all([
@@ -111,8 +113,8 @@ export class PageStates {
       const drill = drills?.stateOf(id);
       return drill ? { drill } : {};
     };
-    // A page that has been open since before the gateway was started again.
-    const isOfBefore = seen.event > (events.after().at(-1)?.id ?? 0);
+    // Event ids restart with the gateway, so a page that was open before needs all events.
+    const isFromEarlierRun = seen.event > (events.after().at(-1)?.id ?? 0);
     const firing = alerts();
     const { outages, story } = this.#recent();
     const known = new Set([...nodes, ...services].map(({ id }) => id));
@@ -128,32 +130,32 @@ export class PageStates {
       nodes: nodes.map((node) => ({ ...nodeView(node, shards), ...drillOf(node.id) })),
       shards: shards.map(({ name, term }) => ({ name, term })),
       services: services.map((service) => ({ ...service, ...drillOf(service.id) })),
-      others: others.map(({ id, isUp = true, lastWords = "it is starting" }) => {
+      others: others.map(({ id, isUp = true, lastWords = "starting" }) => {
         return { id, state: isUp ? "up" : lastWords, ...drillOf(id) };
       }),
       ...(locks && { locks }),
       ...(config.seen !== undefined && { config: config.seen }),
       alerts: firing,
-      events: events.after(isOfBefore ? 0 : seen.event),
+      events: events.after(isFromEarlierRun ? 0 : seen.event),
       traffic: traffic.after(seen.second),
       isDemo: drills !== undefined,
     };
   }
 
-  /** The outages that are worth a word, and what happened since the first of them that lasts, or the last one. */
+  /** Returns recent outages, and the events since the oldest ongoing one or else the latest one. */
   #recent(): { readonly outages: readonly Outage[]; readonly story: readonly ClusterEvent[] } {
     const { outages, events, processes, clock } = this.#sources;
     const present = new Set(processes().map(({ id }) => id));
     const nowMs = clock.now();
     const recent = outages().filter(({ id, sinceMs, backAfterMs }) =>
-      // One that was taken out of the cluster is not expected back.
+      // A process that was removed from the cluster is not expected to return.
       backAfterMs === undefined ? present.has(id) : nowMs - sinceMs - backAfterMs < STORY_MS,
     );
     const first = recent.find(({ backAfterMs }) => backAfterMs === undefined) ?? recent.at(-1);
     if (!first) return { outages: [], story: [] };
     const since = new Date(clock.wallTime() - (nowMs - first.sinceMs) - 1).toISOString();
     const story = events.after().filter(({ time }) => time >= since);
-    // What began it stays.
+    // Always keep the event that started the outage.
     const shown = story.length > MAX_STORY ? [story[0]!, ...story.slice(1 - MAX_STORY)] : story;
     return { outages: recent, story: shown };
   }
@@ -176,27 +178,27 @@ function nodeView(
   };
 }
 
-/** The newest answer to a question that may take long. */
+/** Caches the latest result of a slow query. */
 class Latest<T> {
-  readonly #ask: () => Promise<T>;
+  readonly #query: () => Promise<T>;
   readonly #clock: Clock;
-  #answer: T | undefined;
-  #asking: Promise<void> | undefined;
+  #result: T | undefined;
+  #pending: Promise<void> | undefined;
 
-  constructor(ask: () => Promise<T>, clock: Clock) {
-    this.#ask = ask;
+  constructor(query: () => Promise<T>, clock: Clock) {
+    this.#query = query;
     this.#clock = clock;
   }
 
-  /** Undefined when there never was one, or the last question failed. */
+  /** Returns `undefined` if no query has finished yet, or the last one failed. */
   async get(): Promise<T | undefined> {
-    this.#asking ??= this.#ask()
+    this.#pending ??= this.#query()
       .then(
-        (answer) => void (this.#answer = answer),
-        () => void (this.#answer = undefined),
+        (result) => void (this.#result = result),
+        () => void (this.#result = undefined),
       )
-      .finally(() => (this.#asking = undefined));
-    await pause(this.#clock, PATIENCE_MS, [], this.#asking);
-    return this.#answer;
+      .finally(() => (this.#pending = undefined));
+    await pause(this.#clock, MAX_WAIT_MS, [], this.#pending);
+    return this.#result;
   }
 }

@@ -14,7 +14,7 @@ import type {
 } from "../../nodes/index.ts";
 import type { AdministeredStatus } from "./page-state.ts";
 
-/** What the routes change of the nodes. */
+/** The operations on nodes that the admin routes call. */
 export interface ChangedNodes extends Pick<ConnectedNodes, "change" | "rotateKeys"> {
   readonly config: Pick<ConnectedNodes["config"], "get" | "set">;
   readonly members: Pick<MemberChanges, "repair" | "stop">;
@@ -24,14 +24,14 @@ interface OneNode {
   readonly Params: { readonly id: string };
 }
 interface Joining {
-  /** Of a cluster on several machines. */
+  /** Required for a cluster on several machines. */
   readonly Body: { readonly id: string; readonly address: string } | undefined;
 }
 interface Setting {
   readonly Body: { readonly name: string; readonly value: string };
 }
 
-const TEXT = { type: "string" };
+const STRING = { type: "string" };
 const JOINING = {
   schema: {
     body: {
@@ -39,8 +39,12 @@ const JOINING = {
       required: ["id", "address"],
       additionalProperties: false,
       properties: {
-        id: { type: "string", pattern: "^[a-z][a-z0-9-]{0,30}$" },
-        address: { type: "string", pattern: "^.+:[1-9]\\d{0,4}$" },
+        id: {
+          type: "string",
+          pattern: "^[a-z][a-z0-9-]{0,30}$",
+          description: "up to 31 lower-case letters, digits or hyphens, starting with a letter",
+        },
+        address: { type: "string", pattern: "^.+:[1-9]\\d{0,4}$", description: "HOST:PORT" },
       },
     },
   },
@@ -51,7 +55,7 @@ const SETTING = {
       type: "object",
       required: ["name", "value"],
       additionalProperties: false,
-      properties: { name: TEXT, value: TEXT },
+      properties: { name: STRING, value: STRING },
     },
   },
 };
@@ -60,15 +64,14 @@ const EVENTS = {
     querystring: {
       type: "object",
       additionalProperties: false,
-      properties: { after: { type: "string", pattern: "^\\d{1,15}$" } },
+      properties: { after: { type: "string", pattern: "^\\d{1,15}$", description: "an event id" } },
     },
   },
 };
 
 /**
- * `GET` and `PATCH /config`; `POST /nodes` adds a node, and `POST /nodes/:id/remove`, `/replace` and `/repair` do that.
- * `POST /keys/rotate` has their files take the newest key.
- * 400 when it can never be, 503 when it cannot be now. On several machines, who joins is said with its address.
+ * Adds the routes that change settings, members and keys. They respond 400 to an invalid request,
+ * and 503 if the cluster is not ready for it.
  */
 export function changeRoutes(
   gateway: FastifyInstance,
@@ -99,10 +102,10 @@ function newNode(body: Joining["Body"]): Pick<WantedChange, "newNode"> {
   return body ? { newNode: { id: body.id, address: placeOf(body.address) } } : {};
 }
 
-/** What `GET` tells of a cluster. */
-export interface ToldOf {
+/** The sources of the read-only routes. */
+export interface StatusSources {
   readonly status: () => Promise<AdministeredStatus>;
-  /** Whether nothing works without services. */
+  /** Whether `/healthz` requires a healthy service. */
   readonly needsServices: boolean;
   readonly locks: () => Promise<readonly LockStatus[]>;
   readonly alerts: Pick<HealthWatch, "firing">;
@@ -110,22 +113,22 @@ export interface ToldOf {
 }
 
 /**
- * `GET /status`; `/healthz`: 503 while a shard has no leader, or no service is healthy; `/locks`; `/alerts`: those that
- * there are; `/events?after=ID`: what happened since, of the last 500.
+ * Adds `GET /status`, `/healthz`, `/locks`, `/alerts` and `/events?after=ID`. `/healthz` responds
+ * 503 while a shard has no leader or no service is healthy.
  */
 export function statusRoutes(
   gateway: FastifyInstance,
-  { status, needsServices, locks, alerts, events }: ToldOf,
+  { status, needsServices, locks, alerts, events }: StatusSources,
 ): void {
   gateway.get("/status", status);
   gateway.get("/healthz", async (_request, reply) => {
     const { leader, shards, services } = await status();
     if (needsServices && services.every(({ state }) => state !== "healthy")) {
-      return sendProblem(reply, 503, "no service is healthy at the moment");
+      return sendProblem(reply, 503, "no service is healthy");
     }
     if (leader !== undefined) return { status: "ok", leader };
     const without = shards.filter((shard) => shard.leader === undefined).map(({ name }) => name);
-    return sendProblem(reply, 503, `no node leads ${without.join(", ")} at the moment`);
+    return sendProblem(reply, 503, `no leader for ${without.join(", ")}`);
   });
   gateway.get("/locks", async (_request, reply) => {
     try {
@@ -142,11 +145,11 @@ export function statusRoutes(
   );
 }
 
-/** A lock of the cluster, at this moment. */
+/** The current holders and waiters of a lock. */
 export interface LockStatus {
   readonly name: string;
   readonly holders: readonly {
-    /** What it says of itself. */
+    /** The metadata that the holder supplied. */
     readonly holder: string;
     /** The fencing token, in decimal. */
     readonly token: string;
@@ -154,7 +157,10 @@ export interface LockStatus {
   readonly waiting: number;
 }
 
-/** Lists the locks in a store, by name. @throws {LockError} {StoreError} when that is out of reach. */
+/**
+ * Returns a function that lists a store's locks by name. It rejects with a `LockError` or
+ * `StoreError` if the store is unreachable.
+ */
 export function lockList(coordination: KvClient): () => Promise<readonly LockStatus[]> {
   const store = createQuorateStore(coordination);
   const locks = createLocks(store);

@@ -2,44 +2,46 @@ import type { Clock, Timer } from "@quorate/runtime";
 import { LatencyRecorder } from "../latency-recorder.ts";
 import type { LatencySums } from "../services.ts";
 
-/** What a gateway answered over a stretch of time. */
+/** A gateway's request rate and latencies over an interval. */
 export interface TrafficSample {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** Answers of status 500 and above since the start. */
+  /** Responses with status 500 or above since the start. */
   readonly failures: number;
-  /** Answers since the start. */
+  /** Responses since the start. */
   readonly answered: number;
 }
 
-/** A second of a gateway's work. Latencies are absent when nothing was answered. */
+/** One second of traffic. `latency` is absent if there were no responses. */
 export interface TrafficPoint {
-  /** Its end, in seconds since 1970. */
+  /** End of the second, as Unix time in seconds. */
   readonly at: number;
   readonly answered: number;
-  /** With status 500 and above. */
+  /** Responses with status 500 or above. */
   readonly failed: number;
   readonly latency?: {
     readonly p50Ms: number;
     readonly p99Ms: number;
     readonly maxMs: number;
   };
-  /** Means of what the services were asked, which add up to their latency. */
+  /** Mean time per phase of the requests to services. The phases add up to their mean latency. */
   readonly parts?: Omit<LatencySums, "count">;
 }
 
-const EVERY_MS = 1_000;
+const INTERVAL_MS = 1_000;
 /** Five minutes. */
 const MAX_POINTS = 300;
 const NO_SERVICES: LatencySums = { count: 0, queueMs: 0, processingMs: 0, transmissionMs: 0 };
 
-/** Counts a gateway's answers: since the start, since somebody asked, and second by second for five minutes. */
+/**
+ * Counts a gateway's responses: in total, since the last sample, and per second for five minutes.
+ */
 export class Traffic {
   readonly #sums: () => LatencySums;
   readonly #clock: Clock;
-  readonly #sinceAsked = new LatencyRecorder();
-  #askedMs: number;
+  readonly #sinceSample = new LatencyRecorder();
+  #sampledMs: number;
   #answered = 0;
   #failed = 0;
   readonly #second = new LatencyRecorder();
@@ -48,44 +50,44 @@ export class Traffic {
   #points: readonly TrafficPoint[] = [];
   #timer: Timer | undefined;
 
-  /** @param sums of all requests to services, where there are any */
+  /** @param sums Returns the latency totals of the gateway's services, if it has any. */
   constructor(clock: Clock, sums: () => LatencySums = () => NO_SERVICES) {
     this.#sums = sums;
     this.#clock = clock;
-    this.#askedMs = clock.now();
+    this.#sampledMs = clock.now();
     this.#sumsBefore = sums();
   }
 
   record(ms: number, status: number): void {
     this.#answered++;
     if (status >= 500) this.#failed++;
-    this.#sinceAsked.record(ms);
+    this.#sinceSample.record(ms);
     this.#second.record(ms);
   }
 
-  /** Since the start. */
+  /** Response counts since the start. */
   get totals(): { readonly answered: number; readonly failed: number } {
     return { answered: this.#answered, failed: this.#failed };
   }
 
-  /** Rate and latencies since the last call; latencies are 0 when nothing was answered. */
+  /** Returns the rate and latencies since the last call. Latencies are 0 without responses. */
   sample(): TrafficSample {
     const nowMs = this.#clock.now();
-    const { count, p50Ms, p99Ms } = this.#sinceAsked;
-    const perSecond = (count / Math.max(1, nowMs - this.#askedMs)) * 1_000;
-    this.#sinceAsked.reset();
-    this.#askedMs = nowMs;
+    const { count, p50Ms, p99Ms } = this.#sinceSample;
+    const perSecond = (count / Math.max(1, nowMs - this.#sampledMs)) * 1_000;
+    this.#sinceSample.reset();
+    this.#sampledMs = nowMs;
     return { perSecond, p50Ms, p99Ms, failures: this.#failed, answered: this.#answered };
   }
 
-  /** The seconds after this one, the oldest first. @param seconds since 1970 */
+  /** Returns the points after the Unix time `seconds`, oldest first. */
   after(seconds: number): readonly TrafficPoint[] {
     return this.#points.filter(({ at }) => at > seconds);
   }
 
-  /** Begins to keep the seconds. */
+  /** Starts recording one point per second. */
   start(): void {
-    this.#timer = this.#clock.setTimer(EVERY_MS, () => {
+    this.#timer = this.#clock.setTimer(INTERVAL_MS, () => {
       this.#points = [...this.#points, this.#point()].slice(-MAX_POINTS);
       this.start();
     });
@@ -110,7 +112,7 @@ export class Traffic {
     return point;
   }
 
-  /** Absent also when a service was replaced, whose sums begin anew. */
+  /** Returns `undefined` without requests, or if a replaced service has reset the totals. */
   #parts(): TrafficPoint["parts"] {
     const before = this.#sumsBefore;
     const now = (this.#sumsBefore = this.#sums());

@@ -1,85 +1,85 @@
-/** Something that is wrong for long enough to tell people. */
+/** A problem that has lasted long enough to report. */
 export interface Alert {
   /** The name of its rule, such as "no-leader". */
   readonly rule: string;
-  /** What it is about: a node, a shard, a process. */
+  /** The affected node, shard or process. */
   readonly subject: string;
-  /** In words, as it was last seen. */
+  /** The latest human-readable description. */
   readonly text: string;
-  /** When it was first seen, as an ISO 8601 time in UTC. */
+  /** When the problem was first seen, in ISO 8601 and UTC. */
   readonly since: string;
 }
 
-/** An alert that has begun, or is over. */
+/** An alert that has started firing or has been resolved. */
 export interface AlertChange extends Alert {
   readonly status: "firing" | "resolved";
 }
 
-/** Looks at samples `S` of a cluster. */
+/** A rule that finds problems in samples of type `S`. */
 export interface AlertRule<S> {
   readonly name: string;
-  /** Milliseconds for which something must be wrong before it is an alert. */
+  /** How long a problem must last before the alert fires, in ms. */
   readonly forMs: number;
-  /** Milliseconds for which it must be well again before the alert is over: so one that comes and goes is one. */
+  /** How long the problem must be gone before the alert resolves, in ms. Suppresses flapping. */
   readonly resolveAfterMs: number;
   /**
-   * What is wrong at this moment: a sentence for each subject. Undefined where nobody can tell: then all stays as it
-   * is.
+   * Returns the current problems as descriptions by subject. `undefined` means that the sample has
+   * no data for this rule, and leaves its alerts unchanged.
    *
-   * @param ago the sample of so many milliseconds ago, or the oldest that is known
+   * @param ago Returns the sample from `ms` milliseconds ago, or the oldest one retained.
    */
   readonly find: (sample: S, ago: (ms: number) => S) => ReadonlyMap<string, string> | undefined;
 }
 
-/** Of a sample: `nowMs` never jumps; `time` is what people read, as in an alert's `since`. */
+/** The time of a sample. `nowMs` is monotonic, and `time` is the ISO 8601 time shown in alerts. */
 export interface Moment {
   readonly nowMs: number;
   readonly time: string;
 }
 
-interface Trouble {
+interface Condition {
   readonly alert: Alert;
   readonly firstMs: number;
   readonly lastMs: number;
   readonly isFiring: boolean;
 }
 
-/** How far back a rule can look. */
-const LONGEST_LOOK_BACK_MS = 300_000;
-/** A sample is kept of each such stretch of time, whoever looks more often. */
-const KEEP_EVERY_MS = 1_000;
+/** How long samples are retained for `ago`. */
+const RETENTION_MS = 300_000;
+/** At most one sample is retained per interval. */
+const SAMPLE_INTERVAL_MS = 1_000;
 
-/** Decides from samples which alerts there are. It has no clock and tells nobody. */
+/** Evaluates alert rules against a series of samples. Has no clock and does no I/O. */
 export class AlertRules<S> {
   readonly #rules: readonly AlertRule<S>[];
-  readonly #troubles = new Map<string, Trouble>();
+  readonly #conditions = new Map<string, Condition>();
   #samples: readonly { readonly atMs: number; readonly sample: S }[] = [];
 
   constructor(rules: readonly AlertRule<S>[]) {
     this.#rules = rules;
   }
 
-  /** Those that there are, the oldest first. */
+  /** The firing alerts, oldest first. */
   get firing(): readonly Alert[] {
-    return [...this.#troubles.values()]
+    return [...this.#conditions.values()]
       .filter(({ isFiring }) => isFiring)
       .toSorted((one, other) => one.firstMs - other.firstMs)
       .map(({ alert }) => alert);
   }
 
-  /** Returns the alerts that have begun or are over with this sample. */
+  /** Evaluates a sample, and returns the alerts that it fires or resolves. */
   look(sample: S, moment: Moment): readonly AlertChange[] {
-    this.#keep(sample, moment.nowMs);
+    this.#retain(sample, moment.nowMs);
     return this.#rules.flatMap((rule) => {
       const found = rule.find(sample, (ms) => this.#ago(ms, moment.nowMs));
-      return found ? this.#judge(rule, found, moment) : [];
+      return found ? this.#update(rule, found, moment) : [];
     });
   }
 
-  #keep(sample: S, nowMs: number): void {
+  #retain(sample: S, nowMs: number): void {
     const last = this.#samples.at(-1);
-    if (last && nowMs - last.atMs < KEEP_EVERY_MS) return;
-    const recent = this.#samples.filter(({ atMs }) => nowMs - atMs <= LONGEST_LOOK_BACK_MS);
+    if (last && nowMs - last.atMs < SAMPLE_INTERVAL_MS) return;
+    const recent = this.#samples.filter(({ atMs }) => nowMs - atMs <= RETENTION_MS);
     this.#samples = [...recent, { atMs: nowMs, sample }];
   }
 
@@ -88,7 +88,7 @@ export class AlertRules<S> {
     return (found ?? this.#samples[0]!).sample;
   }
 
-  #judge(
+  #update(
     { name: rule, forMs, resolveAfterMs }: AlertRule<S>,
     found: ReadonlyMap<string, string>,
     { nowMs, time }: Moment,
@@ -96,18 +96,18 @@ export class AlertRules<S> {
     const changes: AlertChange[] = [];
     for (const [subject, text] of found) {
       const key = JSON.stringify([rule, subject]);
-      const before = this.#troubles.get(key);
+      const before = this.#conditions.get(key);
       const since = before?.alert.since ?? time;
       const alert = { rule, subject, text, since };
       const firstMs = before?.firstMs ?? nowMs;
       const isFiring = before?.isFiring || nowMs - firstMs >= forMs;
       if (isFiring && !before?.isFiring) changes.push({ ...alert, status: "firing" });
-      this.#troubles.set(key, { alert, firstMs, lastMs: nowMs, isFiring });
+      this.#conditions.set(key, { alert, firstMs, lastMs: nowMs, isFiring });
     }
-    for (const [key, { alert, lastMs, isFiring }] of this.#troubles) {
+    for (const [key, { alert, lastMs, isFiring }] of this.#conditions) {
       if (alert.rule !== rule || found.has(alert.subject)) continue;
       if (isFiring && nowMs - lastMs < resolveAfterMs) continue;
-      this.#troubles.delete(key);
+      this.#conditions.delete(key);
       if (isFiring) changes.push({ ...alert, status: "resolved" });
     }
     return changes;

@@ -1,77 +1,78 @@
-/** A time in which a process took no part in its cluster. */
+/** A period during which a process was unavailable. */
 export interface Outage {
   readonly id: string;
-  /** What became of it, after its name: "was killed". */
+  /** A phrase that follows the process's name, such as "was killed". */
   readonly cause: string;
-  /** On a clock that never jumps, as all times here. */
+  /** Start of the outage on a monotonic clock, in ms. */
   readonly sinceMs: number;
-  /** The groups that it led then, and who leads them since. */
+  /** The groups that the process led when it failed, with their new leaders. */
   readonly led: readonly Succession[];
-  /** Absent while it lasts. */
+  /** Duration of the outage, in ms. Absent while it is ongoing. */
   readonly backAfterMs?: number;
 }
 
+/** A replica group that lost its leader in an outage. */
 export interface Succession {
   readonly group: string;
-  /** Absent while nobody leads the group. */
+  /** The new leader and the failover time. Absent until a leader is elected. */
   readonly by?: { readonly leader: string; readonly afterMs: number };
 }
 
-/** So many that are over are kept. */
+/** Number of finished outages to retain. */
 const MAX_PAST = 20;
 
 /**
- * Who leads which group of replicas, what failed, and how long others needed to take over. It is told what
- * happens; what each call returns is worth telling people, in words.
+ * Tracks leaders, outages and failover times. Each update returns a message for the event log, or
+ * `undefined` if nothing changed.
  */
 export class Outages {
   readonly #leaders = new Map<string, string>();
-  readonly #lasting = new Map<string, Outage>();
+  readonly #ongoing = new Map<string, Outage>();
   #past: readonly Outage[] = [];
 
-  /** Those that last, and before them the last ones that are over; in the order in which they began. */
+  /** Ongoing and recently finished outages, ordered by start time. */
   get all(): readonly Outage[] {
-    const all = [...this.#past, ...this.#lasting.values()];
+    const all = [...this.#past, ...this.#ongoing.values()];
     return all.toSorted((one, other) => one.sinceMs - other.sinceMs);
   }
 
-  /** By the names of their groups, as far as they were told. */
+  /** The last reported leader of each group. */
   get leaders(): ReadonlyMap<string, string> {
     return this.#leaders;
   }
 
-  /** A process takes part no more. Of one that does not already, the new cause counts; undefined when it is none. */
+  /** Records a failure. If the process already has an outage, only its cause is updated. */
   failed(id: string, cause: string, nowMs: number): string | undefined {
-    const before = this.#lasting.get(id);
+    const before = this.#ongoing.get(id);
     if (before?.cause === cause) return undefined;
     if (before) {
-      this.#lasting.set(id, { ...before, cause });
+      this.#ongoing.set(id, { ...before, cause });
       return `${id} ${cause}`;
     }
     const groups = [...this.#leaders].filter(([, leader]) => leader === id).map(([group]) => group);
     for (const group of groups) this.#leaders.delete(group);
     const led = groups.toSorted(byName).map((group) => ({ group }));
-    this.#lasting.set(id, { id, cause, sinceMs: nowMs, led });
+    this.#ongoing.set(id, { id, cause, sinceMs: nowMs, led });
     return led.length === 0 ? `${id} ${cause}` : `${id} ${cause}; it led ${listed(groups)}`;
   }
 
   /**
-   * A process takes part again. Undefined when it was not away.
+   * Ends the outage of a process.
    *
-   * @param isSame whether it is the one that went away, and not one that was started in its place: then it leads
-   *   what nobody took over
+   * @param isSame Whether the process resumed instead of restarting. If so, it still leads the
+   *   groups that have not elected a successor.
    */
   returned(id: string, nowMs: number, isSame: boolean): string | undefined {
-    const outage = this.#lasting.get(id);
+    const outage = this.#ongoing.get(id);
     if (!outage) return undefined;
     if (isSame) for (const { group, by } of outage.led) if (!by) this.#leaders.set(group, id);
     const backAfterMs = nowMs - outage.sinceMs;
-    this.#lasting.delete(id);
+    this.#ongoing.delete(id);
     this.#past = [...this.#past, { ...outage, backAfterMs }].slice(-MAX_PAST);
     return `${id} is back after ${seconds(backAfterMs)}`;
   }
 
-  /** A process was elected. Undefined when it led that group already. */
+  /** Records the election of a leader. */
   elected(group: string, leader: string, nowMs: number): string | undefined {
     if (this.#leaders.get(group) === leader) return undefined;
     this.#leaders.set(group, leader);
@@ -82,18 +83,18 @@ export class Outages {
       );
       return { ...outage, led };
     };
-    const waited = this.all.findLast(({ led }) =>
+    const leaderless = this.all.findLast(({ led }) =>
       led.some((each) => each.group === group && !each.by),
     );
-    for (const [id, outage] of this.#lasting) this.#lasting.set(id, succeed(outage));
+    for (const [id, outage] of this.#ongoing) this.#ongoing.set(id, succeed(outage));
     this.#past = this.#past.map(succeed);
-    const after = waited ? ` after ${seconds(nowMs - waited.sinceMs)}` : "";
+    const after = leaderless ? ` after ${seconds(nowMs - leaderless.sinceMs)}` : "";
     return `${leader} leads ${group}${after}`;
   }
 }
 
 /**
- * "n1", "n1 and n2", "n1, n2 and n3".
+ * Sorts and joins names: "n1", "n1 and n2", "n1, n2 and n3".
  *
  * @internal
  */
