@@ -15,8 +15,14 @@ describe("alert rules", () => {
   it("fire once after forMs, and resolve after resolveAfterMs", () => {
     const rules = new AlertRules([rule(10, 20)]);
     const seen = [
-      ...[[0, ["a"]] as const, [9, ["a"]] as const, [10, ["a"]] as const, [15, ["a"]] as const],
-      ...[[20, []] as const, [30, ["a"]] as const, [49, []] as const, [50, []] as const],
+      [0, ["a"]] as const,
+      [9, ["a"]] as const,
+      [10, ["a"]] as const,
+      [15, ["a"]] as const,
+      [20, []] as const,
+      [30, ["a"]] as const,
+      [49, []] as const,
+      [50, []] as const,
     ].map(([nowMs, wrong]) => rules.look(wrong, { nowMs, time: "1970-01-01T00:00:05.000Z" }));
     const alert = {
       rule: "wrong",

@@ -4,13 +4,11 @@ import type { AlertChange } from "../src/gateway/core/alert-rules.ts";
 import { createWebhook } from "../src/gateway/webhook.ts";
 
 const change = (subject: string, status: AlertChange["status"] = "firing"): AlertChange => ({
-  ...{
-    rule: "down",
-    subject,
-    text: `${subject} is down`,
-    since: "1970-01-01T00:00:00.000Z",
-    status,
-  },
+  rule: "down",
+  subject,
+  text: `${subject} is down`,
+  since: "1970-01-01T00:00:00.000Z",
+  status,
 });
 
 function hook(answers: (number | Error)[]) {

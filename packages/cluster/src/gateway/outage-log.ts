@@ -77,7 +77,7 @@ export class OutageLog {
 function causeOf({ kind, reason }: ProcessEvent & { readonly reason: string }): string {
   if (kind === "halted") return `stays down: ${reason}`;
   if (kind === "silent") return `is not responding: ${reason}`;
-  return reason.endsWith("by SIGKILL") ? "was killed" : `exited: ${reason}`;
+  return reason.endsWith("SIGKILL") ? "was killed" : `exited: ${reason}`;
 }
 
 function isLeadsReport(report: unknown): report is LeadsReport {

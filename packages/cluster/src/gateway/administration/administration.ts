@@ -16,7 +16,7 @@ import type { BalancedServices, ServiceProcess } from "../services.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { backupRoutes } from "./backup-routes.ts";
 import { guard, rejectCrossSite } from "./guard.ts";
-import type { HealthInWords } from "./health-in-words.ts";
+import type { HealthSummary } from "./health-summary.ts";
 import { drillRoutes, PAGE, type PageOptions, pageRoutes } from "./page-routes.ts";
 import { type AdministeredStatus, PageStates } from "./page-state.ts";
 import { limitRate, RATE_LIMIT_RULES, type RateLimitOptions } from "./rate-limit.ts";
@@ -63,7 +63,7 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
    */
   readonly writes?: Pick<AuditedWrites, "name"> & Partial<AuditedWrites>;
   /** Returns a headline for the dashboard, which is shown unless there is an outage. */
-  readonly notice?: () => HealthInWords | undefined;
+  readonly notice?: () => HealthSummary | undefined;
   readonly page?: PageOptions;
   /** Adds dashboard buttons that kill, pause and cut off locally supervised processes. */
   readonly isDemo?: boolean;

@@ -21,7 +21,7 @@ export {
   type OtherProcess,
 } from "./administration.ts";
 export { bodyOf, fileRoutes, sendFile } from "./file-routes.ts";
-export type { HealthInWords } from "./health-in-words.ts";
+export type { HealthInWords, HealthSummary } from "./health-summary.ts";
 export type { PageOptions } from "./page-routes.ts";
 export type { AdministeredStatus, PageState } from "./page-state.ts";
 export type { RateLimitOptions } from "./rate-limit.ts";

@@ -4,7 +4,7 @@ import type { Drills } from "../drills.ts";
 import type { ClusterEvent } from "../event-log.ts";
 import type { ClusterStatus, NodeStatus } from "../../nodes/index.ts";
 import type { ServiceProcess, ServiceStatus } from "../services.ts";
-import { type HealthInWords, healthInWords } from "./health-in-words.ts";
+import { type HealthSummary, summarizeHealth } from "./health-summary.ts";
 import type { LockStatus } from "./routes.ts";
 import type { TrafficPoint } from "./traffic.ts";
 
@@ -20,7 +20,7 @@ export interface AdministeredStatus extends Omit<ClusterStatus, "shards" | "node
 export interface PageState {
   /** The gateway's time, in ISO 8601 and UTC. */
   readonly time: string;
-  readonly health: HealthInWords;
+  readonly health: HealthSummary;
   /** Events since the latest outage started, oldest first. Empty from two minutes after it ends. */
   readonly story: readonly ClusterEvent[];
   readonly nodes: readonly NodeView[];
@@ -64,7 +64,7 @@ export interface StateSources {
   readonly config: { readonly seen: unknown };
   /** Same as in `HealthContext`. */
   readonly writes: string;
-  readonly notice: () => HealthInWords | undefined;
+  readonly notice: () => HealthSummary | undefined;
   readonly alerts: () => readonly { readonly text: string; readonly since: string }[];
   readonly events: { after(id?: number): readonly ClusterEvent[] };
   readonly outages: () => readonly Outage[];
@@ -122,7 +122,7 @@ export class PageStates {
     return {
       ...own,
       time: new Date(clock.wallTime()).toISOString(),
-      health: healthInWords(
+      health: summarizeHealth(
         { nodes, shards, services },
         { outages, writes, own: notice(), alerts: firing },
       ),

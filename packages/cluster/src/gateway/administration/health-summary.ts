@@ -2,11 +2,14 @@ import { listed, type Outage, seconds } from "../core/outages.ts";
 import type { AdministeredStatus } from "./page-state.ts";
 
 /** A human-readable summary of the cluster's health. */
-export interface HealthInWords {
+export interface HealthSummary {
   readonly level: "good" | "warning" | "bad";
   readonly headline: string;
   readonly explanation: string;
 }
+
+/** @deprecated Use `HealthSummary`. */
+export type HealthInWords = HealthSummary;
 
 /** Inputs to the summary in addition to the status. */
 export interface HealthContext {
@@ -15,14 +18,14 @@ export interface HealthContext {
   /** A plural noun for what clients write, such as "orders". */
   readonly writes: string;
   /** The application's own notice, which is shown unless there is an outage. */
-  readonly own: HealthInWords | undefined;
+  readonly own: HealthSummary | undefined;
   readonly alerts: readonly { readonly text: string }[];
 }
 
 type Snapshot = Pick<AdministeredStatus, "nodes" | "shards" | "services">;
 
 /** Describes the most severe current problem, or reports that the cluster is healthy. */
-export function healthInWords(status: Snapshot, context: HealthContext): HealthInWords {
+export function summarizeHealth(status: Snapshot, context: HealthContext): HealthSummary {
   const seen = withOutages(status, context);
   return (
     withoutMajority(seen, context) ??
@@ -32,7 +35,7 @@ export function healthInWords(status: Snapshot, context: HealthContext): HealthI
     withoutOthers(seen, context) ??
     context.own ??
     withAlerts(context) ??
-    well(seen, context)
+    healthy(seen, context)
   );
 }
 
@@ -52,7 +55,7 @@ function withOutages({ nodes, shards, services }: Snapshot, { outages }: HealthC
 function withoutMajority(
   { nodes }: Snapshot,
   { writes }: HealthContext,
-): HealthInWords | undefined {
+): HealthSummary | undefined {
   if (nodes.length === 0) {
     return { level: "warning", headline: "Waiting for the status of the nodes", explanation: "" };
   }
@@ -73,7 +76,7 @@ function withoutMajority(
 function withoutLeader(
   { shards }: Snapshot,
   { outages, writes }: HealthContext,
-): HealthInWords | undefined {
+): HealthSummary | undefined {
   const without = shards.filter(({ leader }) => leader === undefined).map(({ name }) => name);
   if (without.length === 0) return undefined;
   const cause = outages.findLast(({ led }) => led.some(({ group }) => without.includes(group)));
@@ -88,7 +91,7 @@ function withoutLeader(
 function withoutNodes(
   { nodes }: Snapshot,
   { outages, writes }: HealthContext,
-): HealthInWords | undefined {
+): HealthSummary | undefined {
   const down = nodes.filter(({ state }) => state === "down");
   if (down.length === 0) return undefined;
   const names = namesOf(down);
@@ -130,7 +133,7 @@ function describeRecovery(outage: Outage | undefined, down: readonly string[]): 
   return `${listed(down)} ${areOrIs(down)} being restarted and will catch up.`;
 }
 
-function withoutServices({ services }: Snapshot): HealthInWords | undefined {
+function withoutServices({ services }: Snapshot): HealthSummary | undefined {
   const away = namesOf(services.filter(({ state }) => state !== "healthy"));
   if (away.length === 0) return undefined;
   const left = services.length - away.length;
@@ -154,7 +157,7 @@ function withoutServices({ services }: Snapshot): HealthInWords | undefined {
 function withoutOthers(
   { nodes, services }: Snapshot,
   { outages, writes }: HealthContext,
-): HealthInWords | undefined {
+): HealthSummary | undefined {
   const known = namesOf([...nodes, ...services]);
   const outage = outages.findLast(({ id, backAfterMs }) => {
     return backAfterMs === undefined && !known.includes(id);
@@ -168,7 +171,7 @@ function withoutOthers(
   };
 }
 
-function withAlerts({ alerts }: HealthContext): HealthInWords | undefined {
+function withAlerts({ alerts }: HealthContext): HealthSummary | undefined {
   const [first, ...more] = alerts;
   if (!first) return undefined;
   const others = more.length === 0 ? "" : ` ${more.length} more below.`;
@@ -179,7 +182,7 @@ function withAlerts({ alerts }: HealthContext): HealthInWords | undefined {
   };
 }
 
-function well({ nodes }: Snapshot, { outages, writes }: HealthContext): HealthInWords {
+function healthy({ nodes }: Snapshot, { outages, writes }: HealthContext): HealthSummary {
   const majority = majorityOf(nodes.length);
   const spare = nodes.length - majority;
   const last = outages.at(-1);

@@ -2,8 +2,8 @@ import type { Outage } from "../src/gateway/core/outages.ts";
 import { describe, expect, it } from "vitest";
 import {
   type HealthContext,
-  healthInWords,
-} from "../src/gateway/administration/health-in-summary.ts";
+  summarizeHealth,
+} from "../src/gateway/administration/health-summary.ts";
 import type { AdministeredStatus } from "../src/gateway/administration/page-state.ts";
 
 const BY_N3 = { leader: "n3", afterMs: 900 };
@@ -29,7 +29,7 @@ function outage(more: Partial<Outage>): Outage {
 }
 
 function summary(of: AdministeredStatus, context: Partial<HealthContext> = {}): string {
-  const { level, headline, explanation } = healthInWords(of, {
+  const { level, headline, explanation } = summarizeHealth(of, {
     outages: [],
     writes: "orders",
     own: undefined,
