@@ -85,7 +85,7 @@ function ledBy({ replicas }) {
  * @param {Actions} actions
  */
 function nodeTable({ nodes, shards, isDemo }, actions) {
-  const groups = shards.map(({ name, term }) => `${name}, term ${term}`);
+  const groups = shards.map(({ name, term }) => `${name}, term\u00a0${term}`);
   const columns = ["Node", ...groups, { name: "Restarts", isNumber: true, className: "spare" }];
   const rows = nodes.map((node) => [
     nameOf(node),

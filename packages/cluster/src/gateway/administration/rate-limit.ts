@@ -41,9 +41,11 @@ export function limitRate(
       max: requests,
       timeWindow: windowMs,
       cache: MAX_TRACKED_CLIENTS,
-      keyGenerator: ({ headers, ip = "" }) => {
+      keyGenerator: ({ headers, ip }) => {
         const permission = access.check(headers.authorization, "read");
-        return permission.kind === "granted" ? `token ${permission.name}` : plugin.normalizeIP(ip);
+        if (permission.kind === "granted") return `token ${permission.name}`;
+        // A socket that has already closed has no address.
+        return ip ? plugin.normalizeIP(ip) : "closed";
       },
     });
     count = scope.createRateLimit();
