@@ -2,16 +2,17 @@ import { brandError, QuorateError } from "@quorate/runtime/errors";
 import { Validator } from "@quorate/runtime/options";
 
 /**
- * Why a cluster cannot start or go on. A closed list:
+ * The reasons why a cluster cannot start or continue:
  *
- * - `invalid-option`: an option is out of its range; the message names it.
- * - `address-in-use`: another program listens on a port of the cluster's.
- * - `already-running`: another cluster, or another node, runs on the folder.
- * - `wrong-folder`: the folder holds a cluster of another size, or something else.
- * - `not-running`: no cluster answers where one was looked for.
- * - `bad-input`: what was given to the cluster is not as it should be; the message says where.
- * - `node-failed`: a process could not start, or ended; the message is what it said.
- * - `not-ready`: no leader was elected, or replicas did not catch up, in time; or nodes cannot be changed now.
+ * - `invalid-option`: an option or argument is invalid. The message names it.
+ * - `address-in-use`: another program listens on one of the cluster's ports.
+ * - `already-running`: another cluster or node has locked the data directory.
+ * - `wrong-folder`: the data directory is unusable, or holds a different cluster or other files.
+ * - `not-running`: no cluster responds at the given address.
+ * - `bad-input`: input data is invalid. The message says where.
+ * - `node-failed`: a process could not start, or exited. The message includes its exit reason.
+ * - `not-ready`: no leader was elected or replicas did not catch up in time, or the membership
+ *   cannot be changed now.
  */
 export type ClusterErrorCode =
   | "invalid-option"
@@ -23,7 +24,7 @@ export type ClusterErrorCode =
   | "node-failed"
   | "not-ready";
 
-/** The only error that this package throws of its own. */
+/** The error class of this package. */
 export class ClusterError extends QuorateError<ClusterErrorCode> {
   static {
     brandError(this, "ClusterError");

@@ -1,13 +1,13 @@
 /**
- * What any cluster of processes needs: a supervisor that starts them again, the life of such a process as it is
- * seen from within, and an orderly end.
+ * Process supervision: child processes that are restarted when they exit, the code that runs inside
+ * them, and graceful shutdown.
  *
  * @example
  * ```ts fragment
  * import { SupervisedProcess, stopSignal } from "@quorate/cluster";
  *
  * const worker = new SupervisedProcess({ id: "w1", program: "/srv/app/worker.js" });
- * await worker.start(); // up: it has called runSupervised
+ * await worker.start(); // resolves when the worker's runSupervised has started its program
  * await stopSignal().received;
  * await worker.stop();
  * ```
@@ -17,16 +17,18 @@
 export { ClusterError, type ClusterErrorCode } from "./cluster-error.ts";
 export {
   type Heard,
-  inheritedNodeFlags,
   type ProcessEvent,
   type ProcessOptions,
   SupervisedProcess,
 } from "./supervisor/supervised-process.ts";
 export {
+  isSupervised,
   runSupervised,
   type SupervisedProgram,
   type Supervisor,
 } from "./supervisor/supervised-program.ts";
+export { inheritedNodeFlags } from "./supervisor/child-process.ts";
+export { aroundProcessOutput } from "./supervisor/process-output.ts";
 export { RestartBackoff, StartTurns } from "./supervisor/restarts.ts";
 export { freePorts, isFree, listenLocally, requireFree } from "./supervisor/free-ports.ts";
 export { lockFolder } from "./supervisor/folder-lock.ts";

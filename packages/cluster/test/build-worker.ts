@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { build } from "tsup";
 
-/** The program of `worker.ts`, bundled: a process that loads sources takes a second to start. */
+/** The bundled `worker.ts`. A process that loads TypeScript sources takes a second to start. */
 export interface BuiltWorker {
   readonly program: string;
   remove(): Promise<void>;
@@ -12,7 +12,10 @@ export interface BuiltWorker {
 export async function buildWorker(): Promise<BuiltWorker> {
   const folder = await mkdtemp(join(tmpdir(), "quorate-worker-"));
   await build({
-    ...{ config: false, silent: true, format: "esm", target: "node20" },
+    config: false,
+    silent: true,
+    format: "esm",
+    target: "node20",
     entry: { worker: join(import.meta.dirname, "worker.ts") },
     outDir: folder,
     noExternal: [/./],

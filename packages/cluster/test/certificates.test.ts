@@ -17,7 +17,9 @@ describe("certificates", () => {
   const machines = { "127.0.0.1": ["n1", "s1"], "::1": ["n2"], "ada.example": ["n3"] };
   const make = (more: object = {}, now?: Date) =>
     makeCertificates({
-      ...{ cluster: "orders", folder, machines: { ...machines, ...more } },
+      cluster: "orders",
+      folder,
+      machines: { ...machines, ...more },
       ...(now && { now }),
     });
   const renewed = (made: Awaited<ReturnType<typeof make>>) =>
@@ -26,30 +28,30 @@ describe("certificates", () => {
   beforeAll(async () => void (folder = await mkdtemp(join(tmpdir(), "certificates-"))));
   afterAll(() => rm(folder, { recursive: true }));
 
-  it("are made once for each machine, and anew when other processes run there or they end soon", async () => {
+  it("are created once per machine, and renewed when its processes change or they expire soon", async () => {
     expect(renewed(await make())).toEqual(["127.0.0.1", "::1", "ada.example"]);
     expect(renewed(await make())).toEqual([]);
     expect(renewed(await make({ "127.0.0.1": ["n1", "s1", "live"] }))).toEqual(["127.0.0.1"]);
     const later = new Date(Date.now() + 800 * 24 * 3_600_000);
     const { cert } = await readCertificates(join(folder, "::1"), "n2");
     expect(expiryWarning({ cert }, new Date())).toBeUndefined();
-    expect(expiryWarning({ cert }, later)).toContain("quorate certs makes a new one");
+    expect(expiryWarning({ cert }, later)).toContain("renew it with quorate certs");
     expect(renewed(await make({}, later))).toEqual(["127.0.0.1", "::1", "ada.example"]);
   });
 
-  it("have keys that only their owner reads", async () => {
+  it("have keys that only their owner can read", async () => {
     for (const key of ["authority.key", "ada.example/machine.key"]) {
       expect((await stat(join(folder, key))).mode & 0o777).toBe(0o600);
     }
   });
 
-  it("are refused by a process that they do not name", async () => {
+  it("are rejected by a process that they do not list", async () => {
     const own = join(folder, "127.0.0.1");
     await expect(readCertificates(own, "n3")).rejects.toThrow("not for n3");
     await expect(readCertificates(join(folder, "nobody"), "n3")).rejects.toThrow("quorate certs");
   });
 
-  it("prove to each other who two machines are", async () => {
+  it("authenticate two machines to each other", async () => {
     await make();
     const own = await readCertificates(join(folder, "127.0.0.1"), "n1");
     const other = await readCertificates(join(folder, "ada.example"), "n3");

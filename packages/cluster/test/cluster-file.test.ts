@@ -8,7 +8,7 @@ const FORMAT = {
 } as const;
 const read = (content: string) => parseClusterFile(content, "/etc/quorate/cluster.toml", FORMAT);
 
-function faults(content: string): string[] {
+function problems(content: string): string[] {
   try {
     read(content);
     return [];
@@ -21,8 +21,8 @@ function faults(content: string): string[] {
   }
 }
 
-describe("the file of a cluster", () => {
-  it("says where each process is, and who may do what", () => {
+describe("a cluster file", () => {
+  it("lists the address of each process and the role of each token", () => {
     const sha256 = "a".repeat(64);
     const file = read(`
       cluster = "orders"
@@ -57,8 +57,8 @@ describe("the file of a cluster", () => {
     });
   });
 
-  it("is refused with every fault, its key and what is right", () => {
-    const found = faults(`
+  it("is rejected with every problem, its key and the expected value", () => {
+    const found = problems(`
       cluster = "Our Orders"
       shrads = 3
       shards = 30
@@ -70,40 +70,80 @@ describe("the file of a cluster", () => {
       sha256 = "hunter2"
     `);
     expect(found.toSorted()).toEqual([
-      'cluster must be a name of small letters, digits and hyphens, not "Our Orders"',
+      'cluster must be a name of lowercase letters, digits and hyphens, not "Our Orders"',
       'log.level must be one of debug, info, warn, error, not "loud"',
-      "nodes.N2 must have a name of small letters, digits and hyphens",
+      "nodes.N2 must have a name of lowercase letters, digits and hyphens",
       'nodes.n1 must be an address and a port, such as "10.0.0.1:7000", not "10.0.0.1"',
       "shards must be 1 to 16, not 30",
-      expect.stringMatching(/^shrads is not known; there is cluster, .*shards/),
+      expect.stringMatching(/^shrads is an unknown key; valid keys are cluster, .*shards/),
       "tokens[0].role is missing: it must be one of read, write, admin",
-      "tokens[0].sha256 must be the hash of a token, in hexadecimal", // and no word of what it is
+      "tokens[0].sha256 must be the hash of a token, in hexadecimal", // the value may be a secret
     ]);
     expect(() => read("cluster = ")).toThrow(/^\/etc\/quorate\/cluster.toml: Invalid TOML/);
   });
 
-  it("lets nothing listen beyond loopback without certificates and tokens", () => {
+  it("requires certificates and tokens to listen beyond loopback", () => {
     const places = `
       nodes = { n1 = "127.0.0.1:7000" }
       gateways = { g1 = "localhost:8080" }`;
-    expect(faults(`cluster = "demo"${places}`)).toEqual([]);
+    expect(problems(`cluster = "demo"${places}`)).toEqual([]);
     const reachable = (key: string, what: string) =>
       `${key} can be reached from other machines: ${what} is missing`;
-    expect(faults(`cluster = "demo"\nlisten = "0.0.0.0"${places}`)).toEqual([
+    expect(problems(`cluster = "demo"\nlisten = "0.0.0.0"${places}`)).toEqual([
       reachable("nodes.n1", "certificates"),
       reachable("gateways.g1", "certificates"),
       reachable("gateways.g1", "[[tokens]]"),
     ]);
   });
 
-  it("gives each process a name and an address of its own", () => {
+  it("requires unique process names and addresses", () => {
     const content = `
       cluster = "demo"
       nodes = { n1 = "127.0.0.1:7000", n2 = "127.0.0.1:7000" }
       counters = { n1 = "127.0.0.1" }`;
-    expect(faults(content)).toEqual([
-      "nodes.n2 has the address of nodes.n1",
-      "counters.n1 has the name of nodes.n1",
+    expect(problems(content)).toEqual([
+      "nodes.n2 has the same address as nodes.n1",
+      "counters.n1 has the same name as nodes.n1",
     ]);
+  });
+});
+
+describe("mistakes in a cluster file", () => {
+  const nodes = '[nodes]\nn1 = "127.0.0.1:7000"\n';
+
+  it.each([
+    ["[counters]", 'keys = "keys"', "counters.keys"],
+    ["[counters]", 'data = "/var/lib/quorate"', "counters.data"],
+    ["[counters]", 'listen = "0.0.0.0"', "counters.listen"],
+    ["", "shards = 3", "nodes.shards"],
+    ["[log]", 'keys = "keys"', "log.keys"],
+  ])("a top-level setting below a table is rejected: %s %s", (table, setting, key) => {
+    expect(problems(`cluster = "demo"\n${nodes}${table}\n${setting}`)).toEqual([
+      expect.stringMatching(`^${key} is inside a table.*move it above`),
+    ]);
+  });
+
+  it("a process with an address may have the name of a setting", () => {
+    expect(problems(`cluster = "demo"\n${nodes}[counters]\ndata = "127.0.0.1"`)).toEqual([]);
+  });
+
+  it.each(['data = "~/quorate"', 'keys = "$HOME/keys"'])("%s is not taken literally", (line) => {
+    expect(problems(`cluster = "demo"\n${line}\n${nodes}`)).toEqual([
+      expect.stringContaining("are not expanded"),
+    ]);
+  });
+
+  it.each(["10.0.0.256", "10.0.0", "[fd00:::1]", "db..example"])("%s is not a host", (host) => {
+    expect(problems(`cluster = "demo"\n${nodes}[counters]\nlive = "${host}"`)).toEqual([
+      expect.stringContaining("counters.live must have a valid IP address or host name"),
+    ]);
+  });
+
+  it("[rate_limit] is optional, and needs a positive number of requests", () => {
+    const file = (table: string) => `cluster = "demo"\n${nodes}${table}`;
+    expect(read(file("")).rateLimit).toBeUndefined();
+    const limit = file("[rate_limit]\nrequests = 5\nwindow_ms = 60000");
+    expect(read(limit).rateLimit).toEqual({ requests: 5, windowMs: 60_000 });
+    expect(problems(file("[rate_limit]\nrequests = 0"))).toHaveLength(1);
   });
 });

@@ -10,8 +10,8 @@ import { askFounding, enterCluster } from "../src/nodes/machines/founding.ts";
 
 const NODES = ["n1", "n2", "n3"];
 
-describe("the founding of a cluster", () => {
-  it("never takes a node for a founder that has lost its data while another one took part", () => {
+describe("cluster bootstrap", () => {
+  it("never treats a node as new if it lost its data after another node participated", () => {
     const node = fc.nat(NODES.length - 1);
     const step = fc.oneof(
       { weight: 6, arbitrary: fc.record({ kind: fc.constant("ask"), at: node, other: node }) },
@@ -27,7 +27,7 @@ describe("the founding of a cluster", () => {
           birth: String(++births),
           founding: undefined as Founding | undefined,
           answers: new Map<string, Introduction>(),
-          /** Who took part when it lost its data, and goes on with what it had then. */
+          /** The nodes that were participating when they lost their data. */
           witnesses: [] as string[],
         });
         const nodes = NODES.map(begin);
@@ -57,7 +57,7 @@ describe("the founding of a cluster", () => {
   });
 });
 
-describe("nodes that enter a cluster", () => {
+describe("starting nodes", () => {
   let folder: string;
   let network: ReturnType<typeof createMemoryNetwork>;
   const waits: string[] = [];
@@ -78,7 +78,7 @@ describe("nodes that enter a cluster", () => {
     return { transport, entered };
   }
 
-  it("found it once all run, with the settings of the first; know later who lost its data", async () => {
+  it("create the cluster with the first node's settings once all run, and detect later data loss", async () => {
     const started = await Promise.all(NODES.map((node) => start(node)));
     const entries = await Promise.all(started.map(({ entered }) => entered));
     expect(entries.map(({ kind }) => kind)).toEqual(["founder", "founder", "founder"]);
@@ -104,7 +104,7 @@ describe("nodes that enter a cluster", () => {
     expect(settings).toBe("n1");
   });
 
-  it("refuse the data of another one", async () => {
+  it("reject another node's data directory", async () => {
     await Promise.all(NODES.map(async (node) => (await start(node)).entered));
     const transport = network.transport("n5");
     await transport.start();

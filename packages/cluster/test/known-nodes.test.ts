@@ -3,8 +3,8 @@ import { addressArguments, addressesFrom, KnownNodes } from "../src/nodes/known-
 
 const at = (port: number) => ({ host: "127.0.0.1", port });
 
-describe("the nodes that a process knows", () => {
-  it("are what it was told last: it dials those that came, and leaves the others alone", () => {
+describe("the known nodes", () => {
+  it("follow the latest update: new peers are added and existing ones are untouched", () => {
     const calls: string[] = [];
     const transport = {
       addPeer: (id: string) => void calls.push(`add ${id}`),
@@ -16,10 +16,10 @@ describe("the nodes that a process knows", () => {
     expect(calls).toEqual(["remove n1", "add n3"]);
   });
 
-  it("are arguments of a command and back", () => {
+  it("round-trip through command-line arguments", () => {
     const nodes = { n1: at(7_001), "a=b": { host: "::1", port: 7_002 } };
     expect(addressArguments(nodes)).toEqual(["n1=127.0.0.1:7001", "a=b=::1:7002"]);
     expect(addressesFrom(addressArguments(nodes))).toEqual(nodes);
-    expect(() => addressesFrom(["n1"])).toThrow("n1 is no address of a node");
+    expect(() => addressesFrom(["n1"])).toThrow("n1 is not a node address");
   });
 });

@@ -10,7 +10,7 @@ function logged(write: (log: ReturnType<typeof createLog>) => void, level?: "war
 }
 
 describe("a log", () => {
-  it("has one line of JSON for each call, whatever people sent", () => {
+  it("writes one line of JSON per call, whatever the input", () => {
     const controls = "a\r\n\u0085\u2028\u009b31m\u202eb";
     const text = fc.oneof(
       fc.array(fc.nat(0x10_ffff)).map((points) => String.fromCodePoint(...points)),
@@ -30,7 +30,7 @@ describe("a log", () => {
     );
   });
 
-  it("leaves out what is below its level", () => {
+  it("omits entries below its level", () => {
     const lines = logged((log) => {
       log.info("n1 starts");
       log.warn("n1 lags");
@@ -40,7 +40,7 @@ describe("a log", () => {
     ]);
   });
 
-  it("never has a secret", () => {
+  it("redacts secrets", () => {
     const secret = "hunter2";
     const headers = { authorization: secret, cookie: secret };
     const lines = logged((log) =>
@@ -50,7 +50,7 @@ describe("a log", () => {
     expect(lines.join("")).not.toContain(secret);
   });
 
-  it("says what an error was caused by", () => {
+  it("includes the cause of an error", () => {
     const error = new Error("no leader", { cause: new Error("the disk is full") });
     const [line] = logged((log) => log.error("it ended", { error }));
     expect(JSON.parse(line!)).toMatchObject({

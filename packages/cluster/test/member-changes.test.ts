@@ -19,23 +19,28 @@ const KV = { delete: async () => ({ kind: "rejected", reason: "unused" }) as nev
 
 type Reconfigure = PaxosLogNode<KvStateMachine>["reconfigure"];
 
-/** One shard, led by its first voter, and the folder of its cluster, in memory. */
+/** An in-memory cluster with one shard, led by its first voter. */
 class TestNodes {
   folder: ClusterFolder = {
-    ...{ path: "/data", clusterId: "test", hasStarted: true, settings: {} },
-    ...{ nodeIds: ["n1", "n2", "n3"], founders: ["n1", "n2", "n3"], formerIds: [] },
-    ...{ change: undefined },
+    path: "/data",
+    clusterId: "test",
+    hasStarted: true,
+    settings: {},
+    nodeIds: ["n1", "n2", "n3"],
+    founders: ["n1", "n2", "n3"],
+    formerIds: [],
+    change: undefined,
   };
   voters: readonly string[] = ["n1", "n2", "n3"];
   processes: RepairedNodes["processes"] = [];
   readonly network = createMemoryNetwork();
   readonly broken = new Set<string>();
-  /** What was written to the folder, and who was started and ended, in order. */
+  /** The persisted changes and the node starts and stops, in order. */
   readonly events: string[] = [];
-  /** Changes wait for it. */
+  /** Reconfigurations wait for this promise. */
   gate: Promise<void> | undefined;
   #note!: () => void;
-  /** Resolves when the folder is written to. */
+  /** Resolves when the membership is persisted. */
   readonly noted = new Promise<void>((resolve) => (this.#note = resolve));
 
   async start(id: string): Promise<void> {
@@ -83,7 +88,7 @@ class TestNodes {
   }
 }
 
-describe("a change of members", () => {
+describe("a membership change", () => {
   let nodes: TestNodes;
   let transport: Transport;
   let changes: MemberChanges;
@@ -100,16 +105,19 @@ describe("a change of members", () => {
     changes = begin();
   });
 
-  /** Holds what comes to the shard's leader, until the returned function is called. */
+  /** Blocks requests to the shard's leader until the returned function is called. */
   function hold(): () => void {
     let open!: () => void;
     nodes.gate = new Promise((resolve) => (open = resolve));
     return open;
   }
 
-  it("is noted before it begins, and a name is never given twice", async () => {
+  it("is persisted before it starts, and never reuses a name", async () => {
     expect(await changes.change(replace("n2"))).toMatchObject({
-      ...{ joins: "n4", leaves: "n2", nodeIds: ["n1", "n3", "n4"], tolerates: 1 },
+      joins: "n4",
+      leaves: "n2",
+      nodeIds: ["n1", "n3", "n4"],
+      tolerates: 1,
       leftBehind: "/data/n2",
     });
     expect(nodes.events).toEqual([
@@ -123,14 +131,8 @@ describe("a change of members", () => {
   });
 
   it.each<[string, WantedChange, Partial<ClusterFolder>, readonly string[], string]>([
-    [
-      "a node that is not there",
-      remove("n9"),
-      {},
-      [],
-      "n9 is no node of this cluster; there is n1",
-    ],
-    ["one that has left", replace("n0"), { formerIds: ["n0"] }, [], "n0 was taken out before"],
+    ["an unknown node", remove("n9"), {}, [], "n9 is not a member; the members are n1"],
+    ["one that has left", replace("n0"), { formerIds: ["n0"] }, [], "n0 was already removed"],
     ["the last node", remove("n1"), { nodeIds: ["n1"] }, [], "n1 is the last node: add another"],
     [
       "a node without which nothing could be committed",
@@ -154,7 +156,7 @@ describe("a change of members", () => {
     expect(nodes.events).toEqual([]);
   });
 
-  it("that goes on is waited for by whoever asks for it again; others are refused by its name", async () => {
+  it("in progress is awaited by an identical request, and named in the rejection of others", async () => {
     const open = hold();
     const first = changes.change(replace("n2"));
     await nodes.noted;
@@ -167,7 +169,7 @@ describe("a change of members", () => {
     expect(await second).toBe(await first);
   });
 
-  it("is given up by removing the node that joins: all is as before", async () => {
+  it("is cancelled by removing the joining node, which restores the previous members", async () => {
     hold();
     const added = changes.change(ADD);
     await nodes.noted;
@@ -178,21 +180,21 @@ describe("a change of members", () => {
     expect([nodes.voters, nodes.processes.length]).toEqual([["n1", "n2", "n3"], 3]);
   });
 
-  it("leaves all as it was when the new node cannot start", async () => {
+  it("changes nothing if the new node cannot start", async () => {
     nodes.broken.add("n4");
     await expect(changes.change(ADD)).rejects.toThrow("n4 could not start: no space");
     expect([nodes.folder.change, nodes.voters]).toEqual([undefined, ["n1", "n2", "n3"]]);
     expect(await changes.change(ADD)).toMatchObject({ joins: "n5" });
   });
 
-  it("goes on at the next start when the cluster is ended in the middle", async () => {
+  it("resumes at the next start if the cluster stops halfway", async () => {
     const open = hold();
     const added = changes.change(ADD);
     await nodes.noted;
     const stopped = changes.stop();
-    await expect(added).rejects.toThrow("goes on with the change when it is started again");
+    await expect(added).rejects.toThrow("the change resumes at the next start");
     await stopped;
-    expect(changes.begun?.failure).toContain("the cluster is being ended");
+    expect(changes.begun?.failure).toContain("the cluster is stopping");
     expect(nodes.folder).toMatchObject({ nodeIds: ["n1", "n2", "n3"], change: { joins: "n4" } });
     open();
     const next = begin();

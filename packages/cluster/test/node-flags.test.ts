@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { inheritedNodeFlags } from "../src/supervisor/supervised-process.ts";
+import { inheritedNodeFlags } from "../src/supervisor/child-process.ts";
 
 describe("the flags that a node's process inherits", () => {
-  it("say how modules are loaded, so that children run from source when their parent does", () => {
+  it("include module loading, so that children run from source when their parent does", () => {
     const flags = [
       "--conditions=@quorate/source",
       "--import",
@@ -13,7 +13,7 @@ describe("the flags that a node's process inherits", () => {
     expect(inheritedNodeFlags(flags)).toEqual(flags);
   });
 
-  it("leave out a program given on the command line: children would run it, and have children", () => {
+  it("exclude a program given on the command line, which each child would run again", () => {
     const flags = [
       "--import",
       "@oxc-node/core/register",

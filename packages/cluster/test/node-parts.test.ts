@@ -3,7 +3,7 @@ import { ReplicationError } from "@quorate/replication";
 import { describe, expect, it } from "vitest";
 import { damagesInWords, type NodePart, NodeParts } from "../src/nodes/node-parts.ts";
 
-/** A part whose start ends, and which fails, when the test says so. */
+/** A part whose start and failure the test controls. */
 class FakePart implements NodePart {
   readonly #listeners = new Set<(error: Error) => void>();
   started!: () => void;
@@ -34,7 +34,7 @@ class FakePart implements NodePart {
 }
 
 describe("a node", () => {
-  it("tells of a part that failed while another was still starting, so that its process ends", async () => {
+  it("reports a part that failed while another was still starting", async () => {
     const [small, large] = [new FakePart(), new FakePart()];
     const parts = new NodeParts("/n1", new Map(Object.entries({ small, large })));
     const started = parts.start();
@@ -51,7 +51,7 @@ describe("a node", () => {
     expect(told).toEqual([full, later]);
   });
 
-  it("of which a part is damaged takes part in nothing, and names all damage", async () => {
+  it("with a corrupt part stops all parts and reports all corruption", async () => {
     const [early, late, damaged, config] = Array.from({ length: 4 }, () => new FakePart()) as [
       ...[FakePart, FakePart, FakePart, FakePart],
     ];
@@ -68,7 +68,7 @@ describe("a node", () => {
     expect([early.isStopped, late.isStopped]).toEqual([true, true]);
   });
 
-  it("names all parts that share a damaged folder: a repair takes it from all of them", async () => {
+  it("reports every part that shares a corrupt directory", async () => {
     const [one, two, other] = [new FakePart(), new FakePart(), new FakePart()];
     const parts = new Map(Object.entries({ one, two, other }));
     const folderOf = (part: string): string => (part === "other" ? part : "shared");
@@ -86,7 +86,7 @@ describe("a node", () => {
     );
   });
 
-  it("does not start for any other reason than damage, and says it", async () => {
+  it("rejects the start with any error other than corruption", async () => {
     const part = new FakePart();
     const started = new NodeParts("/n1", new Map([["part", part]])).start();
     const error = new ReplicationError("wrong-directory", "it is another node's");

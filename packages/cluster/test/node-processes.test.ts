@@ -40,14 +40,14 @@ describe("the nodes of a cluster", () => {
 
   afterAll(() => worker.remove());
 
-  it("start without one that is damaged, as long as the others are a majority", async () => {
+  it("start without a corrupt node if the others are a majority", async () => {
     damaged.add("n2");
     await nodes.startAll();
     expect(nodes.processes.map(({ isUp }) => isUp)).toEqual([true, false, true]);
     expect(damagesOf(nodes.processes[1]!)).toEqual([DAMAGE]);
   });
 
-  it("do not start without a majority, and say what is damaged", async () => {
+  it("do not start without a majority, and report the corruption", async () => {
     damaged.add("n2").add("n3");
     await expect(nodes.startAll()).rejects.toMatchObject({
       code: "node-failed",
@@ -57,7 +57,7 @@ describe("the nodes of a cluster", () => {
     });
   });
 
-  it("are told where all listen; who joins has no data yet, and who lost it is not new", async () => {
+  it("receive all addresses; a joining node bootstraps and a repaired node does not", async () => {
     await nodes.startAll();
     expect(starts.map(({ nodeId, bootstrap }) => [nodeId, bootstrap])).toEqual([
       ["n1", true],
@@ -74,7 +74,9 @@ describe("the nodes of a cluster", () => {
       ["n2", "n3", "n4"],
     ]);
     expect(starts.at(-1)).toMatchObject({
-      ...{ nodeId: "n4", bootstrap: true, voters: ["n1", "n2", "n3"] },
+      nodeId: "n4",
+      bootstrap: true,
+      voters: ["n1", "n2", "n3"],
       directory: join(folder, "n4"),
     });
     const kept = JSON.parse(await readFile(join(folder, "cluster.json"), "utf8")) as object;

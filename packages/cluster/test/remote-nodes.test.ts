@@ -14,8 +14,8 @@ import type { ProcessEvent } from "../src/supervisor/supervised-process.ts";
 const at = (port: number) => ({ host: "127.0.0.1", port });
 const FOUNDED: Members = { nodeIds: ["n1"], formerIds: [], addresses: { n1: at(7_001) } };
 
-describe("the list of a cluster's nodes", () => {
-  it("is the same for all processes, and nobody undoes what another one has changed", async () => {
+describe("the member list", () => {
+  it("is the same for all processes, and rejects a conflicting change", async () => {
     const store = await startLocalKv();
     const [one, other] = [
       new MemberList(await store.client(), FOUNDED.nodeIds, FOUNDED.addresses),
@@ -29,7 +29,8 @@ describe("the list of a cluster's nodes", () => {
     await expect(other.keep({ nodeIds: ["n3"] })).rejects.toMatchObject({ code: "not-ready" });
     await one.keep({ change: undefined, nodeIds: ["n1", "n2"] });
     expect(await other.read()).toEqual({
-      ...{ nodeIds: ["n1", "n2"], formerIds: [] },
+      nodeIds: ["n1", "n2"],
+      formerIds: [],
       addresses: { n1: at(7_001), n2: at(7_002) },
     });
     expect(seen).toEqual([["n1"], ["n1", "n2"]]);
@@ -38,7 +39,7 @@ describe("the list of a cluster's nodes", () => {
 });
 
 describe("the process of a node on another machine", () => {
-  it("is seen to start, to lead, to lose its data, to be repaired and to be silent", async () => {
+  it("is observed starting, leading, losing its data, being repaired and going silent", async () => {
     const network = createMemoryNetwork();
     const [node, gateway] = [network.transport("n1"), network.transport("g1")];
     await Promise.all([node.start(), gateway.start()]);

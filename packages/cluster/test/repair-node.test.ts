@@ -10,17 +10,17 @@ import { repairNode } from "../src/nodes/repair-node.ts";
 const SHARD = "shard-1";
 const WRITTEN = { kind: "committed", index: 9, result: { revision: 1, deleted: 0 } } as const;
 
-/** What the shard's leader, n2, and its follower, n3, say of themselves. */
+/** The states that the shard's leader, n2, and its follower, n3, report. */
 interface Others {
   readonly leader?: Partial<RaftStatus>;
   readonly follower?: Partial<RaftStatus>;
   readonly isUp?: boolean;
   readonly written?: object;
-  /** Called when n2 is asked to let n3 lead, which then is so. */
+  /** Called when n2 transfers leadership to n3. */
   readonly handOver?: () => void;
 }
 
-describe("the repair of a damaged voter", () => {
+describe("repairing a corrupt voter", () => {
   let folder: string;
   let started: number;
 
@@ -78,19 +78,19 @@ describe("the repair of a damaged voter", () => {
     });
   }
 
-  it("sets its damaged data aside, and starts it without", async () => {
+  it("quarantines its corrupt data and restarts it", async () => {
     const aside = join(folder, "n1", `${SHARD}.damaged-1`);
     expect(await repair({})).toEqual({ nodeId: "n1", setAside: [aside], admitted: [] });
     expect([await readdir(join(folder, "n1")), started]).toEqual([[`${SHARD}.damaged-1`], 1]);
   });
 
-  it("asks nobody to stand in for it in a store without votes", async () => {
+  it("needs no other node for a leaderless store", async () => {
     const noLeader = { leader: { leader: undefined }, isUp: false };
     expect(await repair(noLeader, "carts")).toMatchObject({ setAside: [expect.any(String)] });
     expect(started).toBe(1);
   });
 
-  it("has another node lead first, where the leader counts on entries that it had", async () => {
+  it("transfers leadership first if the leader assumes that the node has entries", async () => {
     let handedOver = 0;
     const followers = {
       n1: { matchIndex: 7, state: "probe", active: false, isVoter: true },
@@ -99,7 +99,7 @@ describe("the repair of a damaged voter", () => {
     expect([handedOver, started]).toEqual([1, 1]);
   });
 
-  it("keeps what earlier repairs set aside, and goes on where one was broken off", async () => {
+  it("retains earlier quarantined data, and resumes an interrupted repair", async () => {
     const own = join(folder, "n1");
     await mkdir(join(own, `${SHARD}.damaged-1`));
     expect(await repair({})).toMatchObject({ setAside: [join(own, `${SHARD}.damaged-2`)] });
@@ -117,7 +117,7 @@ describe("the repair of a damaged voter", () => {
     ["another node may hold its vote in a later term", { follower: { term: 5 } }, "is electing"],
     ["there is no leader", { leader: { leader: undefined } }, "is electing"],
     [
-      "the leader counts on entries that it had, and goes on leading",
+      "the leader assumes that it has entries, and remains leader",
       { leader: { followers: { n1: { matchIndex: 7, state: "probe", active: false } } } },
       "try again, or replace n1 by another node",
     ],

@@ -6,7 +6,7 @@ import { SupervisedProcess } from "../src/supervisor/supervised-process.ts";
 const never = (): Promise<boolean> => new Promise(() => {});
 
 describe("processes that start together", () => {
-  it("are at most as many at once as they are allowed to be: the next begins when one is up or has ended", async () => {
+  it("respect the concurrency limit: the next starts when one is up or has exited", async () => {
     const clock = new VirtualClock();
     const turns = new StartTurns(2, clock);
     const begun: ((isUp: boolean) => void)[] = [];
@@ -24,27 +24,29 @@ describe("processes that start together", () => {
     expect(await Promise.all(all)).toEqual([false, true, true, true]);
   });
 
-  it("do not wait for ever for one that hangs", async () => {
+  it("do not wait forever for one that hangs", async () => {
     const clock = new VirtualClock();
     const turns = new StartTurns(1, clock);
     void turns.run(never);
     expect(await clock.until(turns.run(async () => true))).toBe(true);
   });
 
-  it("begin no process once they are told to end", async () => {
+  it("do not fork after stop()", async () => {
     const clock = new VirtualClock();
     const turns = new StartTurns(1, clock);
     void turns.run(never);
     const node = new SupervisedProcess({ id: "n1", program: "none.js", turns });
-    const started = expect(node.start()).rejects.toThrow("n1 could not start: it was told to end");
+    const started = expect(node.start()).rejects.toThrow(
+      "n1 could not start: stop() was called first",
+    );
     await node.stop();
     await clock.until(started);
     expect(node.pid).toBeUndefined();
   });
 });
 
-describe("a process that ended is started again", () => {
-  it("after a tenth of a second, if it was killed or had run for long", () => {
+describe("a process that exited is restarted", () => {
+  it("after 0.1 s if it was killed or had run for a long time", () => {
     const backoff = new RestartBackoff();
     backoff.up(0);
     expect(backoff.ended(1, true)).toBe(100);
@@ -52,7 +54,7 @@ describe("a process that ended is started again", () => {
     expect(backoff.ended(11_000, false)).toBe(100);
   });
 
-  it("ever later, up to 8 s, while it fails before it is up or soon after", () => {
+  it("with a growing delay of up to 8 s while it fails during or soon after startup", () => {
     const backoff = new RestartBackoff();
     const delays = Array.from({ length: 6 }, (_, at) => {
       if (at % 2 === 0) backoff.up(at);

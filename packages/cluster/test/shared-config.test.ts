@@ -26,7 +26,7 @@ const RULES: ConfigRules<Menu> = {
   withMembers: (menu, cooks) => ({ ...menu, cooks }),
 };
 
-describe("a configuration that all nodes share", () => {
+describe("the shared configuration", () => {
   let clock: VirtualClock;
   let network: MemoryNetwork;
   let nodes: Map<string, { readonly config: ConfigNode<Menu>; readonly transport: Transport }>;
@@ -63,7 +63,7 @@ describe("a configuration that all nodes share", () => {
     await transport.stop();
   }
 
-  it("is founded once, and is seen by every node soon after it was set", async () => {
+  it("is initialized once, and every node sees a change soon after it is set", async () => {
     expect(await clock.until(client.get())).toEqual(RULES.founded);
     const set = { soup: "pho", cooks: NODES };
     expect(await clock.until(client.set("soup", "pho"))).toEqual(set);
@@ -71,7 +71,7 @@ describe("a configuration that all nodes share", () => {
     expect([...nodes.values()].map(({ config }) => config.seen)).toEqual([set, set, set]);
   });
 
-  it("refuses what its rules refuse, and stays as it was", async () => {
+  it("is unchanged by a value that its rules reject", async () => {
     const refused = client.set("salt", "much");
     await expect(clock.until(refused)).rejects.toMatchObject({
       code: "invalid-option",
@@ -80,13 +80,13 @@ describe("a configuration that all nodes share", () => {
     expect(await clock.until(client.get())).toEqual(RULES.founded);
   });
 
-  it("names the members once they accept, and no others", async () => {
+  it("lists exactly the members that are acceptors", async () => {
     const changed = nodes.get("n1")!.config.changeMembers(["n1", "n2"], { timeoutMs: 10_000 });
     expect(await clock.until(changed)).toEqual({ votes: true });
     expect(await clock.until(client.get())).toEqual({ soup: "ramen", cooks: ["n1", "n2"] });
   });
 
-  it("set by a process that watches, counts there at once, also against a read that began before", async () => {
+  it("is updated immediately by take(), even if an older read is in flight", async () => {
     const watched = new WatchedConfig(client, clock);
     const reading = watched.start();
     const changed = { soup: "pho", cooks: NODES };
@@ -96,7 +96,7 @@ describe("a configuration that all nodes share", () => {
     await watched.stop();
   });
 
-  it("is reached while one of three nodes is down; without a majority, whoever watches keeps what it saw", async () => {
+  it("tolerates one failure of three, and a watcher retains its value without a majority", async () => {
     await end("n1");
     const watched = new WatchedConfig(client, clock);
     expect(watched.seen).toBeUndefined();

@@ -14,7 +14,7 @@ import { type NodeOptions, type StartedNode, startNode } from "../src/nodes/star
 
 const NODES = ["n1", "n2", "n3"];
 
-describe("three nodes of two stores", () => {
+describe("three nodes with two stores", () => {
   let folder: string;
   let options: (nodeId: string) => NodeOptions;
   let started: Map<string, StartedNode>;
@@ -29,8 +29,12 @@ describe("three nodes of two stores", () => {
     );
     const all = { clusterId: folder, nodes: peers, voters: NODES, shards: ["soups", "teas"] };
     options = (nodeId) => ({
-      ...{ ...all, nodeId, directory: join(folder, nodeId), bootstrap: true },
-      ...{ count: (store) => ({ twice: 2 * store.size }), leaderless: ["carts"] },
+      ...all,
+      nodeId,
+      directory: join(folder, nodeId),
+      bootstrap: true,
+      count: (store) => ({ twice: 2 * store.size }),
+      leaderless: ["carts"],
     });
     started = new Map();
     for (const id of NODES) started.set(id, await startNode(options(id)));
@@ -52,7 +56,7 @@ describe("three nodes of two stores", () => {
     return kv;
   }
 
-  it("keep each store for itself, report what they have, and go on without one of them", async () => {
+  it("keep the stores separate, report their state, and tolerate one failure", async () => {
     const [soups, teas] = [connect("soups"), connect("teas")];
     const coordination = connectCoordination(client.ids, client.transport);
     stores.push(coordination);
@@ -82,7 +86,7 @@ describe("three nodes of two stores", () => {
     expect(started.get("n1")!.damages).toEqual([]);
   });
 
-  it("write to a store without a leader also while one is alone, and the others have it once they are back", async () => {
+  it("accept leaderless writes on a single node, and replicate them when the others return", async () => {
     const { ids: nodes, transport } = client;
     const carts = createLeaderlessClient({ nodes, name: "carts" }, { transport });
     const textOf = async (copies: number): Promise<string> =>
@@ -96,7 +100,7 @@ describe("three nodes of two stores", () => {
     expect(await textOf(3)).toBe("soup");
   });
 
-  it("name damage to a store without a leader as that to any other, and take part in nothing", async () => {
+  it("report corruption in a leaderless store, and then do not participate", async () => {
     await started.get("n1")!.stop();
     const file = join(folder, "n1", "carts", "log", "0000000000000001.wal");
     const bytes = await readFile(file);
@@ -106,7 +110,7 @@ describe("three nodes of two stores", () => {
     expect(started.get("n1")!.damages).toMatchObject([{ part: "carts", folder: "carts", file }]);
   });
 
-  it("let no second process run on the folder of one", async () => {
+  it("lock their data directories against a second process", async () => {
     await expect(startNode(options("n1"))).rejects.toMatchObject({ code: "already-running" });
   });
 });

@@ -6,7 +6,7 @@ import {
   type PipelineProcess,
   pipelineProcess,
   type PipelineProgress,
-  tellProgress,
+  reportProgress,
 } from "../src/supervisor/stream.ts";
 
 const UP = { isUp: true, pid: 7, restarts: 1, lastWords: undefined };
@@ -16,33 +16,37 @@ function at(nowMs: number, process: Parameters<typeof pipelineProcess>[0]): Pipe
 }
 
 describe("a process that runs a pipeline", () => {
-  it("is up as long as it tells its progress, and silent, not up, when it has not for five seconds", () => {
+  it("is up while it reports progress, and silent after five seconds without a report", () => {
     const progress = {
       checkpoint: { id: 3, at: "2026-11-22T10:00:00.000Z" },
       watermark: "2026-11-22T09:59:50.000Z",
     };
     const heard = { atMs: 1_000, report: progress };
     expect(at(5_999, { ...UP, heard })).toEqual({
-      ...{ state: "up", pid: 7, restarts: 1 },
+      state: "up",
+      pid: 7,
+      restarts: 1,
       checkpoint: { id: 3, at: "2026-11-22T10:00:00.000Z" },
       watermark: "2026-11-22T09:59:50.000Z",
     });
     const silent = at(8_500, { ...UP, heard });
-    expect(silent).toMatchObject({ state: "silent", reason: "it has said nothing for 7 s" });
+    expect(silent).toMatchObject({ state: "silent", reason: "no heartbeat for 7 s" });
     const down = { isUp: false, pid: undefined, restarts: 1, heard: undefined };
     expect(at(9_000, { ...down, lastWords: "its process ended by SIGKILL" })).toEqual({
-      ...{ state: "down", restarts: 1, reason: "its process ended by SIGKILL" },
+      state: "down",
+      restarts: 1,
+      reason: "its process ended by SIGKILL",
     });
   });
 
-  it("tells its newest checkpoint, and when that was kept, and nothing of what there is not yet", async () => {
+  it("reports its latest checkpoint with its time, and omits values that do not exist yet", async () => {
     const clock = new VirtualClock();
     const atMs = clock.wallTime();
     let metrics = metricsOf(0, -1, -Infinity);
     const told: PipelineProgress[] = [];
     const ending = new AbortController();
     const run = { metrics: async () => metrics };
-    void tellProgress(run, "minutes", (each) => told.push(each), ending.signal, clock);
+    void reportProgress(run, "minutes", (each) => told.push(each), ending.signal, clock);
     await clock.advance(1_000);
     metrics = metricsOf(1, 41, atMs);
     await clock.advance(2_000);
@@ -60,7 +64,10 @@ describe("a process that runs a pipeline", () => {
 function metricsOf(completed: number, lastId: number, watermarkMs: number): PipelineMetrics {
   const checkpoints = { completed, failed: 0, lastId, lastMs: 1, lastBytes: 1 };
   const minutes = {
-    ...{ recordsIn: 0, recordsOut: 0, lateRecords: 0, failedRecords: 0 },
+    recordsIn: 0,
+    recordsOut: 0,
+    lateRecords: 0,
+    failedRecords: 0,
     watermarkMs,
   };
   const state = {

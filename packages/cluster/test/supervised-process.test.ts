@@ -43,7 +43,7 @@ function next(worker: SupervisedProcess, kind: ProcessEvent["kind"]): Promise<Pr
 }
 
 describe("a supervised process", () => {
-  it("is up when it says so, is started again after a SIGKILL, and not after it was told to stop", async () => {
+  it("is up once it reports so, restarts after SIGKILL, and does not restart after stop()", async () => {
     const worker = supervise(["first"]);
     await worker.start();
     const { pid } = worker;
@@ -58,7 +58,7 @@ describe("a supervised process", () => {
     expect([worker.restarts, worker.isUp, worker.pid]).toEqual([1, false, undefined]);
   });
 
-  it("hears what it is told, and answers what it is asked", async () => {
+  it("receives messages and responds to requests", async () => {
     const worker = supervise(["first"]);
     await worker.start();
     worker.tell({ nodes: 3 });
@@ -72,16 +72,16 @@ describe("a supervised process", () => {
     });
   });
 
-  it("leaves no question open when it ends: whoever asked is told", async () => {
+  it("rejects pending requests when it exits", async () => {
     const worker = supervise([]);
     await expect(worker.ask("early")).rejects.toThrow("w1 is down");
     await worker.start();
     const ended = next(worker, "ended");
-    await expect(worker.ask("fail")).rejects.toThrow("w1 ended before it answered");
+    await expect(worker.ask("fail")).rejects.toThrow("w1 exited before it responded");
     expect(await ended).toMatchObject({ reason: "told to fail" });
   });
 
-  it("that cannot start says why, with the cause, and is not started again", async () => {
+  it("that cannot start reports the error with its cause, and is not restarted", async () => {
     const worker = supervise(["first", "broken"]);
     await expect(worker.start()).rejects.toMatchObject({
       code: "node-failed",
@@ -90,7 +90,7 @@ describe("a supervised process", () => {
     expect([worker.restarts, worker.pid]).toEqual([0, undefined]);
   });
 
-  it("that halts stays down until somebody has put it right, and is then told that it had halted", async () => {
+  it("that halts stays down until startAgain(), and then gets wasHalted", async () => {
     const worker = supervise(({ wasHalted }) => ["first", wasHalted ? "repaired" : "damaged"]);
     const halted = next(worker, "halted");
     await worker.start();
@@ -100,7 +100,7 @@ describe("a supervised process", () => {
     expect([worker.halted, worker.isUp, worker.restarts]).toEqual([undefined, true, 1]);
   });
 
-  it("that is taken down stays down until it is started again, with the variables of then", async () => {
+  it("that is taken down stays down until startAgain(), which uses the current environment", async () => {
     const env = { MOOD: "calm" };
     const worker = supervise(({ wasHalted }) => ["first", wasHalted ? "damaged" : "sound"], {
       env,
@@ -117,7 +117,7 @@ describe("a supervised process", () => {
     expect(await up).toEqual({ kind: "up", pid: worker.pid });
   });
 
-  it("that failed is not started again once it is taken down", async () => {
+  it("that failed is not restarted after takeDown()", async () => {
     const clock = new VirtualClock();
     const worker = supervise(["first"], { clock });
     await worker.start();
@@ -129,7 +129,7 @@ describe("a supervised process", () => {
     expect([worker.pid, worker.restarts]).toEqual([undefined, 0]);
   });
 
-  it("ends at once also when it is paused", async () => {
+  it("stops immediately even when it is paused", async () => {
     const worker = supervise(["first"]);
     await worker.start();
     const ended = next(worker, "ended");

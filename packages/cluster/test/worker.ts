@@ -1,11 +1,13 @@
-/** A program that does what it is told, for the tests of its supervisor. */
-import { runSupervised } from "../src/supervisor/supervised-program.ts";
+/** A program that the supervisor's tests control through arguments and requests. */
+import { ClusterError } from "../src/cluster-error.ts";
+import { isSupervised, runSupervised } from "../src/supervisor/supervised-program.ts";
 import { DAMAGE } from "./damage.ts";
 
 const [name, mood] = process.argv.slice(2);
 
 await runSupervised(async (supervisor) => {
   if (mood === "broken") throw new Error("no soup", { cause: new Error("the disk is full") });
+  if (mood === "misconfigured") throw new ClusterError("invalid-option", "bad port");
   if (mood === "damaged") await supervisor.halt([DAMAGE], new Error("a file is damaged"));
   supervisor.report({ name });
   const told: unknown[] = [];
@@ -14,6 +16,11 @@ await runSupervised(async (supervisor) => {
     asked: async (request) => {
       if (request === "fail") supervisor.fail(new Error("told to fail"));
       if (request === "refuse") throw new Error("not today");
+      if (request === "supervised") return isSupervised();
+      if (request === "log") {
+        process.stdout.write("to stdout\n");
+        process.stderr.write("to stderr\n");
+      }
       if (request === "mood") return process.env["MOOD"];
       return { request, told };
     },

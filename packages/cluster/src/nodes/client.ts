@@ -1,5 +1,5 @@
 /**
- * For the processes of a cluster that are no nodes: where its nodes are, and the configuration that all share.
+ * For processes that only connect to a cluster: the nodes' addresses and the shared configuration.
  *
  * @packageDocumentation
  */

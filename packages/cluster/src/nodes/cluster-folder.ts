@@ -2,40 +2,41 @@ import { randomUUID } from "node:crypto";
 import { access, constants, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { systemFileSystem } from "@quorate/runtime";
+import { is, messageOf } from "@quorate/runtime/options";
 import { makeDurableDirectory } from "@quorate/wal";
-import { ClusterError } from "../cluster-error.ts";
+import { ClusterError, validate } from "../cluster-error.ts";
 
-/** What a cluster keeps on disk: `cluster.json`, and a folder for each node. */
+/** The data directory of a local cluster: `cluster.json` and one subdirectory per node. */
 export interface ClusterFolder<S extends object = object> {
   readonly path: string;
-  /** Drawn when the folder was made: nodes of different folders do not talk to each other. */
+  /** A random ID, so that nodes of different clusters reject each other's connections. */
   readonly clusterId: string;
-  /** The members; while they change, still those from before. */
+  /** The current members. During a membership change, the members from before it. */
   readonly nodeIds: readonly string[];
-  /** The nodes that the cluster began with: its logs begin with their votes. */
+  /** The initial voters of every log. */
   readonly founders: readonly string[];
-  /** Nodes that were taken out. Their names are never given again, so that nobody votes twice. */
+  /** Removed nodes. Their names are never reused, so that no name can vote twice. */
   readonly formerIds: readonly string[];
-  /** A change of members that was begun, and has not ended. */
+  /** The membership change in progress, if any. */
   readonly change: MemberChange | undefined;
-  /** Whether its nodes have all run once: one whose folder is empty has then lost its data. */
+  /** True once all nodes have run. From then on, an empty node directory means data loss. */
   readonly hasStarted: boolean;
-  /** The application's own, as JSON, from when the cluster was founded. */
+  /** The application's settings, as JSON. They are fixed when the cluster is created. */
   readonly settings: S;
 }
 
-/** Who joins, who leaves: a node is added, removed, or replaced by another. */
+/** A membership change: a node joins, a node leaves, or one replaces another. */
 export interface MemberChange {
   readonly joins?: string;
   readonly leaves?: string;
 }
 
-/** `cluster.json`, as it is written; the settings are fields of it, too. */
+/** The stored format of `cluster.json`. The application's settings are additional fields. */
 interface Manifest {
   readonly version: number;
   readonly clusterId: string;
   readonly nodeIds: readonly string[];
-  /** Absent, with the next two, while the members are those that the cluster began with. */
+  /** This field and the next two are absent until the membership changes. */
   readonly founders?: readonly string[];
   readonly formerIds?: readonly string[];
   readonly change?: MemberChange;
@@ -44,55 +45,80 @@ interface Manifest {
 
 const MANIFEST = "cluster.json";
 const DRAFT = `${MANIFEST}.new`;
+/** Entries that do not make a directory occupied: file systems and tools create them. */
+const IGNORED = [DRAFT, "lost+found", ".snapshot", ".zfs", ".DS_Store", ".gitignore", ".gitkeep"];
+/** Settings are stored next to these fields, and must not overwrite them. */
+const RESERVED = [
+  "version",
+  "clusterId",
+  "nodeIds",
+  "founders",
+  "formerIds",
+  "change",
+  "hasStarted",
+];
 const VERSION = 2;
-/** Of a cluster whose members have changed: programs that cannot know of it must not start it. */
+/** Written after a membership change, so that older releases refuse to start the cluster. */
 const VERSION_WITH_CHANGES = 3;
 
-/** @throws {ClusterError} `wrong-folder` when nothing can be written there. */
+/**
+ * Creates a data directory if it is missing, and returns its absolute path.
+ *
+ * @throws {ClusterError} `wrong-folder` if the directory cannot be created or is not writable.
+ */
 export async function makeFolder(path: string): Promise<string> {
   try {
     await makeDurableDirectory(systemFileSystem, path);
     await access(path, constants.W_OK);
   } catch (cause) {
-    const message = `${path} cannot be the data folder: ${(cause as Error).message}`;
+    const message = `${path} cannot be the data directory: ${messageOf(cause)}`;
     throw new ClusterError("wrong-folder", message, { cause });
   }
   return resolve(path);
 }
 
 /**
- * Reads what cluster the folder holds, or founds one in it. The caller has locked the folder.
+ * Reads the cluster in a directory, or creates one if the directory is empty or missing. Lock the
+ * directory first if another process might open it.
  *
- * @param founded of a new cluster: how many nodes, and the application's settings, if any
- * @throws {ClusterError} `wrong-folder`.
+ * @param initial the number of nodes and the application's settings, used only for a new cluster
+ * @throws {ClusterError} `wrong-folder`, `invalid-option`.
  */
 export async function openClusterFolder<S extends object>(
   path: string,
-  founded: { readonly nodes: number; readonly settings?: S },
+  initial: { readonly nodes: number; readonly settings?: S },
 ): Promise<ClusterFolder<S>> {
+  validate.argument("path", path, is.nonEmptyString);
   const text = await readFile(join(path, MANIFEST), "utf8").catch(absentAsUndefined);
   if (text !== undefined) return read(path, text);
-  const present = (await readdir(path)).filter((name) => name !== DRAFT);
+  await makeFolder(path);
+  const present = (await readdir(path)).filter((name) => !IGNORED.includes(name));
   if (present.length > 0) {
     throw new ClusterError(
       "wrong-folder",
-      `${path} has other files in it (${present[0]}) and no ${MANIFEST}: choose another folder`,
+      `${path} has other files in it (${present[0]}) and no ${MANIFEST}: choose another directory`,
     );
   }
-  const nodeIds = Array.from({ length: founded.nodes }, (_, at) => `n${at + 1}`);
+  validate.argument("nodes", initial?.nodes, is.integer({ min: 1 }));
+  const { settings = {} as S } = initial;
+  const reserved = RESERVED.find((name) => Object.hasOwn(Object(settings), name));
+  if (reserved !== undefined) {
+    const message = `settings.${reserved} is reserved by ${MANIFEST}: choose another name`;
+    throw new ClusterError("invalid-option", message);
+  }
+  const nodeIds = Array.from({ length: initial.nodes }, (_, at) => `n${at + 1}`);
   const members = { nodeIds, founders: nodeIds, formerIds: [], change: undefined };
-  const { settings = {} as S } = founded;
   const folder = { path, clusterId: randomUUID(), ...members, hasStarted: false, settings };
   await keepFolder(folder);
   return folder;
 }
 
 /**
- * Refuses a folder that holds another cluster than is wanted, and says with which options to start it.
+ * Rejects a directory whose cluster differs from the requested one, and names the right options.
  *
- * @param has what cannot change, beside the nodes, by the names of the options
- * @param wanted by the same names, and `nodes`; what is undefined is as it is. A script that says with how many nodes
- *   the cluster began is right, too, whoever came later
+ * @param has the cluster's fixed settings, by option name
+ * @param wanted the requested values by the same names, and `nodes`. Undefined matches anything.
+ *   `nodes` may be the current or the initial count, so a start script survives membership changes.
  * @throws {ClusterError} `wrong-folder`.
  * @internal
  */
@@ -102,8 +128,8 @@ export function requireOptions(
   wanted: Readonly<Record<string, string | number | undefined>>,
 ): void {
   const { length: nodes } = nodeIds;
-  const isAsFounded = wanted["nodes"] === founders.length;
-  const all = { nodes: isAsFounded ? founders.length : nodes, ...has };
+  const hasInitialMembers = wanted["nodes"] === founders.length;
+  const all = { nodes: hasInitialMembers ? founders.length : nodes, ...has };
   for (const [option, value] of Object.entries(all)) {
     const other = wanted[option] ?? value;
     if (other === value) continue;
@@ -112,37 +138,38 @@ export function requireOptions(
         ? `${path} holds a cluster of ${nodes} nodes, not ${other}: ` +
           `start it without --nodes, and change it with quorate nodes`
         : `${path} holds a cluster with --${option} ${value}, not ${other}: ` +
-          `start it with --${option} ${value}, or choose another folder with --data`;
+          `start it with --${option} ${value}, or choose another directory with --data`;
     throw new ClusterError("wrong-folder", message);
   }
 }
 
 /**
- * In one step: a kill at any moment leaves the whole file, the one before, or none that counts.
+ * Writes `cluster.json` atomically and durably. A crash leaves either the old or the new file.
  *
  * @internal
  */
 export async function keepFolder(folder: ClusterFolder): Promise<void> {
   const { path, clusterId, nodeIds, founders, formerIds, change, hasStarted, settings } = folder;
-  const isAsFounded = nodeIds.join() === founders.join() && formerIds.length === 0 && !change;
+  const hasInitialMembers = nodeIds.join() === founders.join() && formerIds.length === 0 && !change;
   const manifest: Manifest = {
-    version: isAsFounded ? VERSION : VERSION_WITH_CHANGES,
+    version: hasInitialMembers ? VERSION : VERSION_WITH_CHANGES,
     clusterId,
     nodeIds,
-    ...(!isAsFounded && { founders, formerIds, ...(change && { change }) }),
+    ...(!hasInitialMembers && { founders, formerIds, ...(change && { change }) }),
     hasStarted,
     ...settings,
   };
   const draft = join(path, DRAFT);
   await writeFile(draft, `${JSON.stringify(manifest, undefined, 2)}\n`, { flush: true });
   await rename(draft, join(path, MANIFEST));
+  await systemFileSystem.syncDirectory(path);
 }
 
 function read<S extends object>(path: string, text: string): ClusterFolder<S> {
   const file = join(path, MANIFEST);
-  const { version, clusterId, nodeIds, ...rest } = parsed(file, text);
+  const { version, clusterId, nodeIds, ...rest } = parseManifest(file, text);
   const { founders = nodeIds, formerIds = [], change, hasStarted = false, ...settings } = rest;
-  if (version === 1) throw notOurs(file, "it is of an earlier version, which had no shards");
+  if (version === 1) throw unsupportedManifest(file, "its format predates shards");
   if ((version !== VERSION && version !== VERSION_WITH_CHANGES) || !Array.isArray(nodeIds)) {
     throw new ClusterError("wrong-folder", `${file} was not created by quorate`);
   }
@@ -150,19 +177,19 @@ function read<S extends object>(path: string, text: string): ClusterFolder<S> {
   return { path, clusterId, ...members, hasStarted, settings: settings as S };
 }
 
-function parsed(file: string, text: string): Manifest {
+function parseManifest(file: string, text: string): Manifest {
   try {
     return { ...(JSON.parse(text) as Manifest) };
   } catch (cause) {
-    throw notOurs(file, (cause as Error).message, { cause });
+    throw unsupportedManifest(file, (cause as Error).message, { cause });
   }
 }
 
-function notOurs(file: string, reason: string, options?: ErrorOptions): ClusterError {
-  const message = `${file} was not created by this version: ${reason}; choose another folder`;
+function unsupportedManifest(file: string, reason: string, options?: ErrorOptions): ClusterError {
+  const message = `${file} was not created by this version: ${reason}; choose another directory`;
   return new ClusterError("wrong-folder", message, options);
 }
 
 function absentAsUndefined(error: NodeJS.ErrnoException): undefined {
-  if (error.code !== "ENOENT") throw error;
+  if (error.code !== "ENOENT" && error.code !== "ENOTDIR") throw error;
 }

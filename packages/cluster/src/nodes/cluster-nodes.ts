@@ -1,7 +1,8 @@
 import { resolve } from "node:path";
 import type { KvClient } from "@quorate/kv";
 import { CleanupStack } from "@quorate/runtime";
-import { ClusterError } from "../cluster-error.ts";
+import { critical, is, required } from "@quorate/runtime/options";
+import { ClusterError, validate } from "../cluster-error.ts";
 import type { PartStart } from "./parts.ts";
 import { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import type { ClusterFolder } from "./cluster-folder.ts";
@@ -11,33 +12,35 @@ import { openKeys } from "./node-keys.ts";
 import { NodeProcesses, type NodeStart } from "./node-processes.ts";
 
 /**
- * How long the nodes may take to elect the first leader of each shard. Each node applies its logs again
- * meanwhile: after all were killed, 100,000 orders take 8 to 13 s on two busy cores.
+ * Timeout for the first election of each shard. It includes log replay: after a crash of all nodes,
+ * 100,000 orders take 8 to 13 s on two busy cores.
  */
 const LEADER_TIMEOUT_MS = 120_000;
 
-/** Which nodes a cluster has, and how this process uses them. */
+/** Options for `ClusterNodes.open`. */
 export interface ClusterNodesOptions extends StoreOptions {
   /** The path of the module that nodes run, which calls `runNode`. */
   readonly program: string;
-  /** @default one argument: `NodeOptions` as JSON */
+  /** Returns a node's arguments. @default one argument: the `NodeOptions` as JSON */
   readonly args?: (start: NodeStart) => readonly string[];
   /**
-   * The name of this process among all that talk to the nodes.
+   * The name of this process, unique among the processes that connect to the nodes.
    *
    * @default "supervisor"
    */
   readonly nodeId?: string;
   /**
-   * The folder of the keys by which all that the nodes keep is encrypted, as `createKey` of `@quorate/encryption` makes
-   * them.
+   * The directory of the keys that encrypt the nodes' files. `createKey` of `@quorate/encryption`
+   * creates them.
    *
-   * @default none: it is not encrypted
+   * @default no encryption
    */
   readonly keys?: string | undefined;
 }
 
-/** The nodes of a cluster on this machine, as the program has them that starts, uses and changes them. */
+/**
+ * A cluster of nodes on this machine: starts them, connects to them and changes their membership.
+ */
 export class ClusterNodes<S extends object = object>
   extends ConnectedNodes<NodeProcesses<S>>
   implements AsyncDisposable
@@ -60,14 +63,27 @@ export class ClusterNodes<S extends object = object>
   }
 
   /**
-   * Of the cluster in a folder, which the caller has locked. No node is started yet.
+   * Opens the cluster in a data directory, which the caller has locked. No node is started yet.
    *
-   * @throws {ClusterError} `invalid-option`: there are no keys where they should be.
+   * @throws {ClusterError} `invalid-option` if an option is invalid or the keys cannot be read.
    */
   static async open<S extends object>(
     folder: ClusterFolder<S>,
     options: ClusterNodesOptions,
   ): Promise<ClusterNodes<S>> {
+    validate.argument("folder.clusterId", folder?.clusterId, is.string);
+    validate.options("ClusterNodes.open", options, {
+      program: required(is.anything),
+      shards: required(is.arrayOf(is.nonEmptyString)),
+      args: is.function,
+      nodeId: is.nonEmptyString,
+      keys: critical(is.nonEmptyString),
+      timeoutMs: is.anything,
+      backup: is.object(),
+      leaderless: is.arrayOf(is.nonEmptyString),
+      queue: is.boolean,
+      files: is.boolean,
+    });
     const {
       program,
       shards,
@@ -88,9 +104,10 @@ export class ClusterNodes<S extends object = object>
   }
 
   /**
-   * Resolves when every store has a leader, and goes on with a change of members that had begun.
+   * Starts the nodes and resolves when every store has a leader. An interrupted membership change
+   * is resumed.
    *
-   * @throws {ClusterError} `node-failed`, `not-ready`; then call `stop`.
+   * @throws {ClusterError} `node-failed`, `not-ready`. Call `stop` afterwards.
    */
   async start(): Promise<void> {
     this.#cleanup.add(() => this.processes.stop());
@@ -103,29 +120,33 @@ export class ClusterNodes<S extends object = object>
   }
 
   /**
-   * A process that runs the same program and is no node: of `kind`, with its `PartStart` as JSON. It is told where the
-   * nodes are; the caller starts and stops it.
+   * Creates a supervised process that runs the same program with the arguments `kind` and its
+   * `PartStart` as JSON. It is notified of address changes. The caller starts and stops it.
    */
   part(kind: string, own: Omit<PartStart, "clusterId" | "nodes" | "settings">): SupervisedProcess {
     const { clusterId, settings } = this.processes.folder;
-    const told = (): PartStart => {
+    const startArguments = (): PartStart => {
       const isEncrypted = this.#isEncrypted;
       return { clusterId, settings, nodes: this.processes.addresses, isEncrypted, ...own };
     };
-    const args = (): string[] => [kind, JSON.stringify(told())];
+    const args = (): string[] => [kind, JSON.stringify(startArguments())];
     const process = new SupervisedProcess({ id: own.id, program: this.#program, args });
     this.processes.onChange((addresses) => process.tell(addresses));
     return process;
   }
 
-  /** The process of a node, to kill or pause. @throws {ClusterError} `invalid-option`: there is none. */
+  /**
+   * Returns the process of a node, for example to kill or pause it.
+   *
+   * @throws {ClusterError} `invalid-option` if the node is unknown.
+   */
   process(nodeId: string): SupervisedProcess {
     const found = this.processes.processes.find(({ id }) => id === nodeId);
-    if (!found) throw new ClusterError("invalid-option", `there is no node ${nodeId}`);
+    if (!found) throw new ClusterError("invalid-option", `unknown node ${nodeId}`);
     return found;
   }
 
-  /** Disconnects, and ends the nodes. */
+  /** Disconnects the clients and stops the nodes. */
   stop(): Promise<void> {
     return this.#cleanup.run();
   }

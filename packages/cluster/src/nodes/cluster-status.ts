@@ -9,28 +9,28 @@ import {
   shardsOf,
 } from "./node-status.ts";
 
-/** The nodes and shards of a cluster at this moment. */
+/** A snapshot of a cluster's nodes and shards. */
 export interface ClusterStatus<N extends Numbers = Numbers> {
-  /** Who leads the most shards; absent while any shard is without a leader. */
+  /** The node that leads the most shards. Absent while any shard has no leader. */
   readonly leader?: string;
-  /** The highest of any shard. */
+  /** The highest term of any shard. */
   readonly term: number;
   readonly shards: ShardStatus<N>[];
   readonly nodes: NodeStatus<N>[];
-  /** Of the members, while it goes on or waits to go on. */
+  /** The membership change that is in progress or interrupted. */
   readonly change?: BegunChange;
 }
 
-/** What the questions below look at: also a status with more in it. */
-interface Seen {
+/** The fields that the predicates below read. A gateway's status, with services, also fits. */
+interface StatusFields {
   readonly leader?: string;
   readonly shards: readonly Pick<ShardStatus, "name" | "commitIndex">[];
   readonly nodes: readonly NodeStatus[];
   readonly services?: readonly { readonly state: string }[];
 }
 
-/** Asks all nodes at once; takes half a second at most. */
-export async function askCluster<N extends Numbers = Numbers>(
+/** Queries all nodes concurrently. Takes at most half a second. */
+export async function fetchClusterStatus<N extends Numbers = Numbers>(
   transport: Transport,
   processes: readonly NodeProcess[],
   names: readonly string[],
@@ -38,18 +38,19 @@ export async function askCluster<N extends Numbers = Numbers>(
 ): Promise<ClusterStatus<N>> {
   const nodes = await askNodes<N>(transport, processes);
   const shards = shardsOf(nodes, names);
-  const [first] = leads(shards);
+  const [first] = countLeaders(shards);
   const areAllLed = shards.every(({ leader }) => leader !== undefined);
   return {
     ...(first && areAllLed && { leader: first[0] }),
     term: Math.max(0, ...shards.map(({ term }) => term)),
-    ...{ shards, nodes },
+    shards,
+    nodes,
     ...(change && { change }),
   };
 }
 
-/** How many shards each node leads, the one with the most first; of equals, by name. */
-export function leads(
+/** Counts the shards that each node leads, sorted by count (descending) and then by name. */
+export function countLeaders(
   shards: readonly Pick<ShardStatus, "leader">[],
 ): [nodeId: string, shards: number][] {
   const counts = new Map<string, number>();
@@ -59,27 +60,32 @@ export function leads(
   return [...counts].toSorted(([a, n], [b, m]) => m - n || (a < b ? -1 : 1));
 }
 
-/** Every node is up, every shard has a leader, and every service is in the rotation. */
-export function isWhole({ leader, nodes, services = [] }: Seen): boolean {
+/** Returns true if every node is up, every shard has a leader and every service is healthy. */
+export function isHealthy({ leader, nodes, services = [] }: StatusFields): boolean {
   const areUp = nodes.every(({ state }) => state === "up");
   return leader !== undefined && areUp && services.every(({ state }) => state === "healthy");
 }
 
-/** Every node is up and has applied all that any of them knows to be committed, of each shard. */
-export function isCaughtUp(status: Seen): boolean {
-  if (!isWhole(status)) return false;
+/** Returns true if the cluster is healthy and every replica has applied all committed entries. */
+export function isCaughtUp(status: StatusFields): boolean {
+  if (!isHealthy(status)) return false;
   return status.shards.every(({ name, commitIndex }) =>
     replicasOf(status, name).every(({ state }) => state.appliedIndex === commitIndex),
   );
 }
 
-/** Whether all replicas of each shard have the same state. */
-export function isAgreed(status: Seen): boolean {
+/** Returns true if all responding replicas of each shard have the same state hash. */
+export function isAgreed(status: StatusFields): boolean {
   return status.shards.every(
     ({ name }) => new Set(replicasOf(status, name).map(({ state }) => state.hash)).size === 1,
   );
 }
 
-function replicasOf({ nodes }: Seen, shard: string): ShardReport[] {
+/** @deprecated Use `countLeaders`. */
+export const leads: typeof countLeaders = countLeaders;
+/** @deprecated Use `isHealthy`. */
+export const isWhole: typeof isHealthy = isHealthy;
+
+function replicasOf({ nodes }: StatusFields, shard: string): ShardReport[] {
   return nodes.flatMap(({ report }) => report?.shards.filter(({ name }) => name === shard) ?? []);
 }

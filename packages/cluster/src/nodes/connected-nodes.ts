@@ -5,7 +5,7 @@ import { type BackupOptions, ConnectedCluster } from "./backup/connected-cluster
 import { type NamedSection, sectionsOf } from "./backup/sections.ts";
 import type { ClusterHealth } from "./cluster-health.ts";
 import type { ProcessEvent } from "../supervisor/supervised-process.ts";
-import { askCluster, type ClusterStatus } from "./cluster-status.ts";
+import { fetchClusterStatus, type ClusterStatus } from "./cluster-status.ts";
 import { connectCoordination, COORDINATION } from "./coordination.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import { type ChangedMembers, type MemberDependencies, MemberChanges } from "./member-changes.ts";
@@ -17,22 +17,27 @@ import type { WantedChange } from "./plan-change.ts";
 import type { WritableLog } from "./repair-node.ts";
 import { ConfigClient } from "./shared-config.ts";
 
-/** The nodes' processes, whoever starts them. */
+/** The node processes, whether this process supervises them or they run on other machines. */
 export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "processes"> {
   readonly processes: readonly (MemberDependencies["nodes"]["processes"][number] &
     NodeProcess & { onEvent(listener: (event: ProcessEvent) => void): () => void })[];
-  /** Prepares for a node that joins. @throws {ClusterError} `invalid-option`: it must, or must not, be named. */
+  /**
+   * Prepares for a joining node.
+   *
+   * @throws {ClusterError} `invalid-option` if `newNode` is missing on several machines, or given
+   *   for a local cluster.
+   */
   expect(newNode: WantedChange["newNode"]): Promise<void>;
-  /** On which they have their data. */
+  /** Returns the usage of the disks that hold the nodes' data. */
   disks(): Promise<NonNullable<ClusterHealth["disks"]>>;
 }
 
-/** Which stores there are, and how they are used. */
+/** The stores of a cluster, and options for their clients. */
 export interface StoreOptions extends Pick<OptionalParts, "queue" | "files" | "leaderless"> {
-  /** The names of the stores; the same as long as the cluster lives. */
+  /** The names of the key-value stores. They never change. */
   readonly shards: readonly string[];
   /**
-   * Milliseconds for which each operation of `stores` is tried.
+   * Timeout for each operation of `stores`, including retries, in ms.
    *
    * @default 5_000
    */
@@ -41,18 +46,20 @@ export interface StoreOptions extends Pick<OptionalParts, "queue" | "files" | "l
   readonly backup?: BackupOptions;
 }
 
-/** The nodes of a cluster as a process uses and changes them that is none itself, such as a gateway. */
+/** Store clients and membership operations for a process that is not a node, such as a gateway. */
 export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   readonly processes: P;
-  /** Where the nodes are, and the transport to them. */
+  /** The nodes' addresses and the transport to them. */
   readonly known: KnownNodes;
   /** A client of each shard's store, by its name. */
   readonly stores: ReadonlyMap<string, KvClient>;
-  /** For registrations, locks and the like: no load of the shards holds it up. */
+  /**
+   * A client of the coordination store, for registrations and locks. Shard load does not delay it.
+   */
   readonly coordination: KvClient;
-  /** If the nodes have files. */
+  /** The distributed file system, if the `files` option is set. */
   readonly files: DistributedFileSystem | undefined;
-  /** The settings that all share. */
+  /** The configuration that all nodes share. */
   readonly config: ConfigClient;
   /** Adds, removes, replaces and repairs nodes. */
   readonly members: MemberChanges;
@@ -87,31 +94,38 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     this.members = new MemberChanges({ nodes: processes, transport, stores, files: this.files });
   }
 
-  /** Who is up, who leads which shard, and whether members change; takes half a second at most. */
+  /** Returns the state of each node and shard, and any membership change. Takes at most 0.5 s. */
   status<N extends Numbers = Numbers>(): Promise<ClusterStatus<N>> {
     const { transport } = this.known;
     const { begun } = this.members;
-    return askCluster<N>(transport, this.processes.processes, [...this.stores.keys()], begun);
+    return fetchClusterStatus<N>(
+      transport,
+      this.processes.processes,
+      [...this.stores.keys()],
+      begun,
+    );
   }
 
-  /** As `members.change`; on several machines it has to say who joins, on one it must not. */
+  /** Same as `members.change`. `newNode` is required on several machines, and forbidden locally. */
   async change(wanted: WantedChange): Promise<ChangedMembers> {
     if (wanted.joins) await this.processes.expect(wanted.newNode);
     return this.members.change(wanted);
   }
 
-  /** Has the files of all nodes take the newest key in their folders, while they work. */
+  /**
+   * Rotates the files of all nodes to the newest key in their key directories, without downtime.
+   */
   rotateKeys(): Promise<RotatedKeys> {
     return rotateKeys(this.processes.processes, this.known.transport);
   }
 
-  /** Ends what is under way in `stores` and `coordination` early, and takes no more. */
+  /** Stops the clients in `stores` and `coordination`, aborting their operations in flight. */
   async disconnect(): Promise<void> {
     this.#disconnected ??= Promise.all(this.clients().map(([, kv]) => kv.stop()));
     await this.#disconnected;
   }
 
-  /** Of all stores, `coordination` among them. */
+  /** Returns the clients of all stores, including the coordination store. */
   protected clients(): (readonly [name: string, KvClient])[] {
     return [...this.stores, [COORDINATION, this.coordination]];
   }

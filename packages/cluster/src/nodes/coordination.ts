@@ -2,12 +2,12 @@ import { createKvClient, type ExtendedKvClient, type KvClientOptions } from "@qu
 import type { Transport } from "@quorate/transport";
 
 /**
- * The name of the store that every cluster has beside its shards, in which processes find each other and line up for
- * locks: a group of its own, so that no load of the shards holds up a sign of life.
+ * The name of the store for service discovery and locks, which every cluster has in addition to its
+ * shards. It is a separate replica group, so load on the shards cannot delay lease renewals.
  */
 export const COORDINATION = "coordination";
 
-/** The caller starts the transport, and stops it after the client. */
+/** Creates a client of the coordination store. The caller starts and stops the transport. */
 export function connectCoordination(
   nodes: KvClientOptions["nodes"],
   transport: Transport,

@@ -1,9 +1,9 @@
 import { ClusterError } from "../cluster-error.ts";
 import type { ConfigRules } from "./shared-config.ts";
 
-/** Settings of a cluster whose features are turned on and off while it runs. */
+/** A configuration of feature flags that can be switched while the cluster runs. */
 export interface FeatureConfig<F extends string = string> {
-  /** One more with each change; 1 at first. */
+  /** Starts at 1 and increases with each change. */
   readonly revision: number;
   /** The nodes of each shard, by its name. */
   readonly shards: Readonly<Record<string, readonly string[]>>;
@@ -11,10 +11,10 @@ export interface FeatureConfig<F extends string = string> {
 }
 
 /**
- * Rules for settings such as `features.acceptOrders`, which are `true` or `false`.
+ * Returns rules for feature flags such as `features.acceptOrders`, set to `true` or `false`.
  *
- * @param features with what each is at first
- * @param shards that a new cluster has, each on all of its `nodes`
+ * @param features the flags and their initial values
+ * @param shards the shards of a new cluster, each replicated on all `nodes`
  */
 export function featureRules<F extends string>(
   features: Readonly<Record<F, boolean>>,
@@ -23,21 +23,22 @@ export function featureRules<F extends string>(
 ): ConfigRules<FeatureConfig<F>> {
   const settings = Object.keys(features).map((name) => `features.${name}`);
   return {
-    founded: { revision: 1, shards: onAll(shards, nodes), features },
+    founded: { revision: 1, shards: placeOnAll(shards, nodes), features },
     set: (config, name, value) => {
       if (name.startsWith("shards")) {
         const message =
-          "shards are fixed once a cluster is founded; its members change who has them";
+          "shards are fixed when a cluster is created; add or remove nodes to move their replicas";
         throw new ClusterError("invalid-option", message);
       }
       if (!settings.includes(name)) {
-        const message = `there is no "${name}"; there is ${settings.join(", ")}`;
+        const message = `unknown setting "${name}"; the settings are ${settings.join(", ")}`;
         throw new ClusterError("invalid-option", message);
       }
       if (value !== "true" && value !== "false") {
         throw new ClusterError("invalid-option", `${name} must be true or false, not ${value}`);
       }
-      const [feature, isOn] = [name.replace("features.", "") as F, value === "true"];
+      const feature = name.replace("features.", "") as F;
+      const isOn = value === "true";
       if (config.features[feature] === isOn) return config;
       const changed = { ...config.features, [feature]: isOn };
       return { ...config, revision: config.revision + 1, features: changed };
@@ -46,11 +47,11 @@ export function featureRules<F extends string>(
       const isSame = Object.values(config.shards).every((on) => on.join() === members.join());
       if (isSame) return config;
       const names = Object.keys(config.shards);
-      return { ...config, revision: config.revision + 1, shards: onAll(names, members) };
+      return { ...config, revision: config.revision + 1, shards: placeOnAll(names, members) };
     },
   };
 }
 
-function onAll(shards: readonly string[], nodes: readonly string[]): FeatureConfig["shards"] {
+function placeOnAll(shards: readonly string[], nodes: readonly string[]): FeatureConfig["shards"] {
   return Object.fromEntries(shards.map((name) => [name, nodes]));
 }

@@ -1,6 +1,6 @@
 /**
- * What any cluster of replicated nodes needs: nodes of several replicated stores, whose parts start, fail and stop
- * together; members that come, go and are repaired while the cluster runs; and a configuration that all share.
+ * The node runtime: nodes that replicate several stores, membership changes and repairs while the
+ * cluster runs, and a configuration that all nodes share.
  *
  * @packageDocumentation
  */
@@ -14,7 +14,15 @@ export {
 } from "./cluster-folder.ts";
 export type { BackupOptions } from "./backup/connected-cluster.ts";
 export { ClusterNodes, type ClusterNodesOptions } from "./cluster-nodes.ts";
-export { type ClusterStatus, isAgreed, isCaughtUp, isWhole, leads } from "./cluster-status.ts";
+export {
+  type ClusterStatus,
+  countLeaders,
+  isAgreed,
+  isCaughtUp,
+  isHealthy,
+  isWhole,
+  leads,
+} from "./cluster-status.ts";
 export { ConnectedNodes, type ConnectedProcesses, type StoreOptions } from "./connected-nodes.ts";
 export type { LogContext, Replication } from "./create-shard.ts";
 export {
@@ -26,6 +34,7 @@ export {
 export { toleratedLosses, type WantedChange } from "./plan-change.ts";
 export {
   damagesInWords,
+  describeDamages,
   damagesOf,
   type NodeDamage,
   type NodePart,
@@ -35,6 +44,7 @@ export type { NodeKeys, RotatedKeys } from "./node-keys.ts";
 export { NodeProcesses, type NodeProgram, type NodeStart } from "./node-processes.ts";
 export {
   askNodeReport,
+  fetchNodeReport,
   type NodeReport,
   type Numbers,
   type ShardReport,

@@ -7,12 +7,12 @@ import {
 import { ClusterError } from "../cluster-error.ts";
 import { isLoopback } from "../supervisor/free-ports.ts";
 
-/** Where nodes listen, by their names. */
+/** The addresses of nodes, by name. */
 export type NodeAddresses = Readonly<Record<string, TcpAddress>>;
 
 /**
- * Of every transport to the nodes. A node that was down is dialled soon after it listens again: a dial costs next
- * to nothing, and requests wait for it.
+ * A short backoff, so that a restarted node is reached quickly. Connection attempts are cheap, and
+ * requests wait for them.
  */
 const RECONNECT_BACKOFF_MS = {
   min: 50,
@@ -21,44 +21,46 @@ const RECONNECT_BACKOFF_MS = {
 
 const LOOPBACK = "127.0.0.1";
 
-/** Has a process reach nobody, and nobody reach it; or all of them again. */
+/** Disconnects a process from all peers to simulate a partition, or reconnects it. */
 export interface CutOffMessage {
   readonly isCutOff: boolean;
 }
 
-type Dialler = Pick<TcpTransport, "addPeer" | "removePeer"> &
+type PeerList = Pick<TcpTransport, "addPeer" | "removePeer"> &
   Partial<Pick<TcpTransport, "cutOff" | "rejoin">>;
 
-/** The nodes of a cluster as one of its processes knows them; they come and go while it runs. */
-export class KnownNodes<T extends Dialler = TcpTransport> {
+/**
+ * One process's list of the cluster's nodes. It keeps the transport's peers in sync with the list.
+ */
+export class KnownNodes<T extends PeerList = TcpTransport> {
   readonly transport: T;
   #addresses: NodeAddresses;
 
-  /** `addresses`: those that the transport was created with. */
+  /** @param addresses the peers that the transport was created with */
   constructor(transport: T, addresses: NodeAddresses) {
     this.transport = transport;
     this.#addresses = addresses;
   }
 
   /**
-   * By a transport of their own, which the caller starts and stops.
+   * Creates a TCP transport to the nodes. The caller starts and stops it.
    *
-   * @throws {ClusterError} `invalid-option`: other machines would reach it, and it has no TLS.
+   * @throws {ClusterError} `invalid-option` if it would listen beyond loopback without TLS.
    */
   static connect(options: TcpTransportOptions): KnownNodes {
     const { host = LOOPBACK } = options.listen ?? {};
     if (!options.tls && !isLoopback(host)) {
-      const message = `${options.nodeId} must not listen at ${host} without TLS: whoever reaches it could say to be a node`;
+      const message = `${options.nodeId} must not listen at ${host} without TLS: any client could impersonate a node`;
       throw new ClusterError("invalid-option", message);
     }
     const transport = createTcpTransport({ reconnectBackoffMs: RECONNECT_BACKOFF_MS, ...options });
     return new KnownNodes(transport, options.peers ?? {});
   }
 
-  /** Their names at this moment, as clients of their stores ask for them. */
+  /** Returns the current node names. Store clients take this function as their `nodes` option. */
   readonly ids = (): readonly string[] => Object.keys(this.#addresses);
 
-  /** Takes what this process is told by its supervisor: where the nodes listen now, or a `CutOffMessage`. */
+  /** Handles a message from the supervisor: new `NodeAddresses` or a `CutOffMessage`. */
   readonly told = (message: unknown): void => {
     const { isCutOff } = message as Partial<CutOffMessage>;
     if (typeof isCutOff !== "boolean") this.update(message as NodeAddresses);
@@ -66,7 +68,7 @@ export class KnownNodes<T extends Dialler = TcpTransport> {
     else this.transport.rejoin?.();
   };
 
-  /** Connections with those that stay are left as they are. */
+  /** Adds and removes peers. Connections to the remaining nodes are not affected. */
   update(addresses: NodeAddresses): void {
     const before = this.#addresses;
     this.#addresses = addresses;
@@ -78,7 +80,7 @@ export class KnownNodes<T extends Dialler = TcpTransport> {
 }
 
 /**
- * Addresses as arguments of a command: `n1=127.0.0.1:7001`.
+ * Formats addresses as command-line arguments, such as `n1=127.0.0.1:7001`.
  *
  * @internal
  */
@@ -87,8 +89,9 @@ export function addressArguments(nodes: NodeAddresses): string[] {
 }
 
 /**
- * What `addressArguments` made. @throws {ClusterError} `invalid-option`.
+ * Parses the output of `addressArguments`.
  *
+ * @throws {ClusterError} `invalid-option`.
  * @internal
  */
 export function addressesFrom(peers: readonly string[]): NodeAddresses {
@@ -96,7 +99,7 @@ export function addressesFrom(peers: readonly string[]): NodeAddresses {
     peers.map((peer) => {
       const [, id, host, port] = /^(.+)=(.+):(\d{1,5})$/.exec(peer) ?? [];
       if (id !== undefined && host !== undefined) return [id, { host, port: Number(port) }];
-      const message = `${peer} is no address of a node, such as n1=127.0.0.1:7001`;
+      const message = `${peer} is not a node address such as n1=127.0.0.1:7001`;
       throw new ClusterError("invalid-option", message);
     }),
   );

@@ -4,10 +4,10 @@ import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 import type { MemberChange } from "./cluster-folder.ts";
 import type { NodeProcesses } from "./node-processes.ts";
-import { askMembers, askStanding } from "./node-votes.ts";
+import { askMembers, fetchStanding } from "./node-votes.ts";
 import {
-  givesUp,
-  changeInWords,
+  cancels,
+  describeChange,
   isSame,
   membersAfter,
   planChange,
@@ -23,64 +23,64 @@ import {
 } from "./repair-node.ts";
 import { CONFIG } from "./shared-config.ts";
 
-/** How a change of members ended. */
+/** The result of a membership change. */
 export interface ChangedMembers extends MemberChange {
-  /** Those that there are now. */
+  /** The members after the change. */
   readonly nodeIds: readonly string[];
-  /** How many of them may be lost, and the others go on. */
+  /** The number of nodes that can fail without making the cluster unavailable. */
   readonly tolerates: number;
-  /** The folder of the node that left. Nothing reads it any more. */
+  /** The data directory of the node that left. It is no longer used. */
   readonly leftBehind?: string;
-  /** What was done, in words. */
+  /** The completed steps, human-readable. */
   readonly steps: readonly string[];
 }
 
-/** A change that was begun, and has not ended. */
+/** A membership change in progress. */
 export interface BegunChange extends MemberChange {
-  /** In words: "n4 is joining". */
+  /** A summary, such as "n4 is joining". */
   readonly what: string;
-  /** What was done so far, in words. */
+  /** The steps completed so far, human-readable. */
   readonly steps: readonly string[];
-  /** Why it goes on no more, until it is asked for again. */
+  /** The error that interrupted the change. Requesting the change again resumes it. */
   readonly failure?: string;
 }
 
 type ChangingNodes = Pick<NodeProcesses, "folder" | "keep" | "end"> &
   RepairedNodes & {
-    /** The signal aborts when nobody waits for the node any more. */
+    /** `signal` aborts when the change is cancelled. */
     start(id: string, signal: AbortSignal): Promise<void>;
   };
 
-/** What a change of members needs of the cluster. */
+/** The dependencies of `MemberChanges`. */
 export interface MemberDependencies {
   readonly nodes: ChangingNodes;
   readonly transport: Transport;
   /** A client of each shard's store, by its name. */
   readonly stores: ReadonlyMap<string, WritableLog>;
-  /** A node leaves when its blocks are elsewhere. */
+  /** The file system, if any. A node's blocks are moved to other nodes before it leaves. */
   readonly files?: Pick<DistributedFileSystem, "drain"> | undefined;
   readonly clock?: Clock;
 }
 
 interface Run {
   readonly wanted: WantedChange;
-  readonly ending: AbortController;
+  readonly abort: AbortController;
   readonly result: Promise<ChangedMembers>;
 }
 
 const RETRY_MS = 200;
-/** A part that is electing a leader is asked again, so often before it is worth a word. */
-const SILENT_ROUNDS = 20;
+/** Attempts before a delay is reported in `steps`. An election makes a few attempts fail. */
+const QUIET_ATTEMPTS = 20;
 
 /**
- * Changes and repairs the members of a cluster that runs, one at a time. What is wanted is noted in the folder
- * before it begins, and every step may be repeated: so whoever finds it there can go on with it.
+ * Changes and repairs the membership of a running cluster, one operation at a time. A change is
+ * persisted before it starts and every step is idempotent, so it can be resumed after a crash.
  */
 export class MemberChanges {
   readonly #nodes: ChangingNodes;
   readonly #transport: Transport;
   readonly #stores: MemberDependencies["stores"];
-  /** The names of all logs, and of the register. */
+  /** The names of all logs and of the configuration register. */
   readonly #parts: readonly string[];
   readonly #files: MemberDependencies["files"];
   readonly #clock: Clock;
@@ -100,84 +100,84 @@ export class MemberChanges {
     this.#clock = clock;
   }
 
-  /** What goes on, or has failed and waits to be asked for again. */
+  /** The change that is in progress, or that failed and can be requested again. */
   get begun(): BegunChange | undefined {
     const { change } = this.#nodes.folder;
     const failure = this.#failure;
     if (!change) return undefined;
-    const seen = { ...change, what: changeInWords(change), steps: this.#steps };
+    const seen = { ...change, what: describeChange(change), steps: this.#steps };
     return failure === undefined ? seen : { ...seen, failure };
   }
 
-  /** Adds a node, under a name that none ever had; the others send it what they have. As `change`. */
+  /** Adds a node with a new name. The other nodes send it their data. See `change`. */
   add(): Promise<ChangedMembers> {
     return this.change({ joins: true });
   }
 
-  /** Takes a node out, ends its process, and keeps its folder. As `change`. */
+  /** Removes a node and stops its process. Its data directory is retained. See `change`. */
   remove(nodeId: string): Promise<ChangedMembers> {
     return this.change({ joins: false, leaves: nodeId });
   }
 
-  /** Puts a new node in the place of one, dead or alive, in one change. As `change`. */
+  /** Replaces a dead or live node with a new one, in a single change. See `change`. */
   replace(nodeId: string): Promise<ChangedMembers> {
     return this.change({ joins: true, leaves: nodeId });
   }
 
   /**
-   * Resolves when all logs and the register have the members that are wanted. To ask for what goes on already
-   * is to wait for it; to remove the node that is joining gives that up.
+   * Resolves when all logs and the register have the requested members. Requesting the change that
+   * is in progress waits for it. Removing the node that is joining cancels its change.
    *
-   * @throws {ClusterError} `invalid-option`, `not-ready`, `node-failed`: nothing has changed, or the folder
-   *   has a note of it.
+   * @throws {ClusterError} `invalid-option`, `not-ready`, `node-failed`. Either nothing changed, or
+   *   the change is recorded and can be resumed.
    */
   async change(wanted: WantedChange): Promise<ChangedMembers> {
-    if (this.#isStopped) throw new ClusterError("not-ready", "the cluster is being ended");
+    if (this.#isStopped) throw new ClusterError("not-ready", "the cluster is stopping");
     if (this.#repairs > 0) {
       throw new ClusterError("not-ready", "a node is being repaired: change nodes after that");
     }
     const before = this.#run;
     if (before && isSame(before.wanted, wanted)) return before.result;
     const { change: begun } = this.#nodes.folder;
-    if (begun && givesUp(wanted, begun)) {
+    if (begun && cancels(wanted, begun)) {
       const why = `${begun.joins} was removed before it had joined`;
-      before?.ending.abort(new ClusterError("not-ready", why));
+      before?.abort.abort(new ClusterError("not-ready", why));
     } else if (before || (begun && !isSame(wantedOf(begun), wanted))) {
-      const [what, remedy] = [
-        begun ? changeInWords(begun) : "another change begins",
-        remedyFor(begun),
-      ];
+      const what = begun ? describeChange(begun) : "another change is starting";
+      const remedy = remedyFor(begun);
       throw new ClusterError("not-ready", `${what}: wait until that is done${remedy}`);
     }
-    return this.#begin(wanted, before?.result);
+    return this.#startRun(wanted, before?.result);
   }
 
-  /** Goes on with what was begun before the cluster was started. */
+  /** Resumes a change that a restart of the cluster interrupted. */
   resume(): void {
     const { change } = this.#nodes.folder;
     if (!change || this.#run) return;
-    this.#begin(wantedOf(change)).catch(() => {}); // the status shows why
+    this.#startRun(wantedOf(change)).catch(() => {}); // `begun` reports the failure
   }
 
   /**
-   * Gives a damaged node its data again, from the others: one node after the other, since each needs the others,
-   * and while the members stay as they are, since the same ones vote again.
+   * Restores a corrupt node's data from the other nodes. Repairs run one at a time, because each
+   * needs the other nodes, and never during a membership change, because they readmit the current
+   * voters.
    *
-   * @throws {ClusterError} `invalid-option`: there is nothing to repair; `not-ready`: not at the moment.
+   * @throws {ClusterError} `invalid-option` if there is nothing to repair, `not-ready` if it is not
+   *   safe now.
    */
   async repair(nodeId: string): Promise<NodeRepair> {
     if (this.#run) {
       const { begun } = this;
-      const what = begun ? changeInWords(begun) : "the members are being changed";
+      const what = begun ? describeChange(begun) : "the members are being changed";
       throw new ClusterError("not-ready", `${what}: repair nodes after that`);
     }
     this.#repairs++;
-    const { nodes, transport, stores } = {
+    const dependencies = {
       nodes: this.#nodes,
       transport: this.#transport,
       stores: this.#stores,
     };
-    const repair = this.#lastRepair.then(() => repairNode(nodeId, { nodes, transport, stores }));
+    const repair = this.#lastRepair.then(() => repairNode(nodeId, dependencies));
     this.#lastRepair = repair.catch(() => {});
     try {
       return await repair;
@@ -186,21 +186,20 @@ export class MemberChanges {
     }
   }
 
-  /** Leaves what goes on to the next start. */
+  /** Interrupts a change in progress. The next start resumes it. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    const message =
-      "the cluster is being ended, and goes on with the change when it is started again";
-    this.#run?.ending.abort(new ClusterError("not-ready", message));
+    const message = "the cluster is stopping; the change resumes at the next start";
+    this.#run?.abort.abort(new ClusterError("not-ready", message));
     await this.#run?.result.catch(() => {});
   }
 
-  #begin(wanted: WantedChange, before?: Promise<unknown>): Promise<ChangedMembers> {
-    const ending = new AbortController();
+  #startRun(wanted: WantedChange, before?: Promise<unknown>): Promise<ChangedMembers> {
+    const abort = new AbortController();
     const steps: string[] = [];
-    const carryOut = (): Promise<ChangedMembers> => this.#carryOut(wanted, steps, ending.signal);
-    const result = before ? before.then(carryOut, carryOut) : carryOut();
-    const run = { wanted, ending, result };
+    const execute = (): Promise<ChangedMembers> => this.#execute(wanted, steps, abort.signal);
+    const result = before ? before.then(execute, execute) : execute();
+    const run = { wanted, abort, result };
     this.#run = run;
     this.#steps = steps;
     this.#failure = undefined;
@@ -221,12 +220,12 @@ export class MemberChanges {
       await this.#files?.drain(id, { signal });
     } catch (cause) {
       if (!(cause instanceof DfsError)) throw cause;
-      // Else it has never run, and has no blocks.
+      // `not-found` means that the node has never run, so it has no blocks.
       if (cause.code !== "not-found") throw new ClusterError("not-ready", cause.message, { cause });
     }
   }
 
-  async #carryOut(
+  async #execute(
     wanted: WantedChange,
     steps: string[],
     signal: AbortSignal,
@@ -234,7 +233,7 @@ export class MemberChanges {
     const nodes = this.#nodes;
     const { change: begun } = nodes.folder;
     const isNew = !begun || !isSame(wantedOf(begun), wanted);
-    const change = isNew ? planChange(nodes.folder, wanted, await this.#voting()) : begun;
+    const change = isNew ? planChange(nodes.folder, wanted, await this.#activeVoters()) : begun;
     if (isNew) await nodes.keep({ change });
     const { joins, leaves } = change;
     if (joins !== undefined) {
@@ -243,7 +242,7 @@ export class MemberChanges {
     }
     const nodeIds = membersAfter(nodes.folder.nodeIds, change);
     for (const part of this.#parts) {
-      await this.#haveVote(part, nodeIds, steps, signal);
+      await this.#setVoters(part, nodeIds, steps, signal);
       steps.push(`${nodeIds.join(", ")} vote in ${part}`);
     }
     if (leaves !== undefined) {
@@ -271,8 +270,8 @@ export class MemberChanges {
     try {
       await nodes.start(id, signal);
     } catch (error) {
-      signal.throwIfAborted(); // whoever comes next goes on with it, or gives it up
-      // No log has heard of one that is new: without it, all is as before.
+      signal.throwIfAborted(); // a later call resumes or cancels the change
+      // No log knows the new node yet, so dropping it restores the previous state.
       if (isNew) {
         await nodes.end(id);
         await nodes.keep({ change: undefined, formerIds: [...nodes.folder.formerIds, id] });
@@ -281,8 +280,11 @@ export class MemberChanges {
     }
   }
 
-  /** Asks until it is so: only the leader can do it, and there may be none at the moment. */
-  async #haveVote(
+  /**
+   * Retries until `voters` are the voters of `part`. Only a leader can do it, and there may be
+   * none.
+   */
+  async #setVoters(
     part: string,
     voters: readonly string[],
     steps: string[],
@@ -296,18 +298,18 @@ export class MemberChanges {
         if (admission.votes) return;
         reasons.push(`${id}: ${admission.reason}`);
       }
-      if (round === SILENT_ROUNDS) steps.push(`${part} cannot change yet (${reasons.join(", ")})`);
+      if (round === QUIET_ATTEMPTS) steps.push(`${part} cannot change yet (${reasons.join(", ")})`);
       await pause(this.#clock, RETRY_MS, [signal]);
       signal.throwIfAborted();
     }
   }
 
-  /** The nodes that are up, and vote everywhere. */
-  async #voting(): Promise<string[]> {
+  /** Returns the nodes that are up and vote in every part. */
+  async #activeVoters(): Promise<string[]> {
     const nodes = this.#nodes.processes.filter(({ isUp }) => isUp);
     const voting = await Promise.all(
       nodes.map(async ({ id }) => {
-        const standings = this.#parts.map((part) => askStanding(this.#transport, id, part));
+        const standings = this.#parts.map((part) => fetchStanding(this.#transport, id, part));
         const all = await Promise.all(standings).catch(() => []);
         return all.length > 0 && all.every(({ votes }) => votes) ? [id] : [];
       }),
@@ -317,5 +319,5 @@ export class MemberChanges {
 }
 
 function remedyFor(begun: MemberChange | undefined): string {
-  return begun?.joins === undefined ? "" : `, or remove ${begun.joins} to give it up`;
+  return begun?.joins === undefined ? "" : `, or remove ${begun.joins} to cancel it`;
 }

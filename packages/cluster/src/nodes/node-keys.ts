@@ -144,8 +144,13 @@ async function requireUnencrypted(directory: string): Promise<void> {
 
 /** Lists the files in all subdirectories. Top-level files identify the node and stay readable. */
 async function listDataFiles(directory: string): Promise<readonly string[]> {
-  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
-  return entries
-    .filter((entry) => entry.isFile() && entry.parentPath !== directory)
+  const top = await readdir(directory, { withFileTypes: true });
+  // On a volume of its own, the node's directory has a lost+found that only root can read.
+  const listings = top
+    .filter((entry) => entry.isDirectory() && entry.name !== "lost+found")
+    .map(({ name }) => readdir(join(directory, name), { recursive: true, withFileTypes: true }));
+  return (await Promise.all(listings))
+    .flat()
+    .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name));
 }

@@ -5,26 +5,26 @@ import { WalError } from "@quorate/wal";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 
 /**
- * What a node is made of: a member of each shard, and of the configuration's register, and copies of other stores.
+ * A component of a node: a replica of a shard, of the configuration register or of another store.
  *
  * @internal
  */
 export interface NodePart {
   start(): Promise<void>;
   stop(): Promise<void>;
-  /** Told once if it had to stop by itself. */
+  /** Calls `listener` once if the part stops because of an error. */
   onFailure(listener: (error: Error) => void): Unsubscribe;
 }
 
-/** Data of a node that is not what was written there. The node did not change it. */
+/** Corrupt or missing data that a node found at startup. The node leaves the files unchanged. */
 export interface NodeDamage {
-  /** What it belongs to: a shard, or the configuration. */
+  /** The name of the affected part, such as a shard or the configuration. */
   readonly part: string;
-  /** Where the data of the part is, in the node's folder, and perhaps that of others; a repair sets it aside. */
+  /** The part's subdirectory, which other parts may share. A repair quarantines it. */
   readonly folder: string;
-  /** The damaged file; the part's folder where no single file is. */
+  /** The corrupt file, or the part's directory if no single file can be named. */
   readonly file: string;
-  /** What is wrong, in words. */
+  /** A human-readable description of the problem. */
   readonly reason: string;
 }
 
@@ -41,8 +41,8 @@ export class NodeParts {
   readonly #listeners = new Listeners<[error: Error]>();
 
   /**
-   * @param directory of the node
-   * @param folderOf where in it each part has its data; those of one folder are damaged together
+   * @param directory the node's data directory
+   * @param folderOf returns a part's subdirectory. Parts that share one are corrupt together.
    */
   constructor(
     directory: string,
@@ -52,13 +52,13 @@ export class NodeParts {
     this.#directory = directory;
     this.#parts = parts;
     this.#folderOf = folderOf;
-    // From the beginning: a part may fail while others are still reading their logs.
+    // Subscribes before the start, because a part can fail while others still read their logs.
     for (const part of parts.values()) part.onFailure((error) => this.#failed(error));
   }
 
   /**
-   * Starts all parts. Resolves with what is damaged. If anything is, no part takes part any more: a node whose disk
-   * lies in one file is not to be believed in the others.
+   * Starts all parts and resolves with the corrupt ones. If there are any, all parts are stopped: a
+   * disk that corrupted one file cannot be trusted with the others.
    */
   async start(): Promise<readonly NodeDamage[]> {
     const starts = [...this.#parts].map(([name, part]) => this.#start(name, part));
@@ -75,7 +75,7 @@ export class NodeParts {
     await Promise.all([...this.#parts.values()].map((part) => part.stop()));
   }
 
-  /** Told once for each part that had to stop by itself, also of those that did so before the call. */
+  /** Calls `listener` once for each part that fails, including parts that have already failed. */
   onFailure(listener: (error: Error) => void): Unsubscribe {
     const unsubscribe = this.#listeners.add(listener);
     for (const failure of this.#failures) listener(failure);
@@ -100,7 +100,7 @@ export class NodeParts {
   }
 }
 
-/** What an error of a part's start says of damage; undefined when it is of another kind. */
+/** Extracts the corruption that a start error reports. Returns undefined for other errors. */
 function damageOf(folder: string, error: unknown): Pick<NodeDamage, "file" | "reason"> | undefined {
   if (
     !(error instanceof Error && "code" in error) ||
@@ -110,13 +110,13 @@ function damageOf(folder: string, error: unknown): Pick<NodeDamage, "file" | "re
     return undefined;
   const { message: reason } = error;
   const log = error instanceof WalError ? error : error.cause;
-  const isOfLog = log instanceof WalError && log.directory !== undefined;
-  const file = isOfLog ? join(log.directory, log.segment ?? "") : folder;
+  const isWalError = log instanceof WalError && log.directory !== undefined;
+  const file = isWalError ? join(log.directory, log.segment ?? "") : folder;
   return { file, reason };
 }
 
 /**
- * Why the process of a node has halted; empty while it has not.
+ * Returns the corruption that made a node's process halt, or an empty list.
  *
  * @internal
  */
@@ -125,17 +125,23 @@ export function damagesOf({ halted }: Pick<SupervisedProcess, "halted">): readon
 }
 
 /**
- * In one line: every damaged file, whose it is, and why.
+ * Describes on one line each corrupt file, the parts that it affects and the reason.
  *
  * @internal
  */
-export function damagesInWords(damages: readonly NodeDamage[]): string {
+export function describeDamages(damages: readonly NodeDamage[]): string {
   return [...new Set(damages.map(({ file }) => file))]
     .map((file) => {
-      const of = damages.filter((damage) => damage.file === file);
-      const parts = of.map(({ part }) => part);
+      const affected = damages.filter((damage) => damage.file === file);
+      const parts = affected.map(({ part }) => part);
       const are = parts.length === 1 ? "is" : "are";
-      return `${parts.join(", ")} ${are} damaged in ${file} (${of[0]!.reason})`;
+      return `${parts.join(", ")} ${are} damaged in ${file} (${affected[0]?.reason})`;
     })
     .join("; ");
 }
+
+/**
+ * @deprecated Use `describeDamages`.
+ * @internal
+ */
+export const damagesInWords: typeof describeDamages = describeDamages;

@@ -9,24 +9,24 @@ import { StartTurns } from "../supervisor/restarts.ts";
 import { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { type ClusterFolder, keepFolder } from "./cluster-folder.ts";
 import type { NodeAddresses } from "./known-nodes.ts";
-import { damagesInWords, damagesOf } from "./node-parts.ts";
+import { describeDamages, damagesOf } from "./node-parts.ts";
 import type { WantedChange } from "./plan-change.ts";
 
 const HOST = "127.0.0.1";
 
-/** What a node's process is told when it is started. */
+/** The startup arguments of a node process. */
 export interface NodeStart {
   readonly nodeId: string;
   readonly clusterId: string;
-  /** This node's own folder. */
+  /** This node's data directory. */
   readonly directory: string;
-  /** Where each node of the cluster listens, this one among them. */
+  /** The addresses of all nodes, including this one. */
   readonly nodes: NodeAddresses;
-  /** The nodes whose votes the logs begin with; the same on all nodes, and as long as the cluster lives. */
+  /** The initial voters of every log. They are the same on all nodes and never change. */
   readonly voters: readonly string[];
-  /** Whether this node has never run before: an empty folder is then not one that lost its data. */
+  /** True if this node has never run, so that an empty directory does not mean data loss. */
   readonly bootstrap: boolean;
-  /** The folder of the keys by which its files are encrypted; without one they are not. */
+  /** The directory of the encryption keys. Without it, the node's files are not encrypted. */
   readonly keys?: string;
 }
 
@@ -36,7 +36,7 @@ export interface NodeProgram extends Pick<NodeStart, "keys"> {
   readonly args: (start: NodeStart) => readonly string[];
 }
 
-/** The nodes of a cluster, which come and go while it runs: their processes, and what its folder says. */
+/** The node processes of a local cluster, together with the membership in `cluster.json`. */
 export class NodeProcesses<S extends object = object> {
   #folder: ClusterFolder<S>;
   readonly #program: NodeProgram;
@@ -50,7 +50,7 @@ export class NodeProcesses<S extends object = object> {
     this.#program = program;
   }
 
-  /** Of a cluster that is to be started: its members, and whoever was on the way in or out. */
+  /** Prepares processes for the members and for any node that is joining or leaving. */
   static async of<S extends object>(
     folder: ClusterFolder<S>,
     program: NodeProgram,
@@ -66,7 +66,7 @@ export class NodeProcesses<S extends object = object> {
     return this.#folder;
   }
 
-  /** Where each of them listens. */
+  /** The address of each node. */
   get addresses(): NodeAddresses {
     return this.#addresses;
   }
@@ -79,12 +79,12 @@ export class NodeProcesses<S extends object = object> {
     return join(this.#folder.path, id);
   }
 
-  /** Told where the nodes listen, after one has come or gone. */
+  /** Calls `listener` with the new addresses after a node is added or removed. */
   onChange(listener: (addresses: NodeAddresses) => void): () => void {
     return this.#listeners.add(listener);
   }
 
-  /** Writes to the folder what has changed. */
+  /** Persists a change to `cluster.json`. */
   async keep(changed: Partial<ClusterFolder<S>>): Promise<void> {
     const folder = { ...this.#folder, ...changed };
     await keepFolder(folder);
@@ -92,10 +92,10 @@ export class NodeProcesses<S extends object = object> {
   }
 
   /**
-   * Resolves when all members take part; those whose data is damaged stay down, as long as the others are a
-   * majority. One that is on its way in or out may fail to start.
+   * Starts all nodes. Members with corrupt data stay down if the others form a majority. A node
+   * that is joining or leaving may fail to start.
    *
-   * @throws {ClusterError} `node-failed`, with what is damaged, or what a node said.
+   * @throws {ClusterError} `node-failed`, with the corrupt files or a node's exit reason.
    */
   async startAll(): Promise<void> {
     const { joins, leaves } = this.#folder.change ?? {};
@@ -108,13 +108,13 @@ export class NodeProcesses<S extends object = object> {
     ]);
     const damaged = members.filter(({ halted }) => halted !== undefined);
     if (damaged.length === 0 || damaged.length * 2 < members.length) return;
-    const reasons = damaged.map((node) => `${node.id}: ${damagesInWords(damagesOf(node))}`);
+    const reasons = damaged.map((node) => `${node.id}: ${describeDamages(damagesOf(node))}`);
     const message = `no majority of the nodes can start: ${reasons.join("; ")}; restore a backup`;
     throw new ClusterError("node-failed", message);
   }
 
   /**
-   * Starts a node that joins, unless it runs. It has no data yet, and no vote.
+   * Starts a joining node unless it is already up. It has no data and no vote yet.
    *
    * @throws {ClusterError} `node-failed`.
    */
@@ -125,27 +125,29 @@ export class NodeProcesses<S extends object = object> {
     const node = await this.#prepare(id);
     await node.start();
     const damages = damagesOf(node);
-    if (damages.length > 0) throw new ClusterError("node-failed", damagesInWords(damages));
-    this.#tell();
+    if (damages.length > 0) throw new ClusterError("node-failed", describeDamages(damages));
+    this.#notify();
   }
 
-  /** Ends a node for good, and keeps its folder. */
+  /** Stops a node permanently. Its data directory is retained. */
   async end(id: string): Promise<void> {
     await this.#processes.find((node) => node.id === id)?.stop();
     this.#processes = this.#processes.filter((node) => node.id !== id);
     const { [id]: _, ...others } = this.#addresses;
     this.#addresses = others;
-    this.#tell();
+    this.#notify();
   }
 
-  /** @throws {ClusterError} `invalid-option` when somebody else is to start the node. */
+  /**
+   * @throws {ClusterError} `invalid-option` if `newNode` is set: a local cluster names its nodes.
+   */
   async expect(newNode: WantedChange["newNode"]): Promise<void> {
     if (!newNode) return;
-    const message = "this cluster starts its nodes itself, on this machine: name none";
+    const message = "a local cluster starts its own nodes: omit the new node's name and address";
     throw new ClusterError("invalid-option", message);
   }
 
-  /** The one that has the folder. */
+  /** Returns the usage of the disk that holds the data directory. */
   async disks(): Promise<NonNullable<ClusterHealth["disks"]>> {
     const { path } = this.#folder;
     const { bavail, blocks, bsize } = await statfs(path);
@@ -158,7 +160,7 @@ export class NodeProcesses<S extends object = object> {
 
   async #prepare(nodeId: string): Promise<SupervisedProcess> {
     if (!this.#addresses[nodeId]) {
-      // The port of a node that is down is free, and still that node's.
+      // The port of a node that is down appears free, but is still assigned to that node.
       const taken = Object.values(this.#addresses).map(({ port }) => port);
       const port = (await freePorts(taken.length + 1)).find((free) => !taken.includes(free))!;
       this.#addresses = { ...this.#addresses, [nodeId]: { host: HOST, port } };
@@ -166,24 +168,25 @@ export class NodeProcesses<S extends object = object> {
     const node = new SupervisedProcess({
       id: nodeId,
       program: this.#program.program,
-      args: ({ wasHalted }) => this.#program.args(this.#startOf(nodeId, wasHalted)),
+      args: ({ wasHalted }) => this.#program.args(this.#startArguments(nodeId, wasHalted)),
       turns: this.#turns,
     });
     this.#processes = [...this.#processes.filter(({ id }) => id !== nodeId), node];
     return node;
   }
 
-  /** At this moment: each start is told who is there. */
-  #startOf(nodeId: string, wasRepaired: boolean): NodeStart {
+  /** Computes the arguments for one start, with the current addresses. */
+  #startArguments(nodeId: string, wasRepaired: boolean): NodeStart {
     const { clusterId, founders: voters, change, hasStarted } = this.#folder;
-    // After a repair, and once all have run and one that joined is a member, what is empty has lost its data.
+    // An empty directory means data loss, except on the first run of the cluster or of a joining
+    // node.
     const bootstrap = !wasRepaired && (!hasStarted || change?.joins === nodeId);
     const own = { nodeId, clusterId, directory: this.directoryOf(nodeId), bootstrap };
     const { keys } = this.#program;
     return { ...own, nodes: this.#addresses, voters, ...(keys !== undefined && { keys }) };
   }
 
-  #tell(): void {
+  #notify(): void {
     this.#listeners.emit(this.#addresses);
   }
 }

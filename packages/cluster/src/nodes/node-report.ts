@@ -5,17 +5,17 @@ import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { TcpTransport, TcpTransportMetrics } from "@quorate/transport/tcp";
 import { COORDINATION } from "./coordination.ts";
 
-/** The application's own numbers of a shard. */
+/** Application metrics of a shard. */
 export type Numbers = Readonly<Record<string, number>>;
 
-/** What a node says of itself, as JSON over the transport. */
+/** A node's status report, sent as JSON over the transport. */
 export interface NodeReport<N extends Numbers = Numbers> {
   readonly pid: number;
-  /** Its member of each shard, in the order of their numbers. */
+  /** The node's replica of each shard, in the order of `NodeOptions.shards`. */
   readonly shards: readonly ShardReport<N>[];
-  /** Of the cluster's configuration, as this node last saw it; absent before it did once. */
+  /** The revision of the shared configuration that this node last read, if any. */
   readonly configRevision?: number;
-  /** In words, what keeps the node from making progress. */
+  /** Human-readable reasons why the node is not making progress. */
   readonly explain: readonly string[];
   readonly metrics: {
     readonly transport: Omit<TcpTransportMetrics, "peers">;
@@ -23,11 +23,11 @@ export interface NodeReport<N extends Numbers = Numbers> {
   };
 }
 
-/** A node's member of a shard. */
+/** The report of one replica of a shard. */
 export interface ShardReport<N extends Numbers = Numbers> {
   readonly name: string;
   readonly log: ReplicationStatus;
-  /** The state at one moment: equal on all replicas that have applied the same index. */
+  /** A consistent summary of the state. It is equal on all replicas with the same applied index. */
   readonly state: StateReport & N;
   readonly metrics: NodeMetrics;
 }
@@ -39,41 +39,44 @@ export interface StateReport {
   readonly revision: number;
 }
 
-/** What a node reports of. */
-export interface Reported {
+/** The sources of a node's report. */
+export interface ReportSources {
   readonly shards: ReadonlyMap<string, DrivenNode<KvStateMachine>>;
   readonly coordination: DrivenNode<KvStateMachine>;
   readonly config: { readonly seen: unknown };
   readonly transport: TcpTransport;
-  /** Called at one moment of a shard's state. */
+  /** Called synchronously with a consistent view of a shard's state. */
   readonly count: (store: KvStateMachine) => Numbers;
 }
 
 const PROTOCOL = "quorate/cluster/report";
 const NOTHING = new Uint8Array(0);
 
-export function serveNodeReports(reported: Reported): Unsubscribe {
-  return reported.transport.onRequest(PROTOCOL, async () =>
-    new TextEncoder().encode(JSON.stringify(await reportOf(reported))),
+export function serveNodeReports(sources: ReportSources): Unsubscribe {
+  return sources.transport.onRequest(PROTOCOL, async () =>
+    new TextEncoder().encode(JSON.stringify(await reportOf(sources))),
   );
 }
 
 /**
- * Asks a node for its report.
+ * Requests a node's report.
  *
- * @throws {TransportError} as `Transport.request`.
+ * @throws {TransportError} if the node does not respond in time.
  */
-export async function askNodeReport<N extends Numbers = Numbers>(
+export async function fetchNodeReport<N extends Numbers = Numbers>(
   transport: Transport,
   nodeId: string,
   timeoutMs: number,
 ): Promise<NodeReport<N>> {
-  const answer = await transport.request(nodeId, PROTOCOL, NOTHING, { timeoutMs });
-  return JSON.parse(new TextDecoder().decode(answer)) as NodeReport<N>;
+  const response = await transport.request(nodeId, PROTOCOL, NOTHING, { timeoutMs });
+  return JSON.parse(new TextDecoder().decode(response)) as NodeReport<N>;
 }
 
-async function reportOf(reported: Reported): Promise<NodeReport> {
-  const { shards, coordination, config, transport, count } = reported;
+/** @deprecated Use `fetchNodeReport`. */
+export const askNodeReport: typeof fetchNodeReport = fetchNodeReport;
+
+async function reportOf(sources: ReportSources): Promise<NodeReport> {
+  const { shards, coordination, config, transport, count } = sources;
   const { peers: _, ...counters } = transport.metrics();
   const { user, system } = process.cpuUsage();
   const reasons = [...shards, [COORDINATION, coordination] as const].flatMap(([name, log]) =>
@@ -98,7 +101,7 @@ async function reportOf(reported: Reported): Promise<NodeReport> {
 async function shardReportOf(
   name: string,
   log: DrivenNode<KvStateMachine>,
-  count: Reported["count"],
+  count: ReportSources["count"],
 ): Promise<ShardReport> {
   const { index, value } = await log.read(
     (store) => {

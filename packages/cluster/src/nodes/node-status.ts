@@ -1,43 +1,43 @@
 import type { Transport } from "@quorate/transport";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { damagesInWords, damagesOf, type NodeDamage } from "./node-parts.ts";
-import { askNodeReport, type NodeReport, type Numbers, type ShardReport } from "./node-report.ts";
+import { describeDamages, damagesOf, type NodeDamage } from "./node-parts.ts";
+import { fetchNodeReport, type NodeReport, type Numbers, type ShardReport } from "./node-report.ts";
 
-/** What is known of a node's process, on this machine or another. */
+/** The state of a node's process, whether local or on another machine. */
 export type NodeProcess = Pick<
   SupervisedProcess,
   "id" | "pid" | "isUp" | "restarts" | "lastWords" | "halted"
 >;
 
-/** A node at this moment. */
+/** A snapshot of one node. */
 export interface NodeStatus<N extends Numbers = Numbers> {
   readonly id: string;
-  /** Down: its process does not run, or does not answer. */
+  /** `down` if the process is not running or does not respond. */
   readonly state: "up" | "down";
   readonly pid: number | undefined;
   readonly restarts: number;
-  /** Why it is down, as far as is known. */
+  /** Why the node is down, if known. */
   readonly reason?: string;
-  /** What has to be repaired before it can start again; absent when nothing has. */
+  /** Corruption that must be repaired before the node can start. Absent if there is none. */
   readonly damages?: readonly NodeDamage[];
   readonly report?: NodeReport<N>;
 }
 
-/** A shard as its replicas report it at this moment. */
+/** A snapshot of one shard, combined from the reports of its replicas. */
 export interface ShardStatus<N extends Numbers = Numbers> {
   readonly name: string;
-  /** Who leads in the highest term that any replica reports; absent when nobody does. */
+  /** The leader in the highest reported term. Absent if there is none. */
   readonly leader?: string;
   readonly term: number;
   readonly commitIndex: number;
-  /** Of the replica that has applied most; absent when none answers. */
+  /** The state of the replica that has applied the most. Absent if none responded. */
   readonly state?: ShardReport<N>["state"];
 }
 
 const REPORT_TIMEOUT_MS = 500;
 
 /**
- * Asks all nodes at once; takes half a second at most.
+ * Queries all nodes concurrently. Takes at most half a second.
  *
  * @internal
  */
@@ -45,10 +45,10 @@ export function askNodes<N extends Numbers = Numbers>(
   transport: Transport,
   processes: readonly NodeProcess[],
 ): Promise<NodeStatus<N>[]> {
-  return Promise.all(processes.map((process) => askNode<N>(transport, process)));
+  return Promise.all(processes.map((process) => fetchNodeStatus<N>(transport, process)));
 }
 
-async function askNode<N extends Numbers>(
+async function fetchNodeStatus<N extends Numbers>(
   transport: Transport,
   process: NodeProcess,
 ): Promise<NodeStatus<N>> {
@@ -57,10 +57,10 @@ async function askNode<N extends Numbers>(
   if (!process.isUp) {
     const damages = damagesOf(process);
     if (damages.length === 0) return { ...known, state: "down", reason };
-    return { ...known, state: "down", reason: damagesInWords(damages), damages };
+    return { ...known, state: "down", reason: describeDamages(damages), damages };
   }
   try {
-    const report = await askNodeReport<N>(transport, id, REPORT_TIMEOUT_MS);
+    const report = await fetchNodeReport<N>(transport, id, REPORT_TIMEOUT_MS);
     return { ...known, state: "up", report };
   } catch (error) {
     return { ...known, state: "down", reason: (error as Error).message };
@@ -68,7 +68,7 @@ async function askNode<N extends Numbers>(
 }
 
 /**
- * The shards of these names, by what the nodes say of them.
+ * Combines the nodes' reports into the status of each named shard.
  *
  * @internal
  */

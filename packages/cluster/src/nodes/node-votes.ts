@@ -6,30 +6,35 @@ import type { Transport, Unsubscribe } from "@quorate/transport";
 import { CONFIG, type ConfigNode } from "./shared-config.ts";
 
 /**
- * A node's member of a shard.
+ * A node's replica of a shard: a Raft or Paxos log with a key-value state machine.
  *
  * @internal
  */
 export type ShardNode = RaftNode<KvStateMachine> | PaxosLogNode<KvStateMachine>;
 
-/** What is asked of it here. */
+/** The methods of a log that membership changes and repairs use. */
 export type VotingLog = Pick<ShardNode, "status" | "reconfigure"> &
   Partial<Pick<RaftNode<KvStateMachine>, "admitWithoutData" | "transferLeadership">>;
 
-/** How a node stands in one of its parts. */
+/** A node's voting state in one of its parts. */
 export interface Standing {
-  /** Whether its votes count. */
+  /** True if the node's vote counts. */
   readonly votes: boolean;
-  /** Absent of the register, which has none. */
+  /** Absent during an election, and for the register, which has no leader. */
   readonly leader?: string;
   readonly term: number;
-  /** Of a leader by Raft: up to which entry it counts on each other node, whatever became of that. */
+  /** Set by a Raft leader: the last entry that it assumes each follower has. */
   readonly matchIndexes?: Readonly<Record<string, number>>;
 }
 
 /**
- * Asks for a node's standing in a part, to let another one lead there, to let another node come back there without
- * its data, to have it vote there again, or to have exactly the named nodes vote there.
+ * A request about one part of a node:
+ *
+ * - `look`: return the node's `Standing`.
+ * - `hand-over`: transfer leadership to another node.
+ * - `forget`: allow `nodeId` to return without its data.
+ * - `admit`: restore the vote of `nodeId`.
+ * - `members`: make exactly `voters` the voters.
  */
 export type VoteRequest =
   | { readonly kind: "look" | "hand-over"; readonly part: string }
@@ -38,7 +43,7 @@ export type VoteRequest =
   | { readonly kind: "members"; readonly part: string; readonly voters: readonly string[] };
 
 /**
- * `reason`: why it, or they, do not vote yet.
+ * The result of a request to admit or change voters. `reason` explains a failure.
  *
  * @internal
  */
@@ -47,16 +52,19 @@ export type Admission =
   | { readonly votes: false; readonly reason: string };
 
 const PROTOCOL = "quorate/cluster/votes";
-/** A node that lost its data is sent all of it before it votes. */
+/** Includes the time to send a node all of its data, which precedes its readmission. */
 const ADMIT_TIMEOUT_MS = 60_000;
-/** Whoever asks for other members says itself when to give up, and what was sent by then may be lost. */
+/**
+ * Effectively unlimited. The caller cancels with a signal, since a timeout would discard a
+ * transfer.
+ */
 const MEMBERS_TIMEOUT_MS = 24 * 3_600_000;
-const LOOK_TIMEOUT_MS = 1_000;
-/** Some election timeouts. */
+const REQUEST_TIMEOUT_MS = 1_000;
+/** Several election timeouts. */
 const HAND_OVER_TIMEOUT_MS = 5_000;
 
 /**
- * Answers for the logs by their names, and for the register.
+ * Handles `VoteRequest`s for the named logs and for the configuration register.
  *
  * @internal
  */
@@ -65,13 +73,13 @@ export function serveVotes(
   config: Pick<ConfigNode, "votes" | "admitAll" | "changeMembers">,
   transport: Transport,
 ): Unsubscribe {
-  const answer = async (
+  const respond = async (
     request: VoteRequest,
     signal: AbortSignal,
   ): Promise<Standing | Admission> => {
     const log = logs.get(request.part);
     if (!log && request.part !== CONFIG) {
-      return { votes: false, reason: `there is no ${request.part}` };
+      return { votes: false, reason: `unknown part ${request.part}` };
     }
     switch (request.kind) {
       case "members": {
@@ -81,39 +89,42 @@ export function serveVotes(
       }
       case "admit":
         if (!log) return config.admitAll(ADMIT_TIMEOUT_MS);
-        // A voter of Raft stays one, whatever became of its data.
+        // A Raft voter keeps its vote even after losing its data.
         if (isRaft(log)) return { votes: true };
         return reconfigure(log, { add: request.nodeId }, { timeoutMs: ADMIT_TIMEOUT_MS });
       case "forget":
-        // A node of Paxos is given its votes again once it has everything.
+        // A Paxos node needs no notice. It is readmitted once it has caught up.
         if (log && isRaft(log)) await log.admitWithoutData?.(request.nodeId);
         break;
       case "hand-over":
         await log?.transferLeadership?.();
         break;
       case "look":
+        break;
+      default:
+        return { votes: false, reason: "unknown request kind" };
     }
     return log ? standingOf(log) : { votes: config.votes, term: 0 };
   };
   return transport.onRequest(PROTOCOL, async (_from, bytes, signal) =>
-    encode(await answer(decode(bytes) as VoteRequest, signal)),
+    encode(await respond(decode(bytes) as VoteRequest, signal)),
   );
 }
 
-/** @throws {TransportError} as `Transport.request`. */
-export async function askStanding(
+/** Requests a node's voting state in one part. @throws {TransportError} */
+export async function fetchStanding(
   transport: Transport,
   nodeId: string,
   part: string,
-  timeoutMs: number = LOOK_TIMEOUT_MS,
+  timeoutMs: number = REQUEST_TIMEOUT_MS,
 ): Promise<Standing> {
   const request = encode({ kind: "look", part } satisfies VoteRequest);
-  const answer = await transport.request(nodeId, PROTOCOL, request, { timeoutMs });
-  return decode(answer) as Standing;
+  const response = await transport.request(nodeId, PROTOCOL, request, { timeoutMs });
+  return decode(response) as Standing;
 }
 
-/** Has the leader of a part let another node lead. @throws {TransportError} */
-export async function askHandOver(
+/** Requests that the leader of a part transfer its leadership. @throws {TransportError} */
+export async function requestHandOver(
   transport: Transport,
   leader: string,
   part: string,
@@ -122,30 +133,30 @@ export async function askHandOver(
   await transport.request(leader, PROTOCOL, request, { timeoutMs: HAND_OVER_TIMEOUT_MS });
 }
 
-/** Tells `voter` that a node has lost its data in a part. @throws {TransportError} */
-export async function tellLoss(
+/** Notifies `voter` that a node has lost its data in a part. @throws {TransportError} */
+export async function reportDataLoss(
   transport: Transport,
   voter: string,
   part: string,
   nodeId: string,
 ): Promise<void> {
   const request = encode({ kind: "forget", part, nodeId } satisfies VoteRequest);
-  await transport.request(voter, PROTOCOL, request, { timeoutMs: LOOK_TIMEOUT_MS });
+  await transport.request(voter, PROTOCOL, request, { timeoutMs: REQUEST_TIMEOUT_MS });
 }
 
-/** Asks `voter` to have `nodeId` vote again; of a log, that has to be its leader. Never rejects. */
-export function askAdmission(
+/** Requests that `voter`, which must be the leader of a log, readmit `nodeId`. Never rejects. */
+export function requestAdmission(
   transport: Transport,
   voter: string,
   part: string,
   nodeId: string,
 ): Promise<Admission> {
-  return askForVotes(transport, voter, { kind: "admit", part, nodeId }, ADMIT_TIMEOUT_MS);
+  return requestVoterChange(transport, voter, { kind: "admit", part, nodeId }, ADMIT_TIMEOUT_MS);
 }
 
 /**
- * Asks `voter` to have `voters` vote, and nobody else, as `askAdmission`. It may be repeated. When the signal
- * aborts, `voter` does no more for it.
+ * Requests that `voter` make exactly `voters` the voters of a part. It is idempotent and never
+ * rejects. Aborting `signal` also stops the work on `voter`.
  *
  * @internal
  */
@@ -157,10 +168,10 @@ export function askMembers(
   signal: AbortSignal,
 ): Promise<Admission> {
   const request = { kind: "members", part, voters } as const;
-  return askForVotes(transport, voter, request, MEMBERS_TIMEOUT_MS, signal);
+  return requestVoterChange(transport, voter, request, MEMBERS_TIMEOUT_MS, signal);
 }
 
-async function askForVotes(
+async function requestVoterChange(
   transport: Transport,
   voter: string,
   request: VoteRequest,
@@ -168,7 +179,7 @@ async function askForVotes(
   signal?: AbortSignal,
 ): Promise<Admission> {
   try {
-    const options = { timeoutMs: timeoutMs + LOOK_TIMEOUT_MS, ...(signal && { signal }) };
+    const options = { timeoutMs: timeoutMs + REQUEST_TIMEOUT_MS, ...(signal && { signal }) };
     return decode(await transport.request(voter, PROTOCOL, encode(request), options)) as Admission;
   } catch (error) {
     return { votes: false, reason: (error as Error).message };

@@ -9,18 +9,28 @@ import type { NodeStart } from "./node-processes.ts";
 import type { VotingLog } from "./node-votes.ts";
 import type { WritableLog } from "./repair-node.ts";
 
-/** What a node may have beside its shards; the same on all nodes. */
+/** Optional stores in addition to the shards. They must be the same on all nodes. */
 export interface OptionalParts {
   /**
-   * The names of stores without a leader, for clients of `@quorate/leaderless-store`: every node takes their writes,
-   * also while no majority is there.
+   * The names of leaderless stores, for clients of `@quorate/leaderless-store`. Every node accepts
+   * their writes, even without a majority.
    *
    * @default none
    */
   readonly leaderless?: readonly string[];
-  /** Whether the nodes have a message queue, for `connectMessageQueue`; from the first start on, or never. @default false */
+  /**
+   * Whether the nodes run a message queue, for `connectMessageQueue`. It cannot be enabled after
+   * the first start.
+   *
+   * @default false
+   */
   readonly queue?: boolean | undefined;
-  /** Whether the nodes keep the blocks of a file system, whose names are in the coordination store. @default false */
+  /**
+   * Whether the nodes store the blocks of a distributed file system. Its metadata is in the
+   * coordination store.
+   *
+   * @default false
+   */
   readonly files?: boolean | undefined;
 }
 
@@ -29,9 +39,9 @@ export const QUEUE = "queue";
 const WRITE_TIMEOUT_MS = 5_000;
 
 /**
- * By their names, which are those of their folders.
+ * Creates the optional parts, keyed by name. Each name is also the part's subdirectory.
  *
- * @param logs gets those that vote, once they have started
+ * @param logs receives each part that has voters, once it has started
  */
 export function optionalParts(
   options: OptionalParts & NodeStart & { readonly fileSystem: FileSystem },
@@ -50,7 +60,8 @@ export function optionalParts(
   if (options.queue) {
     add(QUEUE, async (directory, onFailure) => {
       const { createMessageQueue } = await import("@quorate/message-queue");
-      // As for a shard: founders ask each other whether one has lost its data.
+      // As with shards, only a node that joins later bootstraps. Initial voters check with each
+      // other.
       const isNew = bootstrap && !voters.includes(transport.nodeId);
       const queue = await createMessageQueue(
         { directory, voters, ...(isNew && { bootstrap }) },
@@ -66,7 +77,7 @@ export function optionalParts(
       const kv = connectCoordination(nodes, transport);
       const node = createStorageNode({ directory }, { kv, transport, fileSystem });
       let isStopping = false;
-      // Not awaited: the store of the names needs this node, and others.
+      // Not awaited: it needs the coordination store, which needs this node to finish starting.
       node.start().catch((error: Error) => isStopping || onFailure(error));
       return {
         stop: async () => {
@@ -79,7 +90,7 @@ export function optionalParts(
   return parts;
 }
 
-/** The queue, as far as a repair needs it. */
+/** Adapts the queue to the no-op write that a repair commits. */
 export function writableQueue({ transport, ids: nodes }: KnownNodes): WritableLog {
   return {
     delete: async (name) => {
@@ -107,7 +118,7 @@ function partOf(start: Start, directory: string): NodePart {
       started ??= start(directory, (error) => listeners.emit(error));
       await started;
     },
-    // What could not start was told to whoever started it.
+    // A start failure has already been reported by `start`.
     stop: async () => (await started?.catch(() => undefined))?.stop(),
     onFailure: (listener) => listeners.add(listener),
   };

@@ -7,15 +7,16 @@ import { ClusterError } from "../cluster-error.ts";
 import { openEncrypted } from "./node-keys.ts";
 
 const SECRET_BYTES = 32;
-/** It starts with the nodes, which may have long logs to read before one leads. */
-const NODES = { timeoutMs: 120_000 };
+/** Generous, because the nodes start at the same time and may have long logs to replay. */
+const STORE_OPTIONS = { timeoutMs: 120_000 };
 
 /**
- * For what a process keeps that is no node, of a cluster whose nodes have keys. Its own key is in their coordination
- * store: so it needs no other, and nobody reads its files who cannot read theirs.
+ * Returns an encrypting file system for a process that is not a node. Its key is stored in the
+ * coordination store, so it needs no key directory and is as well protected as the nodes' data.
  *
- * @param folder of the process; what is in the folders in it is encrypted when this resolves
- * @throws {KvError} {ClusterError} `not-ready`: the store is out of reach.
+ * @param folder the process's data directory. Existing files in its subdirectories are encrypted.
+ * @throws {KvError} if the key cannot be read.
+ * @throws {ClusterError} `not-ready` if a new key cannot be stored.
  */
 export async function openPartFiles(
   { id, folder }: { readonly id: string; readonly folder: string },
@@ -25,13 +26,13 @@ export async function openPartFiles(
   return openEncrypted(folder, secretKey(id, await secretOf(id, coordination)));
 }
 
-/** Nobody else has the name: so nobody else makes it meanwhile. */
+/** Reads or creates the key. Process names are unique, so no other process can create it first. */
 async function secretOf(id: string, coordination: KvClient): Promise<Uint8Array> {
   const key = `keys/${id}`;
-  const kept = await coordination.get(key, NODES);
-  if (kept) return kept.value;
+  const stored = await coordination.get(key, STORE_OPTIONS);
+  if (stored) return stored.value;
   const secret = randomBytes(SECRET_BYTES);
-  const written = await coordination.put(key, secret, NODES);
+  const written = await coordination.put(key, secret, STORE_OPTIONS);
   if (written.kind === "committed") return secret;
   throw new ClusterError("not-ready", `the key of ${id} was not stored: ${written.reason}`);
 }

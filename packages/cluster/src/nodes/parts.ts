@@ -1,10 +1,12 @@
 /**
- * Processes of a cluster that are no nodes: each does a part of its work, on this machine or by the cluster's file.
+ * Parts: the processes of a cluster that are not nodes, such as services and background workers.
+ * The same part runs in a local cluster or from a cluster file.
  *
  * @packageDocumentation
  */
 import type { KvClient } from "@quorate/kv";
 import { type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import { join } from "node:path";
 import { connectCoordination } from "./coordination.ts";
 import { KnownNodes, type NodeAddresses } from "./known-nodes.ts";
@@ -17,55 +19,58 @@ import {
 
 export { pauseDuringRestore, requireNoRestore } from "./backup/restore-marker.ts";
 
-/** The cluster as a part of it has it, wherever that runs. */
+/** A part's connection to its cluster, whether local or on several machines. */
 export interface JoinedCluster<S = unknown> {
-  /** Of this process. */
+  /** The name of this process. */
   readonly id: string;
-  /** What can never change, once the cluster has begun. */
+  /** The application's settings, fixed when the cluster was created. */
   readonly settings: S;
-  /** Over a transport that has been started. */
+  /** The nodes, and a started transport to them. */
   readonly nodes: KnownNodes;
-  /** For registrations, locks and the like. */
+  /** A client of the coordination store, for service registrations and locks. */
   readonly coordination: KvClient;
-  /** By which others reach the transport. */
+  /** The host at which other processes reach this one. */
   readonly host: string;
-  /** Of a service: gateways prefer those with the lowest, as long as these are healthy. 0 when absent. */
+  /** Gateways prefer the healthy services with the lowest priority. @default 0 */
   readonly priority?: number | undefined;
-  /** Of this process, for what it keeps; it may not exist yet. */
+  /** The data directory of this process. It may not exist yet. */
   readonly folder: string;
-  /** By which it is to keep that: encrypted where the nodes' files are. Resolves when the nodes answer. */
+  /**
+   * Returns the file system to use for `folder`. It encrypts if the nodes' files are encrypted, and
+   * then has to wait for the nodes to provide the key.
+   */
   readonly files: () => Promise<FileSystem>;
-  /** Has the supervisor know something; nobody hears it where the system is the supervisor. */
+  /** Sends a report to the supervisor. Does nothing when the part runs from a cluster file. */
   readonly report: Supervisor["report"];
-  /** Tells of a failure after which it goes on. */
+  /** Logs an error that the process survives. */
   readonly warn: (error: unknown) => void;
-  /** Ends the process, which is started again. */
+  /** Exits with an error. The process is restarted. */
   readonly fail: Supervisor["fail"];
 }
 
-/** Begins its work, and leaves what it was given to whoever started it. */
+/** Starts a part's work. The caller owns `cluster` and closes it after stopping the program. */
 export type Part<S> = (cluster: JoinedCluster<S>) => Promise<SupervisedProgram>;
 
-/** What the process of a part is told when it is started on the machine of all. */
+/** The startup arguments of a part in a local cluster. */
 export interface PartStart<S = unknown>
   extends
     Pick<JoinedCluster<S>, "id" | "settings" | "priority">,
     Partial<Pick<JoinedCluster, "folder">> {
   readonly clusterId: string;
   readonly nodes: NodeAddresses;
-  /** Whether others call it. @default false */
+  /** Whether the part listens for requests from other processes. @default false */
   readonly isCalled?: boolean;
   /** Whether the nodes' files are encrypted. @default false */
   readonly isEncrypted?: boolean;
 }
 
 const HOST = "127.0.0.1";
-/** One that died is missed after so long. */
+/** The registration of a crashed process expires after this time. */
 const TTL_SECONDS = 5;
-/** A registration has to have one. */
+/** A placeholder, because every registration needs a port. */
 const NO_PORT = 1;
 
-/** Where nothing is encrypted, nothing of that is loaded. */
+/** Loads the encryption code only if it is needed. */
 function filesOf(
   isEncrypted: boolean,
   own: Pick<JoinedCluster, "id" | "folder" | "coordination">,
@@ -76,7 +81,7 @@ function filesOf(
   };
 }
 
-/** The life of a part in a `SupervisedProcess`, whose supervisor tells it where the nodes are. */
+/** Runs a part in a `SupervisedProcess`, whose supervisor sends it the nodes' addresses. */
 export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
   const { id, clusterId, nodes: peers, settings, priority, folder = "" } = start;
   const { isCalled = false, isEncrypted = false } = start;
@@ -86,10 +91,21 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
     const { transport } = nodes;
     const coordination = connectCoordination(nodes.ids, transport);
     await transport.start();
-    const warn = (error: unknown) => void process.stderr.write(`${(error as Error).message}\n`);
+    const warn = (error: unknown): void => void process.stderr.write(`${messageOf(error)}\n`);
     const files = filesOf(isEncrypted, { id, folder, coordination });
-    const world = { host: HOST, folder, files, report, warn, fail };
-    const program = await part({ id, settings, priority, nodes, coordination, ...world });
+    const program = await part({
+      id,
+      settings,
+      priority,
+      nodes,
+      coordination,
+      host: HOST,
+      folder,
+      files,
+      report,
+      warn,
+      fail,
+    });
     return {
       ...hooksOf(program),
       told: nodes.told,
@@ -102,13 +118,13 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
   });
 }
 
-/** A part that runs by its cluster's file, for `runOwn`. It waits until the cluster has begun. */
+/** Starts a part from a cluster file, for `runOwn`. Waits until the cluster has been created. */
 export async function startPart<S>(
   part: Part<S>,
   own: OwnProcess,
   fail: Supervisor["fail"],
 ): Promise<SupervisedProgram> {
-  // Of the processes of one machine, none loads this.
+  // Loaded on demand, because the processes of a local cluster need none of these.
   const { joinNodes } = await import("./machines/joined-nodes.ts");
   const { HELPERS } = await import("./machines/remote-cluster.ts");
   const { createRegistry } = await import("@quorate/registry");
@@ -118,10 +134,16 @@ export async function startPart<S>(
   const { nodes, coordination, founding } = joined;
   const folder = join(file.data, id);
   const program = await part({
-    ...{ id, settings: founding.settings as S, nodes, coordination, host, fail, folder },
+    id,
+    settings: founding.settings as S,
+    nodes,
+    coordination,
+    host,
+    fail,
+    folder,
     files: filesOf(file.keys !== undefined, { id, folder, coordination }),
     report: () => {},
-    warn: (error) => log.warn("it goes on after a failure", { error }),
+    warn: (error) => log.warn("continuing after an error", { error }),
   });
   const instance = { service: HELPERS, id, host, port: NO_PORT };
   const registration =

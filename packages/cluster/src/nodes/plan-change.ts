@@ -2,19 +2,19 @@ import type { TcpAddress } from "@quorate/transport/tcp";
 import { ClusterError } from "../cluster-error.ts";
 import type { ClusterFolder, MemberChange } from "./cluster-folder.ts";
 
-/** What is asked for: another node, one node less, or both at once. */
+/** A requested membership change: add a node, remove a node, or both atomically. */
 export interface WantedChange {
   readonly joins: boolean;
   readonly leaves?: string;
-  /** Who joins, where somebody else starts it; else it gets the next name. */
+  /** The joining node of a multi-machine cluster. A local cluster generates the name instead. */
   readonly newNode?: { readonly id: string; readonly address: TcpAddress };
 }
 
-/** So many vote in a log, at most. */
+/** The maximum number of voters in a log. */
 const MAX_NODES = 15;
 
 /**
- * How many of so many nodes may be lost, and the others go on.
+ * Returns how many nodes can fail while the rest still form a majority.
  *
  * @internal
  */
@@ -38,23 +38,23 @@ export function isSame(one: WantedChange, other: WantedChange): boolean {
   return one.joins === other.joins && one.leaves === other.leaves;
 }
 
-/** Whether the node that is joining is to go again. */
-export function givesUp({ joins, leaves }: WantedChange, begun: MemberChange): boolean {
+/** Returns true if the request removes the node that is currently joining. */
+export function cancels({ joins, leaves }: WantedChange, begun: MemberChange): boolean {
   return !joins && leaves !== undefined && leaves === begun.joins;
 }
 
-/** In words, for whoever has to wait for it. */
-export function changeInWords({ joins, leaves }: MemberChange): string {
+/** Describes a change in progress. */
+export function describeChange({ joins, leaves }: MemberChange): string {
   if (joins === undefined) return `${leaves} is being removed`;
   return leaves === undefined ? `${joins} is joining` : `${joins} is replacing ${leaves}`;
 }
 
 /**
- * The change that is wanted, with the name of the node that joins.
+ * Validates a requested change and names the joining node.
  *
- * @param voting the nodes that are up, and vote
- * @throws {ClusterError} `invalid-option`: it can never be; `not-ready`: nothing could be committed after it,
- *   or it cannot be decided.
+ * @param voting the nodes that are up and voting
+ * @throws {ClusterError} `invalid-option` if the change is never possible, `not-ready` if there is
+ *   no majority before or after it.
  */
 export function planChange(
   folder: Pick<ClusterFolder, "nodeIds" | "founders" | "formerIds" | "change">,
@@ -63,12 +63,15 @@ export function planChange(
 ): MemberChange {
   const { nodeIds, formerIds } = folder;
   if (leaves !== undefined && ![...nodeIds, folder.change?.joins].includes(leaves)) {
-    const why = formerIds.includes(leaves) ? "was taken out before" : "is no node of this cluster";
-    throw new ClusterError("invalid-option", `${leaves} ${why}; there is ${nodeIds.join(", ")}`);
+    const why = formerIds.includes(leaves) ? "was already removed" : "is not a member";
+    throw new ClusterError(
+      "invalid-option",
+      `${leaves} ${why}; the members are ${nodeIds.join(", ")}`,
+    );
   }
   const newId = newNode?.id ?? nextName(folder);
   if (joins && [...nodeIds, ...formerIds].includes(newId)) {
-    const message = `${newId} is or was a node of this cluster: a new one needs a name of its own`;
+    const message = `${newId} is or was a node of this cluster: a new node needs an unused name`;
     throw new ClusterError("invalid-option", message);
   }
   const change = { ...(joins && { joins: newId }), ...(leaves && { leaves }) };
@@ -96,12 +99,13 @@ function requireMajority(
 ): void {
   const missing = members.filter((id) => !voting.includes(id));
   if (missing.length <= toleratedLosses(members.length)) return;
-  const [names, are] = [missing.join(" and "), missing.length === 1 ? "is" : "are"];
+  const names = missing.join(" and ");
+  const are = missing.length === 1 ? "is" : "are";
   const message = `${consequence}: of ${members.join(", ")}, ${names} ${are} down or without a vote`;
   throw new ClusterError("not-ready", message);
 }
 
-/** One higher than any that there ever was. */
+/** Returns a name whose number is higher than that of any current or former node. */
 function nextName(folder: Pick<ClusterFolder, "nodeIds" | "founders" | "formerIds">): string {
   const names = [...folder.nodeIds, ...folder.founders, ...folder.formerIds];
   return `n${Math.max(...names.map((name) => Number(name.slice(1)))) + 1}`;

@@ -4,26 +4,32 @@ import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { damagesOf } from "./node-parts.ts";
-import { askAdmission, askHandOver, askStanding, type Standing, tellLoss } from "./node-votes.ts";
+import {
+  requestAdmission,
+  requestHandOver,
+  fetchStanding,
+  type Standing,
+  reportDataLoss,
+} from "./node-votes.ts";
 import { CONFIG } from "./shared-config.ts";
 
-/** What was done for a node. */
+/** The result of repairing a node. */
 export interface NodeRepair {
   readonly nodeId: string;
-  /** Where its damaged data is now. Nothing reads it any more. */
+  /** The directories in which the corrupt data was quarantined. They are no longer used. */
   readonly setAside: readonly string[];
-  /** The parts in which it did not vote, and does again. */
+  /** The parts in which the node had lost its vote and has been readmitted. */
   readonly admitted: readonly string[];
 }
 
-/** The nodes of a cluster, one of which is to be repaired. */
+/** The nodes of a cluster, as a repair needs them. */
 export interface RepairedNodes {
-  /** Those that there are at the moment. */
+  /** The current node processes. */
   readonly processes: readonly Pick<SupervisedProcess, "id" | "isUp" | "halted" | "startAgain">[];
   directoryOf(id: string): string;
 }
 
-/** A replicated log in which something can be deleted. */
+/** A replicated store on which a repair can commit a no-op delete. */
 export interface WritableLog {
   delete(name: string): Promise<{ readonly kind: string; readonly reason?: string }>;
 }
@@ -35,17 +41,17 @@ interface RepairDependencies {
   readonly stores: ReadonlyMap<string, WritableLog>;
 }
 
-/** A node that was away is dialled again after a pause. */
+/** Long enough for the transport to reconnect to a restarted node. */
 const RECONNECT_TIMEOUT_MS = 30_000;
-/** A key that no store has: to delete it is a write that changes nothing. */
+/** No store has this key, so deleting it commits an entry without changing any data. */
 const NO_KEY = "a repair";
 
 /**
- * Has the others give a node again what it lost: its damaged parts are set aside, it starts without them, is
- * sent their state, and votes where it had lost its vote.
+ * Restores a node from the other nodes. Its corrupt parts are quarantined, it restarts without
+ * them, receives their state, and is readmitted wherever it lost its vote.
  *
- * @throws {ClusterError} `invalid-option` when there is no such node, or nothing to repair; `not-ready` when
- *   the others cannot stand in for it now; then its data is where it was.
+ * @throws {ClusterError} `invalid-option` if the node is unknown or needs no repair. `not-ready` if
+ *   the other nodes cannot safely cover for it now, in which case its data is not moved.
  */
 export async function repairNode(
   nodeId: string,
@@ -54,13 +60,13 @@ export async function repairNode(
   const { transport, stores } = dependencies;
   const nodes = dependencies.nodes.processes;
   const node = nodes.find(({ id }) => id === nodeId);
-  if (!node) throw new ClusterError("invalid-option", `there is no node ${nodeId}`);
+  if (!node) throw new ClusterError("invalid-option", `unknown node ${nodeId}`);
   const damages = damagesOf(node);
-  // A store without a leader has no votes, and sends itself whatever is missing.
+  // A leaderless store has no votes, and its replicas resynchronize automatically.
   const parts = damages
     .map(({ part }) => part)
     .filter((part) => part === CONFIG || stores.has(part));
-  for (const part of parts) await requireOthers(nodeId, part, dependencies);
+  for (const part of parts) await requireSafeToForget(nodeId, part, dependencies);
   const setAside: string[] = [];
   for (const name of new Set(damages.map(({ folder }) => folder))) {
     const folder = join(dependencies.nodes.directoryOf(nodeId), name);
@@ -68,7 +74,7 @@ export async function repairNode(
   }
   for (const part of parts) {
     for (const { id } of nodes.filter((other) => other !== node)) {
-      await tellLoss(transport, id, part, nodeId).catch(unreachable(id));
+      await reportDataLoss(transport, id, part, nodeId).catch(unreachable(id));
     }
   }
   if (damages.length > 0) await node.startAgain();
@@ -78,11 +84,12 @@ export async function repairNode(
 }
 
 /**
- * A voter that has forgotten what it acknowledged does no harm once a majority has all of that without it.
- * A write that is committed while the node is down shows it: whoever has that has all before it. Nor may
- * anybody still hold a vote of the node's in an election, or count on entries that it had.
+ * Checks that the node may safely lose what it acknowledged, which requires a majority to have all
+ * of it. A write committed while the node is down proves this, because a replica that has that
+ * write has all earlier ones. Also, no election may be counting the node's vote, and no leader may
+ * assume that the node still has entries.
  */
-async function requireOthers(
+async function requireSafeToForget(
   nodeId: string,
   part: string,
   { nodes, transport, stores }: RepairDependencies,
@@ -90,19 +97,19 @@ async function requireOthers(
   const others = nodes.processes.filter(({ id, halted }) => id !== nodeId && halted === undefined);
   const down = others.find(({ isUp }) => !isUp);
   if (down) throw new ClusterError("not-ready", `${down.id} is down: ${nodeId} needs the others`);
-  if (part === CONFIG) return; // the register admits nobody whom it has not brought up to date
+  if (part === CONFIG) return; // the register updates a node before it readmits it
   const written = await stores.get(part)!.delete(NO_KEY);
   if (written.kind !== "committed") {
     const { reason } = written;
     throw new ClusterError("not-ready", `${part} takes no writes at the moment: ${reason}`);
   }
-  const look = () => standingsOf(others, part, transport);
-  let standings = await look();
+  const fetchAll = () => standingsOf(others, part, transport);
+  let standings = await fetchAll();
   const [{ leader }] = standings as [Standing];
-  if (leader !== undefined && standings.some((standing) => countsOn(nodeId, standing))) {
-    // It would never send again what it believes to be there: one that was elected since does.
-    await askHandOver(transport, leader, part).catch(unreachable(leader));
-    standings = await look();
+  if (leader !== undefined && standings.some((standing) => assumesEntriesOn(nodeId, standing))) {
+    // This leader would never resend entries that it considers delivered. A new leader does.
+    await requestHandOver(transport, leader, part).catch(unreachable(leader));
+    standings = await fetchAll();
   }
   const [first] = standings;
   const agree = (standing: Standing): boolean =>
@@ -112,9 +119,9 @@ async function requireOthers(
   if (!standings.every(agree)) {
     throw new ClusterError("not-ready", `${part} is electing a leader: try again`);
   }
-  if (!standings.some((standing) => countsOn(nodeId, standing))) return;
+  if (!standings.some((standing) => assumesEntriesOn(nodeId, standing))) return;
   const message =
-    `${first?.leader} has led ${part} since before ${nodeId} was damaged, and counts on what it had: ` +
+    `${first?.leader} has led ${part} since before ${nodeId} was damaged, and assumes that it still has its entries: ` +
     `try again, or replace ${nodeId} by another node`;
   throw new ClusterError("not-ready", message);
 }
@@ -125,22 +132,23 @@ function standingsOf(
   transport: Transport,
 ): Promise<Standing[]> {
   return Promise.all(
-    others.map(({ id }) => askStanding(transport, id, part).catch(unreachable(id))),
+    others.map(({ id }) => fetchStanding(transport, id, part).catch(unreachable(id))),
   );
 }
 
-function countsOn(nodeId: string, { matchIndexes }: Standing): boolean {
+function assumesEntriesOn(nodeId: string, { matchIndexes }: Standing): boolean {
   return (matchIndexes?.[nodeId] ?? 0) > 0;
 }
 
 function unreachable(id: string): (error: Error) => never {
   return (error) => {
-    throw new ClusterError("not-ready", `${id} does not answer: ${error.message}`);
+    throw new ClusterError("not-ready", `${id} does not respond: ${error.message}`);
   };
 }
 
 /**
- * Gives a folder a name that is free, and returns it; none when there is no folder, as after a repair that broke off.
+ * Quarantines a directory by renaming it, and returns the new path. Returns an empty list if the
+ * directory is missing, as after an interrupted repair.
  *
  * @internal
  */
@@ -160,19 +168,19 @@ async function exists(path: string): Promise<boolean> {
   );
 }
 
-/** Where the node does not vote, the others have it vote again. Returns where that was. */
+/** Readmits the node to every part in which it does not vote, and returns those parts. */
 async function admitEverywhere(
   nodeId: string,
   { transport, stores, nodes }: RepairDependencies,
 ): Promise<string[]> {
   const admitted: string[] = [];
   for (const part of [...stores.keys(), CONFIG]) {
-    const standing = askStanding(transport, nodeId, part, RECONNECT_TIMEOUT_MS);
+    const standing = fetchStanding(transport, nodeId, part, RECONNECT_TIMEOUT_MS);
     const { votes } = await standing.catch(unreachable(nodeId));
     if (votes) continue;
     const reasons: string[] = [];
     for (const { id } of nodes.processes.filter((node) => node.id !== nodeId && node.isUp)) {
-      const admission = await askAdmission(transport, id, part, nodeId);
+      const admission = await requestAdmission(transport, id, part, nodeId);
       if (admission.votes) {
         admitted.push(part);
         break;

@@ -6,35 +6,37 @@ import { ClusterError } from "../cluster-error.ts";
 import type { Admission } from "./node-votes.ts";
 
 /**
- * The name of the register that keeps the configuration, and of its folder in a node's.
+ * The name of the configuration register and of its subdirectory.
  *
  * @internal
  */
 export const CONFIG = "config";
 const KEY = "config";
 const PROTOCOL = "quorate/cluster/config";
-/** So old is what a process knows of the configuration, at most, while a quorum can be reached. */
-const LOOK_EVERY_MS = 1_000;
-/** A node looks for what it reports, and reads afresh for whoever asks it. */
-const NODE_LOOKS_EVERY_MS = 3_000;
-/** Above what the register allows an operation, so that its own answer comes first. */
+/** The maximum age of a watched configuration while a quorum is reachable. */
+const WATCH_INTERVAL_MS = 1_000;
+/** A node polls only for its status report. It reads the register again for every request. */
+const NODE_POLL_INTERVAL_MS = 3_000;
+/** Exceeds the register's own timeout, so that its more specific error arrives first. */
 const REQUEST_TIMEOUT_MS = 6_000;
 
-/** What a cluster's configuration is, as JSON, and how it changes. */
+/** Defines the initial value of a cluster's JSON configuration and its allowed changes. */
 export interface ConfigRules<C> {
-  /** To begin with, where there is none yet. */
+  /** The initial configuration of a new cluster. */
   readonly founded: C;
   /**
-   * The configuration after somebody sets a value; the same object when that changes nothing.
+   * Returns the configuration with one setting changed, or the same object if nothing changes.
    *
-   * @throws {ClusterError} `invalid-option`: there is no such setting, or it cannot have this value.
+   * @throws {ClusterError} `invalid-option` if the setting is unknown or the value is invalid.
    */
   readonly set: (config: C, name: string, value: string) => C;
-  /** The configuration once the cluster has these members; the same object when it names none. */
+  /**
+   * Returns the configuration after a membership change, or the same object if it is unaffected.
+   */
   readonly withMembers: (config: C, members: readonly string[]) => C;
 }
 
-/** Any name may be set to any text. */
+/** The default rules: any name can be set to any string. */
 export const freeSettings: ConfigRules<Readonly<Record<string, string>>> = {
   founded: {},
   set: (config, name, value) => (config[name] === value ? config : { ...config, [name]: value }),
@@ -46,16 +48,16 @@ type ConfigRequest =
   | { readonly kind: "set"; readonly name: string; readonly value: string }
   | { readonly kind: "replace"; readonly config: unknown };
 
-type ConfigAnswer<C> =
+type ConfigResponse<C> =
   | { readonly kind: "config"; readonly config: C }
-  /** The request asks for what cannot be. */
+  /** The request is invalid. */
   | { readonly kind: "refused"; readonly reason: string }
-  /** No quorum of the register answered: nothing was changed, or, if `isUnknown`, perhaps. */
+  /** No quorum responded. The change was not applied, unless `isUnknown`, when it may have been. */
   | { readonly kind: "unavailable"; readonly reason: string; readonly isUnknown: boolean };
 
 /**
- * A node's part in the configuration: an acceptor of a Paxos register, who reads and changes it for others. The
- * register needs no leader, so settings can be changed while shards have none.
+ * A node's replica of the configuration: an acceptor of a Paxos register that also serves reads and
+ * changes. The register has no leader, so settings can change while shards have none.
  *
  * @internal
  */
@@ -76,26 +78,26 @@ export class ConfigNode<C = unknown> {
     this.#rules = rules;
     this.#clock = clock;
     transport.onRequest(PROTOCOL, async (_from, request) =>
-      encode(await this.#answer(decode(request) as ConfigRequest)),
+      encode(await this.#handle(decode(request) as ConfigRequest)),
     );
   }
 
-  /** As this node last saw it; undefined before it was read once. */
+  /** The configuration as this node last read it. Undefined before the first read. */
   get seen(): C | undefined {
     return this.#seen;
   }
 
-  /** Whether this node accepts: not once it has lost its data. */
+  /** True if this node is a voting acceptor. False after it has lost its data. */
   get votes(): boolean {
     return this.#register.status().votes;
   }
 
-  /** Has all members accept again, also one that had lost its data. */
+  /** Restores the vote of every member, including one that lost its data. */
   admitAll(timeoutMs: number): Promise<Admission> {
     return this.changeMembers(this.#register.status().members, { timeoutMs });
   }
 
-  /** Has these nodes accept, and no others; then the configuration names them. */
+  /** Makes exactly these nodes the acceptors, then records them in the configuration. */
   async changeMembers(members: readonly string[], options: WaitOptions): Promise<Admission> {
     const outcome = await this.#register.changeMembers(members, options);
     if (outcome.kind !== "committed") return { votes: false, reason: outcome.reason };
@@ -105,7 +107,7 @@ export class ConfigNode<C = unknown> {
 
   async start(): Promise<void> {
     await this.#register.start();
-    void this.#look();
+    void this.#poll();
   }
 
   async stop(): Promise<void> {
@@ -118,20 +120,21 @@ export class ConfigNode<C = unknown> {
     return this.#register.onFailure(listener);
   }
 
-  /** Reads it again and again; the first node that finds none founds it. */
-  async #look(): Promise<void> {
+  /** Reads the configuration periodically. The first node that finds none initializes it. */
+  async #poll(): Promise<void> {
     await this.#get();
     if (this.#isStopped) return;
-    this.#timer = this.#clock.setTimer(NODE_LOOKS_EVERY_MS, () => void this.#look());
+    this.#timer = this.#clock.setTimer(NODE_POLL_INTERVAL_MS, () => void this.#poll());
   }
 
-  async #answer(request: ConfigRequest): Promise<ConfigAnswer<C>> {
+  async #handle(request: ConfigRequest): Promise<ConfigResponse<C>> {
     if (request.kind === "get") return this.#get();
     if (request.kind === "replace") {
       const { members } = this.#register.status();
       return this.#change(() => this.#rules.withMembers(request.config as C, members));
     }
     const { name, value } = request;
+    if (request.kind !== "set") return { kind: "refused", reason: "unknown request kind" };
     try {
       return await this.#change((config) => this.#rules.set(config, name, value));
     } catch (error) {
@@ -140,9 +143,9 @@ export class ConfigNode<C = unknown> {
     }
   }
 
-  /** `change` returns the same object to leave it as it is. */
-  async #change(change: (config: C) => C): Promise<ConfigAnswer<C>> {
-    return this.#take(
+  /** Applies `change`, which returns its argument to leave the configuration unchanged. */
+  async #change(change: (config: C) => C): Promise<ConfigResponse<C>> {
+    return this.#toResponse(
       await this.#register.update(KEY, (current) => {
         const before = current ? (decode(current) as C) : this.#rules.founded;
         const after = change(before);
@@ -151,17 +154,17 @@ export class ConfigNode<C = unknown> {
     );
   }
 
-  async #get(): Promise<ConfigAnswer<C>> {
+  async #get(): Promise<ConfigResponse<C>> {
     const found = await this.#register.get(KEY);
-    if (found.kind !== "committed" || found.result) return this.#take(found);
-    return this.#take(
+    if (found.kind !== "committed" || found.result) return this.#toResponse(found);
+    return this.#toResponse(
       await this.#register.update(KEY, (current) => current ?? encode(this.#rules.founded)),
     );
   }
 
-  #take(outcome: RegisterOutcome<Versioned | undefined>): ConfigAnswer<C> {
+  #toResponse(outcome: RegisterOutcome<Versioned | undefined>): ConfigResponse<C> {
     if (outcome.kind !== "committed" || !outcome.result) {
-      const reason = outcome.kind === "committed" ? "it holds nothing" : outcome.reason;
+      const reason = outcome.kind === "committed" ? "the register is empty" : outcome.reason;
       return { kind: "unavailable", reason, isUnknown: outcome.kind === "unknown" };
     }
     const config = decode(outcome.result.value) as C;
@@ -170,29 +173,31 @@ export class ConfigNode<C = unknown> {
   }
 }
 
-/** The configuration, from outside the nodes: any of them can be asked. */
+/** A client that reads and changes the configuration through any reachable node. */
 export class ConfigClient<C = unknown> {
   readonly #transport: Transport;
   readonly #nodes: () => readonly string[];
 
-  /** `nodes`: those that there are at the moment. */
+  /** @param nodes returns the names of the current nodes */
   constructor(transport: Transport, nodes: () => readonly string[]) {
     this.#transport = transport;
     this.#nodes = nodes;
   }
 
-  /** @throws {ClusterError} `not-ready`: no node could read it. */
+  /** Reads the configuration. @throws {ClusterError} `not-ready` if no node can read it. */
   get(): Promise<C> {
-    return this.#ask({ kind: "get" });
+    return this.#request({ kind: "get" });
   }
 
   /**
-   * Sets it again where that was done already, so it may be repeated.
+   * Changes one setting and returns the new configuration. It is idempotent, so it is safe to
+   * retry.
    *
-   * @throws {ClusterError} `invalid-option`, `not-ready`: it is not changed, or perhaps it is.
+   * @throws {ClusterError} `invalid-option`, or `not-ready` if the change may or may not have been
+   *   applied.
    */
   set(name: string, value: string): Promise<C> {
-    return this.#ask({ kind: "set", name, value });
+    return this.#request({ kind: "set", name, value });
   }
 
   /**
@@ -202,34 +207,35 @@ export class ConfigClient<C = unknown> {
    * @internal
    */
   replace(config: C): Promise<C> {
-    return this.#ask({ kind: "replace", config });
+    return this.#request({ kind: "replace", config });
   }
 
-  async #ask(request: ConfigRequest): Promise<C> {
-    let trouble = "there is no node";
+  async #request(request: ConfigRequest): Promise<C> {
+    let lastFailure = "no nodes are known";
     for (const node of this.#nodes()) {
-      const answer = await this.#askNode(node, request);
-      if (answer.kind === "config") return answer.config;
-      if (answer.kind === "refused") throw new ClusterError("invalid-option", answer.reason);
-      trouble = `${node}: ${answer.reason}`;
+      const response = await this.#requestFrom(node, request);
+      if (response.kind === "config") return response.config;
+      if (response.kind === "refused") throw new ClusterError("invalid-option", response.reason);
+      lastFailure = `${node}: ${response.reason}`;
     }
-    const message = `the configuration cannot be reached (${trouble}); a change may still happen`;
+    const caveat = request.kind === "get" ? "" : "; the change may or may not have been applied";
+    const message = `the configuration cannot be reached (${lastFailure})${caveat}`;
     throw new ClusterError("not-ready", message);
   }
 
-  async #askNode(node: string, request: ConfigRequest): Promise<ConfigAnswer<C>> {
+  async #requestFrom(node: string, request: ConfigRequest): Promise<ConfigResponse<C>> {
     try {
       const options = { timeoutMs: REQUEST_TIMEOUT_MS };
-      const answer = await this.#transport.request(node, PROTOCOL, encode(request), options);
-      return decode(answer) as ConfigAnswer<C>;
+      const response = await this.#transport.request(node, PROTOCOL, encode(request), options);
+      return decode(response) as ConfigResponse<C>;
     } catch (error) {
       return { kind: "unavailable", reason: (error as Error).message, isUnknown: true };
     }
   }
 }
 
-/** The configuration as this process last saw it; it keeps what it has while nobody answers. */
-export class WatchedConfig<C = unknown> {
+/** Polls the configuration. The last value stays available while no node responds. */
+export class WatchedConfig<C = unknown> implements AsyncDisposable {
   readonly #client: Pick<ConfigClient<C>, "get">;
   readonly #clock: Clock;
   #seen: C | undefined;
@@ -241,23 +247,23 @@ export class WatchedConfig<C = unknown> {
     this.#clock = clock;
   }
 
-  /** Undefined before it was read once. */
+  /** The last value that was read. Undefined before the first successful read. */
   get seen(): C | undefined {
     return this.#seen;
   }
 
-  /** Resolves when it was read once, or could not be. */
+  /** Starts polling. Resolves after the first attempt, even if that fails. */
   async start(): Promise<void> {
     const before = this.#seen;
-    // Nobody who could be asked is no reason to forget what is known.
+    // A failed read leaves the previous value in place.
     const read = await this.#client.get().catch(() => before);
-    // What was taken meanwhile may be newer.
+    // A value passed to `take` during the read may be newer.
     if (this.#seen === before) this.#seen = read;
     if (this.#isStopped) return;
-    this.#timer = this.#clock.setTimer(LOOK_EVERY_MS, () => void this.start());
+    this.#timer = this.#clock.setTimer(WATCH_INTERVAL_MS, () => void this.start());
   }
 
-  /** What this process has just set counts here at once. */
+  /** Records a value that this process has just set, without waiting for the next poll. */
   take(config: C): void {
     this.#seen = config;
   }
@@ -265,6 +271,10 @@ export class WatchedConfig<C = unknown> {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 }
 

@@ -3,47 +3,53 @@ import type { KvStateMachine } from "@quorate/kv";
 import { createRegisterNode, LogRegisterStorage } from "@quorate/paxos/register";
 import { RaftHost } from "@quorate/raft";
 import { ReplicationError } from "@quorate/replication";
-import { type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { CleanupStack, type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import type { Transport } from "@quorate/transport";
 import { makeDurableDirectory } from "@quorate/wal";
-import { ClusterError } from "../cluster-error.ts";
+import { ClusterError, validate } from "../cluster-error.ts";
 import { lockFolder } from "../supervisor/folder-lock.ts";
 import type { LeadsReport } from "./cluster-health.ts";
 import { runSupervised } from "../supervisor/supervised-program.ts";
 import { COORDINATION } from "./coordination.ts";
-import { createShard, type LogContext, type Replication, type ShardOptions } from "./create-shard.ts";
+import {
+  createShard,
+  type LogContext,
+  type Replication,
+  type ShardOptions,
+} from "./create-shard.ts";
 import { KnownNodes } from "./known-nodes.ts";
 import { type OptionalParts, optionalParts, QUEUE } from "./optional-parts.ts";
-import { damagesInWords, type NodeDamage, type NodePart, NodeParts } from "./node-parts.ts";
+import { describeDamages, type NodeDamage, type NodePart, NodeParts } from "./node-parts.ts";
 import { openNodeFiles } from "./node-keys.ts";
 import type { NodeStart } from "./node-processes.ts";
 import { type Numbers, serveNodeReports } from "./node-report.ts";
 import { serveVotes, type ShardNode, type VotingLog } from "./node-votes.ts";
 import { CONFIG, ConfigNode, type ConfigRules, freeSettings } from "./shared-config.ts";
 
-/** For so long a node waits until a shard that it has restored answers, before it restores the next. */
-const SERVES_WITHIN_MS = 600;
-/** Of the register's log, which holds one value: a start reads the last file to its end. */
+/** Maximum wait for a restored shard to serve reads before the next shard is restored. */
+const SERVING_TIMEOUT_MS = 600;
+/** The register's log holds one value, and every start scans its last segment. */
 const CONFIG_SEGMENT_BYTES = 1_024 * 1_024;
-/** Between nodes, for the shards that have no work; those that have some send heartbeats of their own. */
-const SIGNS_OF_LIFE = { heartbeatMs: 200, suspectAfterMs: 600 };
-/** Where the shards have their data that share a log. */
-const SHARED_FOLDER = "raft";
+/** Node-level heartbeats, which cover idle shards. Busy shards send their own. */
+const NODE_HEARTBEATS = { heartbeatMs: 200, suspectAfterMs: 600 };
+/** The subdirectory of the log that `multi-raft` shards share. */
+const SHARED_LOG_DIRECTORY = "raft";
 
-/** What a node is told when it is started, and what it is made of. */
+/** Options for `runNode` and `startNode`. */
 export interface NodeOptions<C = unknown> extends NodeStart, OptionalParts {
-  /** The names of its stores; the same on all nodes, and as long as the cluster lives. */
+  /** The names of the key-value stores. They are the same on all nodes and never change. */
   readonly shards: readonly string[];
   /** @default "multi-raft" */
   readonly replication?: Replication;
   /**
-   * Of the configuration that all nodes share.
+   * The rules for the configuration that all nodes share.
    *
-   * @default any name may be set to any text
+   * @default any name can be set to any string
    */
   readonly config?: ConfigRules<C>;
-  /** What the report of each shard has beside the number of its keys. */
+  /** Returns application metrics, which are added to each shard's report. */
   readonly count?: (store: KvStateMachine) => Numbers;
   /**
    * Builds the replicated log of each shard and of the coordination store. The node starts and
@@ -54,38 +60,64 @@ export interface NodeOptions<C = unknown> extends NodeStart, OptionalParts {
   readonly createLog?: (context: LogContext) => ShardNode;
 }
 
-/** A node, and by what it keeps its data. */
+/** JavaScript callers may omit `bootstrap`, which then counts as false. */
+type CheckedOptions = Omit<NodeOptions<never>, "bootstrap" | "config"> & {
+  readonly bootstrap?: boolean;
+  readonly config?: object;
+};
+
+const OPTION_RULES: OptionRules<CheckedOptions> = {
+  nodeId: required(is.nonEmptyString),
+  clusterId: required(is.string),
+  directory: required(is.nonEmptyString),
+  nodes: required(is.object()),
+  voters: required(is.arrayOf(is.string)),
+  bootstrap: is.boolean,
+  shards: required(is.arrayOf(is.nonEmptyString)),
+  keys: critical(is.nonEmptyString),
+  replication: critical(is.oneOf("multi-raft", "raft", "paxos")),
+  config: is.object("ConfigRules", ["set"]),
+  count: is.function,
+  createLog: is.function,
+  leaderless: is.arrayOf(is.nonEmptyString),
+  queue: is.boolean,
+  files: is.boolean,
+};
+
+/** A node's options, plus the file system that stores its data. */
 type StoredNode<C> = NodeOptions<C> & Pick<ShardOptions, "fileSystem">;
 
 /**
- * The folder of a shard's data, or of the configuration's, in its node's.
+ * Returns the subdirectory of a node's data directory that holds a part's data.
  *
  * @internal
  */
 export function folderOf(part: string, replication: Replication): string {
-  return replication === "multi-raft" && part !== CONFIG && part !== QUEUE ? SHARED_FOLDER : part;
+  return replication === "multi-raft" && part !== CONFIG && part !== QUEUE
+    ? SHARED_LOG_DIRECTORY
+    : part;
 }
 
-/** A node that takes part in its cluster, unless its data is damaged. */
-export interface StartedNode {
-  /** Empty, or the node neither votes nor serves. */
+/** A running node. */
+export interface StartedNode extends AsyncDisposable {
+  /** The corrupt parts. If there are any, the node neither votes nor serves requests. */
   readonly damages: readonly NodeDamage[];
   readonly nodes: KnownNodes;
-  /** Told of each shard that this node is elected to lead. */
+  /** Calls `listener` for each shard that this node leads now or is elected to lead later. */
   onLeads(listener: (shard: string) => void): void;
-  /** Told once for each part that had to stop by itself, also of those that did so before the call. */
+  /** Calls `listener` once for each part that fails, including parts that have already failed. */
   onFailure(listener: (error: Error) => void): () => void;
   stop(): Promise<void>;
 }
 
-/** The life of a node in a process that `NodeProcesses` starts, or anybody else. */
+/** Runs a node in this process, usually a supervised one, until it is stopped. Never resolves. */
 export async function runNode<C>(options: NodeOptions<C>): Promise<void> {
   leaveRoomForBuffers();
   await runSupervised(async (supervisor) => {
     const node = await startNode(options);
     const { damages, nodes } = node;
     if (damages.length > 0) {
-      const error = new ClusterError("node-failed", damagesInWords(damages));
+      const error = new ClusterError("node-failed", describeDamages(damages));
       return supervisor.halt(damages, error);
     }
     node.onFailure(supervisor.fail);
@@ -95,26 +127,46 @@ export async function runNode<C>(options: NodeOptions<C>): Promise<void> {
 }
 
 /**
- * One node: a member of each shard's group, of the coordination store's, and of the configuration's register, over
- * one transport and in one folder.
+ * Starts a node: a replica of each shard, of the coordination store and of the configuration
+ * register. They share one transport and one data directory.
  *
- * @param connected the nodes over a transport that has been started, in place of one of its own; it is stopped, too
- * @throws {ClusterError} `already-running`.
+ * @param connected a started transport to use instead of a new one. `stop` stops it too.
+ * @throws {ClusterError} `already-running`, `invalid-option`.
  */
 export async function startNode<C>(
   options: NodeOptions<C>,
   connected?: KnownNodes,
 ): Promise<StartedNode> {
+  validate.options<CheckedOptions>("startNode", options, OPTION_RULES);
+  const cleanup = new CleanupStack();
+  try {
+    return await openNode(options, connected, cleanup);
+  } catch (error) {
+    // The start failure says more than an error during cleanup would.
+    await cleanup.run().catch(() => {});
+    throw error;
+  }
+}
+
+async function openNode<C>(
+  options: NodeOptions<C>,
+  connected: KnownNodes | undefined,
+  cleanup: CleanupStack,
+): Promise<StartedNode> {
   const { nodeId, clusterId, directory, nodes: peers, keys } = options;
   await makeDurableDirectory(systemFileSystem, directory);
   const lock = await lockFolder(directory);
+  cleanup.add(() => lock[Symbol.asyncDispose]());
   const listen = peers[nodeId] ?? { port: 0 };
   const nodes = connected ?? KnownNodes.connect({ nodeId, clusterId, listen, peers });
   const { transport } = nodes;
+  cleanup.add(() => transport.stop());
   if (!connected) await transport.start();
   const fileSystem = await openNodeFiles(directory, keys, transport);
   const host = await openHost(options, transport, fileSystem);
+  if (host instanceof RaftHost) cleanup.add(() => host.stop());
   const { parts, shards } = createParts({ ...options, fileSystem }, nodes, host);
+  cleanup.add(() => parts.stop());
   return {
     damages: await parts.start(),
     nodes,
@@ -125,16 +177,12 @@ export async function startNode<C>(
       }
     },
     onFailure: (listener) => parts.onFailure(listener),
-    stop: async () => {
-      await parts.stop();
-      if (host instanceof RaftHost) await host.stop();
-      await transport.stop();
-      await lock[Symbol.asyncDispose]();
-    },
+    stop: () => cleanup.run(),
+    [Symbol.asyncDispose]: () => cleanup.run(),
   };
 }
 
-/** For shards that share a log; an error when that is damaged, and undefined where each has its own. */
+/** Opens the shared log for `multi-raft`. Returns the error if that log is corrupt. */
 async function openHost(
   { directory, replication = "multi-raft" }: Pick<NodeOptions, "directory" | "replication">,
   transport: Transport,
@@ -142,7 +190,7 @@ async function openHost(
 ): Promise<RaftHost | ReplicationError | undefined> {
   if (replication !== "multi-raft") return undefined;
   try {
-    const own = { directory: join(directory, SHARED_FOLDER), ...SIGNS_OF_LIFE };
+    const own = { directory: join(directory, SHARED_LOG_DIRECTORY), ...NODE_HEARTBEATS };
     return await RaftHost.open(own, { transport, fileSystem });
   } catch (error) {
     if (error instanceof ReplicationError && error.code === "damaged") return error;
@@ -150,7 +198,7 @@ async function openHost(
   }
 }
 
-/** Without shards when their log is damaged: the parts then say so when they start. */
+/** Creates the node's parts. If the shared log is corrupt, each shard reports that on start. */
 function createParts<C>(
   options: StoredNode<C>,
   nodes: KnownNodes,
@@ -171,9 +219,9 @@ function createParts<C>(
     return { parts: new NodeParts(directory, all, folder), shards: new Map() };
   }
   const all: ShardOptions = { ...options, replication };
-  const order = ownFirst(options);
+  const order = restoreOrder(options);
   const turnOf = (name: string): Promise<void> =>
-    serving(order.slice(0, order.indexOf(name)).map((before) => shards.get(before)!));
+    untilServing(order.slice(0, order.indexOf(name)).map((before) => shards.get(before)!));
   const create = (name: string): ShardNode =>
     createShard(name, all, transport, host, () => turnOf(name));
   const shards = new Map(options.shards.map((name) => [name, create(name)]));
@@ -186,8 +234,10 @@ function createParts<C>(
   return { parts: new NodeParts(directory, own, folder), shards };
 }
 
-/** The shards in the order in which a node restores them: each begins with another, and leads it first. */
-function ownFirst({
+/**
+ * Returns the shards in restore order. Each node starts with a different one, and leads it first.
+ */
+function restoreOrder({
   nodeId,
   nodes,
   shards,
@@ -196,14 +246,14 @@ function ownFirst({
   return [...shards.slice(first), ...shards.slice(0, first)];
 }
 
-/** Resolves when these logs answer; or soon, since they cannot while a majority is down. */
-async function serving(logs: readonly ShardNode[]): Promise<void> {
+/** Resolves when these logs serve reads, or after a timeout, since a majority may be down. */
+async function untilServing(logs: readonly ShardNode[]): Promise<void> {
   for (const log of logs) {
     try {
       await log.start();
-      await log.read(() => {}, { timeoutMs: SERVES_WITHIN_MS });
+      await log.read(() => {}, { timeoutMs: SERVING_TIMEOUT_MS });
     } catch {
-      // Whoever started it is told why.
+      // `NodeParts.start` reports start failures, and a read timeout is expected.
     }
   }
 }

@@ -3,9 +3,9 @@ import { type FolderLock, lockFolder as lock } from "@quorate/runtime/folder-loc
 import { ClusterError } from "../cluster-error.ts";
 
 /**
- * Takes a folder for this process, until it is given back or the process ends.
+ * Locks an existing directory until the lock is disposed or this process exits.
  *
- * @throws {ClusterError} `already-running`, with the process id of who has it.
+ * @throws {ClusterError} `already-running`, with the process ID of the lock holder.
  */
 export async function lockFolder(folder: string): Promise<FolderLock> {
   try {

@@ -2,13 +2,15 @@ import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { integerBetween, systemRandom } from "@quorate/runtime";
-import { ClusterError } from "../cluster-error.ts";
+import { is } from "@quorate/runtime/options";
+import { ClusterError, validate } from "../cluster-error.ts";
 
 /**
- * Below the ports that systems give to outgoing connections (Linux: from 32,768): one of those could
- * be taken while a node is away, even by a peer that dials it.
+ * The range lies below the ephemeral ports (from 32,768 on Linux). An outgoing connection could
+ * take an ephemeral port while its node is down, even a connection to that node.
  */
-const [FIRST, LAST] = [20_000, 31_999];
+const FIRST_PORT = 20_000;
+const LAST_PORT = 31_999;
 const MAX_ATTEMPTS = 1_000;
 const HOST = "127.0.0.1";
 /** The number of recent ports that stay reserved. Beyond it, the oldest reservation is released. */
@@ -21,12 +23,13 @@ const reservations: Socket[] = [];
  * this machine returns them before their servers listen.
  */
 export async function freePorts(count: number): Promise<number[]> {
+  validate.argument("count", count, is.integer({ min: 0 }));
   const ports = new Set<number>();
   for (let attempt = 0; ports.size < count; attempt++) {
     if (attempt === MAX_ATTEMPTS) {
-      throw new ClusterError("not-ready", `no free ports from ${FIRST} to ${LAST}`);
+      throw new ClusterError("not-ready", `no free ports from ${FIRST_PORT} to ${LAST_PORT}`);
     }
-    const port = integerBetween(systemRandom, FIRST, LAST);
+    const port = integerBetween(systemRandom, FIRST_PORT, LAST_PORT);
     if ((await reserve(port)) && (await isFree(port))) ports.add(port);
   }
   return [...ports];
@@ -49,7 +52,7 @@ async function reserve(port: number): Promise<boolean> {
   return true;
 }
 
-/** Whether nobody listens there on 127.0.0.1. */
+/** Returns true if a server can listen on this port of 127.0.0.1. */
 export async function isFree(port: number): Promise<boolean> {
   const server = createServer();
   try {
@@ -61,16 +64,20 @@ export async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-/** Those below may be free, and not for everybody. */
-const FIRST_FOR_ALL = 1_024;
+/** Lower ports need privileges, so a failed probe does not mean that they are in use. */
+const FIRST_UNPRIVILEGED_PORT = 1_024;
 
-/** For whoever has much to do before a server listens. @throws {ClusterError} `address-in-use`. */
+/**
+ * Checks a port early, before slow startup work.
+ *
+ * @throws {ClusterError} `address-in-use`.
+ */
 export async function requireFree(port: number): Promise<void> {
-  if (port >= FIRST_FOR_ALL && !(await isFree(port))) throw portInUse(port);
+  if (port >= FIRST_UNPRIVILEGED_PORT && !(await isFree(port))) throw portInUse(port);
 }
 
 /**
- * Has a server listen on 127.0.0.1, by default on any free port. Resolves with its address.
+ * Makes a server listen on 127.0.0.1, by default on any free port. Resolves with its address.
  *
  * @throws {ClusterError} `address-in-use`.
  */
@@ -91,7 +98,7 @@ function portInUse(port: number, options?: ErrorOptions): ClusterError {
   return new ClusterError("address-in-use", message, options);
 }
 
-/** Whether only this machine reaches whoever listens there. */
+/** Returns true if only this machine can connect to `host`. */
 export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || /^127(\.\d+){3}$/.test(host);
 }

@@ -4,28 +4,28 @@ export type LogLevel = "debug" | "info" | "warn" | "error";
 
 export const LOG_LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
-/** Writes a line of JSON for each call: `time`, `level`, `msg`, and the fields. */
+/** A logger. Each call writes one line of JSON with `time`, `level`, `msg` and the fields. */
 export type Log = Readonly<Record<LogLevel, (message: string, fields?: object) => void>>;
 
-/** How a log is written. */
+/** Options for `createLog`. */
 export interface LogOptions {
-  /** What is below it is not written. @default "info" */
+  /** The lowest level that is written. @default "info" */
   readonly level?: LogLevel;
-  /** In each line, such as who writes. */
+  /** Fields added to every line, such as the process name. */
   readonly fields?: Readonly<Record<string, string>>;
-  /** Given whole lines, each with its end. @default to standard output */
+  /** Called with each line, including its newline. @default writes to stdout */
   readonly write?: (line: string) => void;
 }
 
-/** Fields that are never written, at the top or one level down, whoever passes them. */
+/** Fields with these names are redacted, at the top level and one level down. */
 const SECRETS = ["authorization", "cookie", "key", "password", "secret", "token"];
-/** What JSON lets pass, and some terminals and readers take for a command or another line. */
+/** Characters that JSON allows unescaped but terminals may treat as commands or line breaks. */
 const CONTROLS = /[\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 
-/** Whatever people sent stays text: a line is one line, and has no control characters. */
+/** Creates a JSON logger. Input can never add a line or a control character to the log. */
 export function createLog({ level = "info", fields, write }: LogOptions = {}): Log {
   const print = write ?? ((line: string) => void process.stdout.write(line));
-  const lines = pino(
+  const logger = pino(
     {
       level,
       base: fields ?? null,
@@ -36,11 +36,16 @@ export function createLog({ level = "info", fields, write }: LogOptions = {}): L
     },
     { write: (line) => print(line.replaceAll(CONTROLS, escaped)) },
   );
-  const at =
+  const method =
     (name: LogLevel) =>
     (message: string, more: object = {}): void =>
-      lines[name](more, message);
-  return { debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error") };
+      logger[name](more, message);
+  return {
+    debug: method("debug"),
+    info: method("info"),
+    warn: method("warn"),
+    error: method("error"),
+  };
 }
 
 function escaped(character: string): string {

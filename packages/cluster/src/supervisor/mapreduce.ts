@@ -1,5 +1,5 @@
 /**
- * MapReduce on the processes of a cluster: workers that are supervised, of which any may die.
+ * Runs a MapReduce job on supervised worker processes, any of which may crash.
  *
  * @packageDocumentation
  */
@@ -13,61 +13,71 @@ import {
   startWorker,
   threadTasks,
 } from "@quorate/mapreduce/cluster";
+import { is, required } from "@quorate/runtime/options";
 import type { Split } from "@quorate/mapreduce";
 import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
 import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { validate } from "../cluster-error.ts";
 import { freePorts } from "./free-ports.ts";
 import { SupervisedProcess } from "./supervised-process.ts";
 import { runSupervised } from "./supervised-program.ts";
 
-/** Which job runs, and on how many processes. */
+/** Options for `startJob`. */
 export interface ProcessJobOptions {
-  /** Of the module whose default export is the job. */
+  /** The path or URL of the module whose default export is the job. */
   readonly job: URL | string;
-  /** Where its output comes to be; other than its input, in a folder that is made for it alone. */
+  /** The output directory. `<output>-work` holds intermediate files and is deleted afterwards. */
   readonly output: string;
-  /** @default those of the job's input */
+  /** The input splits. @default the splits of the job's input */
   readonly splits?: readonly Split[];
-  /** @default 3 */
+  /** The number of worker processes. @default 3 */
   readonly workers?: number;
   /** The path of the module that workers run, which calls `runJobWorker`. */
   readonly program: string;
-  /** @default one argument: what `runJobWorker` is given, as JSON */
+  /** Returns a worker's arguments. @default one argument: the `JobWorkerStart` as JSON */
   readonly args?: (start: JobWorkerStart) => readonly string[];
 }
 
-/** A job under way. */
+/** A running job. */
 export interface ProcessJob {
-  /** Resolves when the output is complete. @throws {MapReduceError} as a rejection: why it is not. */
+  /** Resolves when the output is complete. Rejects with a `MapReduceError` if the job fails. */
   readonly result: Promise<JobReport>;
-  /** The workers that have tasks at this moment. */
+  /** Returns the IDs of the workers that are running tasks. */
   busy(): readonly string[];
-  /** Ends the process of a worker with SIGKILL: others do its work. */
+  /** Kills a worker with SIGKILL. Its tasks are rerun. */
   kill(worker: string): void;
 }
 
-/** What the process of a worker is told. */
+/** The startup arguments of a worker process. */
 export interface JobWorkerStart {
   readonly workerId: string;
-  /** Of this run alone: nobody else's worker gets in, whatever port it had. */
+  /** Unique to this run, so that workers of another run cannot connect. */
   readonly clusterId: string;
-  /** Where the master and all workers listen, itself included. */
+  /** The addresses of the master and all workers, including this one. */
   readonly peers: Readonly<Record<string, TcpAddress>>;
-  /** Its own, for what goes from map to reduce. */
+  /** The worker's own directory for intermediate map output. */
   readonly folder: string;
 }
 
 const HOST = "127.0.0.1";
 const MASTER = "master";
 const DEFAULT_WORKERS = 3;
-/** More often than between machines: a worker that was killed is noticed after a second. */
+/** Faster than the defaults for a network, so that a killed worker is detected within a second. */
 const HEARTBEAT_MS = 100;
 const DEAD_AFTER_MS = 1_000;
 
-/** Starts workers in processes of their own, and a master here; all of them end with the job. */
+/** Starts a master in this process and workers in child processes. All stop when the job does. */
 export async function startJob(options: ProcessJobOptions): Promise<ProcessJob> {
+  validate.options("startJob", options, {
+    job: required(is.either(is.nonEmptyString, is.object("a URL", ["toJSON"]))),
+    output: required(is.nonEmptyString),
+    splits: is.arrayOf(is.anything),
+    workers: is.integer({ min: 1 }),
+    program: required(is.anything),
+    args: is.function,
+  });
   const { output, workers: count = DEFAULT_WORKERS } = options;
   const scratch = `${output}-work`;
   const cleanup = new CleanupStack();
@@ -85,9 +95,9 @@ export async function startJob(options: ProcessJobOptions): Promise<ProcessJob> 
     );
     cleanup.add(() => Promise.all(workers.map((worker) => worker.stop())));
     await Promise.all(workers.map((worker) => worker.start()));
-    const master = await startMasterOf(options, scratch, { clusterId, peers }, cleanup);
+    const master = await startJobMaster(options, scratch, { clusterId, peers }, cleanup);
     return {
-      result: untilEnded(master.result, cleanup),
+      result: withCleanup(master.result, cleanup),
       busy: () => ids.filter((id) => isBusy(master, id)),
       kill: (id) => workers.find((worker) => worker.id === id)?.kill(),
     };
@@ -104,13 +114,13 @@ function workerProcess(
   return new SupervisedProcess({ id: start.workerId, program, args: args(start) });
 }
 
-async function startMasterOf(
+async function startJobMaster(
   { job: module, output: folder, splits, workers: slots = DEFAULT_WORKERS }: ProcessJobOptions,
   scratch: string,
   run: Pick<JobWorkerStart, "clusterId" | "peers">,
   cleanup: CleanupStack,
 ): Promise<Master> {
-  const transport = transportOf(MASTER, run);
+  const transport = createTransport(MASTER, run);
   cleanup.add(() => transport.stop());
   await transport.start();
   const options = { job: run.clusterId, slots, output: folder, ...(splits && { splits }) };
@@ -123,7 +133,7 @@ async function startMasterOf(
   return master;
 }
 
-function transportOf(
+function createTransport(
   nodeId: string,
   { clusterId, peers }: Pick<JobWorkerStart, "clusterId" | "peers">,
 ): TcpTransport {
@@ -131,7 +141,7 @@ function transportOf(
   return createTcpTransport({ nodeId, clusterId, listen: { port }, peers });
 }
 
-async function untilEnded<T>(result: Promise<T>, cleanup: CleanupStack): Promise<T> {
+async function withCleanup<T>(result: Promise<T>, cleanup: CleanupStack): Promise<T> {
   try {
     return await result;
   } finally {
@@ -139,15 +149,15 @@ async function untilEnded<T>(result: Promise<T>, cleanup: CleanupStack): Promise
   }
 }
 
-/** A worker's name in the tracker is its node's and that of its life. */
+/** The tracker names a worker by its node ID, "#" and its incarnation. */
 function isBusy({ state }: Master, node: string): boolean {
   return state.workers.some(({ id, busy }) => id.startsWith(`${node}#`) && busy > 0);
 }
 
-/** The life of a worker, in a process that `startJob` starts. It keeps nothing that others could not do again. */
+/** Runs a worker in a process that `startJob` started. All of its data can be recomputed. */
 export function runJobWorker({ workerId, folder, ...run }: JobWorkerStart): Promise<void> {
   return runSupervised(async () => {
-    const transport = transportOf(workerId, run);
+    const transport = createTransport(workerId, run);
     await transport.start();
     const tasks = threadTasks();
     const options = { masters: [MASTER], folder, heartbeatMs: HEARTBEAT_MS };

@@ -1,66 +1,71 @@
 import { Backoff, type Clock, pause, systemClock } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
+import { validate } from "../cluster-error.ts";
 
-/** Before a process is started again; `sound`: one that did its work until then. */
-const DELAY_MS = { sound: 100, first: 1_000, longest: 8_000 };
-/** One that was up for so long was sound; what ended it then is news. */
-const SOUND_AFTER_MS = 10_000;
-/** One that is not up by then holds up no other: its disk may hang. */
-const LONGEST_TURN_MS = 5_000;
+/** Restart delays. `healthy` applies to a process that worked until it exited. */
+const DELAY_MS = { healthy: 100, first: 1_000, max: 8_000 };
+/** A process that was up for this long counts as healthy, which resets the backoff. */
+const HEALTHY_AFTER_MS = 10_000;
+/** A slow start, such as one on a hanging disk, blocks other starts for at most this long. */
+const MAX_TURN_MS = 5_000;
 
 /**
- * How long a process that ended stays down: 0.1 s after a sound one, or one that was killed while it was
- * up; else 1 s, and twice that each time that it fails again, up to 8 s.
+ * Computes restart delays: 0.1 s if the process was up for 10 s or was killed while it was up.
+ * Otherwise 1 s, doubling with each consecutive failure up to 8 s.
  */
 export class RestartBackoff {
   readonly #backoff = new Backoff({
     minBackoffMs: DELAY_MS.first,
-    maxBackoffMs: DELAY_MS.longest,
+    maxBackoffMs: DELAY_MS.max,
     jitter: 0,
   });
   #upSinceMs: number | undefined;
 
-  /** It does its work. */
+  /** Records that the process is up. */
   up(nowMs: number): void {
     this.#upSinceMs = nowMs;
   }
 
-  /** It has ended, by itself or by a signal. Returns the milliseconds until its next start. */
+  /** Records an exit and returns the delay before the next start, in ms. */
   ended(nowMs: number, wasKilled: boolean): number {
     const upSinceMs = this.#upSinceMs;
     this.#upSinceMs = undefined;
-    const isSound = upSinceMs !== undefined && (wasKilled || nowMs - upSinceMs >= SOUND_AFTER_MS);
-    if (isSound) {
+    const wasHealthy =
+      upSinceMs !== undefined && (wasKilled || nowMs - upSinceMs >= HEALTHY_AFTER_MS);
+    if (wasHealthy) {
       this.#backoff.reset();
-      return DELAY_MS.sound;
+      return DELAY_MS.healthy;
     }
     return this.#backoff.next();
   }
 }
 
 /**
- * Lets only so many processes start at once, where starting is much work: nodes read and apply all that they
- * have. With more of them than processors all would be late; the first that are up serve while others follow.
+ * Limits how many processes start concurrently. A starting node replays its logs, so with more
+ * starts than processors all of them would be slow. This way the first ones serve earlier.
  */
 export class StartTurns {
   readonly #clock: Clock;
   #free: number;
   readonly #waiting: (() => void)[] = [];
 
-  constructor(atOnce: number, clock: Clock = systemClock) {
-    this.#free = atOnce;
+  constructor(concurrency: number, clock: Clock = systemClock) {
+    if (concurrency !== Infinity)
+      validate.argument("concurrency", concurrency, is.number({ min: 1 }));
+    this.#free = concurrency;
     this.#clock = clock;
   }
 
-  /** Calls `start` when it is its turn, which lasts until the process is up or has ended, or for 5 s. */
+  /** Calls `start` when a slot is free. The slot is held until `start` settles, or for 5 s. */
   async run(start: () => Promise<boolean>): Promise<boolean> {
     if (this.#free > 0) this.#free--;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const started = start();
-    void pause(this.#clock, LONGEST_TURN_MS, [], started).then(() => this.#pass());
+    void pause(this.#clock, MAX_TURN_MS, [], started).then(() => this.#release());
     return started;
   }
 
-  #pass(): void {
+  #release(): void {
     const next = this.#waiting.shift();
     if (next) next();
     else this.#free++;

@@ -1,5 +1,5 @@
 /**
- * What a shell calls the end by Ctrl-C.
+ * The conventional exit code after Ctrl-C.
  *
  * @internal
  */
@@ -7,18 +7,18 @@ export const EXIT_INTERRUPTED = 130;
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** The wish of whoever started this program that it ends. */
+/** A request to stop this program. */
 export interface StopSignal {
-  /** Resolves at the first Ctrl-C (or SIGTERM, or the end of the terminal). */
+  /** Resolves on the first SIGINT (Ctrl-C), SIGTERM or SIGHUP. */
   readonly received: Promise<void>;
   readonly isReceived: boolean;
-  /** Gives the signals their usual meaning back. */
+  /** Restores the default handling of the signals. */
   ignore(): void;
 }
 
 /**
- * From now on the first such signal is for the caller to act on, and the second ends this process at
- * once; its nodes then see that it is gone, and end too.
+ * Handles SIGINT, SIGTERM and SIGHUP. The first signal lets the caller shut down gracefully. The
+ * second exits immediately, and supervised processes then stop on their own.
  */
 export function stopSignal(): StopSignal {
   let isReceived = false;

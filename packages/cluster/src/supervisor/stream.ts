@@ -1,5 +1,5 @@
 /**
- * Pipelines of `@quorate/stream` in supervised processes: how far each is, and whether it works at all.
+ * Progress and liveness of `@quorate/stream` pipelines that run in supervised processes.
  *
  * @packageDocumentation
  */
@@ -7,28 +7,32 @@ import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { PipelineRun } from "@quorate/stream";
 import type { SupervisedProcess } from "./supervised-process.ts";
 
-/** While such a process does not work, what it has counted stays as it is; then it catches up. */
+/**
+ * The state of a pipeline's process. While it is not up, its results stall. It catches up later.
+ */
 export interface PipelineProcess extends PipelineProgress {
-  /** Silent: it runs, but has told nothing for five seconds, as when it is paused. */
+  /**
+   * `silent` means that the process runs but has sent no report for 5 s, for example when paused.
+   */
   readonly state: "up" | "silent" | "down";
   readonly pid?: number;
   readonly restarts: number;
-  /** Why it is not up, as far as is known. */
+  /** Why the process is not up, if known. */
   readonly reason?: string;
 }
 
-/** What the process tells of itself once a second. */
+/** The progress that a pipeline's process reports once per second. */
 export interface PipelineProgress {
-  /** The newest checkpoint since it was started, kept at that time (ISO 8601); absent before the first. */
+  /** The latest checkpoint since the process started, and when it was seen (ISO 8601). */
   readonly checkpoint?: { readonly id: number; readonly at: string };
-  /** Whatever happened before is counted, but for what comes late (ISO 8601); absent before the first record. */
+  /** Earlier events have been processed, except late ones (ISO 8601). Absent before any record. */
   readonly watermark?: string;
 }
 
-const TELL_EVERY_MS = 1_000;
+const REPORT_INTERVAL_MS = 1_000;
 const SILENT_AFTER_MS = 5_000;
 
-/** How a process is that tells its progress by `tellProgress`. */
+/** Returns the state of a process that calls `reportProgress`. */
 export function pipelineProcess(
   process: Pick<SupervisedProcess, "isUp" | "pid" | "restarts" | "lastWords" | "heard">,
   clock: Clock = systemClock,
@@ -36,7 +40,7 @@ export function pipelineProcess(
   const { isUp, pid, restarts, lastWords, heard } = process;
   const silentMs = heard ? clock.now() - heard.atMs : 0;
   const isSilent = isUp && silentMs >= SILENT_AFTER_MS;
-  const silence = `it has said nothing for ${Math.floor(silentMs / 1_000)} s`;
+  const silence = `no heartbeat for ${Math.floor(silentMs / 1_000)} s`;
   const reason = isSilent ? silence : lastWords;
   return {
     state: isSilent ? "silent" : isUp ? "up" : "down",
@@ -48,12 +52,12 @@ export function pipelineProcess(
 }
 
 /**
- * Has the supervisor know once a second how far a run is, until the signal aborts.
+ * Reports a pipeline's progress to the supervisor once per second, until `signal` aborts.
  *
- * @param operator whose event time is told, by its name
- * @param report as of `Supervisor`
+ * @param operator the name of the operator whose watermark is reported
+ * @param report usually `Supervisor.report`
  */
-export async function tellProgress(
+export async function reportProgress(
   run: Pick<PipelineRun, "metrics">,
   operator: string,
   report: (progress: PipelineProgress) => void,
@@ -63,8 +67,8 @@ export async function tellProgress(
   const iso = (ms: number): string => new Date(ms).toISOString();
   let checkpoint: PipelineProgress["checkpoint"];
   for (;;) {
-    await pause(clock, TELL_EVERY_MS, [signal]);
-    // Between two attempts, or at its end, there may be nothing to tell.
+    await pause(clock, REPORT_INTERVAL_MS, [signal]);
+    // Metrics are unavailable between two attempts and after the run has finished.
     const metrics = await run.metrics().catch(() => undefined);
     if (signal.aborted) return;
     if (!metrics) continue;
@@ -77,3 +81,6 @@ export async function tellProgress(
     });
   }
 }
+
+/** @deprecated Use `reportProgress`. */
+export const tellProgress: typeof reportProgress = reportProgress;

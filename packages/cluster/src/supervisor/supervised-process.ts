@@ -1,59 +1,73 @@
-import { type ChildProcess, fork } from "node:child_process";
-import { once } from "node:events";
 import { type Clock, Listeners, systemClock, type Timer } from "@quorate/runtime";
-import { ClusterError } from "../cluster-error.ts";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { ClusterError, validate } from "../cluster-error.ts";
+import { type Child, forkChild, inheritedNodeFlags } from "./child-process.ts";
+import { stderrPrinter } from "./process-output.ts";
 import { RestartBackoff, type StartTurns } from "./restarts.ts";
 import type { ProgramMessage, SupervisorMessage } from "./supervised-program.ts";
 
-/** One that was told to end and has not is killed after so long. */
+/** A process that has not exited this long after `stop` is killed. */
 const STOP_TIMEOUT_MS = 5_000;
-/** Of what a process said, the end. */
-const MAX_SAID_CHARACTERS = 4_096;
-/** Node's flags that say how modules are found and loaded; each has a value, behind it or after "=". */
-const LOADING_FLAGS = ["--conditions", "-C", "--import", "--require", "-r"];
 
-/** Which program is supervised, and how it is started. */
+/** The program to supervise, and how to start it. */
 export interface ProcessOptions {
-  /** By which its errors name it. */
+  /** The name of the process in errors and in its output. */
   readonly id: string;
-  /** The path of the module that it runs, which calls `runSupervised`. */
+  /** The path of the module to run, which must call `runSupervised`. */
   readonly program: string;
-  /** Asked at each start, where they change. `wasHalted`: the process had halted, and was put right. */
+  /**
+   * The arguments, or a function that returns them at each start. `wasHalted` is true once the
+   * process has been restarted after a halt.
+   */
   readonly args?:
     | readonly string[]
     | ((start: { readonly wasHalted: boolean }) => readonly string[]);
-  /** Flags of Node; those of this process that say how modules are loaded, unless given. */
+  /** Node.js flags. @default the module-loading flags of this process */
   readonly nodeFlags?: readonly string[];
-  /** Variables besides those of this process, read at each start. */
+  /** Environment variables in addition to those of this process. Read at each start. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Shared by processes for which to start is much work. */
+  /** Limits how many of the processes that share it start concurrently. */
   readonly turns?: StartTurns;
+  /**
+   * Called with each line that the process writes, unescaped and truncated to 16,384 characters.
+   *
+   * @default prints `[id] line` to stderr, with control characters escaped
+   */
+  readonly onOutput?: (line: string, stream: "stdout" | "stderr") => void;
 }
 
-/** When the process that runs now was last heard of, on the clock's monotonic time, and its last report. */
+const OPTION_RULES: OptionRules<ProcessOptions> = {
+  id: required(is.string),
+  program: required(is.either(is.nonEmptyString, is.object("a file URL", ["toJSON"]))),
+  args: is.either(is.arrayOf(is.anything), is.function),
+  nodeFlags: is.arrayOf(is.string),
+  env: is.object(),
+  turns: is.object("a StartTurns", ["run"]),
+  onOutput: is.function,
+};
+
+/** The time of the last message from a process, on the monotonic clock, and its last report. */
 export interface Heard {
   readonly atMs: number;
   readonly report?: unknown;
 }
 
-/** What became of a process. `reason`: its last words, or how it ended. */
+/** A change in the state of a process. `reason` is its error message, exit code or signal. */
 export type ProcessEvent =
   | { readonly kind: "up"; readonly pid: number }
   | { readonly kind: "reported"; readonly report: unknown }
-  /** `silent`: of a process on another machine, which may run all the same. */
+  /** `silent` means that a process on another machine does not respond. It may still be running. */
   | { readonly kind: "ended" | "halted" | "silent"; readonly reason: string };
 
-/** A process that is started again whenever it ends. */
+/** A child process that is restarted whenever it exits. */
 export class SupervisedProcess implements AsyncDisposable {
   readonly id: string;
   readonly #options: ProcessOptions;
   readonly #clock: Clock;
   readonly #backoff = new RestartBackoff();
   readonly #listeners = new Listeners<[event: ProcessEvent]>();
-  #child: ChildProcess | undefined;
-  #said = new LastLines();
-  /** Why the process before this one ended. */
-  #lastEnd: string | undefined;
+  #child: Child | undefined;
+  #exitReason: string | undefined;
   #isUp = false;
   #isPaused = false;
   #halted: unknown;
@@ -61,145 +75,158 @@ export class SupervisedProcess implements AsyncDisposable {
   #isHeldDown = false;
   #heard: Heard | undefined;
   #restarts = 0;
-  #asked = 0;
-  #ended: Promise<void> | undefined;
-  #restart: Timer | undefined;
+  #lastRequestNumber = 0;
+  #exited: Promise<void> | undefined;
+  #restartTimer: Timer | undefined;
   #isStopping = false;
 
+  /** @throws {ClusterError} `invalid-option`. */
   constructor(options: ProcessOptions, { clock = systemClock }: { readonly clock?: Clock } = {}) {
+    validate.options("SupervisedProcess", options, OPTION_RULES);
     this.id = options.id;
     this.#options = options;
     this.#clock = clock;
   }
 
-  /** Of the process that runs now. */
+  /** The ID of the current process, or undefined while none is running. */
   get pid(): number | undefined {
-    return this.#child?.pid;
+    return this.#child?.process.pid;
   }
 
-  /** Whether the process that runs now has said that it is up. */
+  /** True if the current process has reported that it is up. */
   get isUp(): boolean {
     return this.#isUp;
   }
 
-  /** How often it was started again. */
+  /** The number of restarts so far. */
   get restarts(): number {
     return this.#restarts;
   }
 
-  /** Why it is down, as far as it said; while it is starting again, why it had to. */
-  get lastWords(): string | undefined {
+  /** Why the process is down or restarting, if known. Undefined while it is up. */
+  get downReason(): string | undefined {
     if (this.#isUp) return undefined;
-    const { last } = this.#said;
-    if (last !== undefined || this.#lastEnd === undefined) return last;
-    return `it is starting again, after: ${this.#lastEnd}`;
+    if (!this.#child) return this.#exitReason;
+    const previous = this.#exitReason && `restarting after: ${this.#exitReason}`;
+    return this.#child.lastErrorLine() ?? previous;
   }
 
-  /** Why it is not started any more, as it said: somebody has to put that right first. Else undefined. */
+  /** Same as `downReason`. */
+  get lastWords(): string | undefined {
+    return this.downReason;
+  }
+
+  /** The reason passed to `Supervisor.halt`, or undefined if the process has not halted. */
   get halted(): unknown {
     return this.#halted;
   }
 
-  /** Absent until it is up. */
+  /** The last message from the current process. Undefined until it is up or has sent a report. */
   get heard(): Heard | undefined {
     return this.#heard;
   }
 
-  /** Returns the function that ends it. */
+  /** Subscribes to state changes and reports. Returns a function that unsubscribes. */
   onEvent(listener: (event: ProcessEvent) => void): () => void {
     return this.#listeners.add(listener);
   }
 
   /**
-   * Resolves when it is up, or has halted.
+   * Starts the process. Resolves when it is up or has halted.
    *
-   * @throws {ClusterError} `node-failed`, with what the process said; it is not started again.
+   * @throws {ClusterError} `node-failed` with the exit reason. The process is not restarted.
    */
   async start(): Promise<void> {
     if ((await this.#launch()) || this.#halted !== undefined) return;
     await this.stop();
-    throw this.#failure();
+    throw this.#startFailure();
   }
 
   /**
-   * Starts one that had halted, once that was put right, or was taken down.
+   * Starts a process that has halted or was taken down.
    *
-   * @throws {ClusterError} `node-failed`; it is started again, unless it halts.
+   * @throws {ClusterError} `node-failed`. Restarts continue, unless the process halted again.
    */
   async startAgain(): Promise<void> {
     this.#wasHalted ||= this.#halted !== undefined;
     this.#halted = undefined;
     this.#isHeldDown = false;
     this.#restarts++;
-    if (!(await this.#launch())) throw this.#failure();
+    if (!(await this.#launch())) throw this.#startFailure();
   }
 
-  /** SIGKILL: no chance to write or say anything. */
+  /** Sends SIGKILL, which simulates a crash. The process is restarted. */
   kill(): void {
-    this.#child?.kill("SIGKILL");
+    this.#child?.process.kill("SIGKILL");
   }
 
-  /** SIGKILL, and it stays down until `startAgain`. Resolves when it has ended. */
+  /** Sends SIGKILL and resolves after the exit. The process stays down until `startAgain`. */
   async takeDown(): Promise<void> {
     this.#isHeldDown = true;
-    this.#restart?.cancel();
+    this.#restartTimer?.cancel();
     this.kill();
-    await this.#ended;
+    await this.#exited;
   }
 
-  /** SIGSTOP: it does nothing, and does not know it. */
+  /** Sends SIGSTOP, which freezes the process without its knowledge. */
   pause(): void {
-    this.#isPaused = this.#child?.kill("SIGSTOP") ?? false;
+    this.#isPaused = this.#child?.process.kill("SIGSTOP") ?? false;
   }
 
-  /** SIGCONT. */
+  /** Sends SIGCONT. */
   resume(): void {
     this.#isPaused = false;
-    this.#child?.kill("SIGCONT");
+    this.#child?.process.kill("SIGCONT");
   }
 
-  /** Tells the process that runs now, as JSON; the next one has to know it from its arguments. */
+  /** Sends a JSON message to the current process. It is not repeated after a restart. */
   tell(message: unknown): void {
-    // Without a listener for errors here, one that is just ending would count as one that never started.
-    if (this.#child?.connected)
-      this.#child.send({ tell: message } satisfies SupervisorMessage, () => {});
+    const child = this.#child?.process;
+    // Without the callback, sending to an exiting process would emit "error" like a failed spawn.
+    if (child?.connected) child.send({ tell: message } satisfies SupervisorMessage, () => {});
   }
 
   /**
-   * Resolves with the answer of the process that runs now, as JSON; one that is paused answers when it goes on.
+   * Sends a JSON request to the current process and resolves with its response. A paused process
+   * responds after it is resumed.
    *
-   * @throws {ClusterError} `node-failed`: it is down, has ended before it answered, or could not answer.
+   * @throws {ClusterError} `node-failed` if the process is down, exits first, or its handler throws.
    */
   async ask(request: unknown): Promise<unknown> {
-    const child = this.#child;
-    if (!child?.connected) throw new ClusterError("node-failed", `${this.id} is down`);
-    const number = ++this.#asked;
-    const answer = new Promise<unknown>((resolve, reject) => {
-      const take = (message: ProgramMessage): void => {
-        if (message === "ready" || !("to" in message) || message.to !== number) return;
-        const { id } = this;
-        if (!("failure" in message)) resolve(message.answer);
-        else reject(new ClusterError("node-failed", `${id} cannot answer: ${message.failure}`));
-        child.off("message", take);
+    const { id } = this;
+    const child = this.#child?.process;
+    if (!child?.connected) throw new ClusterError("node-failed", `${id} is down`);
+    const number = ++this.#lastRequestNumber;
+    return new Promise<unknown>((resolve, reject) => {
+      const fail = (what: string): void => reject(new ClusterError("node-failed", `${id} ${what}`));
+      const onMessage = (message: ProgramMessage): void => {
+        if (!isObject(message) || !("to" in message) || message.to !== number) return;
+        if ("failure" in message) fail(`failed to handle the request: ${message.failure}`);
+        else resolve(message.answer);
+        child.off("message", onMessage);
+        unsubscribe();
       };
-      child.on("message", take);
-      const ended = new ClusterError("node-failed", `${this.id} ended before it answered`);
-      void this.#ended?.then(() => reject(ended));
+      const unsubscribe = this.onEvent(({ kind }) => {
+        if (kind !== "ended" && kind !== "halted") return;
+        fail("exited before it responded");
+        unsubscribe();
+      });
+      child.on("message", onMessage);
+      child.send({ ask: request, number } satisfies SupervisorMessage, () => {});
     });
-    child.send({ ask: request, number } satisfies SupervisorMessage, () => {});
-    return answer;
   }
 
-  /** Ends the process for good; by SIGKILL if it takes more than 5 s. */
+  /** Stops the process permanently. It is killed if it takes more than 5 s to exit. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    this.#restart?.cancel();
-    const child = this.#child;
+    this.#restartTimer?.cancel();
+    const child = this.#child?.process;
     if (!child) return;
-    if (this.#isPaused) this.resume(); // or it would not hear it
+    if (this.#isPaused) this.resume();
     const timeout = this.#clock.setTimer(STOP_TIMEOUT_MS, () => child.kill("SIGKILL"));
-    if (child.connected) child.disconnect(); // what it takes as the order to end
-    await this.#ended;
+    // Closing the IPC channel is the request to stop.
+    if (child.connected) child.disconnect();
+    await this.#exited;
     timeout.cancel();
   }
 
@@ -207,67 +234,67 @@ export class SupervisedProcess implements AsyncDisposable {
     return this.stop();
   }
 
-  /** Resolves with whether it came up, once it has or its process has ended. */
+  /** Resolves with true when the process is up, or with false if it exits first. */
   #launch(): Promise<boolean> {
     const { turns } = this.#options;
     return turns ? turns.run(() => this.#fork()) : this.#fork();
   }
 
   #fork(): Promise<boolean> {
-    const said = (this.#said = new LastLines());
     if (this.#isStopping) {
-      said.add("it was told to end before it began");
+      this.#exitReason = "stop() was called first";
       return Promise.resolve(false);
     }
     const { program, args = [], nodeFlags = inheritedNodeFlags(), env } = this.#options;
-    const own = typeof args === "function" ? args({ wasHalted: this.#wasHalted }) : args;
-    const child = fork(program, own, {
-      execArgv: [...nodeFlags],
-      env: { ...process.env, ...env },
-      stdio: ["ignore", "ignore", "pipe", "ipc"],
+    const { onOutput = (line) => stderrPrinter().print(this.id, line) } = this.#options;
+    const child = forkChild({
+      program,
+      args: typeof args === "function" ? args({ wasHalted: this.#wasHalted }) : args,
+      nodeFlags,
+      env,
+      onOutput,
     });
     this.#child = child;
     this.#isPaused = false;
-    child.stderr?.on("data", (bytes: Buffer) => said.add(bytes));
     return new Promise((resolve) => {
-      child.on("message", (message: ProgramMessage) => {
-        if (this.#take(message)) resolve(true);
+      child.process.on("message", (message: ProgramMessage) => {
+        this.#onMessage(message);
+        if (message === "ready") resolve(true);
       });
-      this.#ended = ending(child).then((how) => {
-        if (child.signalCode || said.last === undefined) said.add(`\n${how}`);
-        this.#hasEnded(said.last ?? how, child.signalCode !== null);
+      this.#exited = child.exited.then((reason) => {
+        this.#onExit(reason, child.process.signalCode !== null);
         resolve(false);
       });
     });
   }
 
-  /** Returns whether the message says that the process is up. */
-  #take(message: ProgramMessage): boolean {
+  /** Ignores unknown messages, because a program may also use `process.send` itself. */
+  #onMessage(message: ProgramMessage): void {
     const atMs = this.#clock.now();
-    if (message === "ready") {
+    const { pid } = this;
+    if (message === "ready" && pid !== undefined) {
       this.#heard = { atMs };
       this.#isUp = true;
       this.#backoff.up(atMs);
-      this.#listeners.emit({ kind: "up", pid: this.pid! });
-      return true;
+      this.#listeners.emit({ kind: "up", pid });
     }
+    if (!isObject(message)) return;
     if ("report" in message) {
       this.#heard = { atMs, report: message.report };
       this.#listeners.emit({ kind: "reported", report: message.report });
     }
     if ("halt" in message) this.#halted = message.halt;
-    return false;
   }
 
-  #hasEnded(reason: string, wasKilled: boolean): void {
-    this.#lastEnd = reason;
+  #onExit(reason: string, wasKilled: boolean): void {
+    this.#exitReason = reason;
     this.#child = undefined;
     this.#isUp = false;
     this.#heard = undefined;
     const delayMs = this.#backoff.ended(this.#clock.now(), wasKilled);
     const hasHalted = this.#halted !== undefined;
     if (!this.#isStopping && !this.#isHeldDown && !hasHalted) {
-      this.#restart = this.#clock.setTimer(delayMs, () => {
+      this.#restartTimer = this.#clock.setTimer(delayMs, () => {
         this.#restarts++;
         void this.#launch();
       });
@@ -275,50 +302,11 @@ export class SupervisedProcess implements AsyncDisposable {
     this.#listeners.emit({ kind: hasHalted ? "halted" : "ended", reason });
   }
 
-  #failure(): ClusterError {
-    return new ClusterError("node-failed", `${this.id} could not start: ${this.#said.last}`);
+  #startFailure(): ClusterError {
+    return new ClusterError("node-failed", `${this.id} could not start: ${this.#exitReason}`);
   }
 }
 
-/**
- * The flags of this process that its children need too, so that they run from source when it does.
- * Only these: were `--eval` passed on, each child would run the caller's program in place of its own,
- * and have children in turn.
- *
- * @internal
- */
-export function inheritedNodeFlags(flags: readonly string[] = process.execArgv): string[] {
-  return flags.filter((flag, at) => {
-    const isValue = LOADING_FLAGS.includes(flags[at - 1] ?? "");
-    return isValue || LOADING_FLAGS.includes(flag.split("=", 1)[0]!);
-  });
-}
-
-/** The end of what a process said. */
-class LastLines {
-  #text = "";
-
-  add(text: string | Uint8Array): void {
-    this.#text = (this.#text + String(text)).slice(-MAX_SAID_CHARACTERS);
-  }
-
-  /** The last line that has anything on it. */
-  get last(): string | undefined {
-    return this.#text.trimEnd().split("\n").at(-1)?.trim() || undefined;
-  }
-}
-
-/**
- * How the process ended, in words, once all it said has come. Not its event "close": that never
- * comes after this side has disconnected (nodejs/node#19433).
- */
-async function ending(child: ChildProcess): Promise<string> {
-  const said = child.stderr && once(child.stderr, "close");
-  try {
-    const [code, signal] = (await once(child, "exit")) as [number | null, string | null];
-    await said;
-    return signal ? `its process ended by ${signal}` : `its process ended with exit code ${code}`;
-  } catch (error) {
-    return `its process could not be started: ${(error as Error).message}`;
-  }
+function isObject(message: unknown): message is object {
+  return typeof message === "object" && message !== null;
 }

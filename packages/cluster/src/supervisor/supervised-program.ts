@@ -1,8 +1,14 @@
-import { ClusterError } from "../cluster-error.ts";
+import { QuorateError } from "@quorate/runtime/errors";
+import { is, messageOf } from "@quorate/runtime/options";
+import { ClusterError, validate } from "../cluster-error.ts";
 
+/** The environment variable that a `SupervisedProcess` sets for its child. */
+export const SUPERVISED_VARIABLE = "QUORATE_SUPERVISED";
+/** Starts a stderr line that the supervisor reports as the exit reason instead of printing it. */
+export const EXIT_REASON_PREFIX = "quorate-exit-reason: ";
 const EXIT_FAILED = 1;
 
-/** What a program tells the process that supervises it. */
+/** An IPC message from a program to its supervisor. */
 export type ProgramMessage =
   | "ready"
   | { readonly report: unknown }
@@ -10,90 +16,105 @@ export type ProgramMessage =
   | { readonly answer: unknown; readonly to: number }
   | { readonly failure: string; readonly to: number };
 
-/** What a program is told by the process that supervises it. */
+/** An IPC message from a supervisor to its program. */
 export type SupervisorMessage =
   | { readonly tell: unknown }
   | { readonly ask: unknown; readonly number: number };
 
-/** What runs in a supervised process. */
+/** A program that is running in a supervised process. */
 export interface SupervisedProgram {
-  /** Gets what `SupervisedProcess.tell` was given. */
+  /** Called with each message passed to `SupervisedProcess.tell`. */
   told?(message: unknown): void;
-  /** Answers `SupervisedProcess.ask`. */
+  /** Handles a request passed to `SupervisedProcess.ask` and returns the response. */
   asked?(request: unknown): unknown;
-  /** Called before `stop` when SIGTERM is why it ends: its clients may still need it for a moment. */
+  /** Called before `stop` after SIGTERM, so that clients can finish their requests. */
   drain?(): Promise<void>;
   stop(): Promise<void>;
 }
 
-/** The process that supervises this one; nobody hears what is said to it in a process that has none. */
+/** A program's handle on its supervisor. Messages are discarded if there is no supervisor. */
 export interface Supervisor {
-  /** Has it know something, as JSON: `SupervisedProcess.heard`. */
+  /** Sends a JSON value, which the supervisor sees as `SupervisedProcess.heard`. */
   readonly report: (report: unknown) => void;
-  /** Ends this process with an error, and it is not started again before somebody has put `reason` right. */
+  /** Exits with an error. The process is not restarted automatically, because `reason` needs repair. */
   readonly halt: (reason: unknown, error: Error) => Promise<never>;
-  /** Ends this process with an error; it is started again. */
+  /** Exits with an error. The supervisor restarts the process. */
   readonly fail: (error: Error) => never;
 }
 
 /**
- * The life of a program that a `SupervisedProcess` runs: it starts, says that it is up, and stops when its
- * supervisor disconnects or ends, or by SIGTERM. Run by hand, it also stops by Ctrl-C. Then the process exits.
+ * Returns true if a `SupervisedProcess` started this process. Use it instead of testing
+ * `process.send`, which `node --watch`, pm2 and test runners also define.
+ */
+export function isSupervised(): boolean {
+  return process.send !== undefined && process.env[SUPERVISED_VARIABLE] === "1";
+}
+
+/**
+ * Runs a program in a process that a `SupervisedProcess` started. Calls `start`, reports that the
+ * program is up, and stops it on SIGTERM or when the supervisor disconnects or dies. Without a
+ * supervisor, Ctrl-C also stops it. The process then exits, so the promise never resolves.
  */
 export async function runSupervised(
   start: (supervisor: Supervisor) => Promise<SupervisedProgram>,
 ): Promise<void> {
-  process.on("uncaughtException", fail);
-  const ended = new Promise<"orphaned" | "told">((resolve) => {
-    // Without its supervisor no process goes on: none stays behind, however that one ended.
-    process.once("disconnect", () => resolve("orphaned"));
-    process.once("SIGTERM", () => resolve("told"));
-    // Ctrl-C reaches all processes of a terminal: a supervisor decides what it means.
-    process.on("SIGINT", () => {
-      if (!process.send) resolve("told");
-    });
-  });
-  if (process.send && !process.connected) {
-    fail(new ClusterError("node-failed", "the process that started it is gone"));
-  }
-  // What has not begun is not ended in order: it may wait for others for long.
+  validate.argument("start", start, is.function);
   let isUp = false;
-  void ended.then(() => isUp || process.exit(0));
-  const program = await start({ report, halt, fail }).catch(fail);
+  const fail = (error: unknown): never => exitWithError(error, isUp);
+  const halt = async (reason: unknown, error: Error): Promise<never> => {
+    await send({ halt: reason });
+    return fail(error);
+  };
+  process.on("uncaughtException", fail);
+  const stopped = stopRequest();
+  if (process.send && !process.connected) {
+    fail(new ClusterError("node-failed", "the parent process has exited"));
+  }
+  // Logging during shutdown must not fail because the supervisor that read it has died.
+  if (isSupervised()) for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
+  // A program that is still starting exits immediately: it may be waiting for peers indefinitely.
+  void stopped.then(() => isUp || process.exit(0));
+  const program = await start({ report: (report) => void send({ report }), halt, fail }).catch(
+    fail,
+  );
   isUp = true;
-  // Node keeps what comes before there is a listener.
-  process.on("message", (message: SupervisorMessage) => {
-    if ("tell" in message) program.told?.(message.tell);
-    else void answer(program, message);
+  // Node.js queues the messages that arrive before there is a listener.
+  process.on("message", (message: SupervisorMessage | null) => {
+    if (typeof message !== "object" || message === null) return;
+    if ("ask" in message || "number" in message) void respond(program, message);
+    else if ("tell" in message) program.told?.(message.tell);
   });
   void send("ready");
-  if ((await ended) === "told") await program.drain?.();
+  if ((await stopped) === "signal") await program.drain?.();
   await program.stop();
   process.exit(0);
 }
 
-async function answer(
+function stopRequest(): Promise<"disconnect" | "signal"> {
+  return new Promise((resolve) => {
+    // No process outlives its supervisor, however the supervisor exited.
+    process.once("disconnect", () => resolve("disconnect"));
+    process.once("SIGTERM", () => resolve("signal"));
+    // A terminal sends Ctrl-C to every process. If there is a supervisor, it decides what happens.
+    process.on("SIGINT", () => {
+      if (!isSupervised()) resolve("signal");
+    });
+  });
+}
+
+async function respond(
   program: SupervisedProgram,
-  { ask, number: to }: Extract<SupervisorMessage, { readonly ask: unknown }>,
+  { ask: request, number: to }: Extract<SupervisorMessage, { readonly ask: unknown }>,
 ): Promise<void> {
   try {
-    if (!program.asked) throw new Error("this process answers no questions");
-    await send({ answer: await program.asked(ask), to });
+    if (!program.asked) throw new Error("the program has no `asked` handler");
+    await send({ answer: await program.asked(request), to });
   } catch (error) {
-    await send({ failure: (error as Error).message, to });
+    await send({ failure: messageOf(error), to });
   }
 }
 
-function report(news: unknown): void {
-  void send({ report: news });
-}
-
-async function halt(reason: unknown, error: Error): Promise<never> {
-  await send({ halt: reason });
-  return fail(error);
-}
-
-/** Resolves when the supervisor will hear it, also if this process ends at once. */
+/** Resolves once the message is sent, so the process may exit immediately afterwards. */
 function send(message: ProgramMessage): Promise<void> {
   return new Promise((resolve) => {
     if (process.connected) process.send?.(message, undefined, undefined, () => resolve());
@@ -101,15 +122,22 @@ function send(message: ProgramMessage): Promise<void> {
   });
 }
 
-/** The message comes last: that line is what the supervisor shows. */
-function fail(error: Error): never {
-  process.stderr.write(`${error.stack}\n${withCauses(error)}\n`);
+/** Writes the message last, because the supervisor takes the last line as the exit reason. */
+function exitWithError(error: unknown, isUp: boolean): never {
+  const reason = describeWithCauses(error);
+  // An expected startup failure, such as a port in use, is reported once, by the supervisor.
+  if (isSupervised() && !isUp && error instanceof QuorateError) {
+    process.stderr.write(`\n${EXIT_REASON_PREFIX}${reason.replaceAll(/\s*\n\s*/g, " ")}\n`);
+  } else {
+    process.stderr.write(`${error instanceof Error ? `${error.stack}\n` : ""}${reason}\n`);
+  }
   process.exit(EXIT_FAILED);
 }
 
-/** What went wrong, and what made it go wrong where that is not said yet: "the disk is full" is mostly there. */
-function withCauses({ message, cause }: Error): string {
-  if (!(cause instanceof Error)) return message;
-  const why = withCauses(cause);
-  return message.includes(cause.message) ? message : `${message}: ${why}`;
+/** Appends the messages of the causes, which often name the real problem, such as a full disk. */
+function describeWithCauses(error: unknown): string {
+  const message = messageOf(error);
+  if (!(error instanceof Error && error.cause instanceof Error)) return message;
+  if (message.includes(error.cause.message)) return message;
+  return `${message}: ${describeWithCauses(error.cause)}`;
 }

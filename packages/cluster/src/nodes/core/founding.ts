@@ -1,58 +1,59 @@
-/** Drawn when a node's folder is made, and lost with it. */
+/** A storage ID: a random value that is generated with a node's data directory and lost with it. */
 export type Birth = string;
 
-/** How a cluster began: written once, and the same on all nodes for as long as it lives. */
+/** The bootstrap record of a cluster. It is written once and is the same on all nodes. */
 export interface Founding {
-  /** The nodes that it began with, and whose data they had then. */
+  /** The initial nodes, each with the storage ID that it had at the time. */
   readonly births: Readonly<Record<string, Birth>>;
-  /** What can never be changed, as the program says. */
+  /** The application's settings, which never change. */
   readonly settings: unknown;
 }
 
-/** What a node says of itself to the others. */
+/** A node's response to other nodes during bootstrap. */
 export interface Introduction {
   readonly birth: Birth;
-  /** Absent as long as it knows of no cluster. */
+  /** Absent until the node knows that the cluster exists. */
   readonly founding?: Founding;
 }
 
 /**
- * What a node is that has not run yet:
+ * The role of a node that has not participated yet:
  *
- * - `founder`: it may vote at once: it has never promised anything.
- * - `lost`: it was one of the founders, and has not the data that it had then.
- * - `newcomer`: the cluster began without it.
- * - `waiting`: nobody can tell before the nodes `for` have answered.
+ * - `founder`: an initial node that has never voted, so it may vote immediately.
+ * - `lost`: an initial node whose original data directory is gone.
+ * - `newcomer`: the cluster was created without this node.
+ * - `waiting`: undecided until the nodes in `for` respond.
  */
 export type Origin =
   | { readonly kind: "founder" | "lost" | "newcomer"; readonly founding: Founding }
   | { readonly kind: "waiting"; readonly for: readonly string[] };
 
 /**
- * Decides what a node without data is, from what the others have said. A cluster is founded by the first node of the
- * list, once each has shown an empty folder. So a node that lost its data is never taken for a new one: to have
- * promised anything, it must have known the founding, and so did its founder.
+ * Determines the role of a node without data from the other nodes' responses. The first node in the
+ * list creates the cluster once all nodes have reported an empty directory. A node that lost its
+ * data is therefore never mistaken for a new one: to have voted, it must have known the bootstrap
+ * record, and so did another node.
  *
- * @param nodes that the cluster is to begin with, the same list on all of them
- * @param answers of those that have answered
+ * @param nodes the initial nodes, in the same order on all of them
+ * @param responses the responses received so far
  */
 export function originOf(
   nodeId: string,
   birth: Birth,
   nodes: readonly string[],
-  answers: ReadonlyMap<string, Introduction>,
+  responses: ReadonlyMap<string, Introduction>,
   settings: unknown,
 ): Origin {
-  for (const { founding } of answers.values()) {
+  for (const { founding } of responses.values()) {
     if (!founding) continue;
     const known = founding.births[nodeId];
     if (known === undefined) return { kind: "newcomer", founding };
     return { kind: known === birth ? "founder" : "lost", founding };
   }
   const [founder] = nodes;
-  const missing = nodes.filter((node) => node !== nodeId && !answers.has(node));
+  const missing = nodes.filter((node) => node !== nodeId && !responses.has(node));
   if (missing.length > 0) return { kind: "waiting", for: missing };
   if (founder !== nodeId) return { kind: "waiting", for: [founder!] };
-  const births = nodes.map((node) => [node, node === nodeId ? birth : answers.get(node)!.birth]);
+  const births = nodes.map((node) => [node, node === nodeId ? birth : responses.get(node)!.birth]);
   return { kind: "founder", founding: { births: Object.fromEntries(births), settings } };
 }

@@ -1,37 +1,40 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
+import { is } from "@quorate/runtime/options";
+import { validate } from "../../cluster-error.ts";
 
-/** What the bearer of a token may do: each includes the one before it. */
+/** The permissions of a token. Each role includes the ones before it. */
 export type Role = "read" | "write" | "admin";
 
 /** @internal */
 export const ROLES: readonly Role[] = ["read", "write", "admin"];
 
-/** A token as it is kept: whoever reads this cannot use it. */
+/** The stored form of a token. The token cannot be recovered from it. */
 export interface KnownToken {
-  /** Whose it is, for the log. */
+  /** The token's owner, for the log. */
   readonly name: string;
   readonly role: Role;
-  /** Of the token's characters, in hexadecimal. */
+  /** The SHA-256 hash of the token string, in hexadecimal. */
   readonly sha256: string;
 }
 
-/** Whether a request may do what it asks for. */
+/** The result of authorizing a request. */
 export type Permission =
   | { readonly kind: "granted"; readonly name: string }
-  /** It has no token, or one that nobody knows. */
+  /** The request has no token, or an unknown one. */
   | { readonly kind: "unknown" }
-  /** Its token is good for less. */
+  /** The token's role is insufficient. */
   | { readonly kind: "forbidden"; readonly name: string; readonly role: Role };
 
+const ROLE_RULE = is.oneOf(...ROLES);
 const TOKEN_BYTES = 32;
-/** A longer header is no token of ours. */
+/** Longer `Authorization` headers are rejected without parsing. */
 const MAX_HEADER_CHARACTERS = 1_024;
 
 /**
- * A token that nobody can guess, and what is to be kept of it. Since it is drawn and not chosen, a plain hash is
- * enough: there is no list of likely ones to try.
+ * Generates a random 256-bit token and its stored form. An unsalted hash is enough, because random
+ * tokens cannot be found with a dictionary.
  */
-export function drawToken(
+export function generateToken(
   name: string,
   role: Role,
 ): { readonly token: string; readonly known: KnownToken } {
@@ -39,7 +42,10 @@ export function drawToken(
   return { token, known: { name, role, sha256: hashOf(token).toString("hex") } };
 }
 
-/** Who may do what, by bearer tokens (RFC 6750). */
+/** @deprecated Use `generateToken`. */
+export const drawToken: typeof generateToken = generateToken;
+
+/** Authorizes requests by bearer token (RFC 6750). */
 export class Access {
   readonly #tokens: readonly (KnownToken & { readonly hash: Buffer })[];
 
@@ -48,15 +54,19 @@ export class Access {
   }
 
   /**
-   * @param authorization the header of a request. A browser sends a token as the password of any user; that is good
-   *   for reading alone, since a browser sends it with the forms of other sites, too
+   * Checks whether a request has a token with the `needed` role.
+   *
+   * @param authorization the request's `Authorization` header. Basic authentication, with the token
+   *   as the password, grants only `read`, because browsers also attach it to cross-site requests.
    */
   check(authorization: string | undefined, needed: Role): Permission {
+    // An unknown role would rank below every token's role and grant access.
+    validate.argument("role", needed, ROLE_RULE);
     const token = tokenIn(authorization, needed);
     if (token === undefined) return { kind: "unknown" };
     const hash = hashOf(token);
     let found: KnownToken | undefined;
-    // All are compared, whichever it is: so the time says nothing.
+    // Compares against every token, so that the timing does not reveal which one matched.
     for (const known of this.#tokens) if (timingSafeEqual(known.hash, hash)) found = known;
     if (!found) return { kind: "unknown" };
     const { name, role } = found;

@@ -1,34 +1,34 @@
 import { makeDirectories } from "@quorate/runtime";
 import { type webcrypto, X509Certificate } from "node:crypto";
-import { chmod, readFile, rename, stat, writeFile } from "node:fs/promises";
+import { appendFile, chmod, readFile, rename, stat, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { ClusterError } from "../../cluster-error.ts";
 
-/** Of the processes on one machine, as PEM: the authority's certificate, their own, and its key. */
+/** A machine's TLS files in PEM format: the CA certificate, its own certificate and its key. */
 export interface TlsFiles {
   readonly ca: Buffer;
   readonly cert: Buffer;
   readonly key: Buffer;
 }
 
-/** For whom certificates are made, and where. */
+/** Options for `makeCertificates`. */
 export interface CertificateOptions {
-  /** Whose authority it is. */
+  /** The name of the cluster, used as the name of its certificate authority (CA). */
   readonly cluster: string;
-  /** Made when it does not exist; it keeps the authority's key. */
+  /** The output directory, created if missing. It holds the CA's private key. */
   readonly folder: string;
-  /** The processes that run on each machine, by its host name or address: its certificate names them all. */
+  /** The process names on each machine, by host. The machine's certificate lists them all. */
   readonly machines: Readonly<Record<string, readonly string[]>>;
   readonly now?: Date;
 }
 
-/** What was done for a machine. */
+/** The result of `makeCertificates` for one machine. */
 export interface MachineCertificate {
   readonly host: string;
-  /** To be copied to that machine, and to no other. */
+  /** The directory to copy to that machine, and to no other. */
   readonly folder: string;
-  /** False: the one that was there is still right. */
+  /** False if the existing certificate was still valid and was not replaced. */
   readonly isNew: boolean;
 }
 
@@ -39,17 +39,20 @@ const KEY = "machine.key";
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const DAY_MS = 24 * 3_600_000;
 const CA_DAYS = 3_650;
-/** The most that Apple's systems take, from a private authority, too. */
+/** The longest validity that Apple's systems accept, even from a private CA. */
 const DAYS = 825;
-/** So long before its end a certificate is made anew, and a process says that it ends. */
+/** A certificate is renewed this many days before it expires. Warnings start at half of that. */
 const RENEW_BEFORE_DAYS = 60;
-/** Clocks differ. */
+/** Certificates are backdated to tolerate clock skew. */
 const BACKDATED_MS = 3_600_000;
 const OWNER_ONLY = 0o600;
+/** Only the keys and their drafts, because the directory may hold other files of the user. */
+const GIT_IGNORED = [`${CA_KEY}*`, `${KEY}*`];
 
 /**
- * Makes an authority, and a certificate for each machine. Called again, it keeps what is still right, and makes
- * what is missing, ends soon or names other processes.
+ * Creates a certificate authority and a certificate for each machine, plus a `.gitignore` for the
+ * private keys. Later calls replace only certificates that are missing, expire soon or list
+ * different processes.
  */
 export async function makeCertificates({
   cluster,
@@ -58,21 +61,25 @@ export async function makeCertificates({
   now = new Date(),
 }: CertificateOptions): Promise<readonly MachineCertificate[]> {
   await makeDirectories(folder, 0o700);
+  await ignoreKeysInGit(folder);
   const authority = await openAuthority(folder, cluster, now);
   const made: MachineCertificate[] = [];
   for (const [host, processes] of Object.entries(machines)) {
     const own = join(folder, host);
     const names = [...new Set([...processes, host])];
-    const isNew = !(await isRight(own, authority.pem, names, now));
-    if (isNew) await certify(own, authority, names, now);
+    const isNew = !(await isCurrent(own, authority.pem, names, now));
+    if (isNew) await issueCertificate(own, authority, names, now);
+    // This directory is copied to its machine, often into a clone of the project.
+    await ignoreKeysInGit(own);
     made.push({ host, folder: own, isNew });
   }
   return made;
 }
 
 /**
- * Whom a client has to trust. @throws {ClusterError} `invalid-option`: it is not there.
+ * Reads the CA certificate that clients must trust.
  *
+ * @throws {ClusterError} `invalid-option` if it is missing.
  * @internal
  */
 export async function readAuthority(folder: string): Promise<Buffer> {
@@ -80,10 +87,11 @@ export async function readAuthority(folder: string): Promise<Buffer> {
 }
 
 /**
- * Reads a machine's certificate: from its own folder, or as `makeCertificates` left it for the machine `host`.
+ * Reads a machine's TLS files from `folder`, or from its subdirectory `host` as `makeCertificates`
+ * wrote them.
  *
- * @param name of the process that needs it
- * @throws {ClusterError} `invalid-option`: there is none, or it is not for this process; says what to do.
+ * @param name the process that the certificate must list
+ * @throws {ClusterError} `invalid-option` if a file is missing or the certificate omits `name`.
  */
 export async function readCertificates(folder: string, name: string, host = ""): Promise<TlsFiles> {
   const isCopied = await stat(join(folder, KEY)).then(
@@ -91,28 +99,39 @@ export async function readCertificates(folder: string, name: string, host = ""):
     () => false,
   );
   const own = isCopied ? folder : join(folder, host);
-  const files = [CA, CERTIFICATE, KEY].map((file) => read(join(own, file)));
-  const [ca, cert, key] = await Promise.all(files);
-  const certificate = new X509Certificate(cert!);
+  const ca = await read(join(own, CA));
+  const cert = await read(join(own, CERTIFICATE));
+  const key = await read(join(own, KEY));
+  const certificate = new X509Certificate(cert);
   if (!isFor(certificate, name)) {
     const message =
       `${join(own, CERTIFICATE)} is for ${certificate.subjectAltName}, not for ${name}: ` +
-      `make it again with quorate certs, or copy this machine's own`;
+      `regenerate it with quorate certs, or copy the certificate of this machine`;
     throw new ClusterError("invalid-option", message);
   }
-  return { ca: ca!, cert: cert!, key: key! };
+  return { ca, cert, key };
 }
 
 /**
- * In words, if the certificate ends soon or has ended.
+ * Returns a warning if the certificate has expired or expires soon.
  *
  * @internal
  */
 export function expiryWarning({ cert }: Pick<TlsFiles, "cert">, now: Date): string | undefined {
-  const endsMs = Date.parse(new X509Certificate(cert).validTo);
-  if (endsMs - now.getTime() > (RENEW_BEFORE_DAYS / 2) * DAY_MS) return undefined;
-  const day = new Date(endsMs).toISOString().slice(0, 10);
-  return `the certificate of this machine ends on ${day}: quorate certs makes a new one`;
+  const expiresMs = Date.parse(new X509Certificate(cert).validTo);
+  if (expiresMs - now.getTime() > (RENEW_BEFORE_DAYS / 2) * DAY_MS) return undefined;
+  const day = new Date(expiresMs).toISOString().slice(0, 10);
+  return `the certificate of this machine expires on ${day}: renew it with quorate certs`;
+}
+
+/** Adds the private keys to the directory's `.gitignore`, preserving its other lines. */
+async function ignoreKeysInGit(directory: string): Promise<void> {
+  const path = join(directory, ".gitignore");
+  const text = (await readFile(path, "utf8").catch(absentAsUndefined)) ?? "";
+  const missing = GIT_IGNORED.filter((pattern) => !text.split(/\r?\n/).includes(pattern));
+  if (missing.length === 0) return;
+  const separator = text === "" || text.endsWith("\n") ? "" : "\n";
+  await appendFile(path, `${separator}${missing.join("\n")}\n`);
 }
 
 interface Authority {
@@ -122,8 +141,9 @@ interface Authority {
 }
 
 async function openAuthority(folder: string, cluster: string, now: Date): Promise<Authority> {
-  const x509 = await library();
-  const [path, keyPath] = [join(folder, CA), join(folder, CA_KEY)];
+  const x509 = await loadX509();
+  const path = join(folder, CA);
+  const keyPath = join(folder, CA_KEY);
   const pem = await readFile(path, "utf8").catch(absentAsUndefined);
   if (pem !== undefined) {
     const encoded = x509.PemConverter.decodeFirst(await readFile(keyPath, "utf8"));
@@ -144,20 +164,20 @@ async function openAuthority(folder: string, cluster: string, now: Date): Promis
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
-  // The certificate last: where it is, its key is, too.
-  await keep(keyPath, await privatePem(keys.privateKey), OWNER_ONLY);
+  // The certificate is written last, so its presence implies that the key exists.
+  await writeAtomically(keyPath, await privatePem(keys.privateKey), OWNER_ONLY);
   const made = `${certificate.toString("pem")}\n`;
-  await keep(path, made);
+  await writeAtomically(path, made);
   return { pem: made, subject: certificate.subject, key: keys.privateKey };
 }
 
-async function certify(
+async function issueCertificate(
   folder: string,
   authority: Authority,
   names: readonly string[],
   now: Date,
 ): Promise<void> {
-  const x509 = await library();
+  const x509 = await loadX509();
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const usages = [x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth];
   const certificate = await x509.X509CertificateGenerator.create({
@@ -179,24 +199,29 @@ async function certify(
     ],
   });
   await makeDirectories(folder, 0o700);
-  await keep(join(folder, KEY), await privatePem(keys.privateKey), OWNER_ONLY);
-  await keep(join(folder, CERTIFICATE), `${certificate.toString("pem")}\n`);
-  await keep(join(folder, CA), authority.pem);
+  await writeAtomically(join(folder, KEY), await privatePem(keys.privateKey), OWNER_ONLY);
+  await writeAtomically(join(folder, CERTIFICATE), `${certificate.toString("pem")}\n`);
+  await writeAtomically(join(folder, CA), authority.pem);
 }
 
-async function isRight(
+async function isCurrent(
   folder: string,
   ca: string,
   names: readonly string[],
   now: Date,
 ): Promise<boolean> {
-  const known = (file: string) => readFile(join(folder, file)).catch(absentAsUndefined);
-  const [ownCa, cert, key] = await Promise.all([known(CA), known(CERTIFICATE), known(KEY)]);
+  const readIfPresent = (file: string) => readFile(join(folder, file)).catch(absentAsUndefined);
+  const [ownCa, cert, key] = await Promise.all([
+    readIfPresent(CA),
+    readIfPresent(CERTIFICATE),
+    readIfPresent(KEY),
+  ]);
   if (!cert || !key || ownCa?.toString() !== ca) return false;
   const certificate = new X509Certificate(cert);
   const isSame =
     namesOf(certificate).length === names.length && names.every((name) => isFor(certificate, name));
-  const [fromMs, toMs] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
+  const fromMs = Date.parse(certificate.validFrom);
+  const toMs = Date.parse(certificate.validTo);
   const isValid = fromMs <= now.getTime() && toMs - now.getTime() > RENEW_BEFORE_DAYS * DAY_MS;
   return isSame && isValid;
 }
@@ -211,22 +236,22 @@ function namesOf({ subjectAltName = "" }: X509Certificate): readonly string[] {
 }
 
 async function privatePem(key: webcrypto.CryptoKey): Promise<string> {
-  const x509 = await library();
+  const x509 = await loadX509();
   const encoded = await crypto.subtle.exportKey("pkcs8", key);
   return `${x509.PemConverter.encode(encoded, "PRIVATE KEY")}\n`;
 }
 
-/** Loaded when a certificate is made: no process of a cluster needs it to run. */
-async function library() {
+/** Loaded on demand, because only creating certificates needs it. */
+async function loadX509() {
   await import("reflect-metadata");
   return import("@peculiar/x509");
 }
 
-/** In one step, and never readable by others before it is theirs alone. */
-async function keep(path: string, text: string, mode = 0o644): Promise<void> {
+/** Writes a file atomically. A key is never readable by other users, even briefly. */
+async function writeAtomically(path: string, text: string, mode = 0o644): Promise<void> {
   const draft = `${path}.new`;
   await writeFile(draft, text, { mode, flush: true });
-  await chmod(draft, mode); // also where a draft was left behind
+  await chmod(draft, mode); // `mode` does not apply to a draft left by a crash
   await rename(draft, path);
 }
 
@@ -234,7 +259,7 @@ async function read(path: string): Promise<Buffer> {
   try {
     return await readFile(path);
   } catch (cause) {
-    const message = `${(cause as Error).message}: make certificates with quorate certs, and copy this machine's there`;
+    const message = `${(cause as Error).message}: run quorate certs and copy this machine's files there`;
     throw new ClusterError("invalid-option", message, { cause });
   }
 }

@@ -1,68 +1,55 @@
 import { readFile } from "node:fs/promises";
+import { isIP, isIPv4, isIPv6 } from "node:net";
 import { dirname, resolve } from "node:path";
-import { Ajv, type ErrorObject } from "ajv";
+import { messageOf } from "@quorate/runtime/options";
 import { parse } from "smol-toml";
-import { type KnownToken, ROLES } from "./access.ts";
 import { ClusterError } from "../../cluster-error.ts";
 import { isLoopback } from "../../supervisor/free-ports.ts";
+import type { LogLevel } from "../../supervisor/log.ts";
 import type { HealthLimits } from "../cluster-health.ts";
-import { LOG_LEVELS, type LogLevel } from "../../supervisor/log.ts";
+import type { KnownToken } from "./access.ts";
+import {
+  type FileFormat,
+  type Problem,
+  type ReachedBy,
+  schemaProblems,
+  topLevelSettings,
+} from "./cluster-file-schema.ts";
 
-/** Where a process is. */
+export type { FileFormat, ReachedBy, Setting } from "./cluster-file-schema.ts";
+
+/** The address of a process. */
 export interface Place {
   readonly host: string;
-  /** 0 where nobody calls it. */
+  /** 0 if the process accepts no connections. */
   readonly port: number;
 }
 
-/**
- * How processes of a kind are reached:
- *
- * - `peers`: by the others; `"HOST:PORT"`.
- * - `public`: by people and programs, who need a token; `"HOST:PORT"`.
- * - `nobody`: they only call others; `"HOST"`.
- */
-export type ReachedBy = "peers" | "public" | "nobody";
-
-/** A JSON schema, whose description completes "must be …". */
-export interface Setting {
-  readonly description: string;
-  readonly [keyword: string]: unknown;
-}
-
-/** What the file of a program's cluster has beyond what each has. */
-export interface FileFormat<Kind extends string> {
-  /** The kinds of its processes: each is a table of names and places. */
-  readonly kinds: Readonly<Record<Kind, ReachedBy>>;
-  /** Those without which no cluster can be. */
-  readonly required: readonly Kind[];
-  /** Its own, at the top of the file. */
-  readonly settings?: Readonly<Record<string, Setting>>;
-}
-
-/** What the file says that all machines of a cluster have. */
+/** The validated contents of `cluster.toml`, which is the same on all machines of a cluster. */
 export interface ClusterFile<Kind extends string = string> {
+  /** The name of the cluster. */
   readonly cluster: string;
-  /** Absolute, as is that of the certificates. */
+  /** The absolute path of the data directory. */
   readonly data: string;
-  /** Absent: all processes are on one machine, and what they send is not encrypted. */
+  /** The absolute path of the certificates. Without it, traffic is unencrypted and loopback only. */
   readonly certificates?: string;
-  /** The folder of the keys by which the nodes' files are encrypted; absolute. Absent: they are not. */
+  /** The absolute path of the key directory. Without it, the nodes' files are not encrypted. */
   readonly keys?: string;
-  /** On which address processes listen, if not on their own. */
+  /** The address that processes listen on, if it differs from their own address in `places`. */
   readonly listen?: string;
+  /** The address of each process, by kind and name. */
   readonly places: Readonly<Record<Kind, Readonly<Record<string, Place>>>>;
   readonly tokens: readonly KnownToken[];
   readonly logLevel: LogLevel;
   readonly alerts: HealthLimits & { readonly webhook?: string };
-  /** Maximum requests per client in each window at the gateway. Absent: no limit. */
+  /** Maximum requests per client in each window at the gateway. Without it, there is no limit. */
   readonly rateLimit?: { readonly requests: number; readonly windowMs: number };
-  /** The program's own. */
+  /** The application's own settings, as declared in `FileFormat.settings`. */
   readonly settings: Readonly<Record<string, unknown>>;
 }
 
-/** As it is written. */
-type Written = Readonly<Record<string, unknown>> & {
+/** The TOML document, once it has passed the schema. */
+type Document = Readonly<Record<string, unknown>> & {
   readonly cluster: string;
   readonly data?: string;
   readonly certificates?: string;
@@ -74,54 +61,13 @@ type Written = Readonly<Record<string, unknown>> & {
   readonly alerts?: Readonly<Record<string, number>> & { readonly webhook?: string };
 };
 
-const HOST = String.raw`(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9][A-Za-z0-9.-]*)`;
-/** As a name in a certificate, too. */
-const NAME = "^[a-z][a-z0-9-]{0,30}$";
-const ADDRESS: Setting = matching(
-  `^${HOST}:[1-9][0-9]{0,4}$`,
-  'an address and a port, such as "10.0.0.1:7000"',
-);
-const PLACES: Readonly<Record<ReachedBy, Setting>> = {
-  peers: ADDRESS,
-  public: ADDRESS,
-  nobody: matching(`^${HOST}$`, 'an address without a port, such as "10.0.0.1"'),
-};
-const COUNT: Setting = { type: "integer", minimum: 1, description: "a whole number from 1 on" };
-const PERCENT: Setting = { type: "number", minimum: 0, maximum: 100, description: "0 to 100" };
-const SETTINGS: Readonly<Record<string, Setting>> = {
-  cluster: matching(NAME, "a name of small letters, digits and hyphens"),
-  data: matching("^.", "the path of a folder"),
-  certificates: matching("^.", "the path of a folder"),
-  keys: matching("^.", "the path of a folder"),
-  listen: matching(`^${HOST}$`, 'an address of this machine, such as "0.0.0.0"'),
-  tokens: {
-    type: "array",
-    description: "written as [[tokens]], each with name, role and sha256",
-    items: table("a table", ["name", "role", "sha256"], {
-      name: matching("^[ -~]{1,64}$", "1 to 64 printable characters"),
-      role: oneOf(ROLES),
-      // Somebody may have put the token itself there: it is not repeated.
-      sha256: {
-        ...matching("^[0-9a-f]{64}$", "the hash of a token, in hexadecimal"),
-        writeOnly: true,
-      },
-    }),
-  },
-  rate_limit: table("a table", ["requests"], { requests: COUNT, window_ms: COUNT }),
-  log: table("a table", [], { level: oneOf(LOG_LEVELS) }),
-  alerts: table("a table", [], {
-    webhook: { ...matching("^https?://", "an address of http or https"), writeOnly: true },
-    lag_entries: COUNT,
-    disk_free_percent: PERCENT,
-    error_percent: PERCENT,
-    restarts: COUNT,
-  }),
-};
+const DEFAULT_RATE_WINDOW_MS = 1_000;
+const MAX_PORT = 65_535;
 
 /**
- * Reads the file of a cluster, as TOML.
+ * Reads and validates a cluster's TOML file.
  *
- * @throws {ClusterError} `invalid-option`: with all that is wrong, each with its key and what would be right.
+ * @throws {ClusterError} `invalid-option`, listing each problem with its key and the expected value.
  */
 export async function readClusterFile<Kind extends string>(
   path: string,
@@ -131,98 +77,98 @@ export async function readClusterFile<Kind extends string>(
   try {
     content = await readFile(path, "utf8");
   } catch (cause) {
-    throw new ClusterError("invalid-option", (cause as Error).message, { cause });
+    throw new ClusterError("invalid-option", messageOf(cause), { cause });
   }
   return parseClusterFile(content, path, format);
 }
 
-/** As `readClusterFile`; paths in it are relative to its own. */
+/** Same as `readClusterFile`, for a string. Relative paths are resolved against the file's `path`. */
 export function parseClusterFile<Kind extends string>(
   content: string,
   path: string,
   format: FileFormat<Kind>,
 ): ClusterFile<Kind> {
-  let written: Written;
+  let document: Document;
   try {
-    written = parse(content) as Written;
+    document = parse(content) as Document;
   } catch (cause) {
-    throw new ClusterError("invalid-option", `${path}: ${(cause as Error).message}`, { cause });
+    throw new ClusterError("invalid-option", `${path}: ${messageOf(cause)}`, { cause });
   }
-  const faults = faultsOf(written, format);
-  if (faults.length === 0) {
-    const file = fileOf(written, dirname(resolve(path)), format);
-    const unsafe = unsafeIn(file, format);
-    if (unsafe.length === 0) return file;
-    faults.push(...unsafe);
-  }
-  const message = `${path} is not right:\n${faults.map((fault) => `  ${fault}`).join("\n")}`;
-  throw new ClusterError("invalid-option", message);
+  const misplaced = misplacedSettings(document, format);
+  const invalid = schemaProblems(document, format).filter(
+    ({ key }) => !misplaced.some((problem) => problem.key === key),
+  );
+  requireNone([...misplaced, ...invalid], path);
+  const file = toClusterFile(document, dirname(resolve(path)), format);
+  requireNone([...addressProblems(file), ...securityProblems(file, format)], path);
+  return file;
 }
 
-function faultsOf<Kind extends string>(written: object, format: FileFormat<Kind>): string[] {
-  const { kinds, required, settings } = format;
-  const tables = Object.entries<ReachedBy>(kinds).map(([kind, reach]) => [
-    kind,
-    {
-      ...{
-        type: "object",
-        description: `a table of names, each with ${PLACES[reach].description}`,
-      },
-      propertyNames: { pattern: NAME },
-      additionalProperties: PLACES[reach],
-      ...(required.includes(kind as Kind) && { minProperties: 1 }),
-    },
-  ]);
-  const properties = { ...SETTINGS, ...settings, ...Object.fromEntries(tables) };
-  const schema = table("a table", ["cluster", ...required], properties);
-  const ajv = new Ajv({ allErrors: true, verbose: true, strictTypes: false });
-  const isRight = ajv.compile(schema);
-  isRight(written);
-  // Of a name that cannot be, two errors tell.
-  const errors = (isRight.errors ?? []).filter(({ propertyName }) => propertyName === undefined);
-  return errors.map(inWords);
+/**
+ * Parses `"HOST:PORT"` or `"HOST"`. An IPv6 address is written in brackets.
+ *
+ * @internal
+ */
+export function placeOf(address: string): Place {
+  const [, inBrackets, host = "", port = 0] =
+    /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(address) ?? [];
+  return { host: inBrackets ?? host, port: Number(port) };
 }
 
-function inWords({ instancePath, keyword, params, parentSchema, data }: ErrorObject): string {
-  const key = instancePath
-    .slice(1)
-    .replaceAll("/", ".")
-    .replace(/\.(\d+)/g, "[$1]");
-  const within = (name: string): string => (key === "" ? name : `${key}.${name}`);
-  const known = (parentSchema as { properties?: Readonly<Record<string, Setting>> }).properties;
-  if (keyword === "additionalProperties") {
-    const name = (params as { additionalProperty: string }).additionalProperty;
-    return `${within(name)} is not known; there is ${Object.keys(known ?? {}).join(", ")}`;
-  }
-  if (keyword === "required") {
-    const name = (params as { missingProperty: string }).missingProperty;
-    return `${within(name)} is missing: it must be ${known?.[name]?.description}`;
-  }
-  if (keyword === "propertyNames") {
-    const name = (params as { propertyName: string }).propertyName;
-    return `${within(name)} must have a name of small letters, digits and hyphens`;
-  }
-  const { description, writeOnly } = parentSchema as Setting;
-  return `${key} must be ${description}${writeOnly ? "" : `, not ${JSON.stringify(data)}`}`;
+function requireNone(problems: readonly Problem[], path: string): void {
+  if (problems.length === 0) return;
+  const lines = problems.map(({ key, text }) => `\n  ${key} ${text}`);
+  throw new ClusterError("invalid-option", `${path} is invalid:${lines.join("")}`);
 }
 
-function fileOf<Kind extends string>(
-  written: Written,
-  folder: string,
+/**
+ * Finds top-level settings written below a table header, where TOML makes them keys of that table.
+ * In a table of processes, `keys = "keys"` would pass as a process and leave encryption off.
+ */
+function misplacedSettings(document: Document, format: FileFormat<string>): Problem[] {
+  const settings = topLevelSettings(format);
+  const tables = [...Object.keys(format.kinds), "log", "alerts", "rate_limit"].map(
+    (name): [string, unknown] => [name, document[name]],
+  );
+  if (Array.isArray(document.tokens)) {
+    for (const [index, token] of document.tokens.entries())
+      tables.push([`tokens[${index}]`, token]);
+  }
+  const isProcess = (table: string, name: string, value: unknown): boolean => {
+    if (!Object.hasOwn(format.kinds, table) || typeof value !== "string") return false;
+    const { host, port } = placeOf(value);
+    // `listen` is the only setting whose value looks like an address.
+    return port > 0 || (name !== "listen" && (isIP(host) !== 0 || host === "localhost"));
+  };
+  const ownKeys = ["name", "role", "level", "webhook", "restarts", "requests"];
+  return tables.flatMap(([table, entries]) =>
+    Object.entries(Object(entries))
+      .filter(([name, value]) => settings.includes(name) && !isProcess(table, name, value))
+      .filter(([name]) => Object.hasOwn(format.kinds, table) || !ownKeys.includes(name))
+      .map(([name]) => ({
+        key: `${table}.${name}`,
+        text: `is inside a table, but ${name} is a top-level setting: move it above the first [table]`,
+      })),
+  );
+}
+
+function toClusterFile<Kind extends string>(
+  document: Document,
+  directory: string,
   { kinds, settings = {} }: FileFormat<Kind>,
 ): ClusterFile<Kind> {
-  const { cluster, data = "data", certificates, keys, listen, tokens = [], log } = written;
-  const { alerts = {}, rate_limit: limit } = written;
+  const { cluster, data = "data", certificates, keys, listen, tokens = [], log } = document;
+  const { alerts = {}, rate_limit: limit } = document;
   const { webhook, lag_entries, disk_free_percent, error_percent, restarts } = alerts;
   const places = Object.keys(kinds).map((kind) => {
-    const all = Object.entries((written[kind] ?? {}) as Readonly<Record<string, string>>);
-    return [kind, Object.fromEntries(all.map(([name, place]) => [name, placeOf(place)]))];
+    const entries = Object.entries((document[kind] ?? {}) as Readonly<Record<string, string>>);
+    return [kind, Object.fromEntries(entries.map(([name, address]) => [name, placeOf(address)]))];
   });
   return {
     cluster,
-    data: resolve(folder, data),
-    ...(certificates !== undefined && { certificates: resolve(folder, certificates) }),
-    ...(keys !== undefined && { keys: resolve(folder, keys) }),
+    data: resolve(directory, data),
+    ...(certificates !== undefined && { certificates: resolve(directory, certificates) }),
+    ...(keys !== undefined && { keys: resolve(directory, keys) }),
     ...(listen !== undefined && { listen: placeOf(listen).host }),
     places: Object.fromEntries(places) as ClusterFile<Kind>["places"],
     tokens,
@@ -234,65 +180,66 @@ function fileOf<Kind extends string>(
       ...(error_percent !== undefined && { errorPercent: error_percent }),
       ...(restarts !== undefined && { restarts }),
     },
-    ...(limit && { rateLimit: { requests: limit.requests, windowMs: limit.window_ms ?? 1_000 } }),
-    settings: Object.fromEntries(Object.keys(settings).map((name) => [name, written[name]])),
+    ...(limit && {
+      rateLimit: { requests: limit.requests, windowMs: limit.window_ms ?? DEFAULT_RATE_WINDOW_MS },
+    }),
+    settings: Object.fromEntries(Object.keys(settings).map((name) => [name, document[name]])),
   };
 }
 
-/**
- * Reads `"HOST:PORT"` or `"HOST"`; an address of IPv6 stands in brackets.
- *
- * @internal
- */
-export function placeOf(written: string): Place {
-  const [, inBrackets, host = "", port = 0] =
-    /^(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(written) ?? [];
-  return { host: inBrackets ?? host, port: Number(port) };
-}
-
-/** What each value allows, and all together do not. */
-function unsafeIn<Kind extends string>(
-  { places, listen, certificates, tokens }: ClusterFile<Kind>,
-  { kinds }: FileFormat<Kind>,
-): string[] {
-  const faults: string[] = [];
+/** Finds invalid hosts and ports, and names or addresses that are used twice. */
+function addressProblems({ places, listen, alerts }: ClusterFile): Problem[] {
+  const problems: Problem[] = [];
+  const add = (key: string, text: string): void => void problems.push({ key, text });
+  const checkHost = (key: string, host: string): void => {
+    if (!isValidHost(host)) add(key, `must have a valid IP address or host name, not "${host}"`);
+  };
+  if (listen !== undefined) checkHost("listen", listen);
+  if (alerts.webhook !== undefined && !URL.canParse(alerts.webhook)) {
+    add("alerts.webhook", "must be a valid URL");
+  }
   const names = new Map<string, string>();
   const addresses = new Map<string, string>();
-  for (const [kind, reach] of Object.entries<ReachedBy>(kinds)) {
-    for (const [name, { host, port }] of Object.entries(places[kind as Kind])) {
+  for (const [kind, processes] of Object.entries(places)) {
+    for (const [name, { host, port }] of Object.entries(processes)) {
       const key = `${kind}.${name}`;
-      if (names.has(name)) faults.push(`${key} has the name of ${names.get(name)}`);
-      names.set(name, key);
-      if (port > 65_535) faults.push(`${key} must have a port up to 65535, not ${port}`);
       const address = `${host}:${port}`;
+      checkHost(key, host);
+      if (port > MAX_PORT) add(key, `must have a port up to ${MAX_PORT}, not ${port}`);
+      if (names.has(name)) add(key, `has the same name as ${names.get(name)}`);
       if (port > 0 && addresses.has(address)) {
-        faults.push(`${key} has the address of ${addresses.get(address)}`);
+        add(key, `has the same address as ${addresses.get(address)}`);
       }
+      names.set(name, key);
       addresses.set(address, key);
-      const isOpen = reach !== "nobody" && !isLoopback(listen ?? host);
-      if (isOpen && certificates === undefined) {
-        faults.push(`${key} can be reached from other machines: certificates is missing`);
-      }
-      if (isOpen && reach === "public" && tokens.length === 0) {
-        faults.push(`${key} can be reached from other machines: [[tokens]] is missing`);
-      }
     }
   }
-  return faults;
+  return problems;
 }
 
-function matching(pattern: string, description: string): Setting {
-  return { type: "string", pattern, description };
+function isValidHost(host: string): boolean {
+  if (host.includes(":")) return isIPv6(host);
+  if (/^[\d.]+$/.test(host)) return isIPv4(host);
+  return !host.includes("..");
 }
 
-function oneOf(values: readonly string[]): Setting {
-  return { enum: values, description: `one of ${values.join(", ")}` };
-}
-
-function table(
-  description: string,
-  required: readonly string[],
-  properties: Readonly<Record<string, Setting>>,
-): Setting {
-  return { type: "object", description, required, additionalProperties: false, properties };
+/** Finds processes that other machines could reach without TLS or without authentication. */
+function securityProblems<Kind extends string>(
+  { places, listen, certificates, tokens }: ClusterFile<Kind>,
+  { kinds }: FileFormat<Kind>,
+): Problem[] {
+  return Object.entries<ReachedBy>(kinds).flatMap(([kind, reachedBy]) => {
+    const missing = [
+      ...(reachedBy !== "nobody" && certificates === undefined ? ["certificates"] : []),
+      ...(reachedBy === "public" && tokens.length === 0 ? ["[[tokens]]"] : []),
+    ];
+    return Object.entries(places[kind as Kind])
+      .filter(([, { host }]) => !isLoopback(listen ?? host))
+      .flatMap(([name]) =>
+        missing.map((setting) => ({
+          key: `${kind}.${name}`,
+          text: `can be reached from other machines: ${setting} is missing`,
+        })),
+      );
+  });
 }

@@ -8,47 +8,50 @@ import { ClusterError } from "../../cluster-error.ts";
 import { type Founding, type Introduction, type Origin, originOf } from "../core/founding.ts";
 
 /**
- * Whose cluster is to be founded, joined or entered again.
+ * Options for `enterCluster`.
  *
  * @internal
  */
 export interface EntryOptions {
-  /** Of this node; the file `node.json` is kept there. */
+  /** The node's data directory, which holds `node.json`. */
   readonly directory: string;
-  /** The nodes that a new cluster has: the same list on all of them. */
+  /** The initial nodes of a new cluster, in the same order on all of them. */
   readonly nodes: readonly string[];
-  /** What a new cluster can never change, as JSON. */
+  /** The permanent settings of a new cluster, as JSON. */
   readonly settings: unknown;
-  /** Told for whom it waits, whenever that changes. */
+  /** Called whenever the set of nodes that this one is waiting for changes. */
   readonly onWait: (reason: string) => void;
 }
 
-/** What a node is when it starts: one that `returns` has taken part before, and has its data. */
+/**
+ * The role of a starting node. `returns` means that it has participated before and has its data.
+ */
 export interface Entry {
   readonly kind: Exclude<Origin["kind"], "waiting"> | "returns";
   readonly founding: Founding;
-  /** To be called once it takes part with a vote: from then on it `returns`. */
+  /** Call this once the node is a voting member. Later starts then have the kind `returns`. */
   hasEntered(): Promise<void>;
 }
 
-/** `node.json`. */
-interface Kept extends Introduction {
+/** The stored format of `node.json`. */
+interface NodeRecord extends Introduction {
   readonly nodeId: string;
   readonly hasEntered: boolean;
 }
 
 const FILE = "node.json";
 const PROTOCOL = "quorate/cluster/founding";
-const ASK_TIMEOUT_MS = 1_000;
-const ASK_AGAIN_MS = 500;
+const REQUEST_TIMEOUT_MS = 1_000;
+const RETRY_INTERVAL_MS = 500;
 const NOTHING = new Uint8Array(0);
 
 /**
- * Finds out whether a node founds a cluster, joins one, comes back, or has lost its data. It waits for as long as that
- * takes: a new cluster begins when all its nodes run. Meanwhile and afterwards the others are answered.
+ * Determines whether a node creates a cluster, joins one, returns to it or has lost its data. It
+ * waits without a timeout, because a new cluster starts only when all of its nodes run. It also
+ * responds to the same question from other nodes, during and after the wait.
  *
- * @param transport that has been started
- * @throws {ClusterError} `wrong-folder`: another node's data is there.
+ * @param transport a started transport
+ * @throws {ClusterError} `wrong-folder` if the directory holds another node's data.
  * @internal
  */
 export async function enterCluster(
@@ -57,41 +60,42 @@ export async function enterCluster(
   clock: Clock,
 ): Promise<Entry> {
   const { nodeId } = transport;
-  let kept = await openKept(directory, nodeId);
-  const keep = async (change: Partial<Kept>): Promise<void> => {
-    const next = { ...kept, ...change };
+  let record = await openRecord(directory, nodeId);
+  const persist = async (change: Partial<NodeRecord>): Promise<void> => {
+    const next = { ...record, ...change };
     await write(directory, next);
-    kept = next;
+    record = next;
   };
   transport.onRequest(PROTOCOL, () => {
-    const { birth, founding } = kept;
+    const { birth, founding } = record;
     return encode({ birth, ...(founding && { founding }) } satisfies Introduction);
   });
   const entry = (kind: Entry["kind"], founding: Founding): Entry => ({
-    ...{ kind, founding },
-    hasEntered: () => keep({ founding, hasEntered: true }),
+    kind,
+    founding,
+    hasEntered: () => persist({ founding, hasEntered: true }),
   });
-  if (kept.founding && kept.hasEntered) return entry("returns", kept.founding);
-  for (let said = ""; ;) {
-    const answers = await askAll(nodes, transport);
-    if (kept.founding) answers.set(nodeId, kept);
-    const origin = originOf(nodeId, kept.birth, nodes, answers, settings);
+  if (record.founding && record.hasEntered) return entry("returns", record.founding);
+  for (let lastReason = ""; ;) {
+    const responses = await queryPeers(nodes, transport);
+    if (record.founding) responses.set(nodeId, record);
+    const origin = originOf(nodeId, record.birth, nodes, responses, settings);
     if (origin.kind !== "waiting") {
-      // One that lost its data stays one until it was given all of it again.
-      if (origin.kind !== "lost") await keep({ founding: origin.founding });
+      // A node that lost its data stays `lost` across restarts until it has been repaired.
+      if (origin.kind !== "lost") await persist({ founding: origin.founding });
       return entry(origin.kind, origin.founding);
     }
-    const reason = `the cluster begins when all its nodes run: waiting for ${origin.for.join(", ")}`;
-    if (reason !== said) onWait(reason);
-    said = reason;
-    await pause(clock, ASK_AGAIN_MS, []);
+    const reason = `a new cluster starts when all its nodes are running: waiting for ${origin.for.join(", ")}`;
+    if (reason !== lastReason) onWait(reason);
+    lastReason = reason;
+    await pause(clock, RETRY_INTERVAL_MS, []);
   }
 }
 
 /**
- * Asks the nodes how their cluster began, until one knows.
+ * Polls the nodes until one of them has the cluster's bootstrap record.
  *
- * @param onWait told each time that nobody does
+ * @param onWait called after each round without a result
  * @internal
  */
 export async function askFounding(
@@ -101,34 +105,34 @@ export async function askFounding(
   onWait: () => void,
 ): Promise<Founding> {
   for (;;) {
-    const answers = await askAll(nodes, transport);
-    const known = [...answers.values()].find(({ founding }) => founding)?.founding;
+    const responses = await queryPeers(nodes, transport);
+    const known = [...responses.values()].find(({ founding }) => founding)?.founding;
     if (known) return known;
     onWait();
-    await pause(clock, ASK_AGAIN_MS, []);
+    await pause(clock, RETRY_INTERVAL_MS, []);
   }
 }
 
-async function askAll(
+async function queryPeers(
   nodes: readonly string[],
   transport: Transport,
 ): Promise<Map<string, Introduction>> {
   const others = nodes.filter((node) => node !== transport.nodeId);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     others.map(async (node) => {
       try {
-        const options = { timeoutMs: ASK_TIMEOUT_MS };
-        const answer = await transport.request(node, PROTOCOL, NOTHING, options);
-        return [[node, JSON.parse(new TextDecoder().decode(answer)) as Introduction]] as const;
+        const options = { timeoutMs: REQUEST_TIMEOUT_MS };
+        const response = await transport.request(node, PROTOCOL, NOTHING, options);
+        return [[node, JSON.parse(new TextDecoder().decode(response)) as Introduction]] as const;
       } catch {
-        return []; // it is asked again
+        return []; // the next round retries
       }
     }),
   );
-  return new Map(answers.flat());
+  return new Map(responses.flat());
 }
 
-async function openKept(directory: string, nodeId: string): Promise<Kept> {
+async function openRecord(directory: string, nodeId: string): Promise<NodeRecord> {
   await makeDurableDirectory(systemFileSystem, directory);
   const path = join(directory, FILE);
   const text = await readFile(path, "utf8").catch((error: NodeJS.ErrnoException) => {
@@ -136,21 +140,22 @@ async function openKept(directory: string, nodeId: string): Promise<Kept> {
     return undefined;
   });
   if (text === undefined) {
-    const kept = { nodeId, birth: randomUUID(), hasEntered: false };
-    await write(directory, kept);
-    return kept;
+    const record = { nodeId, birth: randomUUID(), hasEntered: false };
+    await write(directory, record);
+    return record;
   }
-  const kept = JSON.parse(text) as Kept;
-  if (kept.nodeId === nodeId) return kept;
-  const message = `${directory} has the data of ${kept.nodeId}, and not of ${nodeId}`;
+  const record = JSON.parse(text) as NodeRecord;
+  if (record.nodeId === nodeId) return record;
+  const message = `${directory} holds the data of ${record.nodeId}, not of ${nodeId}`;
   throw new ClusterError("wrong-folder", message);
 }
 
-/** In one step: a kill at any moment leaves the whole file, or the one before. */
-async function write(directory: string, kept: Kept): Promise<void> {
+/** Writes `node.json` atomically and durably. A crash leaves either the old or the new file. */
+async function write(directory: string, record: NodeRecord): Promise<void> {
   const path = join(directory, FILE);
-  await writeFile(`${path}.new`, `${JSON.stringify(kept)}\n`, { flush: true });
+  await writeFile(`${path}.new`, `${JSON.stringify(record)}\n`, { flush: true });
   await rename(`${path}.new`, path);
+  await systemFileSystem.syncDirectory(directory);
 }
 
 function encode(message: object): Uint8Array {

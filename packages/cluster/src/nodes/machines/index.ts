@@ -1,9 +1,18 @@
 /**
- * What a cluster on several machines needs besides: its file, how it begins, certificates, tokens and logs.
+ * Support for clusters on several machines: the cluster file, bootstrap, certificates, tokens and
+ * logs.
  *
  * @packageDocumentation
  */
-export { Access, drawToken, type KnownToken, type Permission, type Role, ROLES } from "./access.ts";
+export {
+  Access,
+  drawToken,
+  generateToken,
+  type KnownToken,
+  type Permission,
+  type Role,
+  ROLES,
+} from "./access.ts";
 export {
   type CertificateOptions,
   expiryWarning,

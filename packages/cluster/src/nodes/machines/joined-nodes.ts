@@ -7,9 +7,9 @@ import { connectCoordination } from "../coordination.ts";
 import { KnownNodes } from "../known-nodes.ts";
 import { MemberList } from "./member-list.ts";
 
-/** The nodes as a process on any machine has them that is none itself. */
+/** The connection of a process that is not a node to a multi-machine cluster. */
 export interface JoinedNodes {
-  /** Over a transport that has been started, and that the caller stops. */
+  /** The nodes and a started transport to them. The caller stops the transport. */
   readonly nodes: KnownNodes;
   readonly founding: Founding;
   readonly members: MemberList;
@@ -17,16 +17,16 @@ export interface JoinedNodes {
   stop(): Promise<void>;
 }
 
-/** Waits for a cluster that has begun, and follows its nodes from then on. */
+/** Waits until the cluster has been created, then tracks its membership. */
 export async function joinNodes(own: OwnProcess): Promise<JoinedNodes> {
   const { file, log } = own;
   const nodes = KnownNodes.connect(transportOptions(own));
   const { transport } = nodes;
   await transport.start();
-  let isTold = false;
+  let hasLogged = false;
   const founding = await askFounding(nodes.ids(), transport, systemClock, () => {
-    if (!isTold) log.info("waiting for a node that knows the cluster");
-    isTold = true;
+    if (!hasLogged) log.info("waiting for the nodes to start the cluster");
+    hasLogged = true;
   });
   const coordination = connectCoordination(nodes.ids, transport);
   const founders = Object.keys(founding.births);
@@ -34,7 +34,10 @@ export async function joinNodes(own: OwnProcess): Promise<JoinedNodes> {
   members.onChange(() => nodes.update(members.addresses));
   members.start();
   return {
-    ...{ nodes, founding, members, coordination },
+    nodes,
+    founding,
+    members,
+    coordination,
     stop: async () => void (await Promise.all([members.stop(), coordination.stop()])),
   };
 }

@@ -5,7 +5,7 @@ import { type OwnProcess, transportOptions } from "./own-process.ts";
 import { connectCoordination, COORDINATION } from "../coordination.ts";
 import { KnownNodes } from "../known-nodes.ts";
 import { MemberList } from "./member-list.ts";
-import { damagesInWords, type NodeDamage } from "../node-parts.ts";
+import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import type { NodeStart } from "../node-processes.ts";
 import { type ServedProcess, serveProcess } from "./remote-nodes.ts";
 import { putAside } from "../repair-node.ts";
@@ -13,31 +13,33 @@ import { QUEUE } from "../optional-parts.ts";
 import { CONFIG } from "../shared-config.ts";
 import { folderOf, type NodeOptions, startNode } from "../start-node.ts";
 
-/** Whoever asks the node to start again is answered before its connections end. */
-const ANSWER_MS = 200;
-const KEPT_ELECTIONS = 20;
+/** Time for the response to a restart request to be sent before the connections close. */
+const RESPONSE_GRACE_MS = 200;
+const MAX_REPORTED_ELECTIONS = 20;
 
-/** What a node is made of, and what it asks of its process. */
+/** Options for `MachineNode`. */
 export interface MachineNodeOptions<S = unknown, C = unknown> {
-  /** What a cluster that begins can never change, as JSON. */
+  /** The permanent settings of a new cluster, as JSON. An existing cluster ignores them. */
   readonly settings: S;
-  /** By the settings with which the cluster began, whatever this machine's are. */
+  /** Returns the node's options. `settings` are those that the cluster was created with. */
   readonly node: (start: NodeStart, settings: S) => NodeOptions<C>;
-  /** It cannot go on, and is started again by whoever supervises the process. */
+  /** Called when the node fails. It should exit the process, so that it is restarted. */
   readonly fail: (error: Error) => void;
-  /** It was taken out of the cluster, and is to end for good. */
+  /**
+   * Called when the node has been removed from the cluster. It should stop the process permanently.
+   */
   readonly leave: () => void;
 }
 
 /**
- * A node on a machine of its own. It finds out from the others whether their cluster begins, whether it has to join
- * first, or has lost its data; meanwhile it says so to the gateways, which have it repaired.
+ * A node of a multi-machine cluster. It learns from the other nodes whether to create the cluster,
+ * wait to be added, or be repaired. It reports that state to the gateways, which run repairs.
  */
-export class MachineNode<S = unknown, C = unknown> {
+export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
   readonly #own: OwnProcess;
   readonly #directory: string;
   readonly #options: MachineNodeOptions<S, C>;
-  #state: ReturnType<ServedProcess["report"]> = { isUp: false, reason: "it is starting" };
+  #state: ReturnType<ServedProcess["report"]> = { isUp: false, reason: "the node is starting" };
   #stop: () => Promise<unknown> = async () => {};
 
   constructor(own: OwnProcess, options: MachineNodeOptions<S, C>) {
@@ -46,7 +48,11 @@ export class MachineNode<S = unknown, C = unknown> {
     this.#options = options;
   }
 
-  /** Resolves when it can be asked how it is. `isRepaired`: the others know that its data is gone. */
+  /**
+   * Resolves once the node responds to status requests, which can be long before it votes.
+   *
+   * @param isRepaired true if the other nodes have been notified that its data is gone
+   */
   async start(isRepaired = false): Promise<void> {
     const nodes = KnownNodes.connect(transportOptions(this.#own));
     const { transport } = nodes;
@@ -65,11 +71,15 @@ export class MachineNode<S = unknown, C = unknown> {
     await this.#stop();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
   async #startAgain(): Promise<void> {
     const { damages = [] } = this.#state;
     if (damages.length === 0) return;
-    this.#wait("it starts with what the others send");
-    await pause(systemClock, ANSWER_MS, []);
+    this.#wait("restarting to receive data from the other nodes");
+    await pause(systemClock, RESPONSE_GRACE_MS, []);
     await this.#stop();
     for (const { folder } of damages) await putAside(join(this.#directory, folder));
     await this.start(true);
@@ -98,27 +108,29 @@ export class MachineNode<S = unknown, C = unknown> {
       if (formerIds.includes(id)) this.#options.leave();
     });
     members.start();
-    const end = async (): Promise<void> => {
+    this.#stop = async () => {
       await Promise.all([members.stop(), coordination.stop()]);
       await transport.stop();
     };
-    this.#stop = end;
 
     if (entry.kind === "newcomer") {
-      this.#wait(`it is no node of the cluster yet: quorate nodes add ${id}`);
+      this.#wait(`${id} is not a member of the cluster yet: run quorate nodes add ${id}`);
       await members.until(({ nodeIds, change }) => [...nodeIds, change?.joins].includes(id));
     }
     const bootstrap = !isRepaired && (entry.kind === "founder" || entry.kind === "newcomer");
-    const { node: optionsOf } = this.#options;
-    const options = optionsOf(
+    const options = this.#options.node(
       {
-        ...{ nodeId: id, clusterId: file.cluster, directory: this.#directory, bootstrap },
-        ...{ nodes: members.addresses, voters: founders },
+        nodeId: id,
+        clusterId: file.cluster,
+        directory: this.#directory,
+        bootstrap,
+        nodes: members.addresses,
+        voters: founders,
         ...(file.keys !== undefined && { keys: file.keys }),
       },
       founding.settings as S,
     );
-    // A member that has never entered had another disk when it did.
+    // A member without a bootstrap record joined with a different disk, so it has lost its data.
     const isMember = members.known.nodeIds.includes(id);
     const isLost = entry.kind === "lost" || (entry.kind === "newcomer" && isMember);
     if (isLost && !isRepaired) return this.#halt(this.#allParts(options), true);
@@ -130,15 +142,19 @@ export class MachineNode<S = unknown, C = unknown> {
     if (node.damages.length > 0) return this.#halt(node.damages);
     node.onFailure(this.#options.fail);
     this.#state = { isUp: true };
-    let elections: { readonly number: number; readonly group: string }[] = [];
-    node.onLeads((group) => {
-      elections = [...elections, { number: (elections.at(-1)?.number ?? 0) + 1, group }];
-      elections = elections.slice(-KEPT_ELECTIONS);
-      this.#state = { isUp: true, elections };
-    });
-    log.info("the node takes part");
+    node.onLeads((group) => this.#recordElection(group));
+    log.info("the node is up");
     await members.until(({ nodeIds }) => nodeIds.includes(id));
     await entry.hasEntered();
+  }
+
+  #recordElection(group: string): void {
+    const { elections = [] } = this.#state;
+    const election = { number: (elections.at(-1)?.number ?? 0) + 1, group };
+    this.#state = {
+      isUp: true,
+      elections: [...elections, election].slice(-MAX_REPORTED_ELECTIONS),
+    };
   }
 
   #allParts({ shards, queue, replication = "multi-raft" }: NodeOptions<C>): readonly NodeDamage[] {
@@ -155,8 +171,8 @@ export class MachineNode<S = unknown, C = unknown> {
 
   #halt(damages: readonly NodeDamage[], isLost = false): void {
     const reason = isLost
-      ? "its data is gone: the others have to send it"
-      : damagesInWords(damages);
+      ? "its data is gone: the other nodes must restore it"
+      : describeDamages(damages);
     this.#state = { isUp: false, reason, damages, isLost };
     this.#own.log.error(reason);
   }

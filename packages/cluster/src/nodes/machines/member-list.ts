@@ -4,38 +4,39 @@ import { ClusterError } from "../../cluster-error.ts";
 import type { MemberChange } from "../cluster-folder.ts";
 import type { NodeAddresses } from "../known-nodes.ts";
 
-/** The nodes of a cluster on several machines. */
+/** The membership of a multi-machine cluster. */
 export interface Members {
-  /** Those that vote; while they change, still those from before. */
+  /** The voting members. During a membership change, the members from before it. */
   readonly nodeIds: readonly string[];
-  /** Nodes that were taken out: their names are never given again, so that nobody votes twice. */
+  /** Removed nodes. Their names are never reused, so that no name can vote twice. */
   readonly formerIds: readonly string[];
-  /** A change that was begun, and has not ended. */
+  /** The membership change in progress, if any. */
   readonly change?: MemberChange;
-  /** Where they listen, also one that is joining. */
+  /** The addresses of the members and of any joining node. */
   readonly addresses: NodeAddresses;
 }
 
 const KEY = "quorate/members";
-const LOOK_EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 /**
- * Who the nodes are, and where: kept in one of their own stores, so that all processes have the same list. Each looks
- * once a second; what it knew before, as from its configuration file, leads it there.
+ * The membership list, stored in the coordination store so that all processes agree on it. Each
+ * process polls it once per second, starting from the addresses in its cluster file.
  */
-export class MemberList {
+export class MemberList implements AsyncDisposable {
   readonly #kv: Pick<KvClient, "get" | "transaction">;
   readonly #clock: Clock;
   readonly #listeners = new Listeners<[members: Members]>();
-  readonly #ending = new AbortController();
-  readonly #own: NodeAddresses;
+  readonly #stopping = new AbortController();
+  readonly #fileAddresses: NodeAddresses;
   #known: Members;
   #revision = 0;
-  #looking: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
 
   /**
-   * @param founders the nodes of a cluster whose members never changed
-   * @param addresses where nodes are, as this machine's file has it: that counts, so that machines can move
+   * @param founders the initial nodes, which are the members until the first change
+   * @param addresses the addresses in this machine's cluster file. They override the stored ones,
+   *   so that nodes can move to new addresses.
    */
   constructor(
     kv: Pick<KvClient, "get" | "transaction">,
@@ -44,29 +45,29 @@ export class MemberList {
     { clock = systemClock }: { readonly clock?: Clock } = {},
   ) {
     this.#kv = kv;
-    this.#own = addresses;
+    this.#fileAddresses = addresses;
     this.#known = { nodeIds: founders, formerIds: [], addresses };
     this.#clock = clock;
   }
 
-  /** As they were when they were last read. */
+  /** The membership as last read. */
   get known(): Members {
     return this.#known;
   }
 
-  /** Where the members listen, and whoever joins. */
+  /** The addresses of the members and of any joining node. */
   get addresses(): NodeAddresses {
     const { nodeIds, change, addresses } = this.#known;
-    const all = { ...addresses, ...this.#own };
+    const all = { ...addresses, ...this.#fileAddresses };
     const ids = new Set([...nodeIds, ...[change?.joins ?? []].flat()]);
     return Object.fromEntries([...ids].flatMap((id) => (all[id] ? [[id, all[id]]] : [])));
   }
 
-  /** Resolves once the list is as it is wanted. */
+  /** Resolves once the membership satisfies `isWanted`. */
   async until(isWanted: (members: Members) => boolean): Promise<void> {
     if (isWanted(this.#known)) return;
     await new Promise<void>((resolve) => {
-      const stop = this.onChange((members) => {
+      const stop = this.#listeners.add((members) => {
         if (!isWanted(members)) return;
         stop();
         resolve();
@@ -74,37 +75,41 @@ export class MemberList {
     });
   }
 
-  /** Told at once of what is known, and of each change. */
+  /** Calls `listener` immediately and after each change. Returns a function that unsubscribes. */
   onChange(listener: (members: Members) => void): () => void {
     const unsubscribe = this.#listeners.add(listener);
     listener(this.#known);
     return unsubscribe;
   }
 
-  /** Looks again and again, until it is stopped. */
+  /** Starts polling. */
   start(): void {
-    this.#looking = this.#lookOn();
+    this.#polling = this.#poll();
   }
 
   async stop(): Promise<void> {
-    this.#ending.abort();
-    await this.#looking;
+    this.#stopping.abort();
+    await this.#polling;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
   }
 
   /**
-   * Reads what everybody has agreed on.
+   * Reads the current membership with a linearizable read.
    *
-   * @throws {KvError} as `KvClient.get`.
+   * @throws {KvError} if the store is unavailable.
    */
   async read(): Promise<Members> {
-    this.#take(await this.#kv.get(KEY));
+    this.#applyStored(await this.#kv.get(KEY));
     return this.#known;
   }
 
   /**
-   * Changes the list for all processes.
+   * Stores a change to the list, unless another process has changed it since the last read.
    *
-   * @throws {ClusterError} `not-ready`: somebody else has changed it, or it could not be written.
+   * @throws {ClusterError} `not-ready` on a conflict, or if the write was not confirmed.
    */
   async keep(
     changed: Partial<Omit<Members, "change">> & { readonly change?: MemberChange | undefined },
@@ -117,33 +122,34 @@ export class MemberList {
       failure: [],
     });
     if (outcome.kind !== "committed") {
-      throw new ClusterError("not-ready", `the list of nodes was not changed: ${outcome.reason}`);
+      const result = outcome.kind === "unknown" ? "may or may not have been" : "was not";
+      throw new ClusterError("not-ready", `the list of nodes ${result} changed: ${outcome.reason}`);
     }
     if (!outcome.result.succeeded) {
       throw new ClusterError("not-ready", "another gateway is changing the nodes: try again");
     }
     this.#revision = outcome.result.revision;
-    this.#tell(members);
+    this.#publish(members);
   }
 
-  async #lookOn(): Promise<void> {
-    while (!this.#ending.signal.aborted) {
+  async #poll(): Promise<void> {
+    while (!this.#stopping.signal.aborted) {
       try {
-        this.#take(await this.#kv.get(KEY, { signal: this.#ending.signal }));
+        this.#applyStored(await this.#kv.get(KEY, { signal: this.#stopping.signal }));
       } catch (error) {
-        if (!(error instanceof KvError) && !this.#ending.signal.aborted) throw error;
+        if (!(error instanceof KvError) && !this.#stopping.signal.aborted) throw error;
       }
-      await pause(this.#clock, LOOK_EVERY_MS, [this.#ending.signal]);
+      await pause(this.#clock, POLL_INTERVAL_MS, [this.#stopping.signal]);
     }
   }
 
-  #take(kept: KeyValue | undefined): void {
-    if (!kept || kept.modRevision <= this.#revision) return;
-    this.#revision = kept.modRevision;
-    this.#tell(JSON.parse(utf8(kept.value)) as Members);
+  #applyStored(stored: KeyValue | undefined): void {
+    if (!stored || stored.modRevision <= this.#revision) return;
+    this.#revision = stored.modRevision;
+    this.#publish(JSON.parse(utf8(stored.value)) as Members);
   }
 
-  #tell(members: Members): void {
+  #publish(members: Members): void {
     this.#known = members;
     this.#listeners.emit(members);
   }

@@ -1,57 +1,101 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
+import { messageOf } from "@quorate/runtime/options";
 import type { TcpAddress, TcpTransportOptions } from "@quorate/transport/tcp";
-import type { TlsFiles } from "./certificates.ts";
 import { ClusterError } from "../../cluster-error.ts";
-import type { ClusterFile, FileFormat, Place, ReachedBy } from "./cluster-file.ts";
+import { isLoopback } from "../../supervisor/free-ports.ts";
 import type { Log } from "../../supervisor/log.ts";
 import { runSupervised, type SupervisedProgram } from "../../supervisor/supervised-program.ts";
+import type { TlsFiles } from "./certificates.ts";
+import type { ClusterFile, FileFormat, Place, ReachedBy } from "./cluster-file.ts";
 
-/** Which process of a file is to run. */
+/** Selects the process of a cluster file to run. */
 export interface OwnOptions {
-  /** The path of the file. */
+  /** The path of the cluster file. */
   readonly config: string;
-  /** Its name; without it, the one of its kind whose address this machine has. */
+  /** The name of the process. @default the one of its kind that has an address of this machine */
   readonly id?: string;
 }
 
-/** A process that runs by the file of its cluster. `nodes` is the kind that replicates the data. */
+/** The configuration of this process, read from the cluster file. `nodes` is the kind with data. */
 export interface OwnProcess<Kind extends string = "nodes"> {
   readonly id: string;
   readonly place: Place;
   readonly reachedBy: ReachedBy;
   readonly file: ClusterFile<Kind | "nodes">;
-  /** Absent where the cluster is on one machine. */
+  /** Undefined if the file names no certificates, which is allowed only on loopback. */
   readonly tls: TlsFiles | undefined;
   readonly log: Log;
 }
 
+/** Returns the IP addresses of a host, or none if it cannot be resolved. */
+type Resolve = (host: string) => Promise<readonly string[]>;
+
 const EXIT_FAILED = 1;
 
-/** @throws {ClusterError} `invalid-option`: the file, the name or the certificate is not right. */
+/**
+ * Reads the cluster file, finds this process in it, and loads its certificate.
+ *
+ * @throws {ClusterError} `invalid-option` if the file, the name or the certificate is invalid, or
+ *   if a node would listen where other machines cannot reach it.
+ */
 export async function openOwn<Kind extends string>(
   kind: Kind,
   { config, id }: OwnOptions,
   format: FileFormat<Kind | "nodes">,
 ): Promise<OwnProcess<Kind>> {
-  // Of the processes of one machine, which are told all they need, none loads this.
+  // Loaded on demand, because the processes of a local cluster need none of these.
   const { readClusterFile } = await import("./cluster-file.ts");
   const { createLog } = await import("../../supervisor/log.ts");
   const { expiryWarning, readCertificates } = await import("./certificates.ts");
   const file = await readClusterFile(config, format);
   const name = await findOwn(kind, file.places[kind], id);
   const place = file.places[kind][name]!;
-  const { certificates: folder, logLevel: level } = file;
-  const tls = folder === undefined ? undefined : await readCertificates(folder, name, place.host);
+  const reachedBy = format.kinds[kind];
+  const { certificates, logLevel: level } = file;
   const log = createLog({ level, fields: { process: name } });
+  const unreachable = reachedBy === "nobody" ? undefined : await loopbackProblem(file, place);
+  if (unreachable !== undefined) {
+    // Every process connects to the nodes. Other kinds may have only local clients.
+    if (kind === "nodes") throw new ClusterError("invalid-option", `${name}: ${unreachable}`);
+    log.warn(unreachable);
+  }
+  const tls =
+    certificates === undefined ? undefined : await readCertificates(certificates, name, place.host);
   const warning = tls && expiryWarning(tls, new Date());
   if (warning !== undefined) log.warn(warning);
-  return { id: name, place, reachedBy: format.kinds[kind], file, tls, log };
+  return { id: name, place, reachedBy, file, tls, log };
 }
 
 /**
- * Where it listens: on its own address, unless the file has another for all.
+ * Describes the problem if a process's host name resolves to a loopback address although the
+ * cluster has other machines. Debian and Ubuntu map a machine's own name to 127.0.1.1.
+ */
+export async function loopbackProblem(
+  { listen, places }: Pick<ClusterFile, "listen" | "places">,
+  { host }: Place,
+  resolve: Resolve = resolveHost,
+): Promise<string | undefined> {
+  if (listen !== undefined || isIP(host) || isLoopback(host)) return undefined;
+  // A server binds the first address of a name.
+  const [address] = await resolve(host);
+  if (address === undefined || !isLoopback(address)) return undefined;
+  const hosts = Object.values(places).flatMap((all) => Object.values(all).map((at) => at.host));
+  const others = await Promise.all([...new Set(hosts)].filter((at) => at !== host).map(resolve));
+  const local = localAddresses();
+  // A name that does not resolve yet, such as a container that is starting, is another machine.
+  const isLocal = (addresses: readonly string[]): boolean =>
+    addresses.some((each) => isLoopback(each) || local.includes(each));
+  if (others.every(isLocal)) return undefined;
+  return (
+    `${host} resolves to the loopback address ${address} here, so other machines cannot connect. ` +
+    `Set listen = "0.0.0.0" at the top of the cluster file, use IP addresses, or correct /etc/hosts`
+  );
+}
+
+/**
+ * Returns the address to listen on: the file's `listen` if set, otherwise the process's own.
  *
  * @internal
  */
@@ -60,35 +104,38 @@ export function listenAt({ file, place }: Pick<OwnProcess, "file" | "place">): T
 }
 
 /**
- * Of its transport to the nodes, on which it also listens if others call it.
+ * Returns the options for this process's transport. It listens only if peers connect to it.
  *
  * @internal
  */
 export function transportOptions(own: OwnProcess): TcpTransportOptions {
   const { id: nodeId, file, reachedBy, tls } = own;
   return {
-    ...{ nodeId, clusterId: file.cluster, peers: file.places.nodes },
+    nodeId,
+    clusterId: file.cluster,
+    peers: file.places.nodes,
     ...(reachedBy === "peers" && { listen: listenAt(own) }),
     ...(tls && { tls }),
   };
 }
 
 /**
- * The life of such a process: `start` begins its work, and it ends by SIGTERM or Ctrl-C. All that it says is in its log,
- * also why it fails; then it exits with 1, and whoever supervises it starts it again.
+ * Runs a process of a cluster file until SIGTERM or Ctrl-C. Warnings and errors go to its log. A
+ * failure exits with code 1, so that systemd or a container runtime restarts the process.
  *
- * @param start is given a function that ends the process with an error
+ * @param start starts the work. Its argument exits the process with an error.
  */
 export async function runOwn(
   { log }: Pick<OwnProcess, "log">,
   start: (fail: (error: Error) => never) => Promise<SupervisedProgram>,
 ): Promise<void> {
-  const fail = (error: Error): never => {
-    log.error(`it ends: ${error.message}`, { error });
+  const fail = (error: unknown): never => {
+    log.error(`exiting: ${messageOf(error)}`, { error });
     process.exit(EXIT_FAILED);
   };
   process.on("uncaughtException", fail);
-  process.removeAllListeners("warning"); // which writes lines that are no JSON
+  // The default listener writes lines that are not JSON.
+  process.removeAllListeners("warning");
   process.on("warning", (error) => log.warn(error.message, { error }));
   await runSupervised(async () => {
     const program = await start(fail).catch(fail);
@@ -98,40 +145,52 @@ export async function runOwn(
 }
 
 /**
- * The name of the process that is to run on this machine: the one whose host is an address of it.
+ * Returns the name of the process to run: the one whose host is an address of this machine.
  *
- * @param kind of the processes, as the file has it
- * @param name if it is known: a machine may have several, or other addresses than it is told by
- * @throws {ClusterError} `invalid-option`: there is none, or more than one.
+ * @param kind the name of the table in the cluster file
+ * @param name overrides the search, for a machine with several such processes or behind NAT
+ * @throws {ClusterError} `invalid-option` unless exactly one process matches.
  * @internal
  */
 export async function findOwn(
   kind: string,
   places: Readonly<Record<string, Place>>,
   name?: string,
+  resolve: Resolve = resolveHost,
 ): Promise<string> {
-  const names = Object.keys(places);
   if (name !== undefined) {
-    if (places[name]) return name;
-    const message = `[${kind}] of the file has no ${name}; it has ${names.join(", ") || "nobody"}`;
-    throw new ClusterError("invalid-option", message);
+    if (Object.hasOwn(places, name)) return name;
+    const names = Object.keys(places).join(", ") || "no entries";
+    throw new ClusterError(
+      "invalid-option",
+      `[${kind}] of the file has no ${name}; it has ${names}`,
+    );
   }
-  const own = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
-  const addresses = new Set(own.map(({ address }) => address));
-  const here: string[] = [];
-  for (const [each, { host }] of Object.entries(places)) {
-    const found = isIP(host) ? [host] : await addressesOf(host);
-    if (found.some((address) => addresses.has(address))) here.push(each);
-  }
-  if (here.length === 1) return here[0]!;
-  const why =
-    here.length > 1
-      ? `${here.join(" and ")} are on this machine`
-      : `none of [${kind}] is on this machine, which has ${[...addresses].join(", ")}`;
-  throw new ClusterError("invalid-option", `${why}: say with --id which one to run`);
+  const resolved = await Promise.all(
+    Object.entries(places).map(async ([id, { host }]) => ({ id, addresses: await resolve(host) })),
+  );
+  const matching = (test: (address: string) => boolean): string[] =>
+    resolved.filter(({ addresses }) => addresses.some(test)).map(({ id }) => id);
+  const local = localAddresses();
+  const onInterfaces = matching((address) => local.includes(address));
+  // 127.0.1.1 belongs to this machine, although no interface lists it.
+  const matches = onInterfaces.length > 0 ? onInterfaces : matching(isLoopback);
+  const [only, ...others] = matches;
+  if (only !== undefined && others.length === 0) return only;
+  const problem =
+    only === undefined
+      ? `none of [${kind}] is on this machine, whose addresses are ${local.join(", ")}`
+      : `${matches.join(" and ")} are on this machine`;
+  throw new ClusterError("invalid-option", `${problem}: choose one with --id`);
 }
 
-async function addressesOf(host: string): Promise<readonly string[]> {
-  const found = await lookup(host, { all: true }).catch(() => []); // that of a machine that is gone
+function localAddresses(): readonly string[] {
+  const interfaces = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
+  return [...new Set(interfaces.map(({ address }) => address))];
+}
+
+async function resolveHost(host: string): Promise<readonly string[]> {
+  if (isIP(host)) return [host];
+  const found = await lookup(host, { all: true }).catch(() => []);
   return found.map(({ address }) => address);
 }

@@ -6,23 +6,23 @@ import { ConnectedNodes, type StoreOptions } from "../connected-nodes.ts";
 import type { JoinedNodes } from "./joined-nodes.ts";
 import { RemoteNodes, repairLost } from "./remote-nodes.ts";
 
-/** As which processes register that nobody calls: so that gateways on other machines see whether they run. */
+/** The service name under which background processes register, so gateways can see them. */
 export const HELPERS = "helpers";
 
-/** A process on another machine that nobody calls, at any moment. */
+/** A live view of a background process, which accepts no connections, on another machine. */
 export type HelperProcess = Pick<
   SupervisedProcess,
   "id" | "pid" | "isUp" | "restarts" | "lastWords" | "heard"
 >;
 
-/** The nodes of a cluster on several machines, as a gateway uses and changes them: what `ClusterNodes` is on one. */
+/** A gateway's handle on the nodes of a multi-machine cluster. Compare `ClusterNodes`. */
 export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncDisposable {
   readonly #log: OwnProcess["log"];
   readonly #cleanup = new CleanupStack();
-  /** Of the helpers, those that are registered. */
-  #present: readonly string[] = [];
+  /** The IDs of the background processes that are currently registered. */
+  #registeredIds: readonly string[] = [];
 
-  /** @param joined by `joinNodes`; the caller stops it, and its transport, after this */
+  /** @param joined the result of `joinNodes`. The caller stops it and its transport after this. */
   constructor(
     { file, log }: Pick<OwnProcess, "file" | "log">,
     { nodes: known, founding, members }: JoinedNodes,
@@ -34,8 +34,8 @@ export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncD
   }
 
   /**
-   * Begins to look at the nodes, has those repaired that come back with an empty disk, and goes on with a change of
-   * members that had begun.
+   * Starts polling the nodes, repairs those that return with an empty disk, and resumes an
+   * interrupted membership change.
    */
   start(): void {
     this.processes.watch();
@@ -48,19 +48,25 @@ export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncD
     this.members.resume();
   }
 
-  /** Processes that nobody calls: whether they run, their registrations say. */
+  /** Returns live views of background processes. A process is up while it is registered. */
   helpers(ids: readonly string[]): readonly HelperProcess[] {
-    const isPresent = (id: string): boolean => this.#present.includes(id);
+    const isRegistered = (id: string): boolean => this.#registeredIds.includes(id);
     return ids.map((id) => ({
-      ...{ id, pid: undefined, restarts: 0, heard: undefined, lastWords: "it is not registered" },
+      id,
+      pid: undefined,
+      restarts: 0,
+      heard: undefined,
+      get lastWords() {
+        return isRegistered(id) ? undefined : "the process is not registered";
+      },
       get isUp() {
-        return isPresent(id);
+        return isRegistered(id);
       },
     }));
   }
 
   async #follow(helpers: AsyncIterable<ServiceSnapshot>): Promise<void> {
-    for await (const { instances } of helpers) this.#present = instances.map(({ id }) => id);
+    for await (const { instances } of helpers) this.#registeredIds = instances.map(({ id }) => id);
   }
 
   async stop(): Promise<void> {

@@ -8,48 +8,48 @@ import type { ProcessEvent } from "../../supervisor/supervised-process.ts";
 import type { ClusterFolder } from "../cluster-folder.ts";
 import type { MemberChanges } from "../member-changes.ts";
 import type { MemberList } from "./member-list.ts";
-import { damagesInWords, type NodeDamage } from "../node-parts.ts";
+import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import type { WantedChange } from "../plan-change.ts";
 
-/** What the process of a node says of itself, also while the node takes part in nothing. */
+/** The status that a node's process reports, even while the node is not participating. */
 export interface ProcessReport {
   readonly pid: number;
-  /** Another number is another life of the process. */
+  /** The start time of the process. A different value means that it was restarted. */
   readonly startedAtMs: number;
   readonly isUp: boolean;
-  /** Why it is not up. */
+  /** Why the node is not up. */
   readonly reason?: string;
-  /** What was lost or damaged: the others have to give it back. */
+  /** The lost or corrupt data that the other nodes must restore. */
   readonly damages?: readonly NodeDamage[];
-  /** Its folder is empty, and was not: there is nothing that could be looked at before it is repaired. */
+  /** True if the whole data directory was lost, so an automatic repair destroys no evidence. */
   readonly isLost?: boolean;
-  /** The last twenty groups that it was elected in, by their numbers. */
+  /** The last 20 elections that the node won, numbered consecutively. */
   readonly elections?: readonly { readonly number: number; readonly group: string }[];
-  /** That of its data. */
+  /** The usage of the disk that holds the data directory. */
   readonly disk?: { readonly freeBytes: number; readonly totalBytes: number };
 }
 
-/** The process of a node as it sees itself. */
+/** The operations that a node's process offers to gateways. */
 export interface ServedProcess {
   report(): Omit<ProcessReport, "pid" | "startedAtMs" | "disk">;
-  /** Sets aside what is damaged, and starts with what the others will send. */
+  /** Quarantines the corrupt data and restarts the node, which then receives it from the others. */
   startAgain(): void;
-  /** The node was taken out of its cluster. */
+  /** Called when the node has been removed from its cluster. */
   leave(): void;
 }
 
 type ProcessRequest = "report" | "start-again" | "leave";
 
 const PROTOCOL = "quorate/cluster/process";
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 const REPORT_TIMEOUT_MS = 1_000;
-/** One that joins, or is repaired, has little to read. */
+/** Timeout for a repaired node to start. It has little data to read. */
 const START_TIMEOUT_MS = 60_000;
-const REPAIR_EVERY_MS = 5_000;
-/** For whoever has to start it by hand. */
+const REPAIR_INTERVAL_MS = 5_000;
+/** Time for an operator to start a joining node. */
 const JOIN_TIMEOUT_MS = 600_000;
 
-/** Answers what `RemoteNodes` asks. `directory`: of the node's data. */
+/** Handles the requests of `RemoteNodes`. `directory` is the node's data directory. */
 export function serveProcess(
   process: ServedProcess,
   directory: string,
@@ -63,20 +63,20 @@ export function serveProcess(
     if (request === "leave") process.leave();
     const disk = await statfs(directory).then(
       ({ bavail, blocks, bsize }) => ({ freeBytes: bavail * bsize, totalBytes: blocks * bsize }),
-      () => undefined, // it is not there yet
+      () => undefined, // the directory does not exist yet
     );
     const report: ProcessReport = { ...own, ...process.report(), ...(disk && { disk }) };
     return new TextEncoder().encode(JSON.stringify(report));
   });
 }
 
-/** The process of a node on another machine, as it was when it last answered. */
+/** The last known state of a node's process on another machine. */
 export class RemoteProcess {
   readonly id: string;
   readonly #transport: Transport;
   readonly #clock: Clock;
-  #seen: ProcessReport | undefined;
-  #failure: string | undefined = "it has not answered yet";
+  #lastReport: ProcessReport | undefined;
+  #failure: string | undefined = "the node has not responded yet";
   #restarts = 0;
   #lastElection = 0;
   readonly #listeners = new Listeners<[event: ProcessEvent]>();
@@ -88,87 +88,94 @@ export class RemoteProcess {
   }
 
   get pid(): number | undefined {
-    return this.#seen?.pid;
+    return this.#lastReport?.pid;
   }
 
   get isUp(): boolean {
-    return this.#failure === undefined && this.#seen?.isUp === true;
+    return this.#failure === undefined && this.#lastReport?.isUp === true;
   }
 
-  /** How often it was seen to be another process than before. */
+  /** The number of restarts that polling has observed. */
   get restarts(): number {
     return this.#restarts;
   }
 
   get lastWords(): string | undefined {
-    return this.isUp ? undefined : (this.#failure ?? this.#seen?.reason);
+    return this.isUp ? undefined : (this.#failure ?? this.#lastReport?.reason);
   }
 
-  /** What it lost, or has damaged. */
+  /** The node's lost or corrupt data, if any. */
   get halted(): readonly NodeDamage[] | undefined {
-    return this.#seen?.damages;
+    return this.#lastReport?.damages;
   }
 
-  /** Whether it has nothing left that a repair would set aside. */
+  /** True if the node has lost its whole data directory. */
   get isLost(): boolean {
-    return this.#failure === undefined && this.#seen?.isLost === true;
+    return this.#failure === undefined && this.#lastReport?.isLost === true;
   }
 
   get disk(): ProcessReport["disk"] {
-    return this.#seen?.disk;
+    return this.#lastReport?.disk;
   }
 
-  /** Told of what a look finds changed, as of a process that is supervised here. */
+  /** Subscribes to the changes that polling finds, like `SupervisedProcess.onEvent`. */
   onEvent(listener: (event: ProcessEvent) => void): () => void {
     return this.#listeners.add(listener);
   }
 
-  /** Never rejects. */
+  /** Sends a request, updates the state from the response and emits events. Never rejects. */
   async look(request: ProcessRequest = "report"): Promise<void> {
-    const [wasUp, restarts] = [this.isUp, this.#restarts];
-    await this.#ask(request);
+    const wasUp = this.isUp;
+    const restarts = this.#restarts;
+    await this.#send(request);
     if (wasUp && this.#restarts > restarts) {
-      this.#listeners.emit({ kind: "ended", reason: "it was started again" });
+      this.#listeners.emit({ kind: "ended", reason: "the process was restarted" });
     }
     const isNew = !wasUp || this.#restarts > restarts;
     if (this.isUp && isNew) this.#listeners.emit({ kind: "up", pid: this.pid! });
-    if (wasUp && !this.isUp) this.#listeners.emit(this.#endOf(this.lastWords ?? "it says nothing"));
-    for (const { number, group } of this.#seen?.elections ?? []) {
+    if (wasUp && !this.isUp)
+      this.#listeners.emit(this.#downEvent(this.lastWords ?? "no reason reported"));
+    for (const { number, group } of this.#lastReport?.elections ?? []) {
       if (number <= this.#lastElection) continue;
       this.#lastElection = number;
       this.#listeners.emit({ kind: "reported", report: { leads: group } });
     }
   }
 
-  #endOf(reason: string): ProcessEvent {
+  #downEvent(reason: string): ProcessEvent {
     if (this.#failure !== undefined) return { kind: "silent", reason };
     return { kind: this.halted ? "halted" : "ended", reason };
   }
 
-  async #ask(request: ProcessRequest): Promise<void> {
+  async #send(request: ProcessRequest): Promise<void> {
     try {
-      const asked = new TextEncoder().encode(request);
+      const bytes = new TextEncoder().encode(request);
       const options = { timeoutMs: REPORT_TIMEOUT_MS };
-      const answer = await this.#transport.request(this.id, PROTOCOL, asked, options);
-      const report = JSON.parse(new TextDecoder().decode(answer)) as ProcessReport;
-      if (this.#seen && this.#seen.startedAtMs !== report.startedAtMs) {
+      const response = await this.#transport.request(this.id, PROTOCOL, bytes, options);
+      const report = JSON.parse(new TextDecoder().decode(response)) as ProcessReport;
+      if (this.#lastReport && this.#lastReport.startedAtMs !== report.startedAtMs) {
         this.#restarts++;
         this.#lastElection = 0;
       }
-      this.#seen = report;
+      this.#lastReport = report;
       this.#failure = undefined;
     } catch (error) {
       this.#failure = (error as Error).message;
     }
   }
 
-  /** @throws {ClusterError} `node-failed`: it is not up after a minute. */
+  /** Restarts a repaired node. @throws {ClusterError} `node-failed` if it is not up in a minute. */
   async startAgain(): Promise<void> {
     await this.look("start-again");
     await this.untilUp(START_TIMEOUT_MS);
   }
 
-  /** @throws {ClusterError} `node-failed`. @throws the signal's reason. */
+  /**
+   * Polls until the node is up.
+   *
+   * @throws {ClusterError} `node-failed` after `timeoutMs`.
+   * @throws the signal's reason if it aborts.
+   */
   async untilUp(timeoutMs: number, signal?: AbortSignal): Promise<void> {
     const endMs = this.#clock.now() + timeoutMs;
     for (;;) {
@@ -177,15 +184,16 @@ export class RemoteProcess {
       if (this.#clock.now() >= endMs) {
         throw new ClusterError("node-failed", `${this.id} did not start: ${this.lastWords}`);
       }
-      await pause(this.#clock, LOOK_EVERY_MS, [signal]);
+      await pause(this.#clock, POLL_INTERVAL_MS, [signal]);
       signal?.throwIfAborted();
     }
   }
 }
 
 /**
- * The nodes of a cluster on several machines, as `MemberChanges` needs them. Something else starts their processes: a
- * node that joins is waited for, and one that leaves is told to end.
+ * The nodes of a multi-machine cluster, as `MemberChanges` needs them. An operator or service
+ * manager starts their processes, so this class waits for a joining node and requests that a
+ * leaving node stop.
  */
 export class RemoteNodes {
   readonly #members: MemberList;
@@ -194,10 +202,10 @@ export class RemoteNodes {
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #processes = new Map<string, RemoteProcess>();
-  /** Those that were to join, and were never heard of. */
+  /** Nodes that were expected to join but never responded. */
   readonly #absent = new Set<string>();
-  readonly #ending = new AbortController();
-  #looking: Promise<void> | undefined;
+  readonly #stopping = new AbortController();
+  #polling: Promise<void> | undefined;
 
   constructor(
     { members, founders }: { readonly members: MemberList; readonly founders: readonly string[] },
@@ -218,25 +226,25 @@ export class RemoteNodes {
     return { ...known, nodeIds, formerIds, change, hasStarted: true, settings: {} };
   }
 
-  /** Of the members, and of whoever is on the way in or out. */
+  /** The processes of the members and of any joining node. */
   get processes(): readonly RemoteProcess[] {
     const { nodeIds, change } = this.#members.known;
     const ids = new Set([...nodeIds, ...[change?.joins ?? []].flat()]);
     return [...ids].map((id) => this.#processOf(id));
   }
 
-  /** As the nodes told last. */
+  /** Returns the disk usage that the nodes last reported. */
   async disks(): Promise<NonNullable<ClusterHealth["disks"]>> {
     return this.processes.flatMap(({ id: node, disk }) => (disk ? [{ node, ...disk }] : []));
   }
 
-  /** On the node's machine; only that knows where. */
+  /** Returns a description, because only the node's own machine knows the path. */
   directoryOf(id: string): string {
-    return `the data folder of ${id}`;
+    return `the data directory of ${id}`;
   }
 
   async keep({ nodeIds, formerIds, ...rest }: Partial<ClusterFolder>): Promise<void> {
-    // Whoever never answered has promised nothing, and may come under its name once it is started.
+    // A node that never responded has never voted, so its name can still be used.
     const gone = formerIds?.filter((id) => !this.#absent.has(id));
     await this.#members.keep({
       ...(nodeIds && { nodeIds }),
@@ -245,10 +253,15 @@ export class RemoteNodes {
     });
   }
 
-  /** Tells all processes where a node listens that is to join. @throws {ClusterError} `invalid-option`: nobody says. */
+  /**
+   * Publishes the address of a joining node to all processes.
+   *
+   * @throws {ClusterError} `invalid-option` if `newNode` is missing.
+   */
   async expect(newNode: WantedChange["newNode"]): Promise<void> {
     if (!newNode) {
-      const message = "this cluster is on several machines: say which node joins, and where it is";
+      const message =
+        "this cluster runs on several machines: specify the new node's name and address";
       throw new ClusterError("invalid-option", message);
     }
     const { id, address } = newNode;
@@ -259,7 +272,7 @@ export class RemoteNodes {
   }
 
   /**
-   * Waits ten minutes for somebody to start the node.
+   * Waits up to ten minutes for the node to be started.
    *
    * @throws {ClusterError} `node-failed`.
    */
@@ -272,29 +285,29 @@ export class RemoteNodes {
       else this.#absent.delete(id);
     }
     const { halted = [] } = process;
-    if (halted.length > 0) throw new ClusterError("node-failed", damagesInWords(halted));
+    if (halted.length > 0) throw new ClusterError("node-failed", describeDamages(halted));
   }
 
-  /** Whether it hears that or not: nobody listens to it any more. */
+  /** Requests that a removed node stop. It is harmless if the request is lost. */
   async end(id: string): Promise<void> {
     await this.#processOf(id).look("leave");
     this.#processes.delete(id);
   }
 
-  /** Looks at all of them twice a second, until it is stopped. */
+  /** Polls all nodes twice per second, until `stop`. */
   watch(): void {
-    this.#looking = this.#lookOn();
+    this.#polling = this.#poll();
   }
 
   async stop(): Promise<void> {
-    this.#ending.abort();
-    await this.#looking;
+    this.#stopping.abort();
+    await this.#polling;
   }
 
-  async #lookOn(): Promise<void> {
-    while (!this.#ending.signal.aborted) {
+  async #poll(): Promise<void> {
+    while (!this.#stopping.signal.aborted) {
       await Promise.all(this.processes.map((process) => process.look()));
-      await pause(this.#clock, LOOK_EVERY_MS, [this.#ending.signal]);
+      await pause(this.#clock, POLL_INTERVAL_MS, [this.#stopping.signal]);
     }
   }
 
@@ -308,7 +321,8 @@ export class RemoteNodes {
 }
 
 /**
- * Repairs nodes that came back with an empty disk, as soon as the others can stand in for them. Returns how to end it.
+ * Repairs nodes that return with an empty disk, as soon as that is safe. Returns a function that
+ * stops it.
  *
  * @internal
  */
@@ -317,24 +331,24 @@ export function repairLost(
   changes: Pick<MemberChanges, "repair">,
   log: Pick<Log, "info" | "warn">,
 ): () => Promise<void> {
-  const ending = new AbortController();
-  const look = async (): Promise<void> => {
-    while (!ending.signal.aborted) {
+  const stopping = new AbortController();
+  const run = async (): Promise<void> => {
+    while (!stopping.signal.aborted) {
       for (const { id, isLost } of nodes.processes) {
         if (!isLost) continue;
         try {
           await changes.repair(id);
-          log.info(`${id} had lost its data, and has it again from the others`);
+          log.info(`${id} had lost its data and was restored from the other nodes`);
         } catch (error) {
           log.warn(`${id} has lost its data, and cannot be repaired yet`, { error });
         }
       }
-      await pause(systemClock, REPAIR_EVERY_MS, [ending.signal]);
+      await pause(systemClock, REPAIR_INTERVAL_MS, [stopping.signal]);
     }
   };
-  const looking = look();
+  const running = run();
   return async () => {
-    ending.abort();
-    await looking;
+    stopping.abort();
+    await running;
   };
 }

@@ -1,0 +1,82 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
+import { pause, systemClock } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+import { readLines } from "./process-output.ts";
+import { EXIT_REASON_PREFIX, SUPERVISED_VARIABLE } from "./supervised-program.ts";
+
+/** Node.js flags that control module loading. The value is the next argument or follows "=". */
+const LOADING_FLAGS = ["--conditions", "-C", "--import", "--require", "-r"];
+/** Maximum wait for output after the exit. A grandchild that inherited a pipe can hold it open. */
+const OUTPUT_TIMEOUT_MS = 1_000;
+
+interface ChildOptions {
+  readonly program: string;
+  readonly args: readonly string[];
+  readonly nodeFlags: readonly string[];
+  readonly env: Readonly<Record<string, string>> | undefined;
+  readonly onOutput: (line: string, stream: "stdout" | "stderr") => void;
+}
+
+/** One run of a supervised program. */
+export interface Child {
+  readonly process: ChildProcess;
+  /** The last line on stderr that is not blank. */
+  lastErrorLine(): string | undefined;
+  /** Resolves with the exit reason once the process has exited and its output has been read. */
+  readonly exited: Promise<string>;
+}
+
+/** Forks a program with an IPC channel, and reads its output line by line. */
+export function forkChild({ program, args, nodeFlags, env, onOutput }: ChildOptions): Child {
+  // `node --watch` sets this variable to make a process report its imports over IPC.
+  const { WATCH_REPORT_DEPENDENCIES: _, ...inherited } = process.env;
+  const child = fork(program, args, {
+    execArgv: [...nodeFlags],
+    env: { ...inherited, ...env, [SUPERVISED_VARIABLE]: "1" },
+    stdio: ["ignore", "pipe", "pipe", "ipc"],
+  });
+  let lastErrorLine: string | undefined;
+  const onErrorLine = (line: string): void => {
+    if (line.trim() === "") return;
+    const isReason = line.startsWith(EXIT_REASON_PREFIX);
+    lastErrorLine = line.slice(isReason ? EXIT_REASON_PREFIX.length : 0).trim();
+    if (!isReason) onOutput(line, "stderr");
+  };
+  if (child.stdout) readLines(child.stdout, (line) => onOutput(line, "stdout"));
+  if (child.stderr) readLines(child.stderr, onErrorLine);
+  // After a signal or a clean exit, the last line is an unrelated log line.
+  const exited = describeExit(child).then((how) =>
+    child.signalCode === null && child.exitCode !== 0 ? (lastErrorLine ?? how) : how,
+  );
+  return { process: child, lastErrorLine: () => lastErrorLine, exited };
+}
+
+/** Does not use the "close" event, which never fires after `disconnect` (nodejs/node#19433). */
+async function describeExit(child: ChildProcess): Promise<string> {
+  const pipes = [child.stdout, child.stderr].flatMap((pipe) => pipe ?? []);
+  const closed = Promise.allSettled(pipes.map((pipe) => once(pipe, "close")));
+  try {
+    const [code, signal] = (await once(child, "exit")) as [number | null, string | null];
+    await pause(systemClock, OUTPUT_TIMEOUT_MS, [], closed);
+    return signal ? `its process ended by ${signal}` : `its process ended with exit code ${code}`;
+  } catch (error) {
+    return `its process could not be started: ${messageOf(error)}`;
+  } finally {
+    for (const pipe of pipes) pipe.destroy();
+  }
+}
+
+/**
+ * Returns the module-loading flags of this process, so that its children run from source when it
+ * does. No other flag is inherited: with `--eval`, for example, each child would run the parent's
+ * program instead of its own, and fork again.
+ *
+ * @internal
+ */
+export function inheritedNodeFlags(flags: readonly string[] = process.execArgv): string[] {
+  return flags.filter((flag, index) => {
+    const isValue = LOADING_FLAGS.includes(flags[index - 1] ?? "");
+    return isValue || LOADING_FLAGS.includes(flag.replace(/=.*/s, ""));
+  });
+}
