@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { findOwn, loopbackProblem } from "../src/nodes/machines/own-process.ts";
 
-const HOSTS: Record<string, string[]> = { db1: ["127.0.1.1"], db2: ["192.0.2.2"] };
+const HOSTS: Record<string, string[]> = { db1: ["127.0.1.1"], db2: ["203.0.113.77"] };
 const resolve = async (host: string) => HOSTS[host] ?? [];
 const db1 = { host: "db1", port: 7_000 };
 const db2 = { host: "db2", port: 7_000 };

@@ -68,7 +68,7 @@ describe("a supervised process", () => {
     expect(two).toMatchObject({ request: "two" });
     await expect(worker.ask("refuse")).rejects.toMatchObject({
       code: "node-failed",
-      message: "w1 cannot answer: not today",
+      message: "w1 failed to handle the request: not today",
     });
   });
 

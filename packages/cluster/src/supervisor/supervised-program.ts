@@ -81,7 +81,7 @@ export async function runSupervised(
   // Node.js queues the messages that arrive before there is a listener.
   process.on("message", (message: SupervisorMessage | null) => {
     if (typeof message !== "object" || message === null) return;
-    if ("ask" in message || "number" in message) void respond(program, message);
+    if ("number" in message) void respond(program, message);
     else if ("tell" in message) program.told?.(message.tell);
   });
   void send("ready");
