@@ -1169,9 +1169,6 @@ importers:
       '@quorate/distributed-lock':
         specifier: workspace:^
         version: link:../distributed-lock
-      '@quorate/file-system':
-        specifier: workspace:^
-        version: link:../file-system
       '@quorate/food-ordering':
         specifier: workspace:^
         version: link:../food-ordering
@@ -1196,39 +1193,15 @@ importers:
       '@quorate/raft':
         specifier: workspace:^
         version: link:../raft
-      '@quorate/registry':
-        specifier: workspace:^
-        version: link:../registry
-      '@quorate/replication':
-        specifier: workspace:^
-        version: link:../replication
       '@quorate/runtime':
         specifier: workspace:^
         version: link:../runtime
-      '@quorate/sharding':
-        specifier: workspace:^
-        version: link:../sharding
       '@quorate/stream':
         specifier: workspace:^
         version: link:../stream
-      '@quorate/transactions':
-        specifier: workspace:^
-        version: link:../transactions
       '@quorate/transport':
         specifier: workspace:^
         version: link:../transport
-      '@quorate/wal':
-        specifier: workspace:^
-        version: link:../wal
-      fastify:
-        specifier: ^5.12.8
-        version: 5.12.8
-      picocolors:
-        specifier: ^1.1.1
-        version: 1.1.1
-      undici:
-        specifier: ^7.30.2
-        version: 7.30.2
     devDependencies:
       '@quorate/bench':
         specifier: workspace:^
@@ -1248,6 +1221,9 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      fastify:
+        specifier: ^5.12.8
+        version: 5.12.8
       pg:
         specifier: ^8.23.1
         version: 8.23.1

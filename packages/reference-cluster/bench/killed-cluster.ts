@@ -48,7 +48,7 @@ async function killAll(): Promise<void> {
     return performance.now() - killedMs;
   });
   const took = await Promise.all(tookMs);
-  // The next kill must not meet a node that is still starting: it would be started later and later.
+  // Wait until all nodes are up. Killing one that is still starting would increase its restart delay.
   while (!isWhole(await cluster.status())) await setTimeout(100);
   process.send!(took);
 }

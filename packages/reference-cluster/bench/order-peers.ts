@@ -6,8 +6,8 @@ import { Pool } from "pg";
 import { newOrder, type Order, type OrderRequest } from "@quorate/food-ordering";
 
 /**
- * `POST /orders` as a team would write it on what it has already: one process of Node, whose only work is to keep
- * each order under its id and in its merchant's list. `nothing` keeps none, and shows what HTTP itself takes.
+ * `POST /orders` on conventional infrastructure: one Node.js process that stores each order under
+ * its ID and in its merchant's list. `nothing` stores no order, and measures HTTP alone.
  */
 const [kind = "nothing", port = "0"] = process.argv.slice(2);
 const CONNECTIONS = 32;

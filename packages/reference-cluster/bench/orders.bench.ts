@@ -25,8 +25,8 @@ const MEASURED_MS = 15_000;
 const GOAL_PER_SECOND = 3_000;
 
 /**
- * Orders over HTTP, durable on a majority of three nodes, placed by 64 callers, on one machine that all share. The
- * limit is a bare `node:http` server that keeps nothing, asked by the same callers.
+ * 64 callers place orders over HTTP, durable on a majority of three nodes, all on one machine. The
+ * upper bound is a bare `node:http` server that stores nothing, with the same callers.
  */
 const bench: Bench = defineBench(async (options) => {
   const warmMs = options.quick ? 0 : WARM_MS;
@@ -99,7 +99,7 @@ const bench: Bench = defineBench(async (options) => {
 });
 export default bench;
 
-/** Each caller places its next order when the last is answered. */
+/** Each caller places its next order when the previous one has a response. */
 async function load(url: string, warmMs: number, measuredMs: number): Promise<Sample> {
   await using caller = new HttpCaller(url, CALLERS, systemClock);
   const requests = generateOrders("bench");

@@ -21,7 +21,7 @@ describe("the acceptance run of a cluster", { timeout: TIMEOUT_MS }, () => {
     await folder.remove();
   });
 
-  it("loses nothing, duplicates nothing, and its replicas agree, though two leaders, a service and the streaming process are killed", async () => {
+  it("loses and duplicates nothing, and replicas agree, when two leaders, a service and the streamer are killed", async () => {
     const file = join(folder.path, "orders.jsonl");
     const lines = firstOrders("lines", 300).map((order) => JSON.stringify(order));
     await writeFile(file, lines.join("\n"));

@@ -24,7 +24,7 @@ describe("a backup of a running cluster", { timeout: TIMEOUT_MS }, () => {
   const up = (folder: TemporaryFolder, ...more: readonly string[]): Child =>
     quorate.start("up", "--port", "0", "--data", folder.path, "--no-workload", ...more);
 
-  it("taken while orders come and a node is killed, has all that was acknowledged before; restored beside it, it is the same", async () => {
+  it("contains every earlier acknowledged order despite load and a node kill, and restores an equal cluster", async () => {
     const [original, copied, backups] = folders as readonly [
       TemporaryFolder,
       TemporaryFolder,

@@ -1,14 +1,14 @@
 import { execFileSync } from "node:child_process";
 import { type Browser, chromium, type Page } from "playwright-core";
 
-/** The browser on the PATH; undefined where there is none. */
+/** Path of the browser, or undefined if none is on the PATH. */
 export const CHROMIUM: string | undefined = [
   ...["chromium", "chromium-browser", "google-chrome"].flatMap(pathOf),
 ].at(0);
-/** For the title of what needs it. */
+/** A suffix for the titles of tests that need the browser. */
 export const WHERE_CHROMIUM = CHROMIUM ? "in Chromium" : "in Chromium (left out: none on the PATH)";
 
-/** It asks nobody but the pages of the test. */
+/** Starts a browser that contacts only the test's pages. */
 const QUIET = [
   "--disable-background-networking",
   "--disable-component-update",
@@ -21,7 +21,7 @@ export function launch(): Promise<Browser> {
   return chromium.launch({ executablePath: CHROMIUM!, args: QUIET });
 }
 
-/** What the page complains of, such as scripts that its policy forbids. */
+/** Collects the page's errors, such as scripts that its security policy blocks. */
 export function complaintsOf(page: Page): readonly string[] {
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(error.message));

@@ -11,7 +11,7 @@ import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 const SOON = { timeout: 100_000, interval: 300 };
 const NODES = ["n1", "n2", "n3"];
 
-describe("the processes of a cluster's file", { timeout: 300_000 }, () => {
+describe("processes started from a cluster file", { timeout: 300_000 }, () => {
   const admin = drawToken("test", "admin");
   const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
@@ -51,7 +51,7 @@ describe("the processes of a cluster's file", { timeout: 300_000 }, () => {
       expect(nodes.map(({ id, state }) => `${id} ${state}`)).toEqual(NODES.map((id) => `${id} up`));
     }, SOON);
 
-  it("begin together by TLS, and give a node that lost its disk its data again, unasked and encrypted", async () => {
+  it("form a cluster over TLS, and automatically rebuild a node that lost its disk, encrypted", async () => {
     const key = await quorate.run("keys", "create", join(folder.path, "keys"));
     const made = await quorate.run("certs", "--config", file);
     expect([made.process.exitCode, made.stderr]).toEqual([0, ""]);

@@ -26,12 +26,12 @@ describe("cluster.json", () => {
   const manifest = async (): Promise<Record<string, unknown>> =>
     JSON.parse(await readFile(join(folder.path, "cluster.json"), "utf8")) as never;
 
-  it("opens as earlier versions wrote it, and has those refuse shards that share a log", async () => {
+  it("is read in its earlier formats, and marks a shared log so that earlier versions reject it", async () => {
     const opened = await openOrderFolder(folder.path);
     const { ring, clusterId, ...rest } = await manifest();
     const nodeIds = ["n1", "n2", "n3"];
     expect(rest).toEqual({ version: 2, nodeIds, consensus: "multi-raft", hasStarted: false });
-    // What the first of them wrote: Raft was the only choice, and nobody noted starts.
+    // The earliest format has neither `consensus` nor `hasStarted`.
     const early = JSON.stringify({ version: 2, clusterId, nodeIds, ring });
     await writeFile(join(folder.path, "cluster.json"), early);
     const again = await openOrderFolder(folder.path);
@@ -45,13 +45,13 @@ describe("cluster.json", () => {
     });
   });
 
-  it("keeps who has left, and a change that has not ended; programs that know of neither refuse it", async () => {
+  it("stores former members and an unfinished change, under a version that older programs reject", async () => {
     await keepFolder({ ...(await openOrderFolder(folder.path)).folder, ...CHANGED });
     expect(await manifest()).toMatchObject({ version: 3, ...CHANGED });
     expect((await openOrderFolder(folder.path)).folder).toMatchObject(CHANGED);
   });
 
-  it("is opened with the number of nodes that it has, or began with, and with no other", async () => {
+  it("opens only with its current or its initial number of nodes", async () => {
     await keepFolder({ ...(await openOrderFolder(folder.path)).folder, ...CHANGED });
     for (const nodes of [undefined, 3, 4]) await openOrderFolder(folder.path, { nodes });
     await expect(openOrderFolder(folder.path, { nodes: 5 })).rejects.toThrow(

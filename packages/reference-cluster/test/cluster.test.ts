@@ -9,10 +9,10 @@ import type { LiveStatus } from "@quorate/food-ordering/live";
 
 const TIMEOUT_MS = 120_000;
 const SHARDS = ["shard-1", "shard-2", "shard-3", "shard-4", "shard-5"];
-/** Of what comes about by itself, on a busy machine. */
+/** Timeout for a state that the cluster reaches on its own, on a busy machine. */
 const SOON = { timeout: 120_000, interval: 100 };
 
-/** One cluster for all: each test finds it whole, and leaves it so, with more orders in it. */
+/** The tests share one cluster. Each leaves it healthy, with more orders in it. */
 describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
@@ -34,7 +34,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     await folder.remove();
   });
 
-  it("shows by `quorate status` who leads each shard, and how evenly orders are spread", async () => {
+  it("shows each shard's leader and the distribution of orders in `quorate status`", async () => {
     const before = ordersIn(await statusOf(url));
     for (let placed = 0; placed < 20; placed++) await place(url);
     // On a busy machine a shard may just be electing another leader.
@@ -57,7 +57,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toContain("ratio of the fullest shard to the mean");
   });
 
-  it("shows by `quorate status` how far the streaming process is, and that it is silent while it is paused", async () => {
+  it("shows the streamer's progress in `quorate status`, and reports it as silent while paused", async () => {
     const live = async (state: string): Promise<NonNullable<ClusterStatus["live"]>> =>
       vi.waitFor(async () => {
         const found = (await statusOf(url)).live;
@@ -80,7 +80,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     expect(after).toMatchObject({ pid: before.pid, restarts: before.restarts });
   });
 
-  it("has one configuration: what `quorate config set` changes, every node sees", async () => {
+  it("applies `quorate config set` on every node", async () => {
     const set = (value: string): Promise<Child> =>
       quorate.run("config", "set", "features.acceptOrders", value, ...at, "--json");
     const revisions = async (): Promise<readonly unknown[]> =>
@@ -97,8 +97,8 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     await vi.waitFor(async () => expect((await post(url)).status).toBe(201), SOON);
   });
 
-  it("counts orders while they come, which `quorate live` shows; also after it was killed", async () => {
-    /** Once every order that there is has been counted. */
+  it("shows new orders in `quorate live`, also after the streamer was killed", async () => {
+    /** Resolves when every stored order has been counted. */
     const allCounted = (): Promise<LiveStatus> =>
       vi.waitFor(async () => {
         const orders = ordersIn(await statusOf(url));
@@ -124,7 +124,8 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     expect(after.checkpoint).toBeGreaterThan(before.checkpoint);
     const { orders, revenueCents } = inDistrict(before, district) as LiveStatus;
     expect(inDistrict(after, district)).toMatchObject({
-      ...{ orders: orders + 1, revenueCents: revenueCents + totalCents },
+      orders: orders + 1,
+      revenueCents: revenueCents + totalCents,
     });
     const delayed = await vi.waitFor(async () => {
       const found = await allCounted();
@@ -141,7 +142,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     expect(shown.stdout).toContain(`${after.orders} orders, `);
     const object = await quorate.run("live", "--once", "--json", ...at);
     expect(JSON.parse(object.stdout)).toMatchObject({ orders: after.orders });
-    // Redrawn until Ctrl-C; where there is no terminal, a line each time.
+    // It runs until Ctrl-C, and prints one line per update without a terminal.
     const watching = quorate.start("live", "--json", ...at);
     await vi.waitFor(() => expect(watching.stdout.split("\n").length).toBeGreaterThan(2), SOON);
     expect(await watching.interrupt()).toBe(0);
@@ -149,7 +150,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     expect(JSON.parse(line!)).toMatchObject({ orders: after.orders, late: 0 });
   });
 
-  it("sends couriers under a lock, which `quorate locks` lists; another dispatcher takes over", async () => {
+  it("assigns couriers under a lock that `quorate locks` lists, and fails over to another dispatcher", async () => {
     const before = await vi.waitFor(async () => {
       const { stdout } = await quorate.run("locks", ...at, "--json");
       const { locks } = JSON.parse(stdout) as { readonly locks: readonly LockStatus[] };
@@ -169,12 +170,12 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
   });
 
   it.each(["SIGKILL", "SIGTERM"] as const)(
-    "a service that ends by %s is started again and gets requests; no PUT is answered in error meanwhile",
+    "restarts a service after %s and sends it requests again, without failing any PUT",
     async (signal) => {
       const before = (await statusOf(url)).services[0]!;
       process.kill(before.pid!, signal);
       const servers = new Set<string | null>();
-      // Puts without a pause, until the killed one has answered again, as another process.
+      // Sends PUTs continuously until the restarted service has responded.
       const isBack = async (): Promise<boolean> => {
         const { pid, state } = (await statusOf(url)).services[0]!;
         return pid !== before.pid && state === "healthy" && servers.has("s1");
@@ -187,13 +188,13 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
         await answer.arrayBuffer();
       }
       const after = (await statusOf(url)).services[0]!;
-      // Where it is now, it has registered itself.
+      // The service has registered its new port.
       expect(after.port).not.toBe(before.port);
       expect(after.restarts).toBe(before.restarts + 1);
     },
   );
 
-  it("changes and shows a cart while one of three nodes is alone, and orders it once they are back", async () => {
+  it("updates and reads a cart with one of three nodes up, and orders it once the others are back", async () => {
     const headers = { "content-type": "application/json" };
     const put = async (dish: string): Promise<unknown> => {
       const body = JSON.stringify({ quantity: 1, priceCents: 900 });
@@ -206,7 +207,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     for (const pid of others) process.kill(pid, "SIGSTOP");
     try {
       const items = [{ dish: "Tea" }, { dish: "Soup" }];
-      // What a paused node had begun may have to time out first.
+      // Requests that a paused node had started may have to time out first.
       await vi.waitFor(async () => expect(await put("Soup")).toMatchObject({ items }), SOON);
       expect(await (await fetch(`${url}/carts/ada`)).json()).toMatchObject({ items });
     } finally {
@@ -222,18 +223,18 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     expect(await (await fetch(`${url}/carts/ada`)).json()).toMatchObject({ items: [] });
   });
 
-  it("answers 503 without a quorum, and goes on once its nodes are back", async () => {
+  it("responds 503 without a quorum, and resumes when the nodes are back", async () => {
     const healthz = async (): Promise<number> => (await fetch(`${url}/healthz`)).status;
     const { nodes } = await statusOf(url);
     const followers = nodes.slice(1).map(({ pid }) => pid!);
-    // Paused first: a killed node could be back before anybody has noticed.
+    // Pause them first, because a killed node could be back before its absence is detected.
     for (const pid of followers) process.kill(pid, "SIGSTOP");
-    // A leader steps down when it has not heard from a majority.
+    // A leader steps down when it loses contact with a majority.
     await vi.waitFor(async () => expect(await healthz()).toBe(503), SOON);
     for (const pid of followers) process.kill(pid, "SIGKILL");
     await vi.waitFor(async () => expect(await healthz()).toBe(200), SOON);
     await place(url);
-    // One of the two may still be on its way back: only nodes that answer have counters.
+    // One of the two may still be starting, and only nodes that respond have counters.
     const metrics = async (): Promise<string> => (await fetch(`${url}/metrics`)).text();
     for (const sample of [
       /log_committed_total\{node="n1",shard="shard-3"\} \d+/,

@@ -3,18 +3,18 @@ import { afterAll, afterEach, beforeEach } from "vitest";
 import { BuiltCommand, type Child } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder, type TemporaryFolder } from "./child.ts";
 
-/** The command `quorate`, and clusters in a folder that each test has for itself. */
+/** Runs the `quorate` command with a separate data directory for each test. */
 export interface CommandInFolder {
-  /** Runs the command to its end. */
+  /** Runs the command until it exits. */
   run(...args: readonly string[]): Promise<Child>;
-  /** Starts a cluster, or the same one again. What a test leaves running is killed. */
+  /** Starts or restarts the cluster. It is killed after the test. */
   up(...options: readonly string[]): Child;
-  /** Of something in the folder. */
+  /** Returns a path inside the data directory. */
   path(...parts: readonly string[]): string;
 }
 
 /**
- * To be called by a `describe`, whose hooks it adds.
+ * Call it inside a `describe`, to which it adds hooks.
  *
  * @param common options of every `quorate up`
  */

@@ -29,7 +29,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     expect(stdout).toContain("quorate up --nodes 5 --no-workload");
   });
 
-  it("refuses a taken port, by number, and says what to do", async () => {
+  it("rejects a port that is in use, names it and suggests a fix", async () => {
     const other = createServer().listen(0, "127.0.0.1");
     await once(other, "listening");
     const port = String((other.address() as AddressInfo).port);
@@ -42,7 +42,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     expect(await readdir(folder.path)).toEqual([]);
   });
 
-  it("refuses a file in place of the folder, in one line", async () => {
+  it("rejects a file as the data directory, in one line", async () => {
     const file = join(folder.path, "file");
     await writeFile(file, "");
     const { process, stderr } = await quorate.run("up", "--port", "0", "--data", file);
@@ -50,7 +50,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     expect(stderr).toMatch(/^quorate: .*file cannot be the data folder: .*\n$/);
   });
 
-  it("refuses a folder that another cluster runs on, by its process", async () => {
+  it("rejects a directory that another cluster uses, and names its process", async () => {
     const lock = await lockFolder(folder.path);
     const result = await quorate.run("up", "--port", "0", "--data", folder.path);
     await lock[Symbol.asyncDispose]();
@@ -63,22 +63,25 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     ["shards", { shards: 2 }, "2", "3"],
     ["consensus", { consensus: "paxos" }, "paxos", "raft"],
     ["consensus", {}, "raft", "paxos"],
-  ] as const)("refuses a folder with a cluster of other %s", async (name, wanted, has, other) => {
-    await openOrderFolder(folder.path, wanted);
-    const result = await quorate.run(
-      "up",
-      `--${name}`,
-      other,
-      "--port",
-      "0",
-      "--data",
-      folder.path,
-    );
-    expect(result.process.exitCode).toBe(2);
-    expect(result.stderr).toContain(
-      `holds a cluster with --${name} ${has}, not ${other}: start it with --${name} ${has}`,
-    );
-  });
+  ] as const)(
+    "rejects a directory whose cluster has a different value of %s",
+    async (name, wanted, has, other) => {
+      await openOrderFolder(folder.path, wanted);
+      const result = await quorate.run(
+        "up",
+        `--${name}`,
+        other,
+        "--port",
+        "0",
+        "--data",
+        folder.path,
+      );
+      expect(result.process.exitCode).toBe(2);
+      expect(result.stderr).toContain(
+        `holds a cluster with --${name} ${has}, not ${other}: start it with --${name} ${has}`,
+      );
+    },
+  );
 
   it.each([["status"], ["live"], ["live", "--once", "--json"]])(
     "says where no cluster runs, for %s",
@@ -89,14 +92,14 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     },
   );
 
-  it("refuses a folder with other files in it", async () => {
+  it("rejects a directory that contains unrelated files", async () => {
     await mkdir(join(folder.path, "photos"));
     const result = await quorate.run("up", "--port", "0", "--data", folder.path);
     expect(result.process.exitCode).toBe(2);
     expect(result.stderr).toContain("has other files in it (photos)");
   });
 
-  it("refuses a bad line of --input by its number, before anything starts", async () => {
+  it("rejects an invalid line of --input with its number, before anything starts", async () => {
     const file = join(folder.path, "orders.jsonl");
     await writeFile(file, "\n{}\n");
     const data = join(folder.path, "data");
@@ -120,7 +123,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     [["up", "--once", "--orders", "3"], "--once needs at least 10 orders"],
     [["nodes", "remove"], "missing required argument 'node'"],
     [["upp"], "Did you mean up?"],
-  ])("refuses %j with exit code 2 and a hint", async (args, hint) => {
+  ])("rejects %j with exit code 2 and a hint", async (args, hint) => {
     const { process, stderr } = await quorate.run(...args);
     expect(process.exitCode).toBe(2);
     expect(stderr).toContain(hint);

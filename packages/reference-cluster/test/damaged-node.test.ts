@@ -9,13 +9,13 @@ const TIMEOUT_MS = 120_000;
 const SMALL = ["--no-workload", "--no-live", "--services", "1", "--dispatchers", "0"];
 const SOON = { timeout: 60_000, interval: 100 };
 const SEGMENT = "0000000000000001.wal";
-/** By Raft they share a log. */
+/** With Raft, the shards share one log. */
 const LOGS = ["shard-1", "shard-2", "shard-3", "coordination"];
 
-describe("a bit of a log that is flipped", { timeout: TIMEOUT_MS }, () => {
+describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
   const quorate = commandInFolder(...SMALL);
 
-  it("in one of three nodes: the others serve, and the damage is named by node, shard and file", async () => {
+  it("in one of three nodes: the others serve, and the report names the node, shard and file", async () => {
     const first = quorate.up();
     const order = await place(await first.url());
     expect(await first.interrupt()).toBe(0);
@@ -40,7 +40,7 @@ describe("a bit of a log that is flipped", { timeout: TIMEOUT_MS }, () => {
   });
 
   it.each(["raft", "paxos"])(
-    "is repaired by a command, from the others, by %s: the node then votes, and has all orders",
+    "is repaired from the other nodes with %s, after which the node votes and has all orders",
     async (consensus) => {
       const first = quorate.up("--consensus", consensus);
       const url = await first.url();
@@ -62,7 +62,7 @@ describe("a bit of a log that is flipped", { timeout: TIMEOUT_MS }, () => {
       }
       expect((await repair("n1")).stderr).toContain("n1 is not damaged, and votes everywhere");
 
-      // Without another node, n1 is needed for every write, and for every leader.
+      // With another node down, every write and every election needs n1.
       const { nodes } = await statusOf(`http://127.0.0.1:${port}`);
       globalThis.process.kill(nodes[2]!.pid!, "SIGSTOP");
       try {
@@ -82,7 +82,7 @@ describe("a bit of a log that is flipped", { timeout: TIMEOUT_MS }, () => {
   );
 
   it.each(["raft", "paxos"])(
-    "while the node runs: it shows at the next start, and is repaired as the command says, by %s",
+    "in a running node: is detected at the next start and repaired by the suggested command, with %s",
     async (consensus) => {
       let cluster = quorate.up("--consensus", consensus);
       let url = await cluster.url();
@@ -93,7 +93,7 @@ describe("a bit of a log that is flipped", { timeout: TIMEOUT_MS }, () => {
       await vi.waitFor(async () => {
         expect((await statusOf(url)).nodes[0]!.damages?.[0]).toMatchObject({ part: "shard-1" });
       }, SOON);
-      // Its death may have cost shards their leaders.
+      // Some shards may have lost their leader with it.
       const repair = (): Promise<Child> =>
         vi.waitFor(async () => {
           const child = await quorate.run("nodes", "repair", "n1", "--port", new URL(url).port);

@@ -15,13 +15,15 @@ const NOW = Date.now();
 const TIME = new Date(NOW).toISOString();
 const LATENCY = { queueMs: 0.02, processingMs: 3, transmissionMs: 0.3, meanMs: 3.3, p99Ms: 20 };
 
-/** Text that people and processes send stands wherever it can. */
+/** Hostile text, used in every field that a user or a process controls. */
 const STATE: PageState & { live: LiveStatus } = {
   time: TIME,
   health: { level: "good", headline: "All is well", explanation: NASTY },
   story: [],
   nodes: ["n1", "n2", "n3"].map((id) => ({
-    ...{ id, state: id === "n3" ? NASTY : "up", restarts: 0 },
+    id,
+    state: id === "n3" ? NASTY : "up",
+    restarts: 0,
     replicas: { "shard-1": { role: id === "n2" ? "leader" : "follower", behind: 0 } },
   })),
   shards: [{ name: "shard-1", term: 7 }],
@@ -39,7 +41,12 @@ const STATE: PageState & { live: LiveStatus } = {
   others: [{ id: "d1", state: "up" }],
   locks: [{ name: NASTY, holders: [{ holder: NASTY, token: "41" }], waiting: 1 }],
   live: {
-    ...{ checkpoint: 1, orders: 77, revenueCents: 12_345, late: 0, minutes: [], courierDelays: [] },
+    checkpoint: 1,
+    orders: 77,
+    revenueCents: 12_345,
+    late: 0,
+    minutes: [],
+    courierDelays: [],
     districts: [
       { district: NASTY, orders: 77, revenueCents: 12_345, late: { orders: 0, revenueCents: 0 } },
     ],
@@ -50,7 +57,9 @@ const STATE: PageState & { live: LiveStatus } = {
   alerts: [{ text: NASTY, since: TIME }],
   events: [{ id: 1, time: TIME, level: "warning", text: NASTY }],
   traffic: Array.from({ length: 300 }, (_, at) => ({
-    ...{ at: NOW / 1_000 - 300 + at, answered: 100, failed: 0 },
+    at: NOW / 1_000 - 300 + at,
+    answered: 100,
+    failed: 0,
     latency: { p50Ms: 3, p99Ms: 20, maxMs: 30 },
     parts: LATENCY,
   })),
@@ -69,18 +78,18 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
 
   afterEach(() => page.close());
 
-  describe("with a state that is made up", () => {
+  describe("with a fixed state", () => {
     let server: FastifyInstance;
     let url: string;
     let pressed: string[];
-    /** The token that settings take. */
+    /** The token that changing a setting requires. */
     let needed: string | undefined;
 
     beforeEach(async () => {
       pressed = [];
       needed = undefined;
       server = fastify();
-      // What the page has seen is not sent again.
+      // Data that the page already has is not sent again.
       server.get<{ Querystring: { readonly event: string } }>(
         "/dashboard",
         ({ query: { event } }) => (event === "0" ? STATE : { ...STATE, events: [], traffic: [] }),
@@ -115,7 +124,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       ["on a phone", 390, "light"],
       ["on a phone", 390, "dark"],
     ] as const)(
-      "fits %s (%i px, %s), and what people send stays text",
+      "fits %s (%i px, %s), and renders user input as text",
       async (_, width, colorScheme) => {
         page = await browser.newPage({ viewport: { width, height: 844 }, colorScheme });
         const complaints = complaintsOf(page);
@@ -131,7 +140,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       },
     );
 
-    it("is worked by keyboard alone, and tells a screen reader what each button does", async () => {
+    it("works with the keyboard alone, and labels each button for screen readers", async () => {
       page = await browser.newPage();
       await page.goto(url);
       const leader = page.getByRole("button", { name: "Kill n2, which leads 1 shard" });
@@ -152,7 +161,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       expect(await page.getByRole("table").count()).toBeGreaterThan(3);
     });
 
-    it("says why a change was refused, and takes a token for the next one", async () => {
+    it("shows why a change was rejected, and accepts a token for the next one", async () => {
       needed = "t0ken";
       page = await browser.newPage();
       await page.goto(url);
@@ -166,7 +175,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       await page.getByRole("alert").waitFor({ state: "detached" });
     });
 
-    it("says since when the gateway does not answer", async () => {
+    it("shows since when the gateway has been unreachable", async () => {
       page = await browser.newPage();
       await page.goto(url);
       await page.getByText("All is well").waitFor();
@@ -178,7 +187,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
     });
   });
 
-  it("explains what follows when its button kills the leader: who takes over, and that no order is lost", async () => {
+  it("shows the new leader, and that no order is lost, after its button kills the leader", async () => {
     const quorate = new BuiltCommand(COMMAND);
     const folder = await temporaryFolder();
     try {

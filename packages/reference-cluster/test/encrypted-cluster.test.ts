@@ -29,14 +29,14 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     const files = entries.filter((entry) => entry.isFile());
     const found: string[] = [];
     for (const { parentPath, name } of files) {
-      // A file may go while the cluster runs.
+      // A file may be deleted while the cluster runs.
       const bytes = await readFile(join(parentPath, name)).catch(() => Buffer.alloc(0));
       if (bytes.includes(SECRET)) found.push(join(parentPath, name));
     }
     return found;
   }
 
-  /** Ends all processes at once, none in order. */
+  /** Kills all processes at the same time, without a clean shutdown. */
   async function killAll(cluster: Child, url: string): Promise<void> {
     const { nodes, services } = await statusOf(url);
     cluster.process.kill("SIGKILL");
@@ -44,13 +44,13 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
       try {
         process.kill(pid!, "SIGKILL");
       } catch {
-        // It has noticed, and is gone.
+        // The process has already exited.
       }
     }
     await cluster.ended();
   }
 
-  it("has no text of an order or cart in its folder, and all of them again after kill -9", async () => {
+  it("stores no order or cart in plaintext, and has all of them after kill -9", async () => {
     await createKey();
     const first = up("--keys", keys());
     const url = await first.url();
@@ -77,7 +77,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     }, SOON);
   });
 
-  it("takes over plain files, changes its key while orders come and a node dies, and needs the old one no more", async () => {
+  it("encrypts existing files, rotates its key under load and a node kill, and then works without the old key", async () => {
     const plain = up(...SMALL);
     const before = await place(await plain.url());
     await plain.interrupt();
@@ -103,7 +103,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     const interrupted = quorate.run("keys", "rotate", ...at);
     process.kill((await statusOf(url)).nodes[1]!.pid!, "SIGKILL");
     const { stdout, stderr, process: first } = await interrupted;
-    // Whether it was asked before it died or not: the old key may go only when it is said to be free.
+    // The node may have died before or after the request. Delete the old key only when it is reported unused.
     if (first.exitCode !== 0) {
       expect(stderr).toMatch(/n2 was not rotated: .*; keep all keys, and repeat this command/);
       expect(stdout).not.toContain("may be removed");
@@ -131,7 +131,7 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
     await last.interrupt();
   });
 
-  it("names a damaged file, and gives the node its data again", async () => {
+  it("names a corrupt file, and repairs the node", async () => {
     await createKey();
     const first = up("--keys", keys(), "--consensus", "paxos", ...SMALL);
     await place(await first.url());
@@ -147,14 +147,14 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
       const { stdout } = await quorate.run("nodes", "repair", "n1", ...at);
       expect(stdout).toContain("n1 has rejoined the cluster");
     }, SOON);
-    // What was set aside is not forgotten.
+    // The quarantined files are accounted for too.
     await createKey();
     const { stdout, stderr } = await quorate.run("keys", "rotate", ...at);
     expect([stdout, stderr]).toEqual([expect.stringContaining("may be removed"), ""]);
     expect(await filesWithSecret()).toEqual([]);
   });
 
-  it("says which key is missing, or that it is another one, and touches nothing", async () => {
+  it("reports a missing or wrong key, and changes no file", async () => {
     const key = await createKey();
     const first = up("--keys", keys(), ...SMALL);
     const order = await place(await first.url());
@@ -191,14 +191,17 @@ describe("a cluster whose files are encrypted", { timeout: TIMEOUT_MS }, () => {
   });
 });
 
-/** Resolves with its id when it was acknowledged. */
+/** Places an order, and resolves with its ID if it was acknowledged. */
 async function place(url: string): Promise<string> {
   for (;;) {
     const answer = await fetch(`${url}/orders`, {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({
-        ...{ merchantId: "ramen-ya", customerId: "ada", district: "Altona", delivery: true },
+        merchantId: "ramen-ya",
+        customerId: "ada",
+        district: "Altona",
+        delivery: true,
         items: [{ dish: SECRET, quantity: 1, priceCents: 1_320 }],
       }),
     });

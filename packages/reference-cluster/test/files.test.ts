@@ -8,7 +8,7 @@ import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder } from "./child.ts";
 
 it(
-  "keeps photos, rankings and anybody's files, encrypted, while a node is replaced",
+  "retains encrypted photos, rankings and user files while a node is replaced",
   { timeout: 240_000 },
   async () => {
     const quorate = new BuiltCommand(COMMAND);

@@ -10,10 +10,10 @@ import { statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 120_000;
 const SOON = { timeout: 60_000, interval: 100 };
-/** With a load of orders: the disk is full once a log needs another block. */
+/** Runs with a load, so the disk is full as soon as a log needs another block. */
 const SMALL = ["--no-live", "--services", "1", "--dispatchers", "0"];
 
-/** Why no file system of its own can be mounted at `path`; undefined when it is. */
+/** Mounts a small file system at `path`. Returns the reason if that is not possible. */
 function mountSmall(path: string): string | undefined {
   try {
     execFileSync("mount", ["-t", "tmpfs", "-o", "size=64m", "quorate-test", path], {
@@ -55,7 +55,7 @@ describe("a node whose disk is full", { timeout: TIMEOUT_MS }, () => {
 
   const up = (): Child => quorate.start("up", "--port", "0", "--data", folder.path, ...SMALL);
 
-  it("is down and says why, and is back by itself once there is room", async (context) => {
+  it("goes down with the reason, and recovers automatically when space is freed", async (context) => {
     const first = up();
     await first.url();
     await first.interrupt();
@@ -64,7 +64,7 @@ describe("a node whose disk is full", { timeout: TIMEOUT_MS }, () => {
     const obstacle = mountSmall(disk);
     context.skip(obstacle !== undefined, `no file system can be mounted: ${obstacle}`);
     isMounted = true;
-    // Logs are extended ahead of what is written: their holes must stay holes.
+    // Logs are preallocated, so their sparse regions must stay sparse.
     execFileSync("cp", ["-a", "--sparse=always", `${disk}.moved/.`, disk]);
     await rm(`${disk}.moved`, { recursive: true });
 
@@ -72,7 +72,7 @@ describe("a node whose disk is full", { timeout: TIMEOUT_MS }, () => {
     const url = await second.url();
     const node = async (): Promise<NodeStatus> => (await statusOf(url)).nodes[0]!;
     await fill(join(disk, "ballast"));
-    // Again and again: each start may fail at another moment.
+    // Check repeatedly, because each start may fail at a different point.
     await vi.waitFor(async () => {
       const { state, restarts, reason } = await node();
       expect([state, reason]).toEqual(["down", expect.stringContaining("no space left on device")]);

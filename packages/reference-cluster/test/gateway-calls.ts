@@ -10,14 +10,14 @@ export async function post(url: string): Promise<Response> {
   return fetch(`${url}/orders`, { method: "POST", headers, body: JSON.stringify(ORDER) });
 }
 
-/** Places it, and expects that to work. */
+/** Places an order, and asserts that it succeeded. */
 export async function place(url: string): Promise<Order> {
   const answer = await post(url);
   expect(answer.status).toBe(201);
   return (await answer.json()) as Order;
 }
 
-/** Under the caller's own id; with `delivery`, for a courier to bring. */
+/** Places an order under the caller's ID. With `delivery`, it needs a courier. */
 export async function putOrder(url: string, id: string, delivery?: true): Promise<Response> {
   const headers = { "content-type": "application/json" };
   const body = JSON.stringify({ ...ORDER, ...(delivery && { delivery }) });
@@ -28,7 +28,7 @@ export async function statusOf(url: string): Promise<ClusterStatus> {
   return (await (await fetch(`${url}/status`)).json()) as ClusterStatus;
 }
 
-/** How many orders there are, the acknowledged ones among them. */
+/** Returns the number of stored orders, which includes all acknowledged ones. */
 export function ordersIn({ shards }: ClusterStatus): number {
   return shards.reduce((total, { orders }) => total + orders, 0);
 }

@@ -57,7 +57,7 @@ describe("the gateway and an order service", () => {
     expect(list.json()).toEqual({ orders: [{ id, placedAt, totalCents }] });
   });
 
-  it("lists a merchant's orders in pages, the newest first, and nobody else's", async () => {
+  it("lists only that merchant's orders, in pages, newest first", async () => {
     const ids = [];
     for (let at = 0; at < 5; at++) ids.push((await place(ORDER)).json<Order>().id);
     await place({ ...ORDER, merchantId: `${ORDER!.merchantId}0` });
@@ -83,14 +83,14 @@ describe("the gateway and an order service", () => {
     expect(list.json<{ orders: unknown[] }>().orders).toHaveLength(1);
   });
 
-  it("an Idempotency-Key in quotes, as its standard has it, is the same key", async () => {
+  it("treats a quoted Idempotency-Key, the standard's form, as the same key", async () => {
     const placed = await place(ORDER, { "idempotency-key": "a-1" });
     const repeated = await place(ORDER, { "idempotency-key": '"a-1"' });
     expect([placed.statusCode, repeated.statusCode]).toEqual([201, 200]);
     expect(repeated.json()).toEqual(placed.json());
   });
 
-  it("HEAD tells the length of what GET answers", async () => {
+  it("HEAD returns the content length of the GET response", async () => {
     const { location } = (await place(ORDER)).headers;
     const [get, head] = await Promise.all(
       (["GET", "HEAD"] as const).map((method) =>
@@ -101,7 +101,7 @@ describe("the gateway and an order service", () => {
     expect(head!.body).toBe("");
   });
 
-  it("a repetition with the same Idempotency-Key settles an unknown outcome", async () => {
+  it("a retry with the same Idempotency-Key resolves an unknown outcome", async () => {
     kv.trouble = "timeout"; // after it was applied
     const headers = { "idempotency-key": "k2" };
     const first = await place(ORDER, headers);
@@ -119,7 +119,7 @@ describe("the gateway and an order service", () => {
       return { order, put, get: () => gateway.inject(url) };
     };
 
-    it("belongs to an order and its merchant; a later one takes its place", async () => {
+    it("belongs to an order and its merchant, and is replaced by a later one", async () => {
       const { order, put, get } = await reviewed();
       expectProblem(await get(), 404);
       const first = await put({ stars: 2, text: "late" });
@@ -130,7 +130,7 @@ describe("the gateway and an order service", () => {
       expect((await get()).json()).toEqual(second.json());
     });
 
-    it("ranks its merchant among all, with the words that are written most", async () => {
+    it("ranks its merchant, with the most frequent words", async () => {
       const reviews = [
         { merchantId: "good", stars: 5, text: "hot, hot and on time" },
         { merchantId: "good", stars: 4, text: "hot" },
@@ -144,7 +144,10 @@ describe("the gateway and an order service", () => {
       expect(answer.json()).toEqual({
         merchants: [
           {
-            ...{ merchantId: "good", reviews: 2, meanStars: 4.5, score: 24 / 7 },
+            merchantId: "good",
+            reviews: 2,
+            meanStars: 4.5,
+            score: 24 / 7,
             words: ["hot", "and", "on", "time"],
           },
           { merchantId: "bad", reviews: 1, meanStars: 1, score: 16 / 6, words: ["late"] },
@@ -152,7 +155,7 @@ describe("the gateway and an order service", () => {
       });
     });
 
-    it("of no order, or with other stars than 1 to 5, is refused", async () => {
+    it("is rejected for an unknown order, or with stars outside 1 to 5", async () => {
       const url = "/orders/nobody/review";
       const payload = { stars: 3, text: "" };
       expectProblem(await gateway.inject({ method: "PUT", url, payload }), 404);
@@ -161,10 +164,10 @@ describe("the gateway and an order service", () => {
       expectProblem(await get(), 404);
     });
 
-    it("whose outcome is unknown says so, and can be put again", async () => {
+    it("reports an unknown outcome, and can be retried", async () => {
       const { order, put, get } = await reviewed();
       const payload = { stars: 5, text: "hot" };
-      // Trouble begins once the order is read: the review is applied, and nobody hears of it.
+      // The fault starts after the order is read: the review is applied, but the reply is lost.
       for (const store of kv.stores.values()) store.troubleOfWrites = "timeout";
       const first = await put(payload);
       expectProblem(first, 504);
@@ -175,7 +178,7 @@ describe("the gateway and an order service", () => {
     });
   });
 
-  it("puts an order under the id of its sender, once, and the same for ever", async () => {
+  it("stores an order under the caller's ID once, and never changes it", async () => {
     const url = "/orders/01a1fdf9-2f10-7163-b412-c8428a3e2123";
     const put = (payload: object) => gateway.inject({ method: "PUT", url, payload });
     const first = await put(ORDER!);
@@ -192,7 +195,7 @@ describe("the gateway and an order service", () => {
     expect(list.json<{ orders: unknown[] }>().orders).toHaveLength(1);
   });
 
-  it("a repeated PUT settles an unknown outcome", async () => {
+  it("a repeated PUT resolves an unknown outcome", async () => {
     const put = () => gateway.inject({ method: "PUT", url: "/orders/o1", payload: ORDER! });
     kv.trouble = "timeout"; // after it was applied
     expect((await put()).statusCode).toBe(504);
@@ -200,7 +203,7 @@ describe("the gateway and an order service", () => {
     expect((await put()).statusCode).toBe(200);
   });
 
-  it("names the id of a plain POST when the service dies with the order in its hands", async () => {
+  it("returns the order ID of a plain POST if the service dies while handling it", async () => {
     const memory = new MemoryServices();
     memory.add("s1", new Api(orderApi(kv)), "connection-lost");
     const endpoint = { id: "s1", host: "127.0.0.1", port: 1, metadata: { transportPort: "1" } };
@@ -218,14 +221,14 @@ describe("the gateway and an order service", () => {
     await dying.stop();
   });
 
-  it("places a plain POST under the id that the gateway drew", async () => {
+  it("places a plain POST under the ID that the gateway generated", async () => {
     kv.trouble = "timeout";
     const { orderId } = (await place(ORDER)).json<{ orderId: string }>();
     kv.trouble = undefined;
     expect((await gateway.inject(`/orders/${orderId}`)).statusCode).toBe(200);
   });
 
-  it("the service is ready until it is on its way out, and live all the time", async () => {
+  it("the service is ready until it shuts down, and always live", async () => {
     const statusOf = async (url: string) => (await service.inject(url)).statusCode;
     expect([await statusOf("/health"), await statusOf("/health/ready")]).toEqual([200, 200]);
     isReady = false;
@@ -256,12 +259,12 @@ describe("the gateway and an order service", () => {
     ["an unknown order", 404, { method: "GET", url: "/orders/none" }],
     ["an id that is none", 400, { method: "GET", url: "/orders/a%2Fb" }],
     ["a limit that is none", 400, { method: "GET", url: "/merchants/m1/orders?limit=0" }],
-  ] as const)("answers %s with %i and a problem document", async (_, statusCode, request) => {
+  ] as const)("responds to %s with %i and a problem document", async (_, statusCode, request) => {
     const answer = await gateway.inject(request as never);
     expectProblem(answer, statusCode);
   });
 
-  it("answers 503 with Retry-After, when no leader takes the order: it is surely not placed", async () => {
+  it("responds 503 with Retry-After if no leader accepts the order, which is then not placed", async () => {
     kv.trouble = "no-leader";
     const answer = await place(ORDER);
     expectProblem(answer, 503);
@@ -271,7 +274,7 @@ describe("the gateway and an order service", () => {
     expect(list.json()).toEqual({ orders: [] });
   });
 
-  it("answers 503 with Retry-After, when no read can be confirmed", async () => {
+  it("responds 503 with Retry-After if a read cannot be confirmed", async () => {
     kv.trouble = "no-leader";
     for (const url of ["/orders/x", "/merchants/m1/orders"]) {
       const answer = await gateway.inject(url);
@@ -280,7 +283,7 @@ describe("the gateway and an order service", () => {
     }
   });
 
-  it("answers 504 that says that the outcome is unknown, and under which id to look", async () => {
+  it("responds 504 with the order ID if the outcome is unknown", async () => {
     kv.trouble = "timeout";
     const answer = await place(ORDER);
     expectProblem(answer, 504);
@@ -291,7 +294,7 @@ describe("the gateway and an order service", () => {
     expect((await gateway.inject(`/orders/${orderId}`)).statusCode).toBe(200);
   });
 
-  it("takes no new orders while features.acceptOrders is false, and answers reads", async () => {
+  it("rejects new orders but serves reads while features.acceptOrders is false", async () => {
     await whole.start();
     const { id } = (await place(ORDER)).json<Order>();
     const payload = { name: "features.acceptOrders", value: "false" };
@@ -306,7 +309,7 @@ describe("the gateway and an order service", () => {
     expect((await gateway.inject(`/orders/${id}`)).statusCode).toBe(200);
   });
 
-  it("tells in the status how many orders each shard has, and how evenly they are spread", async () => {
+  it("reports each shard's order count and share in the status", async () => {
     const { leader, shards, services } = (await gateway.inject("/status")).json<ClusterStatus>();
     expect([leader, services.map(({ id }) => id)]).toEqual(["n1", ["s1"]]);
     const third = expect.closeTo(1 / 3) as number;

@@ -11,10 +11,10 @@ const SMALL = ["--no-live", "--dispatchers", "0"];
 const SOON = { timeout: 120_000, interval: 100 };
 const CALLERS = 4;
 
-/** Puts orders, one after the other for each caller, and repeats what a change of leaders cost. */
+/** Each caller puts orders sequentially, and retries those that a leader change interrupted. */
 class Orders {
   readonly placed: string[] = [];
-  /** Every answer that was not that of a placed order. */
+  /** All responses other than a placed order. */
   readonly failures = new Set<number>();
   readonly #url: string;
   readonly #callers: Promise<void[]>;
@@ -54,7 +54,7 @@ async function missing(url: string, orders: readonly string[]): Promise<string[]
   return lost;
 }
 
-describe.each(["raft", "paxos"])("the nodes of a cluster that agrees by %s", (consensus) => {
+describe.each(["raft", "paxos"])("the nodes of a cluster on %s", (consensus) => {
   const quorate = commandInFolder("--no-workload", "--services", "1", "--consensus", consensus);
 
   async function nodes(url: string, ...args: readonly string[]): Promise<Child> {
@@ -71,7 +71,7 @@ describe.each(["raft", "paxos"])("the nodes of a cluster that agrees by %s", (co
     (await statusOf(url)).nodes.filter(({ state }) => state === "up").map(({ id }) => id);
 
   it(
-    "are added, replaced and removed while orders come: no acknowledged order is lost",
+    "are added, replaced and removed under load without losing an acknowledged order",
     async () => {
       const first = quorate.up();
       const url = await first.url();
@@ -81,21 +81,22 @@ describe.each(["raft", "paxos"])("the nodes of a cluster that agrees by %s", (co
       expect(added.stdout).toContain("n1, n2, n3, n4 vote in shard-1\n");
       expect(added.stdout).toContain("has 4 nodes, n1, n2, n3, n4, and tolerates the loss of 1.");
 
-      // Dead, and its disk is gone.
+      // The node is dead, and its disk is lost.
       await rename(quorate.path("n2"), quorate.path("n2-gone"));
       process.kill((await statusOf(url)).nodes[1]!.pid!, "SIGKILL");
       await rm(quorate.path("n2-gone"), { recursive: true });
       expect(await changed(url, "replace", "n2")).toMatchObject({ joins: "n5", leaves: "n2" });
       const leader = (await statusOf(url)).shards[0]!.leader!;
       expect(await changed(url, "remove", leader)).toMatchObject({
-        ...{ leftBehind: quorate.path(leader), tolerates: 1 },
+        leftBehind: quorate.path(leader),
+        tolerates: 1,
       });
-      // In the end nobody is left whom the other processes knew when they were started.
+      // In the end, none of the nodes that the other processes knew at startup is left.
       for (const id of ["n1", "n3"].filter((founder) => founder !== leader)) {
         await changed(url, "replace", id);
       }
       await orders.end();
-      // 503 and 504 are what it costs to change a leader; each was placed at last.
+      // A leader change can cause 503 and 504. Every such order was eventually placed.
       expect([503, 504]).toEqual(expect.arrayContaining([...orders.failures]));
       expect((await putOrder(url, "to-deliver", true)).status).toBe(201);
       await vi.waitFor(async () => {
@@ -113,14 +114,14 @@ describe.each(["raft", "paxos"])("the nodes of a cluster that agrees by %s", (co
       const urlNow = await quorate.up("--nodes", "3", ...SMALL).url();
       expect(await idsOf(urlNow)).toEqual(members);
       expect(await missing(urlNow, orders.placed)).toEqual([]);
-      // Another one joins, though nobody is left of those that the logs began with.
+      // Another node joins, although none of the initial voters is left.
       expect(await changed(urlNow, "add")).toMatchObject({ tolerates: 1 });
     },
     TIMEOUT_MS,
   );
 
   it(
-    "that were being changed when the cluster was killed are changed when it is back",
+    "finish an interrupted membership change after the cluster was killed",
     async () => {
       const first = quorate.up(...SMALL);
       const added = nodes(await first.url(), "add");
@@ -134,7 +135,7 @@ describe.each(["raft", "paxos"])("the nodes of a cluster that agrees by %s", (co
       const url = await second.url();
       await vi.waitFor(async () => expect((await statusOf(url)).change).toBeUndefined(), SOON);
       expect(await idsOf(url)).toEqual(["n1", "n2", "n3", "n4"]);
-      // Any of its nodes may die now, also one that was there before.
+      // Any node may now fail, including an original one.
       expect(await changed(url, "remove", "n1")).toMatchObject({ nodeIds: ["n2", "n3", "n4"] });
       expect(await changed(url, "add")).toMatchObject({ joins: "n5" });
       expect(await second.interrupt()).toBe(0);

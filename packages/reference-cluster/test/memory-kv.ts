@@ -8,16 +8,16 @@ import {
 } from "@quorate/kv";
 import type { DeliveryKv, OrderKv } from "@quorate/food-ordering";
 
-/** What a store answers when no quorum does. */
+/** The outcome of a write without a quorum. */
 export type Trouble = "no-leader" | "timeout";
 
 const BY_KEY: Sort = { target: "key", order: "ascending" };
 
-/** A store of one replica in memory; told of trouble, it answers as a cluster without a quorum. */
+/** A single in-memory replica. With `trouble` set, it responds like a cluster without a quorum. */
 export class MemoryKv implements OrderKv, DeliveryKv {
   readonly #machine = new KvStateMachine();
   trouble: Trouble | undefined;
-  /** What writes meet alone. */
+  /** A fault that affects only writes. */
   troubleOfWrites: Trouble | undefined;
   #index = 0;
 
@@ -39,7 +39,7 @@ export class MemoryKv implements OrderKv, DeliveryKv {
 
   readonly get: OrderKv["get"] = async (key) => (await this.range({ key, rangeEnd: "" })).kvs[0];
 
-  /** What happens here is asked for, not watched. */
+  /** These tests poll instead of watching. */
   readonly watch: DeliveryKv["watch"] = () => {
     throw new KvError("unavailable", "a store in memory tells no watches");
   };

@@ -4,7 +4,7 @@ import type { KvClient } from "@quorate/kv";
 import { FEATURES } from "@quorate/food-ordering";
 import { MemoryKv } from "./memory-kv.ts";
 
-/** The nodes as a gateway has them, with settings in memory; of a cluster in which nothing else happens. */
+/** A gateway's view of an idle cluster's nodes, with the configuration in memory. */
 export function memoryNodes(
   stores: ReadonlyMap<string, MemoryKv>,
 ): AdministeredNodes & Pick<ConnectedNodes, "stores"> {

@@ -20,7 +20,7 @@ export class MemoryShards {
     this.reviews = new Reviews(this.ring, this.stores);
   }
 
-  /** Of all shards. */
+  /** Sets the fault on all shards. */
   set trouble(trouble: Trouble | undefined) {
     for (const store of this.stores.values()) store.trouble = trouble;
   }

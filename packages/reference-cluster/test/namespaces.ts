@@ -2,7 +2,7 @@ import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { randomInt } from "node:crypto";
 
-/** Addresses for documentation are nobody's (RFC 5737), and these are in namespaces besides. */
+/** Documentation addresses (RFC 5737), used only inside the network namespaces. */
 const NETWORK = "198.51.100";
 const OWN_PREFIX = `q${randomInt(36 ** 4).toString(36)}`;
 
@@ -10,7 +10,7 @@ const ip = (...args: readonly string[]): void => {
   execFileSync("ip", args, { stdio: "pipe" });
 };
 
-/** A machine as the others see it: an address, a wire, and processes that all die with it. */
+/** A simulated machine: an address, a network link, and processes that die with it. */
 export class Host {
   readonly address: string;
   readonly #name: string;
@@ -28,7 +28,7 @@ export class Host {
     ip(...inside, "link", "set", "lo", "up");
   }
 
-  /** What it writes to standard output is given to `hear`; errors are shown. */
+  /** Starts a process. Its standard output goes to `hear`, and its errors are shown. */
   run(program: string, args: readonly string[], env: object, hear: (text: string) => void) {
     const command = ["netns", "exec", this.#name, process.execPath, program, ...args];
     const child = spawn("ip", command, {
@@ -41,14 +41,14 @@ export class Host {
     return child;
   }
 
-  /** Power is gone: nothing is written or said any more. */
+  /** Simulates a power failure: all processes are killed. */
   async kill(): Promise<void> {
     const ended = [...this.#processes].map((child) => once(child, "close"));
     for (const child of this.#processes) child.kill("SIGKILL");
     await Promise.all(ended);
   }
 
-  /** Cuts its wire, or joins it again. */
+  /** Disconnects or reconnects the network link. */
   wire(state: "down" | "up"): void {
     ip("link", "set", this.#name, state);
   }
@@ -59,7 +59,7 @@ export class Host {
   }
 }
 
-/** The switch that joins hosts. Undefined where it was made; else why it cannot be. */
+/** Creates the bridge between the hosts. Returns the reason if that is not possible. */
 export function openNetwork(): string | undefined {
   try {
     ip("link", "add", OWN_PREFIX, "type", "bridge");

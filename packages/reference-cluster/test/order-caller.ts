@@ -1,6 +1,6 @@
 /**
- * Fills a cart, places orders until it is told to end (SIGTERM), and then compares what is there with what it was told. It runs by
- * itself, on a machine of the network. Its only argument is the gateway's URL.
+ * Fills a cart, places orders until SIGTERM, and then compares the stored orders with the responses.
+ * It runs as its own process on a simulated machine. Its only argument is the gateway's URL.
  */
 const [url = ""] = process.argv.slice(2);
 const CALLERS = 8;
@@ -13,12 +13,14 @@ const failures: Record<string, number> = {};
 const ending = new AbortController();
 process.once("SIGTERM", () => ending.abort());
 
-/** Repeats each order until it is placed: the key lets that happen once. */
+/** Retries each order until it is placed. The idempotency key prevents duplicates. */
 async function call(caller: number): Promise<void> {
   for (let count = 0; !ending.signal.aborted;) {
     const key = `${caller}-${count}`;
     const order = {
-      ...{ merchantId: MERCHANT, customerId: key, district: "Altona" },
+      merchantId: MERCHANT,
+      customerId: key,
+      district: "Altona",
       items: [{ dish: "Ramen", quantity: 1, priceCents: 1_320 }],
     };
     const answer = await fetch(`${url}/orders`, {
@@ -39,7 +41,7 @@ async function call(caller: number): Promise<void> {
   }
 }
 
-/** All orders that are there, by the keys of their callers. */
+/** Lists all stored orders by their idempotency keys. */
 async function read(): Promise<Map<string, string[]>> {
   const found = new Map<string, string[]>();
   for (let before = ""; ;) {

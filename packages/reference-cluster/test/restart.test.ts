@@ -6,13 +6,13 @@ import { commandInFolder } from "./command-in-folder.ts";
 import { place, statusOf } from "./gateway-calls.ts";
 
 const TIMEOUT_MS = 120_000;
-/** What need not run for what is shown here. */
+/** Turns off the processes that these tests do not need. */
 const SMALL = ["--no-live", "--services", "1", "--dispatchers", "0"];
 
-describe("a cluster that is started again on its folder", { timeout: TIMEOUT_MS }, () => {
+describe("a cluster that is restarted on its data directory", { timeout: TIMEOUT_MS }, () => {
   const quorate = commandInFolder("--no-workload");
 
-  it("has its orders and its configuration again; Ctrl-C leaves no process behind", async () => {
+  it("retains its orders and configuration, and Ctrl-C leaves no process behind", async () => {
     const first = quorate.up();
     const url = await first.url();
     const order = await place(url);
@@ -39,7 +39,7 @@ describe("a cluster that is started again on its folder", { timeout: TIMEOUT_MS 
     expect(await second.interrupt()).toBe(0);
   });
 
-  it("after SIGKILL of its parent: nodes and services end, and give their locks back", async () => {
+  it("after SIGKILL of the supervisor, nodes and services exit and release their locks", async () => {
     const first = quorate.up();
     const url = await first.url();
     const order = await place(url);
@@ -51,7 +51,7 @@ describe("a cluster that is started again on its folder", { timeout: TIMEOUT_MS 
 
     const urlNow = await quorate.up(...SMALL).url();
     expect(await (await fetch(`${urlNow}/orders/${order.id}`)).json()).toEqual(order);
-    // It counts nothing, as it was told not to, and says so.
+    // It was started without live counts, and reports that.
     const { stderr, process } = await quorate.run("live", "--port", new URL(urlNow).port);
     const why = "quorate: no orders are counted: it runs with --no-live\n";
     expect([process.exitCode, stderr]).toEqual([2, why]);

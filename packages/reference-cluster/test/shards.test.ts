@@ -20,7 +20,7 @@ import { createShardRing, shardNames } from "../src/routing.ts";
 
 const [ORDER] = firstOrders("shards", 1);
 
-/** Written down once. Data lies where this says: it must never change. */
+/** Golden values. Stored data depends on them, so they must never change. */
 const GOLDEN: Readonly<Record<string, readonly [of3: number, of8: number, of16: number]>> = {
   "01a1fdf9-2f10-7163-b412-c8428a3e2123": [3, 6, 6],
   "01a1fde5-7601-7506-95fa-2f55a4bfd037": [2, 6, 10],
@@ -32,19 +32,23 @@ const GOLDEN: Readonly<Record<string, readonly [of3: number, of8: number, of16: 
   "order.2026_11-21": [1, 7, 7],
 };
 const GOLDEN_STATE: LocatorState = {
-  ...{ format: "quorate-consistent-hashing", version: 1, algorithm: "ring" },
-  ...{ hash: "murmur3", seed: 0, options: { pointsPerWeight: 1_024 } },
+  format: "quorate-consistent-hashing",
+  version: 1,
+  algorithm: "ring",
+  hash: "murmur3",
+  seed: 0,
+  options: { pointsPerWeight: 1_024 },
   nodes: [1, 2, 3].map((number) => ({ name: `shard-${number}`, weight: 1 })),
 };
 
 describe("the shard of an order", () => {
-  it.each(Object.entries(GOLDEN))("is the same for %s for ever", (id, numbers) => {
+  it.each(Object.entries(GOLDEN))("never changes for %s", (id, numbers) => {
     const found = [3, 8, 16].map((shards) => createShardRing(shards).locate(id));
     expect(found).toEqual(numbers.map((number) => `shard-${number}`));
     expect(fromJSON(GOLDEN_STATE).locate(id)).toBe(found[0]);
   });
 
-  it("is by a ring whose shares are within 15 % of each other's mean, for every number of shards", () => {
+  it("comes from a ring whose shares are within 15% of the mean, for every number of shards", () => {
     for (let shards = 1; shards <= 16; shards++) {
       for (const share of createShardRing(shards).shares().values()) {
         expect(Math.abs(share * shards - 1)).toBeLessThan(0.15);
@@ -76,7 +80,7 @@ describe("orders over several shards", () => {
     expect(new Set(found).size).toBe(60);
   });
 
-  it("an order is in the shard of its idempotency key, so that one transaction guards it", async () => {
+  it("an order is in the shard of its idempotency key, so one transaction writes both", async () => {
     const shards = new MemoryShards(16);
     for (let at = 0; at < 50; at++) {
       const key = `k${at}`;
@@ -88,7 +92,7 @@ describe("orders over several shards", () => {
     }
   });
 
-  it("a shard in trouble holds up its own orders, and no others", async () => {
+  it("an unavailable shard blocks only its own orders", async () => {
     const shards = new MemoryShards(3);
     shards.stores.get("shard-2")!.trouble = "no-leader";
     const kinds = new Map<string, string>();
@@ -106,7 +110,7 @@ describe("orders over several shards", () => {
     });
   });
 
-  it("an order in a shard that is not its own counts as none", async () => {
+  it("an order in the wrong shard is treated as missing", async () => {
     const shards = new MemoryShards(2);
     const [one, two] = [...shards.stores.values()];
     const swapped = new Map([
@@ -124,7 +128,7 @@ describe("a merchant's list over several shards", () => {
   const summary = (id: string): OrderSummary => ({ id, placedAt: "", totalCents: 0 });
   const ids = fc.uniqueArray(fc.uuid({ version: 7 }), { maxLength: 40 });
 
-  /** As one store would list them. */
+  /** The order in which a single store would list them. */
   function listed(all: readonly string[], limit: number, before?: string) {
     const older = all
       .toSorted()
@@ -134,7 +138,7 @@ describe("a merchant's list over several shards", () => {
     return older.length > limit ? { orders, next: orders.at(-1)!.id } : { orders };
   }
 
-  it("is in pages just those of one store: by id, the newest first, with `next` while there are more", () => {
+  it("has the same pages as a single store: by ID, newest first, with `next` while there are more", () => {
     fc.assert(
       fc.property(
         ids,
@@ -192,7 +196,7 @@ describe("the status of shards", () => {
     return shardStatuses(ring, shardsOf(nodes, shardNames(ring)));
   }
 
-  it("is the leader of the highest term, and the counts of the replica that applied most", () => {
+  it("has the leader of the highest term, and the counts of the most advanced replica", () => {
     const [one, two] = statuses(2, [
       report(["shard-1", "leader", 4, 2], ["shard-2", "follower", 1, 7]),
       report(["shard-1", "leader", 5, 3], ["shard-2", "candidate", 2, 0]),
@@ -204,28 +208,28 @@ describe("the status of shards", () => {
     expect(one!.shareOfRing + two!.shareOfRing).toBeCloseTo(1);
   });
 
-  it("has shares of 0 where there is no order, or nobody answers", () => {
+  it("has shares of 0 without orders, or if no node responds", () => {
     for (const shard of statuses(3, [])) {
       expect(shard).toMatchObject({ orders: 0, shareOfOrders: 0, term: 0 });
     }
   });
 });
 
-describe("a cluster's folder", () => {
+describe("a cluster's data directory", () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   beforeEach(async () => {
     folder = await temporaryFolder();
   });
   afterEach(() => folder.remove());
 
-  it("keeps its ring: opened again, whatever number is the default, the same shards have the same ids", async () => {
+  it("retains its ring, whatever the default number of shards", async () => {
     const founded = await openOrderFolder(folder.path, { shards: 5 });
     const opened = await openOrderFolder(folder.path);
     expect(opened.ring.toJSON()).toEqual(founded.ring.toJSON());
     expect(opened.ring.size).toBe(5);
   });
 
-  it("refuses another number of shards, and names the one that it has", async () => {
+  it("rejects a different number of shards, and names the stored one", async () => {
     await openOrderFolder(folder.path);
     await expect(openOrderFolder(folder.path, { shards: 4 })).rejects.toMatchObject({
       code: "wrong-folder",
@@ -237,7 +241,7 @@ describe("a cluster's folder", () => {
     ["an earlier version", (text: string) => text.replace('"version": 2', '"version": 1')],
     ["a ring of a later format", (text: string) => text.replace('"version": 1', '"version": 9')],
     ["no ring", (text: string) => text.replace('"ring"', '"rung"')],
-  ])("refuses %s rather than look for orders in the wrong shard", async (_, change) => {
+  ])("rejects %s instead of looking for orders in the wrong shard", async (_, change) => {
     await openOrderFolder(folder.path);
     const manifest = join(folder.path, "cluster.json");
     await writeFile(manifest, change(await readFile(manifest, "utf8")));

@@ -10,9 +10,9 @@ import { createGateway } from "../src/gateway.ts";
 import type { StreamerStatus } from "@quorate/food-ordering/live";
 import { createShardRing } from "../src/routing.ts";
 
-describe("how the streaming process is", () => {
-  it("is behind by the orders that the shards have and the counts have not; unknown is not none", async () => {
-    const nodes = memoryNodes(new Map([["shard-1", new MemoryKv()]])); // which say that they have 2 orders
+describe("the streamer's status", () => {
+  it("reports the stored orders that are not counted yet, and omits the number if it is unknown", async () => {
+    const nodes = memoryNodes(new Map([["shard-1", new MemoryKv()]])); // They report 2 orders.
     const kv = nodes.coordination as unknown as MemoryKv;
     const streamer = { isUp: true, pid: 9, restarts: 0, lastWords: undefined, heard: undefined };
     const ring = createShardRing(1);
@@ -31,10 +31,14 @@ describe("how the streaming process is", () => {
     await gateway.stop();
   });
 
-  it("is in a table of `quorate status`, with what is wrong", () => {
+  it("appears in a table of `quorate status`, with the reason for a fault", () => {
     const live: StreamerStatus = {
-      ...{ state: "silent" as const, reason: "it has said nothing for 7 s", pid: 9, restarts: 2 },
-      ...{ ordersBehind: 1_234, checkpoint: { id: 56, at: "2026-11-22T10:00:01.500Z" } },
+      state: "silent" as const,
+      reason: "it has said nothing for 7 s",
+      pid: 9,
+      restarts: 2,
+      ordersBehind: 1_234,
+      checkpoint: { id: 56, at: "2026-11-22T10:00:01.500Z" },
       watermark: "2026-11-22T09:59:50.000Z",
     };
     expect(stripVTControlCharacters(counterTable(live))).toMatch(

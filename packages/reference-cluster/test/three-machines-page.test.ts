@@ -8,7 +8,7 @@ import { temporaryFolder, type TemporaryFolder } from "./child.ts";
 
 const PAGE = join(import.meta.dirname, "../../../docs/three-machines.md");
 
-/** All that a program says; undefined where there is none of that name. */
+/** Returns a program's output, or undefined if it is not installed. */
 function run(command: string, ...args: readonly string[]): string | undefined {
   const { error, stdout, stderr } = spawnSync(command, args, { encoding: "utf8" });
   return error ? undefined : `${stdout}${stderr}`;
@@ -21,7 +21,7 @@ describe("the page about three machines", () => {
   beforeAll(async () => {
     folder = await temporaryFolder();
     const found = (await readFile(PAGE, "utf8")).matchAll(/```(\w+)\n(.*?)```/gs);
-    // The first of each kind is the whole file.
+    // The first block of each language is the complete file.
     blocks = new Map([...found].toReversed().map(([, kind, text]) => [kind!, text!]));
   });
   afterAll(() => folder.remove());
@@ -37,14 +37,14 @@ describe("the page about three machines", () => {
     expect(new Set(hosts.map(({ host }) => host)).size).toBe(3);
   });
 
-  it("has a unit that systemd takes", async (context) => {
+  it("has a unit that systemd accepts", async (context) => {
     await writeFile(join(folder.path, "quorate@.service"), blocks.get("ini")!);
     const verified = run("systemd-analyze", "verify", join(folder.path, "quorate@node.service"));
     context.skip(verified === undefined, "there is no systemd-analyze");
     expect(verified).toBe("");
   });
 
-  it("has a file that Docker Compose takes", async (context) => {
+  it("has a file that Docker Compose accepts", async (context) => {
     const project = join(folder.path, "compose");
     await mkdir(project);
     await writeFile(join(project, "compose.yaml"), blocks.get("yaml")!);

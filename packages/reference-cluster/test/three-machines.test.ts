@@ -38,14 +38,15 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     const names = (number: number) => [`n${number}`, `s${number}`, ...(number === 4 ? ["g1"] : [])];
     const machines = [...hosts].map(([number, { address }]) => [address, names(number)] as const);
     const made = await makeCertificates({
-      ...{ cluster: "orders", folder: join(folder.path, "machines") },
+      cluster: "orders",
+      folder: join(folder.path, "machines"),
       machines: Object.fromEntries(machines),
     });
     for (const [nth, number] of [...hosts.keys()].entries()) {
       const own = join(folder.path, String(number));
       await mkdir(own);
       await cp(made[nth]!.folder, join(own, "certificates"), { recursive: true });
-      // Whoever joins later has a file that names it; the others keep theirs.
+      // Only the node that joins later has a file that lists it. The others keep their original file.
       await writeFile(join(own, "cluster.toml"), file(number === 5 ? [2, 3, 5] : [1, 2, 3]));
     }
   });
@@ -71,7 +72,7 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     return { child, said };
   }
 
-  /** All that a machine has: a node, and an order service. */
+  /** Starts a machine's processes: a node and an order service. */
   function boot(host: number): void {
     start(host, "node");
     start(host, "service");
@@ -95,7 +96,7 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     }, SOON);
   }
 
-  it("loses no order or cart, and doubles none, while one loses its disk, one is cut off and one replaced", async (context) => {
+  it("loses and duplicates no order or cart while one loses its disk, one is cut off and one is replaced", async (context) => {
     context.skip(obstacle !== undefined, `there are no network namespaces: ${obstacle}`);
     for (const host of [1, 2, 3]) boot(host);
     const gateway = start(4, "gateway");
@@ -121,7 +122,7 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     };
     await more();
 
-    // It comes back with a new disk: the others send it all that it had.
+    // It returns with an empty disk, and the others send it the data.
     await hosts.get(2)!.kill();
     await rm(join(folderOf(2), "data"), { recursive: true });
     await more();
@@ -140,7 +141,7 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     boot(5);
     await cp(join(folderOf(5), "cluster.toml"), join(folderOf(4), "cluster.toml"));
     const replaced = "The cluster has 3 nodes, n2, n3, n5, and tolerates the loss of 1.";
-    // On a busy machine it may be refused as long as a node is slow to answer.
+    // On a busy machine, the change may be rejected while a node is slow to respond.
     await vi.waitFor(
       async () => expect(await run("nodes", "replace", "n1", "n5")).toContain(replaced),
       SOON,
