@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { lockFolder, type SupervisedProgram } from "@quorate/cluster";
-import { tellProgress } from "@quorate/cluster/stream";
+import { reportProgress } from "@quorate/cluster/stream";
 import { orderPipeline } from "@quorate/food-ordering/live";
 import { makeDirectories } from "@quorate/runtime";
 import { fileCheckpoints, runPipeline } from "@quorate/stream";
@@ -38,7 +38,7 @@ export async function startLiveCounts(context: OrderContext): Promise<Supervised
   });
   run.done.catch(context.fail);
   // `quorate status` shows the latest checkpoint and the watermark of the operator "minutes".
-  void tellProgress(run, "minutes", context.report, context.signal);
+  void reportProgress(run, "minutes", context.report, context.signal);
   return {
     stop: async () => {
       await run.cancel();

@@ -72,7 +72,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     const before = await live("up");
     process.kill(before.pid!, "SIGSTOP");
     const silent = await live("silent");
-    expect(silent.reason).toMatch(/^it has said nothing for \d+ s$/);
+    expect(silent.reason).toMatch(/^no heartbeat for \d+ s$/);
     const { stdout } = await quorate.run("status", ...at);
     expect(stdout).toMatch(/live +│ silent /);
     process.kill(before.pid!, "SIGCONT");

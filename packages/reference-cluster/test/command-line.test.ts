@@ -47,7 +47,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     await writeFile(file, "");
     const { process, stderr } = await quorate.run("up", "--port", "0", "--data", file);
     expect(process.exitCode).toBe(2);
-    expect(stderr).toMatch(/^quorate: .*file cannot be the data folder: .*\n$/);
+    expect(stderr).toMatch(/^quorate: .*file cannot be the data directory: .*\n$/);
   });
 
   it("rejects a directory that another cluster uses, and names its process", async () => {

@@ -180,9 +180,9 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       await page.goto(url);
       await page.getByText("All is well").waitFor();
       await server.close();
-      await page.getByText("The gateway does not answer").waitFor();
-      expect(await page.title()).toBe(`The gateway does not answer – ${NASTY}`);
-      const of = `What is shown is of ${TIME.slice(11, 19)} UTC.`;
+      await page.getByText("The gateway is not responding").waitFor();
+      expect(await page.title()).toBe(`The gateway is not responding – ${NASTY}`);
+      const of = `The data shown is from ${TIME.slice(11, 19)} UTC.`;
       expect(await page.getByRole("status").innerText()).toContain(of);
     });
   });
@@ -203,7 +203,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
         new RegExp(`${leader} was killed; it led shard-`),
         /n\d leads shard-\d after \d\.\d s/,
         new RegExp(`${leader} is back after`),
-        /none of the \d+ orders acknowledged around it is missing/,
+        /none of the \d+ orders acknowledged around the failure is missing/,
         "All is well again",
       ]) {
         await health.getByText(words).first().waitFor();

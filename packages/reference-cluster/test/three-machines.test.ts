@@ -1,7 +1,7 @@
 /** @module-tag long */
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { drawToken, makeCertificates } from "@quorate/cluster/machines";
+import { generateToken, makeCertificates } from "@quorate/cluster/machines";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ClusterStatus } from "../src/index.ts";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
@@ -14,7 +14,7 @@ const FAULT_ORDERS = 200;
 
 describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
   const hosts = new Map<number, Host>();
-  const admin = drawToken("test", "admin");
+  const admin = generateToken("test", "admin");
   const quorate = new BuiltCommand(COMMAND);
   let folder: TemporaryFolder;
   let obstacle: string | undefined;
@@ -128,7 +128,10 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     await more();
     boot(2);
     // n2 is up before it votes again. Until then, the cluster tolerates no further fault.
-    await vi.waitFor(() => expect(gateway.said.join("")).toContain("has it again from"), SOON);
+    await vi.waitFor(
+      () => expect(gateway.said.join("")).toContain("was restored from the other nodes"),
+      SOON,
+    );
     await untilWhole(["n1", "n2", "n3"]);
 
     hosts.get(3)!.wire("down");

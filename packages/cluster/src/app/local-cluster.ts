@@ -222,7 +222,7 @@ async function startProcesses(
     const found = known.find((each) => each.id === id);
     if (found) return found;
     const names = known.map((each) => each.id).join(", ");
-    throw invalid(`there is no process ${id}; the cluster has ${names}`);
+    throw invalid(`unknown process ${id}; the cluster has ${names}`);
   };
   const cluster = { url, dataDirectory, settings, nodes, gateway, instances, process, stop };
   return { ...cluster, [Symbol.asyncDispose]: stop };
