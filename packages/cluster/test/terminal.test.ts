@@ -1,6 +1,8 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
-import { asJson, printable } from "../src/gateway/commands/terminal.ts";
+import { PassThrough } from "node:stream";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { asJson, printable, showRedrawn } from "../src/gateway/commands/terminal.ts";
+import { stderrPrinter } from "../src/supervisor/process-output.ts";
 
 // Clears the screen (with ESC and with a C1 control), rings the bell, and reverses the text.
 const HOSTILE = "\u001b[2J\u009b2J\u0007\r\n\u202eeton";
@@ -22,5 +24,26 @@ describe("user data printed to a terminal", () => {
         expect(asJson(value)).not.toMatch(/[\p{Cc}\u202E]/u);
       }),
     );
+  });
+});
+
+describe("a redrawn screen", () => {
+  it("is erased before a supervised process's output, and drawn again after it", async () => {
+    let written = "";
+    const write = (text: unknown): boolean => (written += String(text)) !== "";
+    vi.spyOn(process.stderr, "write").mockImplementation(write);
+    onTestFinished(() => void vi.restoreAllMocks());
+    const output = Object.assign(new PassThrough(), { isTTY: true, columns: 80, rows: 24, write });
+    const stop = { received: new Promise<never>(() => {}), isReceived: false };
+    const poll = async (): Promise<string> => {
+      if (written.includes("SCREEN")) {
+        stderrPrinter().print("s1", "hello");
+        stop.isReceived = true;
+      }
+      return "SCREEN";
+    };
+    const view = { screen: String, line: String, redrawMs: 0, lineMs: 0 };
+    await showRedrawn(output as unknown as NodeJS.WriteStream, view, poll, stop);
+    expect(written).toMatch(/SCREEN\n[^]*\[2K[^]*\[s1\] hello\n[^]*SCREEN\n/);
   });
 });

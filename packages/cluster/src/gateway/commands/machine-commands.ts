@@ -102,8 +102,8 @@ async function printToken(owner: string, role: Role): Promise<void> {
     const rule = "1 to 64 printable ASCII characters, without double quotes or backslashes";
     throw new ClusterError("invalid-option", `the name must have ${rule}, not ${asJson(owner)}`);
   }
-  const { drawToken } = await import("../../nodes/machines/access.ts");
-  const { token, known } = drawToken(owner, role);
+  const { generateToken } = await import("../../nodes/machines/access.ts");
+  const { token, known } = generateToken(owner, role);
   process.stderr.write(`Token for ${owner} (save it now; it cannot be shown again):\n${token}\n`);
   const { sha256 } = known;
   process.stdout.write(`\n[[tokens]]\nname = "${owner}"\nrole = "${role}"\nsha256 = "${sha256}"\n`);

@@ -1,5 +1,6 @@
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import Table from "cli-table3";
+import { aroundProcessOutput } from "../../supervisor/process-output.ts";
 import type { StopSignal } from "../../supervisor/stop-signal.ts";
 import { printable } from "../../supervisor/terminal-text.ts";
 
@@ -47,11 +48,28 @@ export async function showRedrawn<State>(
   stop: Pick<StopSignal, "received" | "isReceived">,
   clock: Clock = systemClock,
 ): Promise<void> {
-  const terminal = output.isTTY && (await import("log-update")).createLogUpdate(output);
-  for (let state = await poll(); !stop.isReceived; state = await poll()) {
-    if (terminal) terminal(screen(state));
-    else output.write(`${line(state)}\n`);
-    await pause(clock, terminal ? redrawMs : lineMs, [], stop.received);
+  const terminal = output.isTTY ? (await import("log-update")).createLogUpdate(output) : undefined;
+  let currentScreen: string | undefined;
+  const draw = (): void => {
+    if (currentScreen !== undefined) terminal?.(currentScreen);
+  };
+  // Output of supervised processes is printed above the screen, so that a redraw does not erase it.
+  const unsubscribe =
+    terminal &&
+    aroundProcessOutput((write) => {
+      terminal.clear();
+      write();
+      draw();
+    });
+  try {
+    for (let state = await poll(); !stop.isReceived; state = await poll()) {
+      if (terminal) currentScreen = screen(state);
+      else output.write(`${line(state)}\n`);
+      draw();
+      await pause(clock, terminal ? redrawMs : lineMs, [], stop.received);
+    }
+  } finally {
+    unsubscribe?.();
+    terminal?.done();
   }
-  if (terminal) terminal.done();
 }
