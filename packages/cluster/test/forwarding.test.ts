@@ -126,6 +126,13 @@ describe("a service behind the gateway", () => {
     expect(received[0]?.headers).toEqual({ ...kept, "user-agent": "lightMyRequest" });
   });
 
+  it("cannot be sent a header of prepare by a client, even without internalHeaders", async () => {
+    const prepare = (request) => ({ ...request, headers: { "x-id": "trusted" } });
+    const { send, received } = setUp({ options: { prepare } });
+    await send("POST", { headers: { ...KEY, "x-id": "forged" } });
+    expect(received[0]?.headers).toEqual(KEY);
+  });
+
   it("never receives the gateway's token", async () => {
     const { gateway, send, received } = setUp();
     const { token, known } = drawToken("ada", "write");

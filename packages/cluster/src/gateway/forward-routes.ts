@@ -25,7 +25,8 @@ export interface ForwardOptions {
   readonly idempotencyKeyRoutes?: readonly string[];
   /**
    * Headers that services trust because only `prepare` sets them. They are removed from client
-   * requests, as are all headers that start with `quorate-`.
+   * requests, as are all headers that start with `quorate-`. With `prepare` but without this list,
+   * any header could be internal, so only `Idempotency-Key` and the preconditions are forwarded.
    */
   readonly internalHeaders?: readonly string[];
 }
@@ -54,6 +55,7 @@ const HOP_BY_HOP = [
   "upgrade",
 ];
 const PRECONDITIONS = ["if-match", "if-none-match", "if-unmodified-since"];
+const NEVER_INTERNAL = ["idempotency-key", ...PRECONDITIONS];
 
 /**
  * Returns a plugin for `gateway.register` that forwards `routes` to services, with their bodies and
@@ -79,9 +81,12 @@ export function forwardRoutes(
     idempotencyKeyRoutes = parsed
       .filter(({ method }) => method === "POST")
       .map(({ route }) => route),
-    internalHeaders = [],
+    internalHeaders,
   } = validate.options("forwardRoutes", options, RULES);
-  const dropped = new Set([...HOP_BY_HOP, ...internalHeaders.map((name) => name.toLowerCase())]);
+  const internal = internalHeaders?.map((name) => name.toLowerCase());
+  const dropped = new Set([...HOP_BY_HOP, ...(internal ?? [])]);
+  const headersOf = (request: FastifyRequest): string[] =>
+    options.prepare && !internal ? NEVER_INTERNAL : forwardedHeaders(request, dropped);
 
   return async (gateway) => {
     gateway.removeAllContentTypeParsers();
@@ -96,7 +101,7 @@ export function forwardRoutes(
         method,
         url,
         handler: async (request, reply) => {
-          const received = apiRequest(request, forwardedHeaders(request, dropped));
+          const received = apiRequest(request, headersOf(request));
           const isRepeatable = isRead || isRepeatableWrite(method, received.headers, honorsKey);
           const sent = method === "POST" && !isRepeatable ? prepare(received) : received;
           const outcome = await services.forward(route, sent, isRepeatable);
