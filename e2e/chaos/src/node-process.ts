@@ -39,7 +39,8 @@ export class NodeProcess extends SupervisedProcess {
     onDeath: (node: NodeProcess, why: string) => void,
   ) {
     const start: OrderNodeStart = {
-      ...{ ...node, directory: join(directory, "data") },
+      ...node,
+      directory: join(directory, "data"),
       ...foundSettings(1, consensus),
     };
     const environment = {};

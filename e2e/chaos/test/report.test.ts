@@ -30,10 +30,18 @@ const LOCK: LockResult = {
 };
 
 const LIVE: LiveResult = {
-  ...{ acknowledged: 9, unknown: 1, killed: 2, paused: 3 },
+  acknowledged: 9,
+  unknown: 1,
+  killed: 2,
+  paused: 3,
   verdict: {
-    ...{ killed: 2, restarts: 2, orders: 10, revenueCents: 1, late: 0 },
-    ...{ isSame: true, differences: [] },
+    killed: 2,
+    restarts: 2,
+    orders: 10,
+    revenueCents: 1,
+    late: 0,
+    isSame: true,
+    differences: [],
   },
 };
 const WRONG = { ...LIVE.verdict!, isSame: false, differences: ["Altona: 2 orders, not 1"] };
@@ -179,8 +187,15 @@ describe("the report of a chaos run", () => {
         violations: [],
       },
       live: {
-        ...{ acknowledged: 9, unknown: 1, killed: 2, paused: 3, restarts: 2 },
-        ...{ counted: 10, late: 0, isSame: true, violations: [] },
+        acknowledged: 9,
+        unknown: 1,
+        killed: 2,
+        paused: 3,
+        restarts: 2,
+        counted: 10,
+        late: 0,
+        isSame: true,
+        violations: [],
       },
       faults: { kill: 2 },
       crashes: [],

@@ -85,7 +85,9 @@ describe("runChaos, with real processes", () => {
     async () => {
       const command = { ...COMMAND, workloads: WORKLOADS };
       const result = await runChaos(command, {
-        ...{ watcher: operations, signal: over.signal, directory },
+        watcher: operations,
+        signal: over.signal,
+        directory,
         faults: { ...ALL_FAULTS, kill: last(ALL_FAULTS.kill, 500), clock: noClock },
       });
       const report = reportOf(1, result);
@@ -123,7 +125,9 @@ describe("runChaos, with real processes", () => {
         return wipe.inject(context);
       };
       const result = await runChaos(COMMAND, {
-        ...{ watcher: operations, signal: over.signal, directory },
+        watcher: operations,
+        signal: over.signal,
+        directory,
         faults: { ...ALL_FAULTS, kill: last({ ...wipe, inject }, 200), clock: noClock },
       });
       const report = reportOf(1, result);

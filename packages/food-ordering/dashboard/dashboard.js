@@ -2,12 +2,23 @@ import { html, showCluster, whole } from "@quorate/cluster/page";
 import { ordersPanel } from "./orders.js";
 
 /** @typedef {import("../src/live/report.ts").LiveStatus} Live */
-/** @typedef {import("@quorate/cluster/administration").PageState & { live?: Live }} State */
+/** @typedef {import("../src/gateway/cache-statistics.ts").CacheStatistics} CacheStatistics */
+/** @typedef {import("@quorate/cluster/administration").PageState} PageState */
+/** @typedef {PageState & { live?: Live, merchantCache?: CacheStatistics }} State */
 
 showCluster({
   name: "Orders, on Quorate",
   links: html`<a href="/live">Orders alone</a>`,
-  facts: (/** @type {State} */ { live }) => ({ "orders placed": live ? whole(live.orders) : "–" }),
+  facts: (/** @type {State} */ { live, merchantCache }) => ({
+    "orders placed": live ? whole(live.orders) : "–",
+    "menu cache hits": hitRate(merchantCache),
+  }),
   panels: (/** @type {State} */ { live, time }) => ordersPanel(live, time),
   settings: { "features.acceptOrders": "Take new orders" },
 });
+
+/** @param {CacheStatistics} [statistics] */
+function hitRate({ hits, misses } = { hits: 0, misses: 0 }) {
+  const reads = hits + misses;
+  return reads === 0 ? "–" : `${((100 * hits) / reads).toFixed(1)}%`;
+}

@@ -80,7 +80,9 @@ export const ITEM_PROPERTIES: Readonly<Record<keyof OrderItem, Schema>> = {
   priceCents: { type: "integer", minimum: 0, maximum: 1_000_000 },
 };
 const ITEM_SCHEMA: Schema = {
-  ...{ type: "object", additionalProperties: false, properties: ITEM_PROPERTIES },
+  type: "object",
+  additionalProperties: false,
+  properties: ITEM_PROPERTIES,
   required: Object.keys(ITEM_PROPERTIES),
 };
 /** Of an order, and so of a cart. */

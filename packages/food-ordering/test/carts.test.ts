@@ -47,7 +47,8 @@ describe("a customer's cart", () => {
 
   async function ask(service, route, { dish, body, key } = {}) {
     const answer = await apis[service].answer(route, {
-      ...{ params: { customerId: "ada", ...(dish && { dish }) }, query: {} },
+      params: { customerId: "ada", ...(dish && { dish }) },
+      query: {},
       headers: key ? { "idempotency-key": key } : {},
       body: body && Buffer.from(JSON.stringify(body)),
     });

@@ -184,18 +184,35 @@ describe("the check of the live counts", () => {
 
 describe("the verdict", () => {
   const good = {
-    ...{ orders: 1, acknowledged: 1, rejected: 0, unknown: 0, errors: 0 },
-    ...{ putsPerSecond: 1, p50Ms: 1, p99Ms: 1, failoverMs: [300, 400] },
-    ...{ serviceKills: 1, serviceFailoverMs: [9], serviceFailoverPicks: [2] },
-    ...{ idempotent: 1, idempotentErrors: 0, retries: 2, ejections: 1 },
+    orders: 1,
+    acknowledged: 1,
+    rejected: 0,
+    unknown: 0,
+    errors: 0,
+    putsPerSecond: 1,
+    p50Ms: 1,
+    p99Ms: 1,
+    failoverMs: [300, 400],
+    serviceKills: 1,
+    serviceFailoverMs: [9],
+    serviceFailoverPicks: [2],
+    idempotent: 1,
+    idempotentErrors: 0,
+    retries: 2,
+    ejections: 1,
     ...NOTHING_WRONG,
     purchases: { purchases: 40, isBalanced: true },
     merchants: { changes: 90, moves: 9, frozenMs: 20, isSame: true },
     drainedNode: null,
     killedRanker: { reviews: 90, merchants: 9, tookMs: 2_000, isSame: true },
     live: {
-      ...{ killed: 1, restarts: 1, orders: 1, revenueCents: 1, late: 0 },
-      ...{ isSame: true, differences: [] },
+      killed: 1,
+      restarts: 1,
+      orders: 1,
+      revenueCents: 1,
+      late: 0,
+      isSame: true,
+      differences: [],
     },
     pausedDispatcher: { takeoverMs: 3_000, lateWrite: "stale-token", isFenced: true },
     undelivered: 0,
@@ -205,7 +222,12 @@ describe("the verdict", () => {
   it("is good only when nothing at all is wrong", () => {
     expect(isPassed(good)).toBe(true);
     for (const fault of [
-      ...["lost", "duplicated", "rejectedPresent", "errors", "idempotentErrors", "undelivered"],
+      "lost",
+      "duplicated",
+      "rejectedPresent",
+      "errors",
+      "idempotentErrors",
+      "undelivered",
     ]) {
       expect(isPassed({ ...good, [fault]: 1 }), fault).toBe(false);
     }

@@ -15,8 +15,11 @@ it("the live counts decode what the cluster writes", async () => {
   const placed = await orders.put("o1", { ...request!, delivery: true });
   if (placed.kind !== "placed") throw new Error(placed.kind);
   expect(placedOrder((await kv.get("orders/o1"))!)).toMatchObject({
-    ...{ id: "o1", district: request!.district, placedAtMs: 1_234 },
-    ...{ revenueCents: placed.order.totalCents, isDelivered: true },
+    id: "o1",
+    district: request!.district,
+    placedAtMs: 1_234,
+    revenueCents: placed.order.totalCents,
+    isDelivered: true,
   });
   const delivery = { courier: "c", token: "1", dispatchedAt: new Date(5_000).toISOString() };
   await kv.transaction({

@@ -17,7 +17,10 @@ function counted(process: Partial<LiveStatus["process"]>): LiveStatus {
   const start = new Date(Math.floor(nowMs / 60_000) * 60_000).toISOString();
   const checkpoint = { id: 1_041, at: new Date(nowMs).toISOString() };
   return {
-    ...{ checkpoint: 1_041, orders: 1_234, revenueCents: 5_678_905, late: 2 },
+    checkpoint: 1_041,
+    orders: 1_234,
+    revenueCents: 5_678_905,
+    late: 2,
     districts: [{ district: NASTY, orders: 1_234, revenueCents: 5_678_905, late: NO_LATE }],
     minutes: [{ start, district: NASTY, orders: 77, revenueCents: 12_345 }],
     topDishes: [{ dish: "Ramen & Co", quantity: 5_001 }],

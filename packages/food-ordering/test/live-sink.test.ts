@@ -42,7 +42,10 @@ describe("the live counts in the store", () => {
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 0, orders: 0, districts: [] });
     await writer.commit(transaction);
     expect(await liveReport(kv, 5)).toMatchObject({
-      ...{ checkpoint: 1, orders: 3, revenueCents: 300, late: 0 },
+      checkpoint: 1,
+      orders: 3,
+      revenueCents: 300,
+      late: 0,
       districts: [{ district: "Altona", orders: 3, revenueCents: 300 }],
     });
     expect(await prepared(2)).toBeUndefined();
@@ -123,8 +126,11 @@ describe("the live counts in the store", () => {
     expect(report.minutes.map(({ orders }) => orders)).toEqual([1, 2]);
     expect(report.topDishes).toEqual([{ dish: "-2", quantity: 1 }]); // from 11:58 to 12:03
     expect(report.courierDelays[0]).toEqual({
-      ...{ start: "2026-11-22T12:01:00.000Z", district: "Altona" },
-      ...{ couriers: 2, meanMs: 15, maxMs: 20 },
+      start: "2026-11-22T12:01:00.000Z",
+      district: "Altona",
+      couriers: 2,
+      meanMs: 15,
+      maxMs: 20,
     });
     expect(report.late).toBe(4);
   });

@@ -4,15 +4,23 @@ import { liveLine, liveTables } from "../src/commands/reports.ts";
 import type { LiveStatus } from "../src/live/report.ts";
 
 const NOTHING: LiveStatus = {
-  ...{ checkpoint: 0, orders: 0, revenueCents: 0, late: 0 },
-  ...{ districts: [], minutes: [], topDishes: [], courierDelays: [] },
+  checkpoint: 0,
+  orders: 0,
+  revenueCents: 0,
+  late: 0,
+  districts: [],
+  minutes: [],
+  topDishes: [],
+  courierDelays: [],
   process: { state: "up", restarts: 0 },
 };
 const NO_LATE = { orders: 0, revenueCents: 0 };
 const start = (minute: number): string => `2026-11-22T10:0${minute}:00.000Z`;
 const SOME: LiveStatus = {
   ...NOTHING,
-  ...{ checkpoint: 7, orders: 1_234, revenueCents: 5_678_905 },
+  checkpoint: 7,
+  orders: 1_234,
+  revenueCents: 5_678_905,
   districts: [
     { district: "Altona", orders: 1_200, revenueCents: 5_600_000, late: NO_LATE },
     { district: "Barmbek", orders: 34, revenueCents: 78_905, late: NO_LATE },
@@ -43,10 +51,22 @@ describe("quorate live", () => {
       .map((line) => line.split(/ *│ */).slice(1, -1));
     const row = (name: string) => cells.find(([first]) => first === name);
     expect(row("district")).toEqual([
-      ...["district", "orders", "revenue", "10:02", "10:03", "10:04", "courier after"],
+      "district",
+      "orders",
+      "revenue",
+      "10:02",
+      "10:03",
+      "10:04",
+      "courier after",
     ]);
     expect(row("Altona")).toEqual([
-      ...["Altona", "1,200", "56,000.00", "20 · 20.00", "", "40 · 40.00", "1.75 s, max 4.50 s"],
+      "Altona",
+      "1,200",
+      "56,000.00",
+      "20 · 20.00",
+      "",
+      "40 · 40.00",
+      "1.75 s, max 4.50 s",
     ]);
     expect(row("Barmbek")).toEqual(["Barmbek", "34", "789.05", "", "30 · 30.00", "", ""]);
     expect(shown(SOME)).toContain("1,234 orders, 56,789.05 in revenue\n");

@@ -1,16 +1,20 @@
 import { Api } from "@quorate/cluster/http";
 import { startLocalKv } from "@quorate/kv/local";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { merchantApi, Merchants } from "../src/service/merchants.ts";
+import { MerchantCache } from "../src/service/merchant-cache.ts";
+import { merchantApi } from "../src/service/merchant-routes.ts";
+import { Merchants } from "../src/service/merchants.ts";
 
 const RAMEN_YA = {
-  ...{ name: "Ramen-Ya", district: "Altona" },
+  name: "Ramen-Ya",
+  district: "Altona",
   menu: [{ dish: "Ramen", priceCents: 1_320 }],
 };
 
 describe("merchants", () => {
   let stores;
   let services;
+  let caches;
 
   beforeAll(async () => {
     stores = await Promise.all([1, 2, 3].map(() => startLocalKv()));
@@ -19,14 +23,18 @@ describe("merchants", () => {
     );
     // In different processes, which know nothing of each other; the last one begins later.
     services = [1, 2, 3].map(() => new Merchants(new Map(clients)));
+    caches = services.map((merchants) => new MerchantCache(merchants, new Map(clients)));
   });
 
-  afterAll(() => Promise.all(stores.map((store) => store[Symbol.asyncDispose]())));
+  afterAll(async () => {
+    await Promise.all(caches.map((cache) => cache.stop()));
+    await Promise.all(stores.map((store) => store[Symbol.asyncDispose]()));
+  });
 
   async function ask(service, route, { id, body, ...query } = {}) {
     const request = { params: { ...(id && { id }) }, query, headers: {} };
     const sent = body && { body: Buffer.from(JSON.stringify(body)) };
-    const answer = await new Api(merchantApi(services[service])).answer(route, {
+    const answer = await new Api(merchantApi(services[service], caches[service])).answer(route, {
       ...request,
       ...sent,
     });
@@ -46,7 +54,10 @@ describe("merchants", () => {
     expect((await ranges.ranges()).map(({ group }) => group)).not.toContain("shard-1");
 
     expect(await ask(1, "GET /merchants/:id", { id: "d-4" })).toEqual({
-      ...{ ...RAMEN_YA, status: 200, id: "d-4", name: "Ramen-Yo" },
+      ...RAMEN_YA,
+      status: 200,
+      id: "d-4",
+      name: "Ramen-Yo",
     });
     const seen = [];
     for (let from = "b"; from !== undefined;) {
@@ -65,6 +76,11 @@ describe("merchants", () => {
     ["an unknown one", () => ask(0, "GET /merchants/:id", { id: "nobody" }), 404],
     ["a dish without a price", () => put(0, "a", { ...RAMEN_YA, menu: [{ dish: "Tea" }] }), 400],
     ["an unknown field", () => put(0, "a", { ...RAMEN_YA, stars: 5 }), 400],
+    [
+      "an unknown consistency",
+      () => ask(0, "GET /merchants/:id", { id: "a", consistency: "x" }),
+      400,
+    ],
     ["more than a page", () => ask(0, "GET /merchants", { limit: "101" }), 400],
   ])("answer %s with a problem", async (_, asked, status) => {
     expect(await asked()).toMatchObject({ status, detail: expect.any(String) });

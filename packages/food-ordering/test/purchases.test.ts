@@ -11,7 +11,10 @@ const CUSTOMERS = ["ada", "ben", "cem"];
 /** A bowl of soup for 10 euros. */
 const soupFor = (customerId) => ({
   ...ORDER,
-  ...{ merchantId: "ramen-ya", customerId, district: "Altona", delivery: true },
+  merchantId: "ramen-ya",
+  customerId,
+  district: "Altona",
+  delivery: true,
   items: [{ dish: "Ramen", quantity: 1, priceCents: 1_000 }],
 });
 
@@ -30,7 +33,9 @@ describe("purchases", () => {
   const supply = (more = {}) =>
     services[0].supply({
       ...Object.fromEntries(CUSTOMERS.map((customer) => [`money/${customer}`, 5_000])),
-      ...{ "portions/ramen-ya/Ramen": 12, "couriers/Altona": 100, ...more },
+      "portions/ramen-ya/Ramen": 12,
+      "couriers/Altona": 100,
+      ...more,
     });
 
   it("neither make nor lose money, and sell no more than there is, from several services at once", async () => {

@@ -8,8 +8,16 @@ const MAX_SHARDS = 16;
 
 function service(id: string, state: ServiceStatus["state"]): ServiceStatus {
   return {
-    ...{ id, state, port: 31_999, pid: 4_194_304, restarts: 1_000 },
-    ...{ picks: 9_999_999, share: 0.625, failures: 99_999, retries: 12_345, ejections: 999 },
+    id,
+    state,
+    port: 31_999,
+    pid: 4_194_304,
+    restarts: 1_000,
+    picks: 9_999_999,
+    share: 0.625,
+    failures: 99_999,
+    retries: 12_345,
+    ejections: 999,
     latency: { queueMs: 0.01, processingMs: 20, transmissionMs: 0.5, meanMs: 20.51, p99Ms: 150 },
   };
 }
@@ -32,9 +40,14 @@ function down(id: string): NodeStatus {
 /** Led by the nodes in turn; `leaderless` of them by none. */
 function shardsOf(nodes: readonly NodeStatus[], leaderless: number): ShardStatus[] {
   return Array.from({ length: MAX_SHARDS }, (_, at) => ({
-    ...{ name: `shard-${at + 1}`, term: 99_999, commitIndex: 123_456_789 },
+    name: `shard-${at + 1}`,
+    term: 99_999,
+    commitIndex: 123_456_789,
     ...(at < leaderless ? {} : { leader: nodes[at % nodes.length]!.id }),
-    ...{ orders: 123_456_789, keys: 370_370_367, shareOfRing: 1, shareOfOrders: 1 },
+    orders: 123_456_789,
+    keys: 370_370_367,
+    shareOfRing: 1,
+    shareOfOrders: 1,
   }));
 }
 

@@ -319,7 +319,8 @@ describe("KvClient", () => {
     const reads = [range("a"), range("b")];
     const found = client.read({ compares: [version("a", "=", 1)], success: reads, failure: [] });
     expect(await cluster.settled(found)).toMatchObject({
-      ...{ succeeded: true, revision: 2 },
+      succeeded: true,
+      revision: 2,
       results: [{ kind: "range", count: 1 }, { count: 0 }],
     });
     const writes = { compares: [], success: [put("a", "2")], failure: [] };

@@ -14,12 +14,27 @@ export function startEtcd(peerPorts: readonly number[], at: number): Promise<Sta
   return startServer("etcd", (folder, port) => {
     const endpoint = `http://127.0.0.1:${port}`;
     const command = [
-      ...["etcd", "--name", `e${at}`, "--data-dir", join(folder, "data"), "--log-level", "info"],
-      ...["--listen-client-urls", endpoint, "--advertise-client-urls", endpoint],
-      ...["--listen-peer-urls", peers[at]!, "--initial-advertise-peer-urls", peers[at]!],
-      ...["--initial-cluster", peers.map((peer, other) => `e${other}=${peer}`).join(",")],
-      ...["--heartbeat-interval", peers.length > 1 ? "100" : "20"],
-      ...["--election-timeout", peers.length > 1 ? "1000" : "200"],
+      "etcd",
+      "--name",
+      `e${at}`,
+      "--data-dir",
+      join(folder, "data"),
+      "--log-level",
+      "info",
+      "--listen-client-urls",
+      endpoint,
+      "--advertise-client-urls",
+      endpoint,
+      "--listen-peer-urls",
+      peers[at]!,
+      "--initial-advertise-peer-urls",
+      peers[at]!,
+      "--initial-cluster",
+      peers.map((peer, other) => `e${other}=${peer}`).join(","),
+      "--heartbeat-interval",
+      peers.length > 1 ? "100" : "20",
+      "--election-timeout",
+      peers.length > 1 ? "1000" : "200",
     ];
     return { command, ready: { says: "ready to serve client requests" } };
   });

@@ -24,7 +24,8 @@ export function startMariadb(
     const folders = [`--datadir=${join(folder, "data")}`, `--tmpdir=${folder}`];
     const passwordless = "--auth-root-authentication-method=normal";
     execFileSync("mariadb-install-db", ["--no-defaults", ...folders, passwordless, ...asUser], {
-      ...{ cwd: folder, stdio: "pipe" },
+      cwd: folder,
+      stdio: "pipe",
     });
     const own = { port, "bind-address": "127.0.0.1", socket: join(folder, "socket") };
     const options = Object.entries({ ...own, ...settings }).map(([key, to]) => `--${key}=${to}`);

@@ -21,8 +21,15 @@ export function startPostgres(
   settings: Readonly<Record<string, string | number>> = {},
 ): Promise<StartedServer> {
   const options = [
-    ...["--auth", "trust", "--username", "postgres"],
-    ...["--encoding", "UTF8", "--locale", "C", "--no-sync"],
+    "--auth",
+    "trust",
+    "--username",
+    "postgres",
+    "--encoding",
+    "UTF8",
+    "--locale",
+    "C",
+    "--no-sync",
   ];
   return start("initdb", options, settings);
 }
@@ -30,8 +37,16 @@ export function startPostgres(
 /** A hot standby of the server at `port`, which streams from it. */
 export function startStandbyOf(port: number): Promise<StartedServer> {
   return start("pg_basebackup", [
-    ...["--host", "127.0.0.1", "--port", String(port), "--username", "postgres"],
-    ...["--checkpoint", "fast", "--write-recovery-conf", "--no-sync"],
+    "--host",
+    "127.0.0.1",
+    "--port",
+    String(port),
+    "--username",
+    "postgres",
+    "--checkpoint",
+    "fast",
+    "--write-recovery-conf",
+    "--no-sync",
   ]);
 }
 
@@ -51,12 +66,24 @@ function start(
       : [];
     const data = join(folder, "data");
     const [program, ...values] = [
-      ...[...asUser, join(binaries!, maker), "--pgdata", data, ...options],
+      ...asUser,
+      join(binaries!, maker),
+      "--pgdata",
+      data,
+      ...options,
     ] as [string, ...string[]];
     execFileSync(program, values, { cwd: folder, stdio: "pipe" });
     const command = [
-      ...[...asUser, join(binaries!, "postgres"), "-D", data, "-p", String(port)],
-      ...["-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories="],
+      ...asUser,
+      join(binaries!, "postgres"),
+      "-D",
+      data,
+      "-p",
+      String(port),
+      "-c",
+      "listen_addresses=127.0.0.1",
+      "-c",
+      "unix_socket_directories=",
       ...Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]),
     ];
     // A standby says that it is for reading only.

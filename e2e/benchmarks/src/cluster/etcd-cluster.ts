@@ -53,10 +53,24 @@ export class EtcdCluster {
     const node = spawn(
       join(PROGRAMS, "server"),
       [
-        ...["--name", name, "--data-dir", join(this.#directory, name), "--log-level", "error"],
-        ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-        ...["--listen-client-urls", client, "--advertise-client-urls", client],
-        ...["--initial-cluster", cluster, "--initial-cluster-state", "new"],
+        "--name",
+        name,
+        "--data-dir",
+        join(this.#directory, name),
+        "--log-level",
+        "error",
+        "--listen-peer-urls",
+        peer,
+        "--initial-advertise-peer-urls",
+        peer,
+        "--listen-client-urls",
+        client,
+        "--advertise-client-urls",
+        client,
+        "--initial-cluster",
+        cluster,
+        "--initial-cluster-state",
+        "new",
       ],
       { stdio: "ignore" },
     );
@@ -71,9 +85,16 @@ export class EtcdCluster {
   async measure(callers: number, seconds: number, reads = false): Promise<LoopResult> {
     const leader = this.#clientUrls[await this.findLeader()]!;
     const { stdout } = await run(join(PROGRAMS, "etcd-load"), [
-      ...["-endpoints", leader, "-callers", String(callers), "-seconds", String(seconds)],
+      "-endpoints",
+      leader,
+      "-callers",
+      String(callers),
+      "-seconds",
+      String(seconds),
       // etcd's own benchmark spreads 1,000 clients over 100 connections.
-      ...["-connections", String(Math.ceil(callers / 10)), ...(reads ? ["-reads"] : [])],
+      "-connections",
+      String(Math.ceil(callers / 10)),
+      ...(reads ? ["-reads"] : []),
     ]);
     return JSON.parse(stdout) as LoopResult;
   }

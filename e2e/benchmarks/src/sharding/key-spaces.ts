@@ -92,8 +92,16 @@ export async function inRedisCluster(keys: number): Promise<KeySpace> {
     move: async () => {
       const [from, to] = [ids[moves++ % 2]!, ids[moves % 2]!];
       await cli(
-        ...["--cluster", "reshard", `127.0.0.1:${cluster.ports[0]}`, "--cluster-yes"],
-        ...["--cluster-from", from, "--cluster-to", to, "--cluster-slots", `${tags.length}`],
+        "--cluster",
+        "reshard",
+        `127.0.0.1:${cluster.ports[0]}`,
+        "--cluster-yes",
+        "--cluster-from",
+        from,
+        "--cluster-to",
+        to,
+        "--cluster-slots",
+        `${tags.length}`,
       );
       return { frozenMs: 0 };
     },

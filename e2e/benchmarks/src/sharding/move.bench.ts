@@ -51,7 +51,10 @@ async function rows(
     const { figure, name, unit } = each;
     const peers = redis ? { [REDIS]: redis.runOf(figure) } : {};
     const row = await measured<string>(options, {
-      ...{ case: `${setting}: ${name}`, unit, ours: trials.runOf(figure), peers },
+      case: `${setting}: ${name}`,
+      unit,
+      ours: trials.runOf(figure),
+      peers,
       goal: ({ ours }) =>
         "least" in each
           ? { goal: each.least, met: ours >= each.least }

@@ -66,7 +66,10 @@ export class LiveWorkload implements Workload<LiveResult> {
     const start: PartStart = { ...own, clusterId, nodes: addresses, settings: foundSettings(1) };
     const args = ["streamer", JSON.stringify(start)];
     this.#streamer = new SupervisedProcess({
-      ...{ id: own.id, program: PROGRAM, args, nodeFlags: NODE_FLAGS },
+      id: own.id,
+      program: PROGRAM,
+      args,
+      nodeFlags: NODE_FLAGS,
     });
   }
 

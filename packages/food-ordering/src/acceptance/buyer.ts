@@ -45,8 +45,10 @@ export class Buyer {
     while (!signal.aborted && this.#bought.length < MAX_PURCHASES) {
       const id = timeOrderedId();
       const order: OrderRequest = {
-        ...{ merchantId: this.#merchant, customerId: pick(random, this.#customers) },
-        ...{ district: DISTRICT, delivery: true },
+        merchantId: this.#merchant,
+        customerId: pick(random, this.#customers),
+        district: DISTRICT,
+        delivery: true,
         items: [{ dish: DISH, quantity: 1, priceCents: PRICE_CENTS }],
       };
       await this.#insist(`/purchases/${id}`, order);
@@ -60,7 +62,7 @@ export class Buyer {
     return lastSeen(
       async () => {
         const placed = (await orders.ofMerchant(this.#merchant, MAX_PURCHASES + 1)).orders;
-        const left = (await this.#caller.get("/supplies")) as Supplies;
+        const left = (await this.#caller.get("/supplies")) as object as Supplies;
         const moneyOf = (who: string): number => left[`money/${who}`] ?? 0;
         const earned = placed.length * PRICE_CENTS;
         const unspent = this.#customers.reduce((sum, customer) => sum + moneyOf(customer), 0);

@@ -98,7 +98,7 @@ export class MerchantMover {
     const found = [];
     for (let from: string | undefined = this.#ids[0]; from !== undefined;) {
       const path: string = `/merchants?limit=${PAGE}&from=${from}`;
-      const page = (await this.#caller.get(path)) as MerchantPage;
+      const page = (await this.#caller.get(path)) as object as MerchantPage;
       found.push(...page.merchants.filter(({ id }) => this.#names.has(id)));
       from = page.next !== undefined && this.#names.has(page.next) ? page.next : undefined;
     }

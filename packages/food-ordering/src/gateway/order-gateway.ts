@@ -14,7 +14,7 @@ import { DASHBOARD } from "../dashboard.ts";
 import { countedOrders, liveReport, type LiveStatus } from "../live/report.ts";
 import type { MerchantRank } from "../ranking.ts";
 import { CART_ORDER, CART_ROUTES } from "../service/carts.ts";
-import { MERCHANT_ROUTES } from "../service/merchants.ts";
+import { MERCHANT_ROUTES } from "../service/merchant-routes.ts";
 import {
   ORDER_ID_HEADER,
   ORDER_ROUTES,
@@ -25,6 +25,7 @@ import { PURCHASE_ROUTES } from "../service/purchases.ts";
 import type { ShardLocator } from "../shard-locator.ts";
 import { type ClusterStatus, type OrderCount, type RingShares, shardStatuses } from "../status.ts";
 import { createOrderStores, type OrderStores } from "../stores.ts";
+import { CacheCounter } from "./cache-statistics.ts";
 import { photoRoutes } from "./photos.ts";
 import { liveRoutes, rankingRoutes } from "./report-routes.ts";
 
@@ -62,6 +63,7 @@ const CLOSED_NOTICE = {
 export class OrderGateway {
   readonly #dependencies: OrderGatewayDependencies;
   readonly #stores: OrderStores;
+  readonly #merchantCache = new CacheCounter();
   #config: Administration["config"] | undefined;
 
   constructor(dependencies: OrderGatewayDependencies) {
@@ -110,6 +112,7 @@ export class OrderGateway {
     return {
       status: this.status,
       metrics: (snapshot, { live }) => {
+        snapshot.counters("quorate_merchant_cache", {}, { ...this.#merchantCache.statistics });
         if (!live) return;
         const { ordersBehind } = live;
         snapshot.pipeline("quorate_live", live);
@@ -125,7 +128,10 @@ export class OrderGateway {
         title: "Quorate: orders",
         folder: DASHBOARD,
         module: "dashboard.js",
-        state: async () => ({ live: await this.live(DASHBOARD_MINUTES) }),
+        state: async () => ({
+          live: await this.live(DASHBOARD_MINUTES),
+          merchantCache: this.#merchantCache.statistics,
+        }),
       },
     };
   }
@@ -155,7 +161,11 @@ export class OrderGateway {
       },
     });
     void server.register(orderRoutes);
-    void server.register(forwardRoutes(services, [...CART_ROUTES, ...MERCHANT_ROUTES]));
+    void server.register(forwardRoutes(services, CART_ROUTES));
+    void server.register(async (scope) => {
+      this.#merchantCache.observe(scope);
+      await scope.register(forwardRoutes(services, MERCHANT_ROUTES));
+    });
     if (files)
       fileRoutes(server, files, (scope) => photoRoutes(scope, files, this.#stores.reviews));
     rankingRoutes(server, rank);

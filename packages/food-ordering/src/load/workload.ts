@@ -23,6 +23,8 @@ export const MAX_UNDER_WAY = 256;
 const DELIVERY_EVERY = 20;
 /** Every so many-th order that was placed is reviewed. */
 const REVIEW_EVERY = 5;
+/** One customer in this many reads the merchant's menu. */
+const MENU_READ_EVERY = 5;
 
 /** Puts orders, each under an id of its own, at a steady rate, whatever becomes of them; some are reviewed. */
 export class Workload implements AsyncDisposable {
@@ -69,6 +71,7 @@ export class Workload implements AsyncDisposable {
   async #place(): Promise<void> {
     this.#underWay++;
     const request = this.#orders.next().value;
+    const readsMenu = this.#sent % MENU_READ_EVERY === 0;
     const order = this.#sent % DELIVERY_EVERY === 0 ? { ...request, delivery: true } : request;
     const { outcome } = await this.#caller.place(order, timeOrderedId());
     this.#counts[outcome.kind]++;
@@ -76,7 +79,16 @@ export class Workload implements AsyncDisposable {
       const review = this.#caller.review(outcome.id, this.#reviews.next().value);
       await review.catch(() => {}); // customers do not insist
     }
+    if (readsMenu) await this.#readMenu(request).catch(() => {});
     this.#underWay--;
+  }
+
+  /** Reads a merchant through the cache, and creates the merchant if it does not exist. */
+  async #readMenu({ merchantId, district, items }: OrderRequest): Promise<void> {
+    const path = `/merchants/${merchantId}`;
+    if ((await this.#caller.get(path)).status !== 404) return;
+    const menu = items.map(({ dish, priceCents }) => ({ dish, priceCents }));
+    await this.#caller.put(path, { name: merchantId, district, menu });
   }
 }
 
@@ -142,7 +154,7 @@ export class HttpCaller implements AsyncDisposable {
     return this.#send("PUT", path, body);
   }
 
-  get(path: string): Promise<object> {
+  get(path: string): Promise<Answer> {
     return this.#send("GET", path);
   }
 

@@ -110,12 +110,16 @@ export const CART_ORDER = "POST /carts/:customerId/order";
 const { dish: DISH_SCHEMA, ...AMOUNT_PROPERTIES } = ITEM_PROPERTIES;
 const PARAMS = { type: "object", properties: { customerId: ID_SCHEMA, dish: DISH_SCHEMA } };
 const AMOUNT_SCHEMA = {
-  ...{ type: "object", additionalProperties: false, properties: AMOUNT_PROPERTIES },
+  type: "object",
+  additionalProperties: false,
+  properties: AMOUNT_PROPERTIES,
   required: Object.keys(AMOUNT_PROPERTIES),
 };
 const { customerId: _, items: __, ...CART_ORDER_PROPERTIES } = ORDER_PROPERTIES;
 const CART_ORDER_SCHEMA = {
-  ...{ type: "object", additionalProperties: false, properties: CART_ORDER_PROPERTIES },
+  type: "object",
+  additionalProperties: false,
+  properties: CART_ORDER_PROPERTIES,
   required: ["merchantId", "district"],
 };
 

@@ -1,4 +1,3 @@
-import { answered, type ApiRoutes, problem } from "@quorate/cluster/http";
 import { type PutResult, utf8, type WriteOutcome } from "@quorate/kv";
 import {
   createShardAdmin,
@@ -8,136 +7,87 @@ import {
   type ShardAdmin,
   type ShardedKv,
 } from "@quorate/sharding";
-import { ID_SCHEMA, ITEM_PROPERTIES, ORDER_PROPERTIES, type OrderItem } from "../orders.ts";
+import type { OrderItem } from "../orders.ts";
 
-/** What a merchant says of itself. */
+/** A merchant's profile and menu. */
 export interface MerchantRequest {
   readonly name: string;
   readonly district: string;
   readonly menu: readonly Pick<OrderItem, "dish" | "priceCents">[];
 }
 
+/** A stored merchant. */
 export interface Merchant extends MerchantRequest {
   readonly id: string;
 }
 
+/** One page of merchants, in ID order. */
 export interface MerchantPage {
   readonly merchants: readonly Merchant[];
-  /** Pass it as `from` for the next page; absent on the last one. */
+  /** Pass it as `from` for the next page. Absent on the last page. */
   readonly next?: string;
 }
 
-/** In the stores of the shards, beside the orders. */
-const NAMESPACE = "menus/";
-/** Below what a gateway waits. */
-const TIMEOUT_MS = 5_000;
+/** The key prefix of merchants and their ownership records in each shard's store. */
+export const MERCHANT_NAMESPACE = "menus/";
+/** Timeout for one call. Must be shorter than the gateway's timeout. */
+export const MERCHANT_TIMEOUT_MS = 5_000;
 
-/** All merchants in the order of their ids: ranges of them are in any shard, and move while they are read and written. */
+/**
+ * The merchants, sharded by ID range. Ranges can move between shards while they are in use. Reads
+ * are linearizable. Every method can throw a `KvError` or `ShardingError` with code `unavailable`.
+ */
 export class Merchants {
-  /** Says which shard has which of them. */
+  /** Lists, splits and moves the ranges. */
   readonly ranges: ShardAdmin;
   readonly #db: ShardedKv;
-  readonly #first: string;
-  #founded: Promise<void> | undefined;
+  readonly #firstShard: string;
+  #initialized: Promise<void> | undefined;
 
-  /** @param stores of each shard, by its name */
+  /** @param stores A client for each shard, by shard name, in the same order in every process. */
   constructor(stores: ReadonlyMap<string, GroupKv>) {
-    const groups = inNamespace(Object.fromEntries(stores), NAMESPACE);
-    [this.#first = ""] = stores.keys();
+    const groups = inNamespace(Object.fromEntries(stores), MERCHANT_NAMESPACE);
+    [this.#firstShard = ""] = stores.keys();
     this.ranges = createShardAdmin({ groups });
-    this.#db = createShardedKv({ groups, timeoutMs: TIMEOUT_MS });
+    this.#db = createShardedKv({ groups, timeoutMs: MERCHANT_TIMEOUT_MS });
   }
 
-  /** @throws {KvError} {ShardingError} `unavailable`, as all calls here. */
+  /** Creates or replaces a merchant. */
   async put(id: string, request: MerchantRequest): Promise<WriteOutcome<PutResult>> {
-    await this.#found();
+    await this.initialize();
     return this.#db.put(id, JSON.stringify({ id, ...request } satisfies Merchant));
   }
 
   async find(id: string): Promise<Merchant | undefined> {
-    await this.#found();
-    const found = await this.#db.get(id);
-    return found && parsed(found);
+    await this.initialize();
+    const value = await this.#db.get(id);
+    return value && parseMerchant(value);
   }
 
-  /** @param from the first id, or the one after which it would be */
+  /** Lists the merchants whose ID is `from` or greater. */
   async list(limit: number, from = "\0"): Promise<MerchantPage> {
-    await this.#found();
+    await this.initialize();
     const merchants: Merchant[] = [];
     const keys = { key: from, rangeEnd: "\0" };
     for await (const { value } of this.#db.scan(keys, { limit: limit + 1 })) {
-      merchants.push(parsed(value));
+      merchants.push(parseMerchant(value));
     }
     const next = merchants[limit]?.id;
     return next === undefined ? { merchants } : { merchants: merchants.slice(0, limit), next };
   }
 
-  /** At the first call of all, in folders of earlier versions, too: the first shard then has all merchants. */
-  async #found(): Promise<void> {
-    this.#founded ??= this.ranges.initialize(this.#first);
+  /** Assigns all merchants to the first shard, unless the key space exists. The other methods call it. */
+  async initialize(): Promise<void> {
+    this.#initialized ??= this.ranges.initialize(this.#firstShard);
     try {
-      await this.#founded;
+      await this.#initialized;
     } catch (error) {
-      this.#founded = undefined;
+      this.#initialized = undefined;
       throw error;
     }
   }
 }
 
-function parsed(value: Uint8Array): Merchant {
+export function parseMerchant(value: Uint8Array): Merchant {
   return JSON.parse(utf8(value)) as Merchant;
-}
-
-/** What an order service answers beside what it does for orders. */
-export const MERCHANT_ROUTES = [
-  "GET /merchants",
-  "GET /merchants/:id",
-  "PUT /merchants/:id",
-] as const;
-
-const PARAMS = { type: "object", properties: { id: ID_SCHEMA } };
-/** Menus may be long. */
-const MAX_LIMIT = 100;
-const LIMIT = { type: "string", pattern: "^([1-9][0-9]?|100)$" };
-const PAGE = { type: "object", properties: { limit: LIMIT, from: ID_SCHEMA } };
-const { dish, priceCents } = ITEM_PROPERTIES;
-const DISH_SCHEMA = {
-  ...{ type: "object", additionalProperties: false, properties: { dish, priceCents } },
-  required: ["dish", "priceCents"],
-};
-const MERCHANT_SCHEMA = {
-  ...{ type: "object", additionalProperties: false, required: ["name", "district", "menu"] },
-  properties: {
-    name: dish,
-    district: ORDER_PROPERTIES.district,
-    menu: { type: "array", maxItems: 200, items: DISH_SCHEMA },
-  },
-};
-
-export function merchantApi(merchants: Merchants): ApiRoutes<(typeof MERCHANT_ROUTES)[number]> {
-  return {
-    "GET /merchants": {
-      schemas: { query: PAGE },
-      handle: async ({ query: { limit = MAX_LIMIT, from } }) =>
-        answered(200, await merchants.list(Number(limit), from)),
-    },
-    "GET /merchants/:id": {
-      schemas: { params: PARAMS },
-      handle: async ({ params: { id } }) => {
-        const merchant = await merchants.find(id!);
-        return merchant ? answered(200, merchant) : problem(404, `there is no merchant ${id}`);
-      },
-    },
-    "PUT /merchants/:id": {
-      schemas: { params: PARAMS, body: MERCHANT_SCHEMA },
-      handle: async ({ params: { id }, body }) => {
-        const outcome = await merchants.put(id!, body as MerchantRequest);
-        if (outcome.kind === "committed") return answered(200, { id, ...(body as object) });
-        const { kind, reason } = outcome;
-        if (kind === "rejected") return problem(503, `nothing was written: ${reason}`);
-        const detail = `the outcome is unknown (${reason}): the same PUT can be repeated`;
-        return problem(504, detail, { outcome: kind });
-      },
-    },
-  };
 }

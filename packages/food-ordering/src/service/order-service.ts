@@ -4,14 +4,19 @@ import type { LeaderlessClient } from "@quorate/leaderless-store";
 import type { ShardLocator } from "../shard-locator.ts";
 import { createOrderStores } from "../stores.ts";
 import { type CART_ORDER, type CART_ROUTES, cartApi, Carts } from "./carts.ts";
-import { type MERCHANT_ROUTES, merchantApi, Merchants } from "./merchants.ts";
+import { MerchantCache } from "./merchant-cache.ts";
+import { type MERCHANT_ROUTES, merchantApi } from "./merchant-routes.ts";
+import { Merchants } from "./merchants.ts";
 import { type ORDER_ROUTES, orderApi } from "./order-routes.ts";
 import { type PURCHASE_ROUTES, purchaseApi, Purchases } from "./purchases.ts";
 
 /** The clients that an order service uses. The caller owns them and stops them after the service. */
 export interface OrderServiceDependencies {
   readonly ring: ShardLocator;
-  /** A client for each shard, by shard name, in the same order in every process. */
+  /**
+   * A client for each shard, by shard name, in the same order in every process. Merchants are cached
+   * if the clients have a `cache` method, as those from `createKvClient` do.
+   */
   readonly stores: ReadonlyMap<string, KvClient>;
   /** The store that records the commit decisions of purchases. */
   readonly coordination: KvClient;
@@ -47,12 +52,16 @@ export async function startOrderService({
   const { orders } = orderStores;
   const purchases = new Purchases({ orders, stores }, coordination);
   await purchases.start();
+  const merchants = new Merchants(stores);
+  const cache = new MerchantCache(merchants, stores);
   const api = {
     ...orderApi(orderStores),
     ...purchaseApi(purchases),
     ...cartApi(new Carts(carts, orders)),
-    ...merchantApi(new Merchants(stores)),
+    ...merchantApi(merchants, cache),
   };
-  const stop = () => purchases.stop();
+  const stop = async (): Promise<void> => {
+    await Promise.all([purchases.stop(), cache.stop()]);
+  };
   return { api, stop, [Symbol.asyncDispose]: stop };
 }

@@ -64,9 +64,11 @@ export class Purchases {
     this.#random = random;
     const shards = [...stores].map(([shard, store]) => [shard, kv(store)] as const);
     const options = {
-      ...{ name: "purchases", decisions: kvDecisions(coordination) },
+      name: "purchases",
+      decisions: kvDecisions(coordination),
       participants: Object.fromEntries(shards),
-      ...{ overdueMs: OVERDUE_MS, resolveEveryMs: LOOK_EVERY_MS },
+      overdueMs: OVERDUE_MS,
+      resolveEveryMs: LOOK_EVERY_MS,
     };
     this.#transactions = createTransactions(options, { clock, random });
   }
@@ -152,7 +154,9 @@ export const PURCHASE_ROUTES = ["PUT /purchases/:id", "PUT /supplies", "GET /sup
 
 const PARAMS = { type: "object", properties: { id: ID_SCHEMA } };
 const SUPPLIES_SCHEMA = {
-  ...{ type: "object", minProperties: 1, maxProperties: 100 },
+  type: "object",
+  minProperties: 1,
+  maxProperties: 100,
   propertyNames: { pattern: "^(money|portions|couriers)/.{1,200}$" },
   additionalProperties: { type: "integer", minimum: 0, maximum: 1_000_000_000 },
 };

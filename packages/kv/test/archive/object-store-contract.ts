@@ -3,19 +3,25 @@ import { expect, it } from "vitest";
 import type { ObjectStore } from "../../src/archive/index.ts";
 
 const ODD_NAMES = [
-  ...["a b", "a+b", "a%20b", "100%", "%2B", "a&b=c?d#e", "it's (1) *!", "~tilde", "a:b;c,d@e$f"],
-  ...[
-    "Käse",
-    "ka\u0308se",
-    "漢字",
-    "😀",
-    ".hidden",
-    "a..b",
-    "-dash",
-    "<tag>",
-    '"quoted"',
-    "x".repeat(200),
-  ],
+  "a b",
+  "a+b",
+  "a%20b",
+  "100%",
+  "%2B",
+  "a&b=c?d#e",
+  "it's (1) *!",
+  "~tilde",
+  "a:b;c,d@e$f",
+  "Käse",
+  "ka\u0308se",
+  "漢字",
+  "😀",
+  ".hidden",
+  "a..b",
+  "-dash",
+  "<tag>",
+  '"quoted"',
+  "x".repeat(200),
 ];
 
 /**

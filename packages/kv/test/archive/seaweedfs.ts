@@ -35,11 +35,24 @@ export async function startSeaweedfs(): Promise<StartedServer> {
     ];
     await writeFile(join(folder, "s3.json"), JSON.stringify({ identities }));
     const command = [
-      ...[weed, "-logdir", folder, "server", "-dir", folder, "-ip=127.0.0.1", "-ip.bind=127.0.0.1"],
-      ...["-filer", "-s3", `-s3.port=${port}`, "-s3.port.iceberg=0", "-s3.config=s3.json"],
-      ...["-filer.localSocket=filer.sock", "-s3.localSocket=s3.sock"],
+      weed,
+      "-logdir",
+      folder,
+      "server",
+      "-dir",
+      folder,
+      "-ip=127.0.0.1",
+      "-ip.bind=127.0.0.1",
+      "-filer",
+      "-s3",
+      `-s3.port=${port}`,
+      "-s3.port.iceberg=0",
+      "-s3.config=s3.json",
+      "-filer.localSocket=filer.sock",
+      "-s3.localSocket=s3.sock",
       // The default of 30 GB per volume may exceed a test machine's disk.
-      ...["-master.volumeSizeLimitMB=64", "-volume.max=20"],
+      "-master.volumeSizeLimitMB=64",
+      "-volume.max=20",
     ];
     for (const part of ["master", "volume", "filer", "s3"]) {
       if (part !== "s3") command.push(`-${part}.port=${await freePort()}`);

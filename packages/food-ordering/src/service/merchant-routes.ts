@@ -1,0 +1,78 @@
+import { answered, type ApiRoutes, problem } from "@quorate/cluster/http";
+import { ID_SCHEMA, ITEM_PROPERTIES, ORDER_PROPERTIES } from "../orders.ts";
+import type { MerchantCache } from "./merchant-cache.ts";
+import type { MerchantRequest, Merchants } from "./merchants.ts";
+
+export const MERCHANT_ROUTES = [
+  "GET /merchants",
+  "GET /merchants/:id",
+  "PUT /merchants/:id",
+] as const;
+
+/** The response header that reports whether the cache supplied a merchant. */
+export const CACHE_STATUS_HEADER = "quorate-cache";
+export const CACHE_HIT = "hit";
+
+const PARAMS = { type: "object", properties: { id: ID_SCHEMA } };
+/** Pages are small because menus can be long. */
+const MAX_LIMIT = 100;
+const LIMIT = { type: "string", pattern: "^([1-9][0-9]?|100)$" };
+const PAGE_QUERY = { type: "object", properties: { limit: LIMIT, from: ID_SCHEMA } };
+const READ_QUERY = {
+  type: "object",
+  properties: { consistency: { enum: ["linearizable", "bounded"] } },
+};
+const { dish, priceCents } = ITEM_PROPERTIES;
+const DISH_SCHEMA = {
+  type: "object",
+  additionalProperties: false,
+  properties: { dish, priceCents },
+  required: ["dish", "priceCents"],
+};
+const MERCHANT_SCHEMA = {
+  type: "object",
+  additionalProperties: false,
+  required: ["name", "district", "menu"],
+  properties: {
+    name: dish,
+    district: ORDER_PROPERTIES.district,
+    menu: { type: "array", maxItems: 200, items: DISH_SCHEMA },
+  },
+};
+
+/** Creates the handlers for `MERCHANT_ROUTES`. Single merchants are read through the cache. */
+export function merchantApi(
+  merchants: Merchants,
+  cache: MerchantCache,
+): ApiRoutes<(typeof MERCHANT_ROUTES)[number]> {
+  return {
+    "GET /merchants": {
+      schemas: { query: PAGE_QUERY },
+      handle: async ({ query: { limit = MAX_LIMIT, from } }) =>
+        answered(200, await merchants.list(Number(limit), from)),
+    },
+    "GET /merchants/:id": {
+      schemas: { params: PARAMS, query: READ_QUERY },
+      handle: async ({ params: { id }, query }) => {
+        const consistency = query["consistency"] === "bounded" ? "bounded" : "linearizable";
+        const { merchant, isHit } = await cache.find(id!, consistency);
+        const response = merchant
+          ? answered(200, merchant)
+          : problem(404, `merchant ${id} not found`);
+        const headers = { ...response.headers, [CACHE_STATUS_HEADER]: isHit ? CACHE_HIT : "miss" };
+        return { ...response, headers };
+      },
+    },
+    "PUT /merchants/:id": {
+      schemas: { params: PARAMS, body: MERCHANT_SCHEMA },
+      handle: async ({ params: { id }, body }) => {
+        const outcome = await merchants.put(id!, body as MerchantRequest);
+        if (outcome.kind === "committed") return answered(200, { id, ...(body as object) });
+        const { kind, reason } = outcome;
+        if (kind === "rejected") return problem(503, `the merchant was not saved: ${reason}`);
+        const detail = `the outcome is unknown (${reason}); it is safe to repeat the request`;
+        return problem(504, detail, { outcome: kind });
+      },
+    },
+  };
+}
