@@ -41,6 +41,9 @@ importers:
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
+      ajv-formats:
+        specifier: ^3.0.1
+        version: 3.0.1(ajv@8.20.0)
       bytes:
         specifier: ^3.1.2
         version: 3.1.2

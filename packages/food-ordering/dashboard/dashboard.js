@@ -8,7 +8,7 @@ import { ordersPanel } from "./orders.js";
 
 showCluster({
   name: "Orders, on Quorate",
-  links: html`<a href="/live">Orders alone</a>`,
+  links: html`<a href="/live">Live counts</a>`,
   facts: (/** @type {State} */ { live, merchantCache }) => ({
     "orders placed": live ? whole(live.orders) : "–",
     "menu cache hits": hitRate(merchantCache),

@@ -1,9 +1,9 @@
 import { clock, follow, frame, healthPanel, html, nothing, render } from "@quorate/cluster/page";
-import { countingInWords, minutesPanel, ordersPanel, totals } from "./orders.js";
+import { describeCounting, minutesPanel, ordersPanel, totals } from "./orders.js";
 
 /** @typedef {import("../src/live/report.ts").LiveStatus} Live */
 
-/** What was counted last, and when. @type {{ live: Live, time: string } | undefined} */
+/** The latest counts and their time. @type {{ live: Live, time: string } | undefined} */
 let last;
 
 follow(
@@ -17,8 +17,8 @@ follow(
 
 /** @param {string} [trouble] */
 function show(trouble) {
-  const links = html`<a href="/">The whole cluster</a>`;
-  const head = { name: "Orders, while they come", time: last?.time, trouble, links };
+  const links = html`<a href="/">Cluster dashboard</a>`;
+  const head = { name: "Live orders", time: last?.time, trouble, links };
   const counts = last
     ? html`${minutesPanel(last.live, last.time)} ${ordersPanel(last.live, last.time)}`
     : nothing;
@@ -31,10 +31,10 @@ function show(trouble) {
  */
 function health(trouble) {
   if (trouble) {
-    const since = last ? ` What is shown is of ${clock(last.time)} UTC.` : "";
+    const since = last ? ` Showing the counts from ${clock(last.time)} UTC.` : "";
     return { level: "bad", headline: "The counts cannot be read", explanation: trouble + since };
   }
-  if (!last) return { level: "good", headline: "Asking the gateway…", explanation: "" };
+  if (!last) return { level: "good", headline: "Loading…", explanation: "" };
   const { live, time } = last;
-  return { ...countingInWords(live, time), facts: totals(live) };
+  return { ...describeCounting(live, time), facts: totals(live) };
 }

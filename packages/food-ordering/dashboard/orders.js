@@ -14,7 +14,7 @@ import {
 
 const MINUTE_MS = 60_000;
 const MINUTES = 15;
-/** Counts are of the last checkpoint, of which there is one a second. */
+/** The counts come from the last checkpoint, and there is normally one per second. */
 const STALE_AFTER_MS = 10_000;
 
 /** @param {number} cents */
@@ -23,26 +23,26 @@ function money(cents) {
 }
 
 /**
- * What is counted while orders come: totals, districts, dishes.
+ * Renders the totals, the districts and the top dishes.
  *
  * @param {Live | undefined} live
- * @param {string} time the gateway's
+ * @param {string} time The gateway's current time.
  */
 export function ordersPanel(live, time) {
   if (!live) {
     return panel("Orders", html`<p class="empty">The counts cannot be read at the moment.</p>`);
   }
-  const { level, headline, explanation } = countingInWords(live, time);
+  const { level, headline, explanation } = describeCounting(live, time);
   const trouble =
     level === "good" ? nothing : html`<p class=${level}>${headline}. ${explanation}</p>`;
   const rows = districtTable(live, time);
   const { orders, revenue } = totals(live);
-  return html`${panel("Orders", html`${trouble} ${rows}`, { className: "wide", note: `${orders} orders, ${revenue} in all` })}
+  return html`${panel("Orders", html`${trouble} ${rows}`, { className: "wide", note: `${orders} orders, ${revenue} in total` })}
   ${panel("Dishes of the last five minutes", dishTable(live), { className: "narrow" })}`;
 }
 
 /**
- * The orders of all districts, minute by minute.
+ * Renders a chart of all orders per minute.
  *
  * @param {Live} live
  * @param {string} time
@@ -50,49 +50,53 @@ export function ordersPanel(live, time) {
 export function minutesPanel({ minutes }, time) {
   const all = byMinute(minutes, startsUpTo(time, minutes));
   const most = Math.max(...all.map(({ orders }) => orders));
-  const [first, last] = [all[0], all[all.length - 1]];
+  const first = all[0];
+  const last = all[all.length - 1];
   return panel(
-    "Orders by the minute",
+    "Orders per minute",
     html`${columns(all, "columns high")}
       <p class="ends">
         <span>${clock(first.start).slice(0, 5)}</span>
-        <span>at most ${whole(most)} a minute</span>
-        <span>${clock(last.start).slice(0, 5)}, not over</span>
+        <span>peak: ${whole(most)} per minute</span>
+        <span>${clock(last.start).slice(0, 5)}, in progress</span>
       </p>`,
     { note: "UTC" },
   );
 }
 
 /**
- * How much of what is counted is of now.
+ * Describes whether the counts are up to date.
  *
  * @param {Pick<Live, "process" | "checkpoint">} live
  * @param {string} time
  * @returns {{ level: "good" | "warning" | "bad", headline: string, explanation: string }}
  */
-export function countingInWords({ process, checkpoint: newest }, time) {
+export function describeCounting({ process, checkpoint: newest }, time) {
   const { state, reason = "it is starting", checkpoint, restarts } = process;
-  const stay = "The counts stay as they are until it goes on and catches up.";
+  const stay = "The counts will not change until it resumes.";
   if (state !== "up") {
     const headline =
-      state === "down" ? "The counting process is down" : "The counting process does not move";
-    return { level: "bad", headline, explanation: `Why: ${reason}. ${stay}` };
+      state === "down" ? "The counting process is down" : "The counting process is not responding";
+    return { level: "bad", headline, explanation: `Reason: ${reason}. ${stay}` };
   }
   if (!checkpoint && newest > 0) {
-    const explanation = "Each order is counted once. When that was last, its process has not told.";
-    return { level: "good", headline: "Orders are counted", explanation };
+    const explanation = "Each order is counted once. The time of the last checkpoint is unknown.";
+    return { level: "good", headline: "Orders are being counted", explanation };
   }
   if (!checkpoint) {
-    const explanation = "The counting process has started, and has kept nothing yet.";
-    return { level: "warning", headline: "Counting begins", explanation };
+    const explanation = "The counting process has not written a checkpoint yet.";
+    return { level: "warning", headline: "Counting is starting", explanation };
   }
   const ageMs = Math.max(0, Date.parse(time) - Date.parse(checkpoint.at));
   if (ageMs > STALE_AFTER_MS) {
     const explanation = `The last checkpoint was at ${clock(checkpoint.at)} UTC.`;
     return { level: "warning", headline: "The counts are stale", explanation };
   }
-  const again = restarts === 0 ? "" : ` The counting process was started again ${restarts} times.`;
-  const explanation = `Each order is counted once, also when the process that counts dies.${again}`;
+  const again =
+    restarts === 0
+      ? ""
+      : ` The counting process has restarted ${restarts === 1 ? "once" : `${restarts} times`}.`;
+  const explanation = `Each order is counted once, even if the counting process crashes.${again}`;
   return { level: "good", headline: "The counts are up to date", explanation };
 }
 
@@ -106,7 +110,8 @@ export function totals({ orders, revenueCents, late }) {
 }
 
 /**
- * The newest minute is this one, or a later one that has orders.
+ * Returns the start times of the minutes to show. The last is the current minute, or a later one
+ * that has orders.
  *
  * @param {string} time
  * @param {Live["minutes"]} minutes
@@ -145,26 +150,30 @@ function districtTable({ districts, minutes, courierDelays }, time) {
       starts,
     );
     const delays = courierDelays.filter((each) => each.district === district);
-    const [before, now] = own.slice(-2).map(inWords);
+    const [before, now] = own.slice(-2).map(formatSales);
     const counts = [whole(orders), money(revenueCents), before, now];
-    return [district, ...counts, columns(own), ...delayInWords(delays)];
+    return [district, ...counts, columns(own), ...formatDelays(delays)];
   });
-  const numbers = ["Orders", "Revenue", "Minute before", "This minute"];
-  const all = [...numbers, "15 minutes", "Courier after", "Longest"];
+  const numbers = ["Orders", "Revenue", "Previous minute", "This minute"];
+  const all = [...numbers, "15 minutes", "Courier delay", "Longest"];
   return table(
     ["District", ...all.map((name) => ({ name, isNumber: true }))],
     rows,
-    "No order yet.",
+    "No orders yet.",
   );
 }
 
 /** @param {Minute} minute */
-function inWords({ orders, revenueCents }) {
+function formatSales({ orders, revenueCents }) {
   return `${whole(orders)} · ${money(revenueCents)}`;
 }
 
-/** From the order until its courier was sent: the mean, and the longest. @param {Live["courierDelays"]} delays */
-function delayInWords(delays) {
+/**
+ * Formats the mean and the maximum delay from order to dispatch.
+ *
+ * @param {Live["courierDelays"]} delays
+ */
+function formatDelays(delays) {
   const couriers = delays.reduce((sum, delay) => sum + delay.couriers, 0);
   if (couriers === 0) return ["", ""];
   const totalMs = delays.reduce((sum, delay) => sum + delay.meanMs * delay.couriers, 0);
@@ -173,7 +182,7 @@ function delayInWords(delays) {
 }
 
 /**
- * The last one is of a minute that is not over.
+ * Renders a bar chart. The last bar is the current, incomplete minute.
  *
  * @param {readonly Minute[]} minutes
  * @param {string} [className]
@@ -182,7 +191,7 @@ function columns(minutes, className = "columns") {
   const most = Math.max(1, ...minutes.map(({ orders }) => orders));
   const rects = minutes.map((minute, at) => {
     const height = (100 * minute.orders) / most;
-    const title = `${clock(minute.start).slice(0, 5)} UTC: ${inWords(minute)}`;
+    const title = `${clock(minute.start).slice(0, 5)} UTC: ${formatSales(minute)}`;
     return svg`<rect x=${10 * at + 1} width="8" y=${100 - height} height=${height}><title>${title}</title></rect>`;
   });
   return html`<svg
@@ -200,6 +209,6 @@ function dishTable({ topDishes }) {
   return table(
     ["Dish", { name: "Ordered", isNumber: true }],
     topDishes.map(({ dish, quantity }) => [dish, whole(quantity)]),
-    "No order yet.",
+    "No orders yet.",
   );
 }

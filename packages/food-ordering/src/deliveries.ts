@@ -5,36 +5,38 @@ import { type Clock, pause, pick, type Random } from "@quorate/runtime";
 import type { OrderEvents } from "./events.ts";
 import { WAITING } from "./orders.ts";
 
-/** Whoever holds this lock sends the couriers. */
+/** The name of the lock whose holder dispatches couriers. */
 export const DISPATCH_LOCK = "dispatch";
-/** Who brings an order: `deliveries/ID`. */
+/** Key prefix of deliveries: `deliveries/ORDER_ID`. */
 export const DELIVERIES = "deliveries/";
-/** The newest token that any dispatch came with, in each shard. */
+/** The key, in each shard, of the highest fencing token that a dispatch has used. */
 const FENCE = "fences/dispatch";
-/** Wide enough for any token, so that the order of the bytes is that of the numbers. */
+/** Tokens are padded to this width, so that byte order equals numeric order. */
 const TOKEN_DIGITS = 20;
 const COURIERS: readonly string[] = Array.from({ length: 12 }, (_, at) => `courier-${at + 1}`);
-/** Before it lines up again after something went wrong. */
+/** Delay before a dispatcher requests the lock again after a failure. */
 const RETRY_MS = 500;
 
-/** Who brings an order, and under which token of the lock he was sent. */
+/** The assignment of a courier to an order. */
 export interface Delivery {
   readonly courier: string;
-  /** In decimal. */
+  /** The dispatcher's fencing token, in decimal. */
   readonly token: string;
-  /** When he was sent: ISO 8601, UTC. Absent in what was written before there was a live count. */
+  /** ISO 8601, UTC. Absent in deliveries that early versions wrote. */
   readonly dispatchedAt?: string;
 }
 
 /**
- * - `dispatched`: the courier has it.
- * - `taken`: it has a courier already, or was never to have one.
- * - `stale-token`: somebody with a newer token dispatches: whoever asks has lost the lock.
- * - `unknown`: it may be dispatched now, or come to be.
+ * The outcome of a dispatch.
+ *
+ * - `dispatched`: the courier was assigned.
+ * - `taken`: the order already has a courier, or does not need one.
+ * - `stale-token`: the shard has seen a higher token, so the caller has lost the lock.
+ * - `unknown`: the courier may or may not be assigned, now or later.
  */
 export type DispatchOutcome = "dispatched" | "taken" | "stale-token" | "unknown";
 
-/** What is needed of a shard's store. */
+/** The methods of a shard's client that deliveries need. */
 export type DeliveryKv = Pick<KvClient, "transaction" | "get" | "range" | "watch">;
 
 /** Returns the highest token that any shard has accepted, or 0. */
@@ -43,13 +45,16 @@ export async function highestToken(stores: ReadonlyMap<string, DeliveryKv>): Pro
   return Math.max(0, ...fences.map((fence) => (fence ? Number(utf8(fence.value)) : 0)));
 }
 
-/** All deliveries, each in the shard of its order. No shard accepts a token that is older than one it has seen. */
+/**
+ * The deliveries, each stored in its order's shard. A shard rejects a fencing token that is lower
+ * than one it has accepted.
+ */
 export class Deliveries {
   readonly #ring: ShardLocator;
   readonly #stores: ReadonlyMap<string, DeliveryKv>;
   readonly #clock: Clock;
 
-  /** @param stores of each shard of the ring, by its name */
+  /** @param stores A client for each shard that `ring` can return, by shard name. */
   constructor(ring: ShardLocator, stores: ReadonlyMap<string, DeliveryKv>, clock: Clock) {
     this.#ring = ring;
     this.#stores = stores;
@@ -60,7 +65,7 @@ export class Deliveries {
     return [...this.#stores.keys()];
   }
 
-  /** Sends a courier, if the order waits for one, and nobody has come with a newer token. */
+  /** Assigns a courier if the order needs one and the token is not stale. */
   async dispatch(orderId: string, courier: string, token: bigint): Promise<DispatchOutcome> {
     const fence = String(token).padStart(TOKEN_DIGITS, "0");
     const dispatchedAt = new Date(this.#clock.wallTime()).toISOString();
@@ -95,10 +100,10 @@ export class Deliveries {
   }
 
   /**
-   * The orders of a shard that wait for a courier: those there are, and then each as it comes, until the
-   * signal aborts. One may come that is not waiting any more.
+   * Yields the IDs of a shard's orders that need a courier: first the existing ones, then new ones
+   * until the signal aborts. An order may have got its courier by the time it is yielded.
    *
-   * @throws {KvError} when the store cannot be read or watched for long.
+   * @throws {KvError} if the shard cannot be read or watched.
    */
   async *waiting(shard: string, signal: AbortSignal): AsyncGenerator<string> {
     const kv = this.#stores.get(shard)!;
@@ -111,7 +116,7 @@ export class Deliveries {
     }
   }
 
-  /** How many orders wait for a courier. @throws {KvError} `unavailable`. */
+  /** Counts the orders that need a courier. @throws {KvError} `unavailable`. */
   async countWaiting(): Promise<number> {
     const count = (kv: DeliveryKv) => kv.range(withPrefix(WAITING), { countOnly: true });
     const counts = await Promise.all([...this.#stores.values()].map(count));
@@ -124,8 +129,8 @@ export class Deliveries {
 }
 
 /**
- * Sends couriers to the orders that wait for one, while it holds the lock: one dispatcher at a time. What
- * makes this safe is not that it believes to hold the lock, but that the orders refuse an older token.
+ * Assigns couriers to waiting orders while it holds the lock. The lock avoids wasted work. Safety
+ * comes from the fencing token, which the shards check on every write.
  */
 export class Dispatcher {
   readonly #id: string;
@@ -138,7 +143,7 @@ export class Dispatcher {
   readonly #work: Promise<void>;
   #token = 0n;
 
-  /** Lines up at once. */
+  /** Starts waiting for the lock immediately. */
   constructor(
     id: string,
     lock: Lock,
@@ -164,8 +169,8 @@ export class Dispatcher {
   }
 
   /**
-   * Sends a courier to one order, under the token of the lock as it held it last, without a look whether it
-   * still does: what a process does that was paused between the look and the write.
+   * Dispatches one order with the last token that this dispatcher held, without checking the lock.
+   * This simulates a process that was paused between the check and the write.
    */
   dispatchBlindly(orderId: string): Promise<DispatchOutcome> {
     return this.#dispatch(orderId, this.#token);
@@ -177,21 +182,21 @@ export class Dispatcher {
       try {
         await this.#lock.run((held) => this.#serve(held), { signal, metadata: this.#id });
       } catch {
-        // The lock was lost, or the stores are out of reach: in both cases others may do better.
+        // The lock was lost or a store is unreachable. Another dispatcher may be able to take aborted.
       }
       await pause(this.#clock, RETRY_MS, [signal]);
     }
   }
 
-  /** Until one of the shards cannot be served: then all is given up, and somebody lines up again. */
+  /** Serves all shards until one fails. It then returns, which releases the lock. */
   async #serve({ token, signal }: HeldLock): Promise<void> {
     this.#token = token;
     const failed = new AbortController();
-    const over = AbortSignal.any([signal, this.#stopping.signal, failed.signal]);
+    const aborted = AbortSignal.any([signal, this.#stopping.signal, failed.signal]);
     const events = this.#events;
     const serving = events
-      ? [events.relay(over), events.sendCouriers((id) => this.#dispatch(id, token), over)]
-      : this.#deliveries.shards.map((shard) => this.#serveShard(shard, token, over));
+      ? [events.relay(aborted), events.sendCouriers((id) => this.#dispatch(id, token), aborted)]
+      : this.#deliveries.shards.map((shard) => this.#serveShard(shard, token, aborted));
     await Promise.allSettled(serving.map((each) => each.finally(() => failed.abort())));
   }
 

@@ -1,3 +1,8 @@
+/**
+ * Order events and courier jobs, for clusters that have a message queue.
+ *
+ * @packageDocumentation
+ */
 import { type KvClient, utf8 } from "@quorate/kv";
 import { kvSource } from "@quorate/kv/stream";
 import type { QueueClient } from "@quorate/message-queue";
@@ -5,16 +10,16 @@ import type { Batch, Source } from "@quorate/stream";
 import type { DispatchOutcome } from "./deliveries.ts";
 import { type Order, ORDERS } from "./orders.ts";
 
-/** An order that was placed. It may be in the topic more than once: its revisions tell. */
+/** The event for a placed order. Duplicates are possible, and are detected by `after`. */
 interface OrderEvent {
   readonly order: Order;
   readonly shard: string;
-  /** Of the shard's store: no other order was placed after `after` and up to `revision`. */
+  /** The shard revision of the previous order. `revision` is that of this order. */
   readonly after: number;
   readonly revision: number;
 }
 
-/** How far a reader is in the topic, and in one shard. */
+/** A reader's position in the topic and in one shard. */
 interface Position {
   readonly offset: number;
   readonly revision: number;
@@ -22,12 +27,15 @@ interface Position {
 
 const EVENTS = "orders";
 const COURIERS = "couriers";
-/** In the coordination store, for each shard: the revision up to which all is in the topics. */
+/** Key prefix, in the coordination store, of the revision up to which each shard is published. */
 const RELAYED = "relayed/";
-/** Whoever relays next repeats at most so many. */
-const NOTED_EVERY = 1_000;
+/**
+ * A shard's position is saved after this many revisions, which bounds the duplicates after a
+ * failover.
+ */
+const SAVE_EVERY_REVISIONS = 1_000;
 const WEEK_MS = 604_800_000;
-/** A dispatcher is missed as soon as by its lock; and an order does not go without a courier for a day of trouble. */
+/** The session timeout equals the lock's TTL. The attempts last through about a day of failures. */
 const JOBS = {
   group: "dispatchers",
   concurrency: 8,
@@ -36,7 +44,10 @@ const JOBS = {
   maxBackoffMs: 10_000,
 };
 
-/** Orders as events on a topic, and couriers as jobs. The stores stay the truth, and are the outbox. */
+/**
+ * Publishes orders as events and deliveries as jobs. The shards remain the source of truth, and act
+ * as a transactional outbox.
+ */
 export class OrderEvents {
   readonly #queue: QueueClient;
   readonly #stores: ReadonlyMap<string, KvClient>;
@@ -48,19 +59,20 @@ export class OrderEvents {
     this.#coordination = coordination;
   }
 
-  /** Publishes what the shards get, until the signal aborts. It does no harm if two do so at once. */
+  /**
+   * Publishes new orders until the signal aborts or a publish fails. Concurrent relays are
+   * harmless.
+   */
   async relay(signal: AbortSignal): Promise<void> {
     await this.#createTopics();
-    const [events, couriers] = [
-      this.#queue.topic<OrderEvent>(EVENTS),
-      this.#queue.topic<string>(COURIERS),
-    ];
-    const noted = new Map<string, number>();
+    const events = this.#queue.topic<OrderEvent>(EVENTS);
+    const couriers = this.#queue.topic<string>(COURIERS);
+    const saved = new Map<string, number>();
     for (const shard of this.#stores.keys()) {
       const found = await this.#coordination.get(RELAYED + shard);
-      noted.set(shard, found ? Number(utf8(found.value)) : 0);
+      saved.set(shard, found ? Number(utf8(found.value)) : 0);
     }
-    const positions = new Map(noted);
+    const positions = new Map(saved);
     const source = kvSource({
       stores: Object.fromEntries(this.#stores),
       prefix: ORDERS,
@@ -83,13 +95,13 @@ export class OrderEvents {
         return order.delivery ? [event, couriers.publish({ value: order.id })] : [event];
       });
       if ((await Promise.all(published)).some(({ kind }) => kind !== "committed")) return;
-      if (positions.get(shard)! < noted.get(shard)! + NOTED_EVERY) continue;
-      noted.set(shard, positions.get(shard)!);
-      await this.#coordination.put(RELAYED + shard, `${noted.get(shard)}`);
+      if (positions.get(shard)! < saved.get(shard)! + SAVE_EVERY_REVISIONS) continue;
+      saved.set(shard, positions.get(shard)!);
+      await this.#coordination.put(RELAYED + shard, `${saved.get(shard)}`);
     }
   }
 
-  /** Until the signal aborts. A job that comes twice finds its order taken. */
+  /** Processes courier jobs until the signal aborts. A duplicate job has no effect. */
   async sendCouriers(
     dispatch: (orderId: string) => Promise<DispatchOutcome>,
     signal: AbortSignal,
@@ -101,7 +113,10 @@ export class OrderEvents {
     }).done;
   }
 
-  /** Each order once, for a stream. A shard is a split, so that one that lags holds its windows open. */
+  /**
+   * Returns a stream source that emits each order once. Each shard is a split, so a lagging shard
+   * holds back the watermark.
+   */
   source<T>(decode: (order: Order) => T): Source<T> {
     return {
       open: ({ positions, signal }) =>
@@ -124,7 +139,7 @@ export class OrderEvents {
       .topic<OrderEvent>(EVENTS)
       .read({ from, follow: true, signal })) {
       const { order, shard: split, after, revision } = value;
-      // Else it was here before; or one before it is missing, and it will come again behind that.
+      // Skip a duplicate, and an event that follows a gap: the relay publishes it again in order.
       if (after !== positions.get(split)!.revision) continue;
       positions.set(split, { offset: offset + 1, revision });
       yield { split, records: [decode(order)], position: positions.get(split) };

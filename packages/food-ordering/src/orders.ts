@@ -13,20 +13,23 @@ import { type Clock, timeOrderedId } from "@quorate/runtime";
 import { kvLock } from "@quorate/transactions";
 import { isDeepStrictEqual } from "node:util";
 
-/** With 16 shards one in 10^250 keys would need more. */
-const MAX_DRAWS = 10_000;
+/**
+ * Limit on the IDs generated to find one in a given shard. With 16 shards, it is never reached in
+ * practice.
+ */
+const MAX_ID_ATTEMPTS = 10_000;
 
-/** What a customer asks for. */
+/** The fields of an order that the customer supplies. */
 export interface OrderRequest {
   readonly merchantId: string;
   readonly customerId: string;
   readonly district: string;
   readonly items: readonly OrderItem[];
-  /** Whether a courier brings it; else it is fetched. */
+  /** Whether a courier delivers the order. Otherwise the customer picks it up. */
   readonly delivery?: boolean;
-  /** The caller's own name for the order; kept as it is. */
+  /** The caller's own reference for the order. It is stored unchanged. */
   readonly reference?: string;
-  /** Of a cart that was ordered: what is to be taken out of it. */
+  /** For an order made from a cart: the IDs of the cart elements that it consumed. */
   readonly cart?: readonly string[];
 }
 
@@ -36,16 +39,16 @@ export interface OrderItem {
   readonly priceCents: number;
 }
 
-/** An order that was placed. */
+/** A placed order. Orders are never changed or deleted. */
 export interface Order extends OrderRequest {
-  /** Given by the gateway; sorts by the time of placing. */
+  /** Chosen by the caller or generated. Generated IDs sort by time. */
   readonly id: string;
   readonly totalCents: number;
   /** ISO 8601, UTC. */
   readonly placedAt: string;
 }
 
-/** What a merchant's list shows of an order. */
+/** An entry of a merchant's order list. */
 export interface OrderSummary {
   readonly id: string;
   readonly placedAt: string;
@@ -61,7 +64,7 @@ export function newOrder(id: string, placedAtMs: number, request: OrderRequest):
   return { id, placedAt: new Date(placedAtMs).toISOString(), totalCents, ...request };
 }
 
-/** What the customer asked for. */
+/** Returns the fields that the customer supplied. */
 export function requestOf(order: Order): OrderRequest {
   const { id: _, totalCents: __, placedAt: ___, ...request } = order;
   return request;
@@ -69,11 +72,15 @@ export function requestOf(order: Order): OrderRequest {
 
 type Schema = Readonly<Record<string, unknown>>;
 
-/** An id that is part of a key, so without a slash. */
-export const ID_SCHEMA: Schema = { type: "string", pattern: "^[A-Za-z0-9._-]{1,64}$" };
+/** The schema of an ID. IDs are part of store keys, so they cannot contain a slash. */
+export const ID_SCHEMA: Schema = {
+  type: "string",
+  pattern: "^[A-Za-z0-9._-]{1,64}$",
+  description: "an ID of 1 to 64 letters, digits, dots, underscores or hyphens",
+};
 const TEXT_SCHEMA: Schema = { type: "string", minLength: 1, maxLength: 128 };
 
-/** Of an `OrderItem`, which has them all. */
+/** The schemas of the fields of `OrderItem`, all of which are required. */
 export const ITEM_PROPERTIES: Readonly<Record<keyof OrderItem, Schema>> = {
   dish: TEXT_SCHEMA,
   quantity: { type: "integer", minimum: 1, maximum: 100 },
@@ -85,10 +92,10 @@ const ITEM_SCHEMA: Schema = {
   properties: ITEM_PROPERTIES,
   required: Object.keys(ITEM_PROPERTIES),
 };
-/** Of an order, and so of a cart. */
+/** Maximum number of items in an order or a cart. */
 export const MAX_ITEMS = 50;
 
-/** Of an `OrderRequest`, as callers send it. */
+/** The schemas of the fields of `OrderRequest` that callers may send. */
 export const ORDER_PROPERTIES: Readonly<Record<keyof Omit<OrderRequest, "cart">, Schema>> = {
   merchantId: ID_SCHEMA,
   customerId: ID_SCHEMA,
@@ -98,7 +105,7 @@ export const ORDER_PROPERTIES: Readonly<Record<keyof Omit<OrderRequest, "cart">,
   items: { type: "array", minItems: 1, maxItems: MAX_ITEMS, items: ITEM_SCHEMA },
 };
 
-/** Of an `OrderRequest`. */
+/** The JSON schema of `OrderRequest`. */
 export const ORDER_REQUEST_SCHEMA: Schema = {
   type: "object",
   required: ["merchantId", "customerId", "district", "items"],
@@ -106,14 +113,14 @@ export const ORDER_REQUEST_SCHEMA: Schema = {
   properties: ORDER_PROPERTIES,
 };
 
-/** The key of an order in its shard's store: `orders/ID`. */
+/** Key prefix of orders: `orders/ID`. */
 export const ORDERS = "orders/";
 
-/** An order that waits for a courier: `waiting/ID`. */
+/** Key prefix of the markers for orders that need a courier: `waiting/ID`. */
 export const WAITING = "waiting/";
-/** An entry of a merchant's list: `merchants/MERCHANT/orders/ID`. */
+/** Key prefix of the merchants' order lists: `merchants/MERCHANT/orders/ID`. */
 const MERCHANTS = "merchants/";
-/** All that makes up a new order, by its keys. */
+/** Returns the store entries of a new order. They must be written atomically. */
 export function entriesOf(order: Order): readonly (readonly [key: string, value: string])[] {
   const { id, placedAt, totalCents, merchantId, delivery } = order;
   const summary: OrderSummary = { id, placedAt, totalCents };
@@ -124,98 +131,98 @@ export function entriesOf(order: Order): readonly (readonly [key: string, value:
   ];
 }
 
-/** What was placed under an idempotency key. */
+/** Key prefix of idempotency keys. The value is the order that the key placed. */
 const IDEMPOTENCY = "idempotency/";
 
-/** How placing an order ended. */
+/** The outcome of placing an order. */
 export type Placement =
   | { readonly kind: "placed"; readonly order: Order }
-  /** The same order was placed under this id or idempotency key before: this is what came of it. */
+  /** An identical order already exists under this ID or idempotency key, and is returned. */
   | { readonly kind: "repeated"; readonly order: Order }
-  /** Another order has this id. */
+  /** A different order has this ID. */
   | { readonly kind: "id-taken" }
-  /** Another order was placed under this idempotency key before. */
+  /** This idempotency key was used for a different order. */
   | { readonly kind: "key-reused" }
   | { readonly kind: "rejected"; readonly reason: string }
-  /** It may be there under `id`, or come to be, or not. */
+  /** The order may or may not be stored under `id`, now or later. */
   | { readonly kind: "unknown"; readonly reason: string; readonly id: string };
 
 export interface OrderPage {
   readonly orders: readonly OrderSummary[];
-  /** Pass it as `before` for the next page; absent on the last one. */
+  /** Pass it as `before` for the next page. Absent on the last page. */
   readonly next?: string;
 }
 
-/** An order as it is stored. */
+/** An order with its store metadata. */
 export interface StoredOrder {
   readonly order: Order;
-  /** How often its key was written: 1, as an order is never changed. */
+  /** The number of writes to its key. Anything but 1 means that it was applied twice. */
   readonly writes: number;
 }
 
-/** What is needed of a shard's store. */
+/** The methods of a shard's client that orders need. */
 export type OrderKv = Pick<KvClient, "transaction" | "get" | "range">;
 
 /**
- * All orders, spread over the shards by their ids: each as itself, in its merchant's list, and under its idempotency
- * key if it has one. All of that is one transaction, and so in one shard.
+ * The orders, sharded by ID. An order, its entry in the merchant's list and its idempotency key are
+ * written in one transaction, so they are in the same shard.
  */
 export class OrderStore {
   readonly #ring: ShardLocator;
   readonly #stores: ReadonlyMap<string, OrderKv>;
   readonly #clock: Clock;
 
-  /** @param stores of each shard of the ring, by its name */
+  /** @param stores A client for each shard that `ring` can return, by shard name. */
   constructor(ring: ShardLocator, stores: ReadonlyMap<string, OrderKv>, clock: Clock) {
     this.#ring = ring;
     this.#stores = stores;
     this.#clock = clock;
   }
 
-  /** The name of the shard that has the order of this id, if there is one. */
+  /** Returns the name of the shard that owns an ID. */
   shardOf(id: string): string {
     return this.#ring.locate(id);
   }
 
   /**
-   * Places a new order, under an id of its own. With an `idempotencyKey`, however often it is called,
-   * the order is placed at most once.
+   * Places an order under a generated ID. With an `idempotencyKey`, repeated calls place it at most
+   * once.
    *
-   * @param newId that nobody has used; not with an `idempotencyKey`
+   * @param newId An unused ID to take instead of generating one. Ignored with an `idempotencyKey`.
    */
   async place(request: OrderRequest, idempotencyKey?: string, newId?: string): Promise<Placement> {
     if (idempotencyKey !== undefined) {
-      const order = this.#new(this.#idBeside(idempotencyKey), request);
+      const order = this.#new(this.#idInShardOf(idempotencyKey), request);
       const key = IDEMPOTENCY + idempotencyKey;
       return this.#write(order, key, "key-reused", [put(key, JSON.stringify(order))]);
     }
     const id = newId ?? timeOrderedId();
     const placement = await this.#write(this.#new(id, request), ORDERS + id, "id-taken");
     if (placement.kind !== "repeated" && placement.kind !== "id-taken") return placement;
-    throw new Error(`the new id ${id} is taken already`);
+    throw new Error(`the new id ${id} is already in use`);
   }
 
-  /** Places an order under this id, at most once, however often it is called. */
+  /** Places an order under the given ID. Repeated calls place it at most once. */
   put(id: string, request: OrderRequest): Promise<Placement> {
     return this.#write(this.#new(id, request), ORDERS + id, "id-taken");
   }
 
-  /** @throws {KvError} `unavailable` when no leader of its shard confirmed the read in time. */
+  /** @throws {KvError} `unavailable` if the shard's leader did not confirm the read in time. */
   async find(id: string): Promise<Order | undefined> {
     const found = await this.#storeOf(id).get(ORDERS + id);
-    return found && (parsed(found.value) as Order);
+    return found && (parseJson(found.value) as Order);
   }
 
-  /** The order that was placed under this idempotency key. @throws {KvError} as `find`. */
+  /** Returns the order that an idempotency key placed. @throws Same as `find`. */
   async placedUnder(idempotencyKey: string): Promise<Order | undefined> {
     const found = await this.#storeOf(idempotencyKey).get(IDEMPOTENCY + idempotencyKey);
-    return found && (parsed(found.value) as Order);
+    return found && (parseJson(found.value) as Order);
   }
 
   /**
-   * A merchant's orders, the newest first; with `before`, those that are older than that id.
+   * Lists a merchant's orders by descending ID, starting below `before`. Reads all shards.
    *
-   * @throws {KvError} `unavailable` when a shard has no leader that confirms the read in time.
+   * @throws Same as `find`.
    */
   async ofMerchant(merchantId: string, limit: number, before?: string): Promise<OrderPage> {
     const prefix = `${MERCHANTS}${merchantId}/orders/`;
@@ -225,23 +232,26 @@ export class OrderStore {
     const pages = [...this.#stores.values()].map((kv) => kv.range(keys, { limit, sort }));
     return mergePages(
       (await Promise.all(pages)).map(({ kvs, more }) => {
-        return { orders: kvs.map(({ value }) => parsed(value) as OrderSummary), more };
+        return { orders: kvs.map(({ value }) => parseJson(value) as OrderSummary), more };
       }),
       limit,
     );
   }
 
-  /** Every order there is, shard by shard; in the wrong shard is nowhere. */
+  /**
+   * Iterates over all orders, shard by shard. Skips orders in the wrong shard, which `find` cannot
+   * see.
+   */
   async *all(): AsyncGenerator<StoredOrder> {
     for (const [name, kv] of this.#stores) {
       for await (const { value, version } of scan(kv, withPrefix(ORDERS))) {
-        const order = parsed(value) as Order;
+        const order = parseJson(value) as Order;
         if (this.shardOf(order.id) === name) yield { order, writes: version };
       }
     }
   }
 
-  /** Every entry of the merchants' lists, as `MERCHANT/orders/ID`. */
+  /** Iterates over the entries of all merchants' lists, as `MERCHANT/orders/ID`. */
   async *listed(): AsyncGenerator<string> {
     for (const kv of this.#stores.values()) {
       for await (const { key } of scan(kv, withPrefix(MERCHANTS)))
@@ -249,13 +259,17 @@ export class OrderStore {
     }
   }
 
-  /** How placing an order ends if there is one of its id already. @throws {KvError} `unavailable`. */
+  /**
+   * Returns the outcome of placing `order` if its ID is in use, otherwise undefined.
+   *
+   * @throws Same as `find`.
+   */
   async repeated(order: Order): Promise<Placement | undefined> {
     const earlier = await this.find(order.id);
-    return earlier && repeatedBy(order, earlier, "id-taken");
+    return earlier && compareWithExisting(order, earlier, "id-taken");
   }
 
-  /** All that makes up an order, or nothing when there is something under `unique` already. */
+  /** Writes all entries of an order, unless the key `unique` exists. */
   async #write(
     order: Order,
     unique: string,
@@ -264,7 +278,7 @@ export class OrderStore {
   ): Promise<Placement> {
     const { id } = order;
     const outcome = await this.#storeOf(id).transaction({
-      // Somebody may be about to buy an order of this id.
+      // The lock key exists while a purchase with this ID is in progress.
       compares: [unique, kvLock(ORDERS + id)].map((key) => createRevision(key, "=", 0)),
       success: [...entriesOf(order).map(([key, value]) => put(key, value)), ...more],
       failure: [range(unique)],
@@ -274,21 +288,21 @@ export class OrderStore {
     const { succeeded, results } = outcome.result;
     if (succeeded) return { kind: "placed", order };
     const [found] = results[0]?.kind === "range" ? results[0].kvs : [];
-    if (!found) return { kind: "rejected", reason: "an order of this id is being bought" };
-    return repeatedBy(order, parsed(found.value) as Order, otherwise);
+    if (!found) return { kind: "rejected", reason: "a purchase with this ID is in progress" };
+    return compareWithExisting(order, parseJson(found.value) as Order, otherwise);
   }
 
   /**
-   * An order and its idempotency key are written in one transaction, so the key says which shard, and
-   * the id is drawn until it is one of that shard: as many times as there are shards, on average.
+   * Generates IDs until one maps to the shard of the idempotency key, because both are written in
+   * one transaction. On average this takes as many attempts as there are shards.
    */
-  #idBeside(idempotencyKey: string): string {
+  #idInShardOf(idempotencyKey: string): string {
     const shard = this.shardOf(idempotencyKey);
-    for (let draw = 0; draw < MAX_DRAWS; draw++) {
+    for (let attempt = 0; attempt < MAX_ID_ATTEMPTS; attempt++) {
       const id = timeOrderedId();
       if (this.shardOf(id) === shard) return id;
     }
-    throw new Error(`no id of ${shard} in ${MAX_DRAWS} draws`);
+    throw new Error(`none of ${MAX_ID_ATTEMPTS} generated IDs maps to ${shard}`);
   }
 
   #storeOf(id: string): OrderKv {
@@ -300,20 +314,24 @@ export class OrderStore {
   }
 }
 
-function repeatedBy(order: Order, earlier: Order, otherwise: "id-taken" | "key-reused"): Placement {
+function compareWithExisting(
+  order: Order,
+  earlier: Order,
+  otherwise: "id-taken" | "key-reused",
+): Placement {
   const isSame = isDeepStrictEqual(requestOf(earlier), requestOf(order));
   return isSame ? { kind: "repeated", order: earlier } : { kind: otherwise };
 }
 
-/** The newest orders of a shard's list; `more`: there are older ones. */
+/** One shard's part of a merchant's list. `more` is true if the shard has older orders. */
 interface ShardPage {
   readonly orders: readonly OrderSummary[];
   readonly more: boolean;
 }
 
 /**
- * The newest `limit` orders of the shards' pages, each of which holds the newest `limit` of its shard: by id, the
- * greatest first. Ids are ASCII, so code units are in the order of the store's bytes.
+ * Merges the shards' pages into the `limit` orders with the greatest IDs. Each page must hold the
+ * greatest `limit` IDs of its shard. IDs are ASCII, so string order equals the store's byte order.
  */
 export function mergePages(pages: readonly ShardPage[], limit: number): OrderPage {
   const all = pages
@@ -325,6 +343,6 @@ export function mergePages(pages: readonly ShardPage[], limit: number): OrderPag
   return isLast || !last ? { orders } : { orders, next: last.id };
 }
 
-function parsed(value: Uint8Array): unknown {
+function parseJson(value: Uint8Array): unknown {
   return JSON.parse(utf8(value));
 }

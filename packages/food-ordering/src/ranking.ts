@@ -31,26 +31,22 @@ export const reviewRanking: ReviewRanking = {
   },
 };
 
-/**
- * What reviews of one merchant come to, in any grouping and order.
- *
- * @internal
- */
+/** The totals of some reviews of one merchant. Adding totals is associative and commutative. */
 export interface ReviewTotals {
   readonly reviews: number;
   readonly stars: number;
-  /** How often each word was written. */
+  /** The number of occurrences of each word. */
   readonly words: Readonly<Record<string, number>>;
 }
 
-/** A merchant's place among others. */
+/** A merchant's entry in the ranking. */
 export interface MerchantRank {
   readonly merchantId: string;
   readonly reviews: number;
   readonly meanStars: number;
-  /** The mean, as if there were a few middling reviews more: one enthusiast does not make a winner. */
+  /** The Bayesian average of the stars, so that a single five-star review does not rank first. */
   readonly score: number;
-  /** What is written most, the most frequent first. */
+  /** The most frequent words, in descending order. */
   readonly words: readonly string[];
 }
 
@@ -58,7 +54,7 @@ const PRIOR_REVIEWS = 5;
 const PRIOR_STARS = 3;
 const TOP_WORDS = 5;
 
-/** @internal */
+/** Returns the totals of a single review. */
 export function totalsOf({ stars, text }: Review): ReviewTotals {
   const words = new Map<string, number>();
   for (const [word] of text.toLowerCase().matchAll(/\p{L}+/gu)) {
@@ -67,7 +63,7 @@ export function totalsOf({ stars, text }: Review): ReviewTotals {
   return { reviews: 1, stars, words: Object.fromEntries(words) };
 }
 
-/** @internal */
+/** Adds two totals. */
 export function added(left: ReviewTotals, right: ReviewTotals): ReviewTotals {
   const words = new Map(Object.entries(left.words));
   for (const [word, count] of Object.entries(right.words)) {
@@ -80,10 +76,10 @@ export function added(left: ReviewTotals, right: ReviewTotals): ReviewTotals {
   };
 }
 
-/** @internal */
+/** Computes a merchant's rank from the totals of all its reviews. */
 export function rankOf(merchantId: string, { reviews, stars, words }: ReviewTotals): MerchantRank {
   const byCount = Object.entries(words).toSorted(
-    ([left, often], [right, seldom]) => seldom - often || (left < right ? -1 : 1),
+    ([left, leftCount], [right, rightCount]) => rightCount - leftCount || (left < right ? -1 : 1),
   );
   return {
     merchantId,
@@ -94,22 +90,14 @@ export function rankOf(merchantId: string, { reviews, stars, words }: ReviewTota
   };
 }
 
-/**
- * The best first; equals by their ids.
- *
- * @internal
- */
+/** Sorts ranks by descending score, then by merchant ID. */
 export function ranked(ranks: readonly MerchantRank[]): MerchantRank[] {
   return ranks.toSorted(
     (left, right) => right.score - left.score || (left.merchantId < right.merchantId ? -1 : 1),
   );
 }
 
-/**
- * What the job computes, in one go: the result that it is held to.
- *
- * @internal
- */
+/** Computes the ranking in one process, as a reference for the job's result. */
 export async function rankInMemory(reviews: AsyncIterable<Review>): Promise<MerchantRank[]> {
   const merchants = new Map<string, ReviewTotals>();
   for await (const review of reviews) {

@@ -1,15 +1,16 @@
 import type { ShardLocator } from "./shard-locator.ts";
 import { put, scan, utf8, withPrefix } from "@quorate/kv";
+import { rejectedBeforeWrite } from "./rejection.ts";
 import { type OrderKv, type Order, ORDERS } from "./orders.ts";
 
-/** What a customer thinks of an order. */
+/** A customer's rating of an order. */
 export interface ReviewRequest {
   /** 1 to 5. */
   readonly stars: number;
   readonly text: string;
 }
 
-/** Of a `ReviewRequest`. */
+/** The JSON schema of `ReviewRequest`. */
 export const REVIEW_REQUEST_SCHEMA: Readonly<Record<string, unknown>> = {
   type: "object",
   required: ["stars", "text"],
@@ -20,48 +21,51 @@ export const REVIEW_REQUEST_SCHEMA: Readonly<Record<string, unknown>> = {
   },
 };
 
-/** A review as it is stored: of the order, and so of its merchant. */
+/** A stored review. */
 export interface Review extends ReviewRequest {
   readonly orderId: string;
   readonly merchantId: string;
 }
 
 /**
- * How reviewing an order ended.
+ * The outcome of saving a review.
  *
- * - `reviewed`: this is its review now, whatever it was before.
- * - `no-order`: there is none of that id.
- * - `rejected`: it was not, and will not be.
- * - `unknown`: it may be, or come to be.
+ * - `reviewed`: the review was saved, and replaced any earlier one.
+ * - `no-order`: the order does not exist.
+ * - `rejected`: the review was not saved.
+ * - `unknown`: the review may or may not be saved, now or later.
  */
-export type Reviewed =
+export type ReviewOutcome =
   | { readonly kind: "reviewed"; readonly review: Review }
   | { readonly kind: "no-order" }
   | { readonly kind: "rejected" | "unknown"; readonly reason: string };
 
-/** `reviews/ID`, by the id of the order. */
+/** Key prefix of reviews: `reviews/ORDER_ID`. */
 export const REVIEWS = "reviews/";
 
-/** All reviews, one of an order at most, in its shard. */
+/** The reviews. An order has at most one, which is stored in the order's shard. */
 export class Reviews {
   readonly #ring: ShardLocator;
   readonly #stores: ReadonlyMap<string, OrderKv>;
 
-  /** @param stores of each shard of the ring, by its name */
+  /** @param stores A client for each shard that `ring` can return, by shard name. */
   constructor(ring: ShardLocator, stores: ReadonlyMap<string, OrderKv>) {
     this.#ring = ring;
     this.#stores = stores;
   }
 
   /**
-   * Reviews an order; what it was reviewed with before is gone. Orders are never changed or removed, so what is read
-   * of one still holds when its review is written.
-   *
-   * @throws {KvError} `unavailable`.
+   * Creates or replaces the review of an order. Orders never change, so the order can be read
+   * outside the transaction.
    */
-  async put(orderId: string, request: ReviewRequest): Promise<Reviewed> {
+  async put(orderId: string, request: ReviewRequest): Promise<ReviewOutcome> {
     const kv = this.#storeOf(orderId);
-    const found = await kv.get(ORDERS + orderId);
+    let found;
+    try {
+      found = await kv.get(ORDERS + orderId);
+    } catch (error) {
+      return rejectedBeforeWrite(error);
+    }
     if (!found) return { kind: "no-order" };
     const { merchantId } = JSON.parse(utf8(found.value)) as Order;
     const review: Review = { orderId, merchantId, ...request };
@@ -76,7 +80,7 @@ export class Reviews {
     return found && (JSON.parse(utf8(found.value)) as Review);
   }
 
-  /** Every review there is, shard by shard. @throws {KvError} `unavailable`. */
+  /** Iterates over all reviews, shard by shard. @throws {KvError} `unavailable`. */
   async *all(): AsyncGenerator<Review> {
     for (const kv of this.#stores.values()) {
       for await (const { value } of scan(kv, withPrefix(REVIEWS)))

@@ -14,50 +14,50 @@ export interface RingShares {
   shares(): ReadonlyMap<string, number>;
 }
 
-/** What a shard has beside its keys. */
+/** The application's counts in a replica's report. */
 export interface OrderCount extends Record<string, number> {
   readonly orders: number;
 }
 
-/** What a node says of itself. */
+/** A node's report about itself. */
 export type NodeReport = AnyNodeReport<OrderCount>;
-/** A node's member of a shard. */
+/** A node's report about its replica of one shard. */
 export type ShardReport = AnyShardReport<OrderCount>;
-/** The state of a shard at one moment: equal on all replicas that have applied the same index. */
+/** The state of a replica. It is equal on all replicas that have applied the same index. */
 export type StateReport = ShardReport["state"];
 
-/** The cluster as its nodes report it at this moment. */
+/** The current status of the cluster. */
 export interface ClusterStatus extends Omit<AnyClusterStatus, "shards" | "nodes"> {
   readonly shards: readonly ShardStatus[];
   readonly nodes: readonly NodeStatus[];
   readonly services: readonly ServiceStatus[];
-  /** Of the process that counts orders; absent without one. */
+  /** The status of the live pipeline's process. Absent if the cluster has none. */
   readonly live?: StreamerStatus;
 }
 
-/** A node at this moment. */
+/** The current status of a node. */
 export type NodeStatus = AnyNodeStatus<OrderCount>;
 
-/** A shard as its replicas report it at this moment. */
+/** The current status of a shard. */
 export interface ShardStatus extends Omit<AnyShardStatus, "state"> {
-  /** Of the replica that has applied most, as are the keys. */
+  /** The number of orders in the most up-to-date replica. */
   readonly orders: number;
-  /** With those of the merchants' lists and of idempotency. */
+  /** The number of keys in that replica, including list entries and idempotency keys. */
   readonly keys: number;
-  /** Of all hashes, those that the ring gives to this shard: 0 to 1. */
+  /** The shard's fraction of the hash space, from 0 to 1. */
   readonly shareOfRing: number;
-  /** Of all orders, those that are here: 0 to 1; 0 when there is none. */
+  /** The shard's fraction of all orders, from 0 to 1. It is 0 if there are no orders. */
   readonly shareOfOrders: number;
 }
 
-/** How many orders each has, and how evenly they are spread. */
+/** Adds order counts and shares to the status of each shard. */
 export function shardStatuses(
   ring: RingShares,
-  seen: readonly AnyShardStatus<OrderCount>[],
+  shards: readonly AnyShardStatus<OrderCount>[],
 ): ShardStatus[] {
   const shares = ring.shares();
-  const all = seen.reduce((sum, { state }) => sum + (state?.orders ?? 0), 0);
-  return seen.map(({ state, ...shard }) => {
+  const all = shards.reduce((sum, { state }) => sum + (state?.orders ?? 0), 0);
+  return shards.map(({ state, ...shard }) => {
     const { orders = 0, keys = 0 } = state ?? {};
     const shareOfOrders = all === 0 ? 0 : orders / all;
     return { ...shard, orders, keys, shareOfRing: shares.get(shard.name) ?? 0, shareOfOrders };

@@ -117,7 +117,7 @@ describe("the page of the live counts", () => {
       await page.getByText("The counts are up to date").waitFor();
       const text = await page.locator("main").innerText();
       const counts = [
-        "1,234 orders, 56,789.05 in all",
+        "1,234 orders, 56,789.05 in total",
         "too late for their minute",
         "77 · 123.45",
         "5,001",
@@ -130,7 +130,10 @@ describe("the page of the live counts", () => {
 
     it.each([
       [{ state: "down", reason: "its process ended by SIGKILL" }, /is down.*its process ended/s],
-      [{ state: "silent", reason: "it has said nothing for 7 s" }, /does not move.*it has said/s],
+      [
+        { state: "silent", reason: "it has said nothing for 7 s" },
+        /is not responding.*it has said/s,
+      ],
       [{ checkpoint: { id: 1, at: "2026-11-01T10:00:00.000Z" } }, /stale.*was at 10:00:00 UTC/s],
     ] as const)("says when the counts are not of now: %j", async (process, why) => {
       live = () => counted(process);
@@ -147,9 +150,9 @@ describe("the page of the live counts", () => {
     it("says when there are no counts, and when nobody answers", async () => {
       live = () => undefined;
       await page.goto(`${server.url}/live`);
-      await page.getByText("no orders are counted: it runs with --no-live").waitFor();
+      await page.getByText("live counts are disabled: the cluster runs with --no-live").waitFor();
       await server.current.close();
-      await page.getByText("It does not answer.").waitFor();
+      await page.getByText("The request failed or timed out.").waitFor();
       expect(await page.getByRole("status").innerText()).toContain("cannot be read");
     });
   });

@@ -2,7 +2,7 @@ import type { Sink, SinkWriter } from "@quorate/stream";
 import { beforeEach, describe, expect, it } from "vitest";
 import { MemoryKv } from "./memory-kv.ts";
 import { liveReport } from "../src/live/report.ts";
-import { KEPT_MS, type LiveRow, TABLES } from "../src/live/pipeline.ts";
+import { RETENTION_MS, type LiveRow, TABLES } from "../src/live/pipeline.ts";
 
 const MINUTE_MS = 60_000;
 const total = (table: LiveRow["table"], of: string, value: unknown): LiveRow => ({
@@ -98,10 +98,10 @@ describe("the live counts in the store", () => {
     const sales = { orders: 1, revenueCents: 5 };
     const old = windowed("minutes", NOON_MS, sales, "Altona");
     await writer.commit(await prepared(1, altona(1), old));
-    const dayLater = windowed("minutes", NOON_MS + KEPT_MS, sales, "a/b");
+    const dayLater = windowed("minutes", NOON_MS + RETENTION_MS, sales, "a/b");
     await writer.commit(await prepared(2, dayLater));
     expect((await liveReport(kv, 3_000)).minutes).toHaveLength(2);
-    const minuteLater = windowed("minutes", NOON_MS + KEPT_MS + MINUTE_MS, sales, "Altona");
+    const minuteLater = windowed("minutes", NOON_MS + RETENTION_MS + MINUTE_MS, sales, "Altona");
     await writer.commit(await prepared(3, minuteLater, old)); // a late one of a window that is over
     const { minutes, orders } = await liveReport(kv, 3_000);
     expect(orders).toBe(1);

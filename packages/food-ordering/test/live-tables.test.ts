@@ -57,7 +57,7 @@ describe("quorate live", () => {
       "10:02",
       "10:03",
       "10:04",
-      "courier after",
+      "courier delay",
     ]);
     expect(row("Altona")).toEqual([
       "Altona",

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { firstOrders, orderFault, readOrderFile } from "../src/load/order-generator.ts";
+import { firstOrders, validateOrder, readOrderFile } from "../src/load/order-generator.ts";
 import { tmpdir } from "node:os";
 
 describe("generated orders", () => {
@@ -11,7 +11,7 @@ describe("generated orders", () => {
       fc.property(fc.string(), fc.nat(40), fc.nat(40), (seed, some, more) => {
         const orders = firstOrders(seed, some + more);
         expect(firstOrders(seed, some)).toEqual(orders.slice(0, some));
-        for (const order of orders) expect(orderFault(order)).toBeUndefined();
+        for (const order of orders) expect(validateOrder(order)).toBeUndefined();
       }),
       { numRuns: 50 },
     );

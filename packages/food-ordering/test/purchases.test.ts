@@ -67,7 +67,7 @@ describe("purchases", () => {
     const before = await services[0].supplies();
     expect(await services[0].buy("soup", soupFor("ada"))).toEqual({
       kind: "not-enough",
-      reason: "couriers/Altona has 0 left, not 1",
+      reason: "couriers/Altona has 0 left, but the order needs 1",
     });
     expect(await services[0].supplies()).toEqual(before);
     expect(await shards.orders.find("soup")).toBeUndefined();

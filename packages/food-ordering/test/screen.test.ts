@@ -90,7 +90,7 @@ describe("the live view", () => {
   it("says which node leads how many shards, or which shards have no leader", () => {
     const nodes = [node("n1", "leader"), node("n2", "leader"), node("n3", "follower")];
     expect(view(nodes).join("\n")).toContain("shards    16: n1 leads 6, n2 5, n3 5");
-    expect(view(nodes, 2).join("\n")).toContain("nobody leads shard-1 and 1 more");
+    expect(view(nodes, 2).join("\n")).toContain("no leader for shard-1 and 1 more");
   });
 
   it("says which services get no requests, and how often others stood in", () => {
@@ -107,6 +107,8 @@ describe("the live view", () => {
     expect(view([leader, follower, down("n3")]).join("\n")).toContain(
       "n3 down: 2 of 3 are still a majority",
     );
-    expect(view([leader, down("n2"), down("n3")]).join("\n")).toContain("1 of 3 are no majority");
+    expect(view([leader, down("n2"), down("n3")]).join("\n")).toContain(
+      "1 of 3 are not a majority",
+    );
   });
 });

@@ -12,13 +12,13 @@ import {
   drainNode,
   failoverMs,
   killService,
-  lastSeen,
+  pollUntil,
   type LeaderKill,
   pauseDispatcher,
   rankWithKill,
   type Served,
   type ServiceKill,
-  until,
+  waitFor,
 } from "./faults.ts";
 import { generateReviews } from "../load/order-generator.ts";
 import { MerchantMover } from "./merchant-mover.ts";
@@ -26,32 +26,37 @@ import type { AcceptanceResult } from "./result.ts";
 import { type Call, HttpCaller } from "../load/workload.ts";
 import type { OrderRequest } from "../orders.ts";
 
-/** An order with a name of its own; with an `id`, it is put under that, else posted. */
-interface LoadedOrder {
+/** An order with a unique reference. It is sent by PUT if it has an `id`, otherwise by POST. */
+interface PlannedOrder {
   readonly request: BookEntry["request"];
   readonly id?: string;
 }
 
-/** Every so many-th order is brought by a courier. */
+/** One order in this many is delivered by a courier. */
 const DELIVERY_EVERY = 20;
-/** So many orders are reviewed, for the ranking of the merchants. */
+/** The number of orders that are reviewed, as input for the ranking. */
 const MAX_REVIEWS = 1_000;
-/** Every so many-th order is a plain POST: not retried, so that one applied twice would show. */
+/**
+ * One order in this many is a plain POST. It is not idempotent, so applying it twice would be
+ * visible.
+ */
 const POST_EVERY = 4;
 
 interface RunOptions {
   readonly callers: number;
-  /** Whether a node may leave for good. */
+  /** Whether the run may replace a node permanently. */
   readonly drains: boolean;
   readonly progress: (placed: number) => void;
 }
 
 /**
- * Places orders from `callers` at a time, drains a node at first, kills the node that leads the most shards after a quarter and
- * after three quarters of them, an order service half-way, and the streaming process in between, while a few meals are
- * paid for and merchants move from shard to shard, and then holds the cluster to everything it said.
+ * Places the orders while it injects faults, then checks the stored data against the responses.
  *
- * @throws {ClusterError} `not-ready` when the cluster does not become whole again.
+ * It replaces a node at the start, kills the node that leads the most shards at 1/4 and 3/4 of the
+ * orders, an order service at 1/2, and the live pipeline at 5/8. Purchases and merchant moves run
+ * concurrently.
+ *
+ * @throws {ClusterError} `not-ready` if the cluster does not recover.
  */
 export async function acceptanceRun(
   cluster: RunningCluster,
@@ -68,14 +73,14 @@ export async function acceptanceRun(
   const names = shards.map(({ name }) => name);
   const mover = names.length > 1 ? new MerchantMover(caller, cluster.merchants, names) : undefined;
   const others = Promise.all([buyer.run(ending.signal), mover?.run(ending.signal)]);
-  others.catch(() => {}); // it is told below, once the orders are placed
+  others.catch(() => {}); // Awaited below, after the orders are placed.
   const placed = await placeWithKills(cluster, caller, requests, isCounted, options);
   ending.abort();
   await others;
   const { calls, leaders, services } = placed;
   const served = await servedBy(cluster, calls, leaders);
 
-  // While another dispatcher takes over, the merchants can be ranked.
+  // The ranking runs while the paused dispatcher's lease expires, to save time.
   const [pausedDispatcher, killedRanker] = await Promise.all([
     dispatcherIds.length > 1
       ? pauseDispatcher(cluster, () => placeDelivery(caller, requests[0]!))
@@ -85,11 +90,15 @@ export async function acceptanceRun(
   const purchases = await buyer.check(orders);
   const merchants = (await mover?.check()) ?? null;
   await caller[Symbol.asyncDispose]();
-  const undelivered = await lastSeen(
+  const undelivered = await pollUntil(
     () => (dispatcherIds.length > 0 ? deliveries.countWaiting() : 0),
     (waiting) => waiting === 0,
   );
-  const status = await statusOnce(cluster, "all replicas have applied the same", isCaughtUp);
+  const status = await waitForStatus(
+    cluster,
+    "all replicas have applied the same index",
+    isCaughtUp,
+  );
   const [stored, listed] = await Promise.all([collected(orders.all()), collected(orders.listed())]);
   const sum = (field: "retries" | "ejections"): number =>
     cluster.services().reduce((total, service) => total + service[field], 0);
@@ -115,7 +124,7 @@ export async function acceptanceRun(
 
 type TimedEntry = BookEntry & Call;
 
-/** What callers were told, and how fast. */
+/** Summarizes the outcomes and latencies of the calls. */
 function summary(calls: readonly TimedEntry[], seconds: number) {
   const idempotent = calls.filter(({ isIdempotent }) => isIdempotent);
   const latencies = new LatencyRecorder();
@@ -155,10 +164,10 @@ async function placeWithKills(
     if (second) services.push(killService(cluster, busiest!.id));
   };
   const counted = async () => (await countsOf(cluster, 1))?.orders;
-  const countedBefore = isCounted ? await until("the counts can be read", counted) : 0;
+  const countedBefore = isCounted ? await waitFor("the counts can be read", counted) : 0;
   const killStreamer = async (): Promise<void> => {
     if (!isCounted) return;
-    await until("an order is counted", async () => {
+    await waitFor("an order is counted", async () => {
       return ((await counted()) ?? 0) > countedBefore || undefined;
     });
     cluster.kill(LIVE_PROCESS_ID);
@@ -174,22 +183,26 @@ async function placeWithKills(
   const draining = drains
     ? drainNode(cluster, (await cluster.status()).leader ?? cluster.nodeIds[0]!)
     : null;
-  draining?.catch(() => {}); // it is told before the first kill
-  const whole = async (): Promise<ClusterStatus> => {
+  draining?.catch(() => {}); // Awaited before the first kill.
+  const waitForRecovery = async (): Promise<ClusterStatus> => {
     await draining;
-    return statusOnce(cluster, "all nodes and services are up", isWhole);
+    return waitForStatus(cluster, "all nodes and services are up", isWhole);
   };
-  await inTurn(withKills(whole, loaded(requests), callers, kills), callers, async (order) => {
-    const call = await caller.place(order.request, order.id);
-    calls.push({ request: order.request, isIdempotent: order.id !== undefined, ...call });
-    progress(calls.length);
-  });
+  await forEachConcurrently(
+    withKills(waitForRecovery, planOrders(requests), callers, kills),
+    callers,
+    async (order) => {
+      const call = await caller.place(order.request, order.id);
+      calls.push({ request: order.request, isIdempotent: order.id !== undefined, ...call });
+      progress(calls.length);
+    },
+  );
   const seconds = (systemClock.now() - startedAtMs) / 1_000;
   return { calls, leaders, services, seconds, drainedNode: await draining };
 }
 
-/** Each with a name of its own, by which it is found again. */
-function loaded(requests: readonly OrderRequest[]): LoadedOrder[] {
+/** Gives each order a unique reference, by which the check finds it. */
+function planOrders(requests: readonly OrderRequest[]): PlannedOrder[] {
   const run = randomUUID();
   return requests.map((request, at) => {
     const delivery = at % DELIVERY_EVERY === 0 && { delivery: true };
@@ -200,25 +213,29 @@ function loaded(requests: readonly OrderRequest[]): LoadedOrder[] {
 
 type Kill = (before: ClusterStatus) => void | Promise<void>;
 
-/** The orders in turn; `kills` come before those of their numbers, with `callers` orders under way. */
+/**
+ * Yields the orders, and runs each kill before the order with its index, while requests are in
+ * flight.
+ */
 async function* withKills(
-  whole: () => Promise<ClusterStatus>,
-  orders: readonly LoadedOrder[],
+  waitForRecovery: () => Promise<ClusterStatus>,
+  orders: readonly PlannedOrder[],
   callers: number,
   kills: ReadonlyMap<number, Kill>,
-): AsyncGenerator<LoadedOrder> {
-  // One death at a time: what was killed is back before the next one is chosen, an eighth of the orders later.
+): AsyncGenerator<PlannedOrder> {
+  // One fault at a time: wait for recovery shortly before each kill. Kills are 1/8 of the orders
+  // apart.
   const lead = Math.min(callers, Math.floor(orders.length / 8) - 1);
   let before: ClusterStatus | undefined;
   for (const [at, order] of orders.entries()) {
-    if (kills.has(at + lead)) before = await whole();
+    if (kills.has(at + lead)) before = await waitForRecovery();
     if (before) await kills.get(at)?.(before);
     yield order;
   }
 }
 
-/** Lets `callers` work at the same time, each on the next one of the same items. */
-async function inTurn<T>(
+/** Processes the items with `callers` concurrent workers. */
+async function forEachConcurrently<T>(
   items: AsyncIterator<T> | Iterator<T>,
   callers: number,
   work: (item: T) => Promise<void>,
@@ -231,18 +248,21 @@ async function inTurn<T>(
   await Promise.all(Array.from({ length: callers }, caller));
 }
 
-function statusOnce(
+function waitForStatus(
   cluster: RunningCluster,
   goal: string,
   isReached: (status: ClusterStatus) => boolean,
 ): Promise<ClusterStatus> {
-  return until(goal, async () => {
-    const seen = await cluster.status();
-    return isReached(seen) ? seen : undefined;
+  return waitFor(goal, async () => {
+    const status = await cluster.status();
+    return isReached(status) ? status : undefined;
   });
 }
 
-/** What the shards did for callers, and a read of all: in a short run no order may have come to one since its kill. */
+/**
+ * Lists the requests that each shard served. Adds a read of all shards, because in a short run a
+ * shard may have received no order since its leader was killed.
+ */
 async function servedBy(
   { orders }: RunningCluster,
   calls: readonly Call[],
@@ -255,7 +275,7 @@ async function servedBy(
   try {
     await orders.ofMerchant("anyone", 1);
   } catch (error) {
-    if (error instanceof KvError) return placed; // the result says which does not serve
+    if (error instanceof KvError) return placed; // The result reports the shard that is down.
     throw error;
   }
   const endedAtMs = systemClock.now();
@@ -263,18 +283,18 @@ async function servedBy(
   return [...placed, ...[...shards].map((shard) => ({ shard, sentAtMs, endedAtMs }))];
 }
 
-/** Has the first orders reviewed, which the ranking is about. */
+/** Reviews the first acknowledged orders. */
 async function review(calls: readonly Call[], caller: HttpCaller, callers: number): Promise<void> {
   const placed = calls.flatMap(({ outcome }) =>
     outcome.kind === "acknowledged" ? [outcome.id] : [],
   );
   const reviews = generateReviews("acceptance");
-  await inTurn(placed.slice(0, MAX_REVIEWS).values(), callers, (id) =>
+  await forEachConcurrently(placed.slice(0, MAX_REVIEWS).values(), callers, (id) =>
     caller.review(id, reviews.next().value),
   );
 }
 
-/** Places an order that waits for a courier. */
+/** Places an order that needs a courier, and returns its ID. */
 async function placeDelivery(caller: HttpCaller, request: OrderRequest): Promise<string> {
   const { outcome } = await caller.place({ ...request, delivery: true }, timeOrderedId());
   if (outcome.kind === "acknowledged") return outcome.id;

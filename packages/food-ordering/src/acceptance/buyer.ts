@@ -2,18 +2,18 @@ import { pause, pick, seededRandom, systemClock, timeOrderedId } from "@quorate/
 import { randomUUID } from "node:crypto";
 import type { OrderRequest, OrderStore } from "../orders.ts";
 import type { Supplies } from "../service/purchases.ts";
-import { lastSeen } from "./faults.ts";
+import { pollUntil } from "./faults.ts";
 import type { HttpCaller } from "../load/workload.ts";
 
-/** What became of the money of purchases, whose service was killed in the middle. */
-export interface KeptBooks {
+/** The result of the purchases, during which a service was killed. */
+export interface PurchaseResult {
   readonly purchases: number;
-  /** Whether the callers know of exactly these, and no cent was lost or made. */
+  /** Whether exactly the acknowledged purchases are stored, and the total money is unchanged. */
   readonly isBalanced: boolean;
 }
 
 const CUSTOMERS = 4;
-/** Of each customer at first; and as many portions and couriers. */
+/** Each customer's initial balance. Also the initial number of portions and couriers. */
 const CENTS = 1_000_000;
 const PRICE_CENTS = 1_320;
 const DISTRICT = "Altona";
@@ -21,7 +21,7 @@ const DISH = "Ramen";
 const MAX_PURCHASES = 500;
 const PAUSE_MS = 20;
 
-/** Buys dishes, one after the other, with money that it has given to a few customers. */
+/** Funds a few customers, and makes purchases for them one at a time. */
 export class Buyer {
   readonly #caller: HttpCaller;
   readonly #customers: readonly string[];
@@ -35,12 +35,12 @@ export class Buyer {
     this.#customers = Array.from({ length: CUSTOMERS }, (_, at) => `buyer-${run}-${at}`);
   }
 
-  /** Until the signal aborts. What has no known outcome is asked for again, under the same id. */
+  /** Makes purchases until the signal aborts. Retries each under the same ID until it succeeds. */
   async run(signal: AbortSignal): Promise<void> {
     const money = this.#customers.map((customer) => [`money/${customer}`, CENTS] as const);
     const portions = `portions/${this.#merchant}/${DISH}`;
     const others = { [portions]: CENTS, [`couriers/${DISTRICT}`]: CENTS };
-    await this.#insist("/supplies", { ...Object.fromEntries(money), ...others });
+    await this.#putUntilAccepted("/supplies", { ...Object.fromEntries(money), ...others });
     const random = seededRandom("buyer");
     while (!signal.aborted && this.#bought.length < MAX_PURCHASES) {
       const id = timeOrderedId();
@@ -51,15 +51,17 @@ export class Buyer {
         delivery: true,
         items: [{ dish: DISH, quantity: 1, priceCents: PRICE_CENTS }],
       };
-      await this.#insist(`/purchases/${id}`, order);
+      await this.#putUntilAccepted(`/purchases/${id}`, order);
       this.#bought.push(id);
       await pause(systemClock, PAUSE_MS, [signal]);
     }
   }
 
-  /** Looks until what the dead have left behind is ended. */
-  check(orders: Pick<OrderStore, "ofMerchant">): Promise<KeptBooks> {
-    return lastSeen(
+  /**
+   * Checks the balances. Polls, because transactions of a killed service may still be unresolved.
+   */
+  check(orders: Pick<OrderStore, "ofMerchant">): Promise<PurchaseResult> {
+    return pollUntil(
       async () => {
         const placed = (await orders.ofMerchant(this.#merchant, MAX_PURCHASES + 1)).orders;
         const left = (await this.#caller.get("/supplies")) as object as Supplies;
@@ -76,10 +78,10 @@ export class Buyer {
     );
   }
 
-  async #insist(path: string, body: object): Promise<void> {
-    await lastSeen(
+  async #putUntilAccepted(path: string, body: object): Promise<void> {
+    await pollUntil(
       () => this.#caller.put(path, body).catch(() => undefined),
-      (answer) => answer !== undefined && answer.status < 300,
+      (response) => response !== undefined && response.status < 300,
     );
   }
 }

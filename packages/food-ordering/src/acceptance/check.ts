@@ -1,51 +1,51 @@
 import { KvError } from "@quorate/kv";
 import { isDeepStrictEqual } from "node:util";
 import type { RunningCluster } from "../running-cluster.ts";
-import { addedSales, KEPT_MS, MINUTE_MS, NO_SALES, type Sales } from "../live/pipeline.ts";
+import { addedSales, RETENTION_MS, MINUTE_MS, NO_SALES, type Sales } from "../live/pipeline.ts";
 import type { LiveStatus } from "../live/report.ts";
-import { lastSeen } from "./faults.ts";
+import { pollUntil } from "./faults.ts";
 import type { CallOutcome } from "../load/workload.ts";
 import { type StoredOrder, newOrder, type OrderRequest, requestOf } from "../orders.ts";
 
-/** An order that was sent, and what its caller knows of it. */
+/** An order that was sent, and the outcome that its caller saw. */
 export interface BookEntry {
   readonly request: OrderRequest & { readonly reference: string };
-  /** Whether it was put under an id of its caller, and so may be sent twice. */
+  /** Whether it was sent by PUT, so that the gateway may retry it. */
   readonly isIdempotent: boolean;
   readonly outcome: CallOutcome;
 }
 
-/** What the callers know after a run, against which the cluster is checked. */
+/** All orders of a run. The cluster's data is checked against them. */
 export type Book = readonly BookEntry[];
 
 export function count(book: Book, kind: CallOutcome["kind"]): number {
   return book.filter(({ outcome }) => outcome.kind === kind).length;
 }
 
-/** What a cluster holds after a run. */
+/** The cluster's data after a run. */
 export interface Holdings {
   readonly orders: readonly StoredOrder[];
   /** The entries of the merchants' lists, as `MERCHANT/orders/ID`. */
   readonly listed: ReadonlySet<string>;
 }
 
-/** What must not be. All zero when the cluster kept its word. */
+/** Violations of the guarantees. All counts must be zero. */
 export interface Findings {
-  /** Acknowledged, and not there as it was sent, under its id, and in its merchant's list. */
+  /** Acknowledged orders that are missing, changed, or absent from their merchant's list. */
   readonly lost: number;
-  /** There more than once, or written more than once. */
+  /** Orders that are stored more than once, or were written more than once. */
   readonly duplicated: number;
-  /** Rejected, and there. */
+  /** Rejected orders that are stored. */
   readonly rejectedPresent: number;
-  /** The first few, in words. */
+  /** Descriptions of the first few violations. */
   readonly examples: readonly string[];
 }
 
 const MAX_EXAMPLES = 5;
 
 /**
- * Compares what callers were told with what is there: acknowledged orders exactly once, rejected
- * ones not at all, unknown ones at most once. Orders of others are passed over.
+ * Checks that acknowledged orders are stored exactly once, rejected ones never, and unknown ones at
+ * most once. Ignores orders that are not in the book.
  */
 export function check(book: Book, { orders, listed }: Holdings): Findings {
   const byReference = groupedByReference(orders);
@@ -56,7 +56,7 @@ export function check(book: Book, { orders, listed }: Holdings): Findings {
     for (const [fault, why] of faultsOf(entry, present, listed)) {
       found[fault]++;
       const { kind } = entry.outcome;
-      examples.push(`${entry.request.reference}, ${kind} to its caller, ${why}`);
+      examples.push(`${entry.request.reference} (${kind}) ${why}`);
     }
   }
   return { ...found, examples: examples.slice(0, MAX_EXAMPLES) };
@@ -82,38 +82,38 @@ function faultsOf(
 ): readonly Fault[] {
   const faults: Fault[] = [];
   const [first] = present;
-  if (present.length > 1) faults.push(["duplicated", `is there ${present.length} times`]);
+  if (present.length > 1) faults.push(["duplicated", `is stored ${present.length} times`]);
   else if (first && first.writes > 1)
     faults.push(["duplicated", `was written ${first.writes} times`]);
-  if (outcome.kind === "rejected" && first) faults.push(["rejectedPresent", "is there"]);
+  if (outcome.kind === "rejected" && first) faults.push(["rejectedPresent", "is stored"]);
   if (outcome.kind !== "acknowledged") return faults;
   const own = present.find(({ order }) => order.id === outcome.id);
-  if (!own) faults.push(["lost", `is not there as ${outcome.id}`]);
+  if (!own) faults.push(["lost", `is not stored as ${outcome.id}`]);
   else if (!isDeepStrictEqual(requestOf(own.order), request))
-    faults.push(["lost", "is another one"]);
+    faults.push(["lost", "is stored with different content"]);
   else if (!listed.has(`${request.merchantId}/orders/${outcome.id}`)) {
-    faults.push(["lost", "is missing in its merchant's list"]);
+    faults.push(["lost", "is missing from its merchant's list"]);
   }
   return faults;
 }
 
-/** What became of the counts of a streaming process that was killed in the middle. */
+/** The result of checking the live counts after their process was killed. */
 export interface KilledStreamer {
   readonly killed: number;
-  /** How often it was started again since the cluster was. */
+  /** The number of restarts of the process since the cluster started. */
   readonly restarts: number;
-  /** All that it has counted. */
+  /** The number of counted orders. */
   readonly orders: number;
   readonly revenueCents: number;
-  /** Of these, those that came too late for their minute. */
+  /** The number of counted orders that arrived after their window had closed. */
   readonly late: number;
-  /** Whether orders and revenue of each district, and over all its minutes, are those that were acknowledged. */
+  /** Whether each district's total, and the sum of its minutes, match the acknowledged orders. */
   readonly isSame: boolean;
-  /** What is not, in words. */
+  /** A description of each mismatch. */
   readonly differences: readonly string[];
 }
 
-const ALL_MINUTES = KEPT_MS / MINUTE_MS + 1;
+const ALL_MINUTES = RETENTION_MS / MINUTE_MS + 1;
 const POLL_MS = 250;
 
 export async function collected<T>(items: AsyncIterable<T>): Promise<T[]> {
@@ -122,7 +122,7 @@ export async function collected<T>(items: AsyncIterable<T>): Promise<T[]> {
   return found;
 }
 
-/** What is counted; undefined while the store of the counts has no leader, or where nobody counts. */
+/** Reads the live counts. Returns undefined if they are disabled or their store has no leader. */
 export async function countsOf(
   cluster: Pick<RunningCluster, "live">,
   lastMinutes: number,
@@ -136,10 +136,9 @@ export async function countsOf(
 }
 
 /**
- * Holds the counts to what was acknowledged, when they have come so far: an order whose outcome nobody
- * knows counts if it is there, and so does one of others.
+ * Polls until the live counts match the acknowledged orders plus any other stored orders.
  *
- * @param stored all orders, as they were read after the last caller had ended
+ * @param stored All orders, read after the last request finished.
  */
 export async function checkCounts(
   cluster: Pick<RunningCluster, "live" | "orders">,
@@ -148,18 +147,18 @@ export async function checkCounts(
   stored: readonly StoredOrder[],
 ): Promise<KilledStreamer> {
   let orders = stored;
-  const look = async () => {
+  const compare = async () => {
     const live = await countsOf(cluster, ALL_MINUTES);
     if (!live) return { live, differences: ["the counts cannot be read"] };
-    // One of unknown outcome may have come since.
+    // An order with an unknown outcome may have been stored since.
     if (live.orders > orders.length) orders = await collected(cluster.orders.all());
     return {
       live,
       differences: differencesOf(expectedSales(book, orders), live, areRecent(orders)),
     };
   };
-  const { live, differences } = await lastSeen(
-    look,
+  const { live, differences } = await pollUntil(
+    compare,
     (seen) => seen.differences.length === 0,
     POLL_MS,
   );
@@ -171,7 +170,7 @@ export async function checkCounts(
 
 type ByDistrict = ReadonlyMap<string, Sales>;
 
-/** What the callers were told is there, whether or not it is; and what else is. */
+/** Sums the acknowledged orders, whether stored or not, and all other stored orders. */
 export function expectedSales(book: Book, stored: readonly StoredOrder[]): ByDistrict {
   const expected = new Map<string, Sales>();
   const add = (district: string, revenueCents: number): void => {
@@ -191,11 +190,11 @@ export function expectedSales(book: Book, stored: readonly StoredOrder[]): ByDis
   return expected;
 }
 
-/** Where the counts are not as expected, a line each. */
+/** Describes each mismatch between the expected sales and the counts. */
 export function differencesOf(
   expected: ByDistrict,
   { districts, minutes }: Pick<LiveStatus, "districts" | "minutes">,
-  areMinutesKept: boolean,
+  areMinutesRetained: boolean,
 ): readonly string[] {
   const windows = new Map<string, Sales>();
   for (const { district, ...sales } of minutes) {
@@ -208,7 +207,7 @@ export function differencesOf(
     const inWindows = addedSales(windows.get(name) ?? NO_SALES, total?.late ?? NO_SALES);
     return [
       ...different(name, "counted", total ?? NO_SALES, acknowledged),
-      ...(areMinutesKept ? different(name, "in its minutes", inWindows, acknowledged) : []),
+      ...(areMinutesRetained ? different(name, "in its minutes", inWindows, acknowledged) : []),
     ];
   });
 }
@@ -216,13 +215,13 @@ export function differencesOf(
 function different(name: string, what: string, found: Sales, expected: Sales): readonly string[] {
   const isSame = found.orders === expected.orders && found.revenueCents === expected.revenueCents;
   if (isSame) return [];
-  const words = ({ orders, revenueCents }: Sales): string =>
+  const describe = ({ orders, revenueCents }: Sales): string =>
     `${orders} orders, ${revenueCents} cents`;
-  return [`${name}: ${words(found)} ${what}, not ${words(expected)}`];
+  return [`${name}: ${describe(found)} ${what}, not ${describe(expected)}`];
 }
 
-/** Minutes are kept for a day: a folder with older orders has fewer in its minutes. */
+/** Whether all orders are within the retention period, so that their minutes still exist. */
 function areRecent(orders: readonly StoredOrder[]): boolean {
   const times = orders.map(({ order }) => order.placedAt).toSorted();
-  return Date.parse(times.at(-1) ?? "") - Date.parse(times[0] ?? "") < KEPT_MS - MINUTE_MS;
+  return Date.parse(times.at(-1) ?? "") - Date.parse(times[0] ?? "") < RETENTION_MS - MINUTE_MS;
 }

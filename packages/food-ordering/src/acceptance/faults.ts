@@ -6,41 +6,44 @@ import { DISPATCH_LOCK } from "../deliveries.ts";
 import { rankInMemory } from "../ranking.ts";
 
 const TIMEOUT_MS = 60_000;
-/** A look at the whole status takes a few milliseconds itself. */
+/** A status request itself takes a few milliseconds. */
 const POLL_MS = 25;
 
-/** Looks until it sees what is waited for, for a minute at most; resolves with what it saw last. */
-export async function lastSeen<T>(
-  look: () => Promise<T> | T,
-  isReached: (seen: T) => boolean,
+/** Polls until `isReached` or for one minute, and returns the last value either way. */
+export async function pollUntil<T>(
+  read: () => Promise<T> | T,
+  isReached: (value: T) => boolean,
   pollMs: number = POLL_MS,
 ): Promise<T> {
   const deadlineMs = systemClock.now() + TIMEOUT_MS;
   for (;;) {
-    const seen = await look();
-    if (isReached(seen) || systemClock.now() >= deadlineMs) return seen;
+    const value = await read();
+    if (isReached(value) || systemClock.now() >= deadlineMs) return value;
     await pause(systemClock, pollMs, []);
   }
 }
 
-/** Looks until there is something to be seen. @throws {ClusterError} `not-ready` after a minute. */
-export async function until<T>(
+/** Polls until the value is defined. @throws {ClusterError} `not-ready` after one minute. */
+export async function waitFor<T>(
   goal: string,
-  look: () => Promise<T | undefined> | T | undefined,
+  read: () => Promise<T | undefined> | T | undefined,
   pollMs?: number,
 ): Promise<T> {
-  const seen = await lastSeen(look, (each) => each !== undefined, pollMs);
-  if (seen !== undefined) return seen;
-  throw new ClusterError("not-ready", `after ${TIMEOUT_MS / 1_000} s it is not so that ${goal}`);
+  const value = await pollUntil(read, (each) => each !== undefined, pollMs);
+  if (value !== undefined) return value;
+  throw new ClusterError(
+    "not-ready",
+    `timed out after ${TIMEOUT_MS / 1_000} s waiting until ${goal}`,
+  );
 }
 
-/** The node that led these shards was killed. */
+/** The kill of a node, and the shards that it led. */
 export interface LeaderKill {
   readonly atMs: number;
   readonly shards: readonly string[];
 }
 
-/** A shard did what it was asked. */
+/** A request that a shard served. */
 export interface Served {
   readonly shard: string;
   readonly sentAtMs: number;
@@ -48,8 +51,8 @@ export interface Served {
 }
 
 /**
- * How long the callers had no leader: from the kill until every shard that the node led had done something that it was
- * asked after it. Null when one never did.
+ * Returns the time from the kill until every shard that the node led had served a request sent
+ * after the kill. Returns null if one of them never did.
  */
 export function failoverMs({ atMs, shards }: LeaderKill, served: readonly Served[]): number | null {
   const firsts = shards.map((shard) =>
@@ -61,21 +64,22 @@ export function failoverMs({ atMs, shards }: LeaderKill, served: readonly Served
   return Number.isFinite(tookMs) ? tookMs : null;
 }
 
-/** A service that was killed. */
+/** The effect of killing a service. The fields are set when the load balancer notices. */
 export interface ServiceKill {
-  /** Until the gateway had it out of its rotation; null when it was back before that. */
+  /** The time until the gateway removed the service from rotation. Null if it restarted first. */
   tookMs: number | null;
-  /** How many attempts went there in that time. */
+  /** The number of attempts sent to the service in that time. */
   picks: number;
 }
 
-/** SIGKILL for a service: it is told in the result when the balancer notices, by its checks or as an outlier. */
+/** Kills a service, and records when the load balancer marks it unhealthy or ejects it. */
 export function killService(
   cluster: Pick<RunningCluster, "services" | "onServiceChange" | "kill">,
   service: string,
 ): ServiceKill {
   const picks = (): number => cluster.services().find(({ id }) => id === service)?.picks ?? 0;
-  const [atMs, picksBefore] = [systemClock.now(), picks()];
+  const atMs = systemClock.now();
+  const picksBefore = picks();
   const killed: ServiceKill = { tookMs: null, picks: 0 };
   const unsubscribe = cluster.onServiceChange(({ type, endpoint }) => {
     if (endpoint.id !== service || (type !== "unhealthy" && type !== "ejected")) return;
@@ -87,7 +91,7 @@ export function killService(
   return killed;
 }
 
-/** A node that handed all it had to a new one while orders came. */
+/** A node that was replaced under load. */
 export interface DrainedNode {
   readonly node: string;
   readonly tookMs: number;
@@ -102,25 +106,25 @@ export async function drainNode(
   return { node, tookMs: systemClock.now() - startedAtMs };
 }
 
-/** What became of a ranking one of whose workers was killed in the middle. */
+/** The result of a ranking during which a worker was killed. */
 export interface KilledRanker {
   readonly reviews: number;
   readonly merchants: number;
   readonly tookMs: number;
-  /** Whether it is what the same reviews come to in one process, to the last digit. */
+  /** Whether the ranking equals the one computed in a single process. */
   readonly isSame: boolean;
 }
 
-/** Often enough to see a task before it is done. */
+/** Short enough to observe a task before it finishes. */
 const RANKING_POLL_MS = 2;
 
-/** Ranks the merchants on workers, of which one is killed at its work. */
+/** Runs a ranking, and kills a worker while it has a task. */
 export async function rankWithKill(
   cluster: Pick<RunningCluster, "rank" | "reviews">,
 ): Promise<KilledRanker> {
   const startedAtMs = systemClock.now();
   const ranking = await cluster.rank();
-  ranking.kill(await until("a worker has a task", () => ranking.busy()[0], RANKING_POLL_MS));
+  ranking.kill(await waitFor("a worker has a task", () => ranking.busy()[0], RANKING_POLL_MS));
   const merchants = await ranking.result;
   const tookMs = systemClock.now() - startedAtMs;
   const isSame = isDeepStrictEqual(merchants, await rankInMemory(cluster.reviews.all()));
@@ -128,27 +132,27 @@ export async function rankWithKill(
   return { reviews, merchants: merchants.length, tookMs, isSame };
 }
 
-/** What became of a dispatcher that slept while it held the lock. */
+/** The result of pausing the dispatcher that held the lock. */
 export interface PausedDispatcher {
-  /** From its pause until another one had sent a courier. */
+  /** The time from the pause until another dispatcher assigned a courier. */
   readonly takeoverMs: number;
-  /** What the orders said to its late write: `stale-token`. */
+  /** The outcome of the paused dispatcher's late write. It must be `stale-token`. */
   readonly lateWrite: string;
-  /** Whether the other one's token is the greater one, and the courier is still the one that it sent. */
+  /** Whether the new holder's token is higher, and its delivery was not overwritten. */
   readonly isFenced: boolean;
 }
 
 /**
- * Pauses the dispatcher that holds the lock until its lease is over and another one has sent a courier; then
- * it goes on, and sends one too, under the token that it had.
+ * Pauses the lock holder until another dispatcher has assigned a courier. Then resumes it, and
+ * makes it dispatch the same order with its old token.
  *
- * @param place places an order that waits for a courier, and resolves with its id
+ * @param place Places an order that needs a courier, and resolves with its ID.
  */
 export async function pauseDispatcher(
   cluster: Pick<RunningCluster, "locks" | "pause" | "resume" | "deliveries" | "dispatchBlindly">,
   place: () => Promise<string>,
 ): Promise<PausedDispatcher> {
-  const { holder, token } = await until("a dispatcher holds the lock", async () => {
+  const { holder, token } = await waitFor("a dispatcher holds the lock", async () => {
     const locks = await cluster.locks();
     return locks.find(({ name }) => name === DISPATCH_LOCK)?.holders[0];
   });
@@ -157,11 +161,11 @@ export async function pauseDispatcher(
   try {
     const orderId = await place();
     const find = () => cluster.deliveries.find(orderId);
-    const sent = await until("another dispatcher sends a courier", find);
+    const sent = await waitFor("another dispatcher sends a courier", find);
     const takeoverMs = systemClock.now() - pausedAtMs;
-    const answer = cluster.dispatchBlindly(holder, orderId);
+    const outcome = cluster.dispatchBlindly(holder, orderId);
     cluster.resume(holder);
-    const lateWrite = await answer;
+    const lateWrite = await outcome;
     const isFenced = BigInt(sent.token) > BigInt(token) && isDeepStrictEqual(await find(), sent);
     return { takeoverMs, lateWrite, isFenced };
   } finally {

@@ -1,57 +1,55 @@
 import { tableOf } from "@quorate/cluster/commands";
 import pc from "picocolors";
-import type { KeptBooks } from "./buyer.ts";
+import type { PurchaseResult } from "./buyer.ts";
 import type { Findings, KilledStreamer } from "./check.ts";
 import type { DrainedNode, KilledRanker, PausedDispatcher } from "./faults.ts";
 import type { MovedMerchants } from "./merchant-mover.ts";
 
-/** What an acceptance run found; the object that `--json` prints. */
+/** The result of an acceptance run. `--json` prints this object. */
 export interface AcceptanceResult extends Findings {
   readonly orders: number;
   readonly acknowledged: number;
   readonly rejected: number;
   readonly unknown: number;
-  /** Answers that no gateway should give. */
+  /** The number of unexpected responses. */
   readonly errors: number;
   /** Whether all replicas of each shard have the same state, at the same index of its log. */
   readonly replicasAgree: boolean;
   /**
-   * From each kill of a leader until every shard that it led has acknowledged an order that was sent
-   * after it; null when one never did.
+   * For each killed leader, the time until every shard that it led had served a new request. Null
+   * if one never did.
    */
   readonly failoverMs: readonly (number | null)[];
-  /** How many order services were killed; none where there is only one. */
+  /** The number of killed order services. Zero if the cluster has only one. */
   readonly serviceKills: number;
   /**
-   * From each of these kills until the gateway had taken the service out of its rotation; null when it
-   * was back before that.
+   * For each killed service, the time until the gateway removed it from rotation. Null if it
+   * restarted first.
    */
   readonly serviceFailoverMs: readonly (number | null)[];
-  /** How many attempts went to the dead service in that time. */
+  /** For each killed service, the number of attempts sent to it in that time. */
   readonly serviceFailoverPicks: readonly number[];
-  /** Orders that were put under an id of their caller; the others are plain POSTs. */
+  /** The number of orders sent by PUT. The others are plain POSTs. */
   readonly idempotent: number;
-  /** Of these, those whose caller saw anything but success. */
+  /** The number of PUTs that did not succeed. */
   readonly idempotentErrors: number;
-  /** A dispatcher that was paused while it held the lock; null with fewer than two of them. */
+  /** Null with fewer than two dispatchers. */
   readonly pausedDispatcher: PausedDispatcher | null;
-  /** Paid orders: several stores each, by services of which one was killed. */
-  readonly purchases: KeptBooks;
-  /** Merchants whose ranges moved while orders came; null with one shard. */
+  readonly purchases: PurchaseResult;
+  /** Null with one shard. */
   readonly merchants: MovedMerchants | null;
-  /** Null in a folder of the caller's, whose nodes stay the same. */
+  /** Null with `--data`, where the run does not change the membership. */
   readonly drainedNode: DrainedNode | null;
-  /** A ranking of the merchants, one of whose workers was killed. */
   readonly killedRanker: KilledRanker;
-  /** The counts of the streaming process, which was killed; null without one. */
+  /** Null with `--no-live`. */
   readonly live: KilledStreamer | null;
-  /** Orders that no courier was sent to. */
+  /** The number of deliveries that never got a courier. */
   readonly undelivered: number;
-  /** What the gateway sent a second time, and how often it ejected a service. */
+  /** The number of requests that the gateway retried. */
   readonly retries: number;
   readonly ejections: number;
   readonly putsPerSecond: number;
-  /** Of acknowledged orders, those that met a failover included. */
+  /** Latency of the acknowledged orders, including those delayed by a failover. */
   readonly p50Ms: number;
   readonly p99Ms: number;
 }
@@ -67,13 +65,13 @@ export function isPassed(result: AcceptanceResult): boolean {
     faults === 0 &&
     replicasAgree &&
     isServed &&
-    isRefused(pausedDispatcher) &&
+    isLateWriteRejected(pausedDispatcher) &&
     areSame &&
     purchases.isBalanced
   );
 }
 
-function isRefused(paused: PausedDispatcher | null): boolean {
+function isLateWriteRejected(paused: PausedDispatcher | null): boolean {
   return paused === null || (paused.isFenced && paused.lateWrite === "stale-token");
 }
 
@@ -86,75 +84,81 @@ export function asJson(result: AcceptanceResult): string {
 export function asTable(result: AcceptanceResult): string {
   const { failoverMs, serviceFailoverMs, errors, rejectedPresent, drainedNode: drained } = result;
   const rows = [
-    ["orders", whole(result.orders)],
-    ["acknowledged", whole(result.acknowledged)],
-    ["rejected", whole(result.rejected)],
-    ["unknown", whole(result.unknown)],
-    ["lost", zero(result.lost)],
-    ["duplicated", zero(result.duplicated)],
+    ["orders", formatInteger(result.orders)],
+    ["acknowledged", formatInteger(result.acknowledged)],
+    ["rejected", formatInteger(result.rejected)],
+    ["unknown", formatInteger(result.unknown)],
+    ["lost", expectZero(result.lost)],
+    ["duplicated", expectZero(result.duplicated)],
     ["replicas agree", result.replicasAgree ? pc.green("yes") : pc.red("no")],
     [
       "failover",
-      failoverMs.map((ms) => (ms === null ? pc.red("never") : `${whole(ms)} ms`)).join(", "),
+      failoverMs
+        .map((ms) => (ms === null ? pc.red("never") : `${formatInteger(ms)} ms`))
+        .join(", "),
     ],
-    ["services killed", whole(result.serviceKills)],
+    ["services killed", formatInteger(result.serviceKills)],
     [
-      "got requests for",
-      serviceFailoverMs.map((ms) => (ms === null ? "unnoticed" : `${whole(ms)} ms`)).join(", "),
+      "service failover",
+      serviceFailoverMs
+        .map((ms) => (ms === null ? "unnoticed" : `${formatInteger(ms)} ms`))
+        .join(", "),
     ],
-    ["undelivered", zero(result.undelivered)],
-    ["paused dispatcher", pausedInWords(result.pausedDispatcher)],
-    ["purchases", purchasesInWords(result.purchases)],
-    ["merchants, shards drained", movedInWords(result.merchants)],
-    ["node drained", drained ? `${drained.node} in ${whole(drained.tookMs)} ms` : "none"],
-    ["ranking, a worker killed", rankingInWords(result.killedRanker)],
-    ["live counts, killed", liveInWords(result.live)],
-    ["errors on idempotent", zero(result.idempotentErrors)],
-    ["retries, ejections", `${whole(result.retries)}, ${whole(result.ejections)}`],
-    ["orders/s", whole(result.putsPerSecond)],
+    ["undelivered", expectZero(result.undelivered)],
+    ["paused dispatcher", describePause(result.pausedDispatcher)],
+    ["purchases", describePurchases(result.purchases)],
+    ["merchants, shards drained", describeMoves(result.merchants)],
+    ["node drained", drained ? `${drained.node} in ${formatInteger(drained.tookMs)} ms` : "none"],
+    ["ranking, a worker killed", describeRanking(result.killedRanker)],
+    ["live counts, killed", describeLiveCounts(result.live)],
+    ["failed PUTs", expectZero(result.idempotentErrors)],
+    ["retries, ejections", `${formatInteger(result.retries)}, ${formatInteger(result.ejections)}`],
+    ["orders/s", formatInteger(result.putsPerSecond)],
     ["latency p50, p99", `${result.p50Ms.toFixed(1)} ms, ${result.p99Ms.toFixed(1)} ms`],
   ];
-  if (rejectedPresent > 0) rows.push(["rejected, but there", zero(rejectedPresent)]);
-  if (errors > 0) rows.push(["answers in error", zero(errors)]);
+  if (rejectedPresent > 0) rows.push(["rejected but stored", expectZero(rejectedPresent)]);
+  if (errors > 0) rows.push(["unexpected responses", expectZero(errors)]);
   const examples = [...result.examples, ...(result.live?.differences ?? [])];
   return [tableOf([], rows), ...examples.map((example) => pc.red(example))].join("\n");
 }
 
-function pausedInWords(paused: PausedDispatcher | null): string {
+function describePause(paused: PausedDispatcher | null): string {
   if (paused === null) return "none";
   const { takeoverMs, lateWrite } = paused;
-  const write = isRefused(paused) ? pc.green("late write refused") : pc.red(lateWrite);
-  return `taken over after ${whole(takeoverMs)} ms, ${write}`;
+  const write = isLateWriteRejected(paused) ? pc.green("late write refused") : pc.red(lateWrite);
+  return `taken over after ${formatInteger(takeoverMs)} ms, ${write}`;
 }
 
-function purchasesInWords({ purchases, isBalanced }: KeptBooks): string {
-  const verdict = isBalanced ? pc.green("every cent is there") : pc.red("the money is wrong");
-  return `${whole(purchases)} paid, ${verdict}`;
+function describePurchases({ purchases, isBalanced }: PurchaseResult): string {
+  const verdict = isBalanced ? pc.green("balances correct") : pc.red("balances wrong");
+  return `${formatInteger(purchases)} paid, ${verdict}`;
 }
 
-function movedInWords(merchants: MovedMerchants | null): string {
+function describeMoves(merchants: MovedMerchants | null): string {
   if (merchants === null) return "none";
   const { changes, moves, frozenMs, isSame } = merchants;
-  const verdict = isSame ? pc.green("all as changed last") : pc.red("not as changed last");
-  return `${whole(changes)} changes in ${whole(moves)} moves, of ${whole(frozenMs)} ms at most,\n${verdict}`;
+  const verdict = isSame ? pc.green("no update lost") : pc.red("updates lost");
+  return `${formatInteger(changes)} changes in ${formatInteger(moves)} moves, frozen at most ${formatInteger(frozenMs)} ms,\n${verdict}`;
 }
 
-function rankingInWords({ reviews, merchants, tookMs, isSame }: KilledRanker): string {
-  const verdict = isSame ? pc.green("as in memory") : pc.red("not as in memory");
-  return `${whole(merchants)} merchants by ${whole(reviews)} reviews in ${whole(tookMs)} ms,\n${verdict}`;
+function describeRanking({ reviews, merchants, tookMs, isSame }: KilledRanker): string {
+  const verdict = isSame
+    ? pc.green("same as in a single process")
+    : pc.red("differs from a single process");
+  return `${formatInteger(merchants)} merchants by ${formatInteger(reviews)} reviews in ${formatInteger(tookMs)} ms,\n${verdict}`;
 }
 
-function liveInWords(live: KilledStreamer | null): string {
+function describeLiveCounts(live: KilledStreamer | null): string {
   if (live === null) return "none";
   const { orders, late, isSame } = live;
-  const verdict = isSame ? pc.green("as acknowledged") : pc.red("not as acknowledged");
-  return `${whole(orders)} orders, ${whole(late)} of them late, ${verdict}`;
+  const verdict = isSame ? pc.green("counts correct") : pc.red("counts wrong");
+  return `${formatInteger(orders)} orders, ${formatInteger(late)} of them late, ${verdict}`;
 }
 
-function whole(value: number): string {
+function formatInteger(value: number): string {
   return Math.round(value).toLocaleString("en");
 }
 
-function zero(value: number): string {
-  return value === 0 ? pc.green("0") : pc.red(whole(value));
+function expectZero(value: number): string {
+  return value === 0 ? pc.green("0") : pc.red(formatInteger(value));
 }

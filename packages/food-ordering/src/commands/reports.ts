@@ -27,47 +27,47 @@ import type { MerchantRank } from "../ranking.ts";
 type Options = GatewayOptions & { readonly json?: true };
 type LiveOptions = Options & { readonly once?: true };
 
-/** Workers are started for it, and read all reviews. */
+/** A ranking starts workers and reads all reviews, which can take minutes. */
 const RANKING_TIMEOUT_MS = 600_000;
 const REDRAW_MS = 1_000;
 
-/** `quorate rank` and `quorate live`: what is known of the orders of a cluster that runs. */
+/** Adds `quorate rank` and `quorate live`, which query a running cluster. */
 export function addReportCommands(program: Command, format: FileFormat<string>): void {
   gatewayCommand(program, "rank")
-    .description("Rank the merchants by their reviews: a MapReduce job on workers of the cluster.")
-    .option("--top <count>", "how many to show", wholeNumber(1), 20)
-    .option("--json", "print all of them as one JSON object")
+    .description("Rank the merchants by their reviews, with a MapReduce job.")
+    .option("--top <count>", "number of merchants to show", wholeNumber(1), 20)
+    .option("--json", "print all merchants as one JSON object")
     .action(async ({ top, json, ...gateway }: Options & { readonly top: number }) => {
       type Ranking = { readonly merchants: readonly MerchantRank[] };
       const call = { method: "POST", timeoutMs: RANKING_TIMEOUT_MS };
-      const answer = await askGateway<Ranking>(gateway, format, "/rankings", "merchants", call);
-      show(json, answer, ({ merchants }) => rankTable(merchants, top));
+      const response = await askGateway<Ranking>(gateway, format, "/rankings", "merchants", call);
+      show(json, response, ({ merchants }) => rankTable(merchants, top));
     });
   gatewayCommand(program, "live")
-    .description("Show orders and revenue by district and minute, top dishes and couriers' delay.")
-    .option("--once", "show them once, and end")
-    .option("--json", "as JSON: one object, or without --once one a line, each second")
+    .description("Show orders and revenue by district and minute, top dishes and courier delays.")
+    .option("--once", "print the counts once and exit")
+    .option("--json", "print JSON: one line per second, or one object with --once")
     .addHelpText(
       "after",
       `
 Examples:
   quorate live                 redrawn each second, until Ctrl-C
-  quorate live --once --json   all of the last 15 minutes, as one JSON object
+  quorate live --once --json   the last 15 minutes, as one JSON object
   curl http://127.0.0.1:8080/live?minutes=60
 
-In a browser, http://127.0.0.1:8080/live is a page of the same.`,
+To see the counts in a browser, open http://127.0.0.1:8080/live.`,
     )
     .action((options: LiveOptions) => showLive(options, format));
 }
 
-/** Redrawn each second until Ctrl-C, or once. */
+/** Shows the live counts once, or every second until Ctrl-C. */
 async function showLive(
   { once, json, ...gateway }: LiveOptions,
   format: FileFormat<string>,
 ): Promise<void> {
-  const look = () => askGateway<LiveStatus>(gateway, format, "/live", "districts");
+  const query = () => askGateway<LiveStatus>(gateway, format, "/live", "districts");
   const asTables = (status: LiveStatus): string => liveTables(status, process.stdout.columns);
-  if (once) return show(json, await look(), asTables);
+  if (once) return show(json, await query(), asTables);
   const stop = stopSignal();
   const view = json
     ? { screen: asJson, line: asJson, redrawMs: REDRAW_MS, lineMs: REDRAW_MS }
@@ -77,13 +77,13 @@ async function showLive(
         redrawMs: REDRAW_MS,
         lineMs: 5_000,
       };
-  await showRedrawn(process.stdout, view, look, stop);
+  await showRedrawn(process.stdout, view, query, stop);
   stop.ignore();
 }
 
-/** The best merchants, and what is written of them. */
+/** Formats the `top` merchants with the most frequent words of their reviews. */
 function rankTable(merchants: readonly MerchantRank[], top: number): string {
-  if (merchants.length === 0) return "nobody has reviewed anything";
+  if (merchants.length === 0) return "no reviews yet";
   const rows = merchants
     .slice(0, top)
     .map(({ merchantId, score, meanStars, reviews, words }, at) => {
@@ -93,7 +93,7 @@ function rankTable(merchants: readonly MerchantRank[], top: number): string {
   return tableOf(["", "merchant", "score", "stars", "reviews", "words"], rows);
 }
 
-/** A table of `quorate status`: the process that counts orders. Times are UTC. */
+/** Formats the live pipeline's table for `quorate status`. Times are UTC. */
 export function counterTable(live: StreamerStatus): string {
   const { state, ordersBehind, checkpoint, watermark, restarts, pid, reason } = live;
   const table = tableOf(
@@ -110,16 +110,17 @@ export function counterTable(live: StreamerStatus): string {
       ],
     ],
   );
-  return reason === undefined ? table : `${table}\n${pc.red(reason)}`;
+  return state === "up" || reason === undefined ? table : `${table}\n${pc.red(reason)}`;
 }
 
-/** Beside the totals, where the terminal is wide enough. */
+/** Maximum number of per-minute columns. A narrow terminal gets fewer. */
 const SHOWN_MINUTES = 3;
 
-/** What `quorate live` shows: the districts, by the minute, and what is ordered most. */
+/** Formats the output of `quorate live`: sales by district and minute, and the top dishes. */
 export function liveTables(status: LiveStatus, columns = 100): string {
   const { districts, minutes, topDishes } = status;
-  if (districts.length === 0) return [summary(status), ...trouble(status.process)].join("\n");
+  if (districts.length === 0)
+    return [summary(status), ...processWarnings(status.process)].join("\n");
   let starts = [...new Set(minutes.map(({ start }) => start))].slice(-SHOWN_MINUTES);
   let table = districtTable(status, starts);
   while (starts.length > 1 && widthOf(table) > columns) {
@@ -128,7 +129,7 @@ export function liveTables(status: LiveStatus, columns = 100): string {
   }
   const dishes = topDishes.map(({ dish, quantity }) => `${dish} ${grouped(quantity)}`).join(", ");
   const lines = [pc.bold(summary(status)), table, `top dishes of 5 minutes: ${dishes}`];
-  return [...lines, ...trouble(status.process)].join("\n");
+  return [...lines, ...processWarnings(status.process)].join("\n");
 }
 
 function widthOf(table: string): number {
@@ -144,17 +145,17 @@ function districtTable(
     "orders",
     "revenue",
     ...starts.map((start) => clockTime(start)),
-    "courier after",
+    "courier delay",
   ];
   const rows = districts.map(({ district, orders, revenueCents }) => {
-    const cells = starts.map((start) => minuteInWords(minutes, start, district));
-    const delay = delayInWords(courierDelays.filter((one) => one.district === district));
+    const cells = starts.map((start) => formatMinute(minutes, start, district));
+    const delay = formatDelay(courierDelays.filter((one) => one.district === district));
     return [district, grouped(orders), money(revenueCents), ...cells, delay];
   });
   return tableOf(head, rows);
 }
 
-/** The same where there is no terminal: a line. */
+/** Formats the live counts as one line, for output that is not a terminal. */
 export function liveLine(status: LiveStatus): string {
   const { minutes } = status;
   const start = minutes.at(-1)?.start;
@@ -162,7 +163,7 @@ export function liveLine(status: LiveStatus): string {
     .filter((minute) => minute.start === start)
     .map(({ district, orders }) => `${district} ${grouped(orders)}`);
   const newest = start === undefined ? [] : [`at ${clockTime(start)} ${now.join(", ")}`];
-  return [summary(status), ...newest, ...trouble(status.process)].join("; ");
+  return [summary(status), ...newest, ...processWarnings(status.process)].join("; ");
 }
 
 function summary({ orders, revenueCents, late }: LiveStatus): string {
@@ -170,12 +171,12 @@ function summary({ orders, revenueCents, late }: LiveStatus): string {
   return late === 0 ? counted : `${counted}, ${grouped(late)} too late for their minute`;
 }
 
-function minuteInWords(minutes: readonly DistrictMinute[], start: string, of: string): string {
+function formatMinute(minutes: readonly DistrictMinute[], start: string, of: string): string {
   const found = minutes.find((minute) => minute.start === start && minute.district === of);
   return found ? `${grouped(found.orders)} · ${money(found.revenueCents)}` : "";
 }
 
-function delayInWords(delays: readonly DistrictDelay[]): string {
+function formatDelay(delays: readonly DistrictDelay[]): string {
   const couriers = delays.reduce((sum, delay) => sum + delay.couriers, 0);
   if (couriers === 0) return "";
   const total = delays.reduce((sum, delay) => sum + delay.meanMs * delay.couriers, 0);
@@ -183,13 +184,13 @@ function delayInWords(delays: readonly DistrictDelay[]): string {
   return `${seconds(total / couriers)}, max ${seconds(max)}`;
 }
 
-function trouble({ state, reason }: LiveProcess): readonly string[] {
+function processWarnings({ state, reason }: LiveProcess): readonly string[] {
   if (state === "up") return [];
   if (state === "silent") return [pc.yellow(`the counting process is silent: ${reason}`)];
   return [pc.red(`the counting process is down: ${reason ?? "it is starting"}`)];
 }
 
-/** Of a time in ISO 8601: 12:00, or 12:00:00. */
+/** Formats an ISO 8601 time as 12:00 or 12:00:00. */
 function clockTime(time: string, to: "minutes" | "seconds" = "minutes"): string {
   return time.slice(11, to === "minutes" ? 16 : 19);
 }

@@ -4,14 +4,14 @@ import type { ServiceStatus } from "@quorate/cluster/services";
 import pc from "picocolors";
 import type { ClusterStatus, NodeStatus, ShardStatus } from "../status.ts";
 import type { TrafficSample } from "@quorate/cluster/administration";
-import { MAX_UNDER_WAY, type WorkloadCounts } from "../load/workload.ts";
+import { MAX_IN_FLIGHT, type WorkloadCounts } from "../load/workload.ts";
 import type { OrderRequest } from "../orders.ts";
 
-/** All that the live view shows. */
+/** The data that the live view shows. */
 export interface ViewState {
   readonly url: string;
   readonly dataDirectory: string;
-  /** An order that is there, for the reader to look at. */
+  /** The ID of an existing order, for the example commands. */
   readonly exampleId: string;
   readonly status: ClusterStatus;
   readonly traffic: TrafficSample;
@@ -23,7 +23,7 @@ const WIDTH = 80;
 const HEADINGS = ["node", "leads", "committed", "applied", "restarts", "pid"];
 const WIDTHS = [6, 11, 16, 16, 10, 9];
 
-/** The order of the first line to try, and the one that the second reads. */
+/** The order in the example commands. */
 export const EXAMPLE_ORDER: OrderRequest = {
   merchantId: "ramen-ya",
   customerId: "you",
@@ -31,7 +31,7 @@ export const EXAMPLE_ORDER: OrderRequest = {
   items: [{ dish: "Ramen", quantity: 1, priceCents: 1_320 }],
 };
 
-/** The live view: at most 24 lines of 80 columns, for up to seven nodes. */
+/** Renders the live view. It fits 24 lines of 80 columns with up to seven nodes. */
 export function screen(state: ViewState): string {
   return [
     `${pc.bold("Quorate")}   see it in a browser: ${pc.bold(`${state.url}/`)}`,
@@ -45,8 +45,8 @@ export function screen(state: ViewState): string {
     workloadLine(state),
     healthLine(state),
     "",
-    ...invitation(state.url, state.exampleId),
-    pc.dim(`Ctrl-C ends it; the data stays in ${shortened(state.dataDirectory, 42)}`),
+    ...exampleCommands(state.url, state.exampleId),
+    pc.dim(`Ctrl-C to stop; the data stays in ${shortened(state.dataDirectory, 42)}`),
   ].join("\n");
 }
 
@@ -65,20 +65,20 @@ function nodeLine({ id, state, restarts, pid, reason, report }: NodeStatus): str
 }
 
 function leadersLine({ status: { leader, shards } }: ViewState): string {
-  const words = leadersInWords(shards);
-  return `shards    ${shards.length}: ${leader === undefined ? pc.red(words) : words}`;
+  const text = describeLeaders(shards);
+  return `shards    ${shards.length}: ${leader === undefined ? pc.red(text) : text}`;
 }
 
 function ringLine({ status: { shards } }: ViewState): string {
-  const hashes = spreadInWords(shards.map(({ shareOfRing }) => shareOfRing));
-  const orders = spreadInWords(shards.map(({ shareOfOrders }) => shareOfOrders));
-  return `ring      each has ${hashes} of it, ${orders} of the orders`;
+  const hashes = formatRange(shards.map(({ shareOfRing }) => shareOfRing));
+  const orders = formatRange(shards.map(({ shareOfOrders }) => shareOfOrders));
+  return `ring      per shard: ${hashes} of hashes, ${orders} of orders`;
 }
 
 function servicesLine({ status: { services } }: ViewState): string {
-  const words = servicesInWords(services);
+  const text = describeServices(services);
   const areHealthy = services.every(({ state }) => state === "healthy");
-  return `services  ${areHealthy ? words : pc.yellow(words)}`;
+  return `services  ${areHealthy ? text : pc.yellow(text)}`;
 }
 
 function trafficLine({
@@ -86,22 +86,24 @@ function trafficLine({
 }: ViewState): string {
   const rate = `${perSecond.toFixed(0)}/s`;
   const latency = `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms`;
-  const failed = failures > 0 ? pc.yellow(`${failures} in error`) : "none in error";
-  return `requests  ${rate}, ${latency}; ${answered.toLocaleString("en")} answered, ${failed}`;
+  const failed = failures > 0 ? pc.yellow(`${failures} failed`) : "none failed";
+  return `requests  ${rate}, ${latency}; ${answered.toLocaleString("en")} total, ${failed}`;
 }
 
 function workloadLine({ workload }: ViewState): string {
-  if (!workload) return "orders    none are placed by this command";
+  if (!workload) return "orders    the workload is disabled";
   const { acknowledged, rejected, unknown, failed, held } = workload;
   const parts = [`${acknowledged.toLocaleString("en")} placed`];
   if (rejected > 0) parts.push(`${rejected} rejected`);
   if (unknown > 0) parts.push(`${unknown} unknown`);
   if (failed > 0) parts.push(pc.red(`${failed} failed`));
-  const why = held > 0 ? `; ${held} held back as ${MAX_UNDER_WAY} wait` : "";
+  const why = held > 0 ? `; ${held} skipped (${MAX_IN_FLIGHT} pending)` : "";
   return `orders    ${parts.join(", ")}${why}`;
 }
 
-/** What it means that nodes are up or down. Always one line, so that the ones below stay in place. */
+/**
+ * Explains the effect of the nodes that are down. Always one line, so that the layout is stable.
+ */
 function healthLine({ status: { nodes } }: ViewState): string {
   const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
   const quorum = Math.floor(nodes.length / 2) + 1;
@@ -112,7 +114,7 @@ function healthLine({ status: { nodes } }: ViewState): string {
   const names = `health    ${down.join(", ")} down`;
   return up >= quorum
     ? pc.yellow(`${names}: ${up} of ${nodes.length} are still a majority, so orders continue`)
-    : pc.red(`${names}: ${up} of ${nodes.length} are no majority, so no order is placed`);
+    : pc.red(`${names}: ${up} of ${nodes.length} are not a majority, so orders fail`);
 }
 
 function columns(cells: readonly string[]): string {
@@ -126,7 +128,7 @@ function shortened(path: string, length: number): string {
   return path.length <= length ? path : `…${path.slice(1 - length)}`;
 }
 
-/** The live view where there is no terminal: a line now and then. */
+/** Renders the live view as one line, for output that is not a terminal. */
 export function plainLine({ status, traffic }: ViewState): string {
   const { shards, nodes, services } = status;
   const healthy = services.filter(({ state }) => state === "healthy").length;
@@ -134,16 +136,17 @@ export function plainLine({ status, traffic }: ViewState): string {
   const committed = shards.reduce((sum, { commitIndex }) => sum + commitIndex, 0);
   const { perSecond, p50Ms, p99Ms } = traffic;
   return (
-    `${up} of ${nodes.length} nodes up, of ${shards.length} shards ${leadersInWords(shards)}, ` +
+    `${up} of ${nodes.length} nodes up, of ${shards.length} shards ${describeLeaders(shards)}, ` +
     `${healthy} of ${services.length} services healthy, committed ${committed}; ` +
     `${perSecond.toFixed(0)} requests/s, p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms`
   );
 }
 
-/** What to try: to place an order, to read one, to list a merchant's. */
-export function invitation(url: string, exampleId: string): string[] {
+/** Returns curl commands that place an order, read one, and list a merchant's orders. */
+export function exampleCommands(url: string, exampleId: string): string[] {
   const { items, ...rest } = EXAMPLE_ORDER;
-  const [first, second] = [JSON.stringify(rest).slice(0, -1), JSON.stringify(items)];
+  const first = JSON.stringify(rest).slice(0, -1);
+  const second = JSON.stringify(items);
   return [
     `Try it, at ${url}:`,
     `  curl ${url}/orders -H 'content-type: application/json' \\`,
@@ -154,18 +157,18 @@ export function invitation(url: string, exampleId: string): string[] {
   ];
 }
 
-/** In a line: "3: all healthy; 12 retries, 1 ejection". */
-function servicesInWords(services: readonly ServiceStatus[]): string {
-  const away = services.filter(({ state }) => state !== "healthy");
-  const [first, second] = away;
-  const more = second ? ` and ${away.length - 1} more` : "";
+/** Example: "3: all healthy; 12 retries, 1 ejection". */
+function describeServices(services: readonly ServiceStatus[]): string {
+  const unhealthy = services.filter(({ state }) => state !== "healthy");
+  const [first, second] = unhealthy;
+  const more = second ? ` and ${unhealthy.length - 1} more` : "";
   const states = first ? `${first.id} ${first.state}${more}` : "all healthy";
-  const retries = counted(sumOf(services, "retries"), "retry", "retries");
-  const ejections = counted(sumOf(services, "ejections"), "ejection", "ejections");
+  const retries = pluralize(sumOf(services, "retries"), "retry", "retries");
+  const ejections = pluralize(sumOf(services, "ejections"), "ejection", "ejections");
   return `${services.length}: ${states}; ${retries}, ${ejections}`;
 }
 
-function counted(value: number, one: string, many: string): string {
+function pluralize(value: number, one: string, many: string): string {
   return `${value.toLocaleString("en")} ${value === 1 ? one : many}`;
 }
 
@@ -173,21 +176,21 @@ function sumOf(services: readonly ServiceStatus[], field: "retries" | "ejections
   return services.reduce((sum, service) => sum + service[field], 0);
 }
 
-/** Which node leads how many shards: "n2 leads 2, n1 1"; or which have no leader. */
-function leadersInWords(shards: readonly ShardStatus[]): string {
+/** Example: "n2 leads 2, n1 1". Names the shards without a leader instead, if there are any. */
+function describeLeaders(shards: readonly ShardStatus[]): string {
   const without = shards.filter(({ leader }) => leader === undefined);
   const [first] = without;
   if (first) {
     const others = without.length > 1 ? ` and ${without.length - 1} more` : "";
-    return `nobody leads ${first.name}${others}`;
+    return `no leader for ${first.name}${others}`;
   }
   return leads(shards)
     .map(([node, count], at) => (at === 0 ? `${node} leads ${count}` : `${node} ${count}`))
     .join(", ");
 }
 
-/** From the least to the greatest: "32.8 to 34.1 %". */
-function spreadInWords(shares: readonly number[]): string {
+/** Formats the minimum and the maximum: "32.8 to 34.1 %". */
+function formatRange(shares: readonly number[]): string {
   return `${percent(Math.min(...shares))} to ${percent(Math.max(...shares))} %`;
 }
 

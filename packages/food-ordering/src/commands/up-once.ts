@@ -12,17 +12,20 @@ import { firstOrders, readOrderFile } from "../load/order-generator.ts";
 import type { OrderRequest } from "../orders.ts";
 
 const EXIT_CHECK_FAILED = 1;
-/** Below this there is no load to kill a leader in the middle of. */
+/** With fewer orders, there is no load during which a leader could be killed. */
 const MIN_ORDERS = 10;
 const BAR_WIDTH = 40;
 
-/** `quorate up --once`: one acceptance run, its result, and an exit code that says the same. */
+/**
+ * Runs `quorate up --once`: one acceptance run. Prints the result, and sets exit code 1 if a check
+ * fails.
+ */
 export async function upOnce(options: UpOptions, startCluster: StartCluster): Promise<void> {
   const requests = await ordersOf(options);
   const stop = stopSignal();
   const data = options.data ?? (await mkdtemp(join(tmpdir(), "quorate-")));
   const clear = (): void => rmSync(data, { recursive: true, force: true });
-  // Also when a second signal ends this process at once.
+  // An exit handler also runs when a second signal forces the process to exit.
   if (options.data === undefined) process.once("exit", clear);
   const cluster = await startCluster(clusterOptions({ port: 0, ...options }, data));
   try {
@@ -30,7 +33,7 @@ export async function upOnce(options: UpOptions, startCluster: StartCluster): Pr
   } finally {
     await cluster.stop();
   }
-  // A run that was broken off has calls under way that nobody waits for.
+  // An interrupted run still has requests in flight, which would keep the process alive.
   if (stop.isReceived) process.exit(EXIT_INTERRUPTED);
   stop.ignore();
 }

@@ -5,12 +5,12 @@ import pc from "picocolors";
 import type { RunningCluster, StartOptions } from "../running-cluster.ts";
 import { Workload } from "../load/workload.ts";
 import { generateOrders } from "../load/order-generator.ts";
-import { EXAMPLE_ORDER, invitation, plainLine, screen, type ViewState } from "./screen.ts";
+import { EXAMPLE_ORDER, exampleCommands, plainLine, screen, type ViewState } from "./screen.ts";
 
 /** Starts the cluster that `quorate up` drives. */
 export type StartCluster = (options: StartOptions) => Promise<RunningCluster>;
 
-/** What `quorate up` was asked to do. */
+/** The parsed flags of `quorate up`. */
 export interface UpOptions extends Omit<StartOptions, "dataDirectory" | "nodes" | "isDemo"> {
   readonly nodes?: string;
   readonly data?: string;
@@ -34,7 +34,7 @@ export function clusterOptions(
 const DATA_DIRECTORY = ".quorate";
 const VIEW = { screen, line: plainLine, redrawMs: 250, lineMs: 5_000 };
 
-/** `quorate up`: the cluster, a steady load and the live view, until Ctrl-C. */
+/** Runs `quorate up`: the cluster, a steady load and the live view, until Ctrl-C. */
 export async function up(options: UpOptions, startCluster: StartCluster): Promise<void> {
   const stop = stopSignal();
   const cluster = await startCluster({
@@ -42,18 +42,23 @@ export async function up(options: UpOptions, startCluster: StartCluster): Promis
     isDemo: true,
   });
   try {
-    await tellDamages(cluster);
+    await reportCorruptNodes(cluster);
     const exampleId = await placeExample(cluster);
     const workload = options.workload ? workloadOf(cluster, options) : undefined;
     try {
       if (!process.stdout.isTTY) {
         const lines = [
           `See it in a browser: ${cluster.url}/`,
-          ...invitation(cluster.url, exampleId),
+          ...exampleCommands(cluster.url, exampleId),
         ];
         process.stdout.write(`${lines.join("\n")}\n`);
       }
-      await showRedrawn(process.stdout, VIEW, () => lookAt(cluster, exampleId, workload), stop);
+      await showRedrawn(
+        process.stdout,
+        VIEW,
+        () => readViewState(cluster, exampleId, workload),
+        stop,
+      );
     } finally {
       await workload?.[Symbol.asyncDispose]();
     }
@@ -61,13 +66,15 @@ export async function up(options: UpOptions, startCluster: StartCluster): Promis
     await cluster.stop();
   }
   if (process.stdout.isTTY) {
-    process.stdout.write(`The data is in ${cluster.dataDirectory}; the same command goes on.\n`);
+    process.stdout.write(
+      `The data is in ${cluster.dataDirectory}; run the same command to resume.\n`,
+    );
   }
   stop.ignore();
 }
 
-/** Above the live view, where it stays: its own lines are too short for it. */
-async function tellDamages(cluster: RunningCluster): Promise<void> {
+/** Prints corrupt nodes above the live view, whose lines are too short for the explanation. */
+async function reportCorruptNodes(cluster: RunningCluster): Promise<void> {
   for (const { id, damages, reason } of (await cluster.status()).nodes) {
     if (!damages) continue;
     process.stderr.write(`${pc.red("quorate:")} ${id} does not take part: ${reason}\n`);
@@ -78,20 +85,20 @@ function workloadOf({ url }: RunningCluster, { seed, rate }: UpOptions): Workloa
   return new Workload(url, generateOrders(seed), rate, systemClock);
 }
 
-async function lookAt(
+async function readViewState(
   cluster: RunningCluster,
   exampleId: string,
   workload: Workload | undefined,
 ): Promise<ViewState> {
   const { url, dataDirectory } = cluster;
-  const seen = { url, dataDirectory, exampleId, traffic: cluster.traffic() };
+  const state = { url, dataDirectory, exampleId, traffic: cluster.traffic() };
   const status = await cluster.status();
-  return workload ? { ...seen, status, workload: workload.counts } : { ...seen, status };
+  return workload ? { ...state, status, workload: workload.counts } : { ...state, status };
 }
 
-/** One order that the reader can look at; the same one after a restart. */
+/** Places the order that the example commands read. A restart reuses the same order. */
 async function placeExample({ orders }: RunningCluster): Promise<string> {
   const placement = await orders.place(EXAMPLE_ORDER, "example");
   if ("order" in placement) return placement.order.id;
-  throw new ClusterError("not-ready", `the first order was not placed: ${placement.kind}`);
+  throw new ClusterError("not-ready", `the example order was not placed: ${placement.kind}`);
 }

@@ -52,8 +52,8 @@ const DASHBOARD_MINUTES = 15;
 const NEW_ORDER_ROUTES = ["POST /orders", "PUT /orders/:id", "PUT /purchases/:id", CART_ORDER];
 const CLOSED_NOTICE = {
   level: "warning",
-  headline: "No new orders are taken",
-  explanation: "The switch below is off, for all gateways at once. Orders can still be read.",
+  headline: "New orders are disabled",
+  explanation: "The switch below is off for all gateways. Orders can still be read.",
 } as const;
 
 /**
@@ -150,11 +150,14 @@ export class OrderGateway {
     this.#config = config;
     server.addHook("onRequest", ({ method, routeOptions: { url } }, reply, done) => {
       if (this.#acceptsOrders() || !NEW_ORDER_ROUTES.includes(`${method} ${url}`)) return done();
-      sendProblem(reply, 503, "no new orders are taken: features.acceptOrders is false");
+      sendProblem(reply, 503, "new orders are disabled: features.acceptOrders is false");
     });
     const orderRoutes = forwardRoutes(services, [...ORDER_ROUTES, ...PURCHASE_ROUTES, CART_ORDER], {
       // The gateway generates the ID, so that it can report it if the service crashes mid-request.
-      prepare: (request) => ({ ...request, headers: { [ORDER_ID_HEADER]: timeOrderedId() } }),
+      prepare: (request) => ({
+        ...request,
+        headers: { ...request.headers, [ORDER_ID_HEADER]: timeOrderedId() },
+      }),
       unknown: (route, reason, { headers, params }) => {
         const respond = route.endsWith("/review") ? unknownReview : unknownPlacement;
         return respond(reason, headers[ORDER_ID_HEADER] ?? params["id"]);

@@ -5,34 +5,40 @@ import type { LiveStatus } from "../live/report.ts";
 import type { MerchantRank } from "../ranking.ts";
 import { DASHBOARD } from "../dashboard.ts";
 
-/** `POST /rankings`: ranks the merchants by the reviews there are now. Whoever asks meanwhile gets the same. */
+/** Adds `POST /rankings`, which ranks the merchants. Concurrent requests share one job. */
 export function rankingRoutes(
   gateway: FastifyInstance,
   rank: () => Promise<readonly MerchantRank[]>,
 ): void {
-  let underWay: Promise<readonly MerchantRank[]> | undefined;
+  let running: Promise<readonly MerchantRank[]> | undefined;
   gateway.post("/rankings", async (_request, reply) => {
-    underWay ??= rank().finally(() => (underWay = undefined));
+    running ??= rank().finally(() => (running = undefined));
     try {
-      return { merchants: await underWay };
+      return { merchants: await running };
     } catch (error) {
-      return sendProblem(reply, 503, `there is no ranking: ${(error as Error).message}`);
+      return sendProblem(reply, 503, `the ranking failed: ${(error as Error).message}`);
     }
   });
 }
 
-/** Counts are kept for a day. */
+/** Windows are retained for one day. */
 const MAX_MINUTES = 1_440;
 
 const QUERY = {
   type: "object",
   additionalProperties: false,
-  properties: { minutes: { type: "string", pattern: "^[1-9]\\d{0,3}$" } },
+  properties: {
+    minutes: {
+      type: "string",
+      pattern: "^[1-9]\\d{0,3}$",
+      description: "an integer from 1 to 9999",
+    },
+  },
 };
 
 /**
- * `GET /live?minutes=15`: what was counted, of so many minutes up to the newest; 503 while it cannot be
- * read. A browser, which asks for HTML, gets a page that asks for that again and again.
+ * Adds `GET /live?minutes=15`, which returns the live counts, or 503 if they cannot be read. A
+ * request that accepts HTML gets a page that polls them.
  */
 export function liveRoutes(
   gateway: FastifyInstance,
@@ -49,12 +55,15 @@ export function liveRoutes(
         return reply.headers(page.headers).send(page.body);
       }
       const status = await live(Math.min(Number(minutes), MAX_MINUTES));
-      return status ?? sendProblem(reply, 503, "no orders are counted: it runs with --no-live");
+      return (
+        status ??
+        sendProblem(reply, 503, "live counts are disabled: the cluster runs with --no-live")
+      );
     },
   );
 }
 
-/** What it loads is served with the dashboard. */
+/** Builds the page. The dashboard serves its scripts and styles. */
 async function livePage(): Promise<PageFile> {
   const page = { title: "Orders, live", path: "/live", module: "live.js" };
   return (await dashboardFiles({ ...page, folder: DASHBOARD })).get("/live")!;

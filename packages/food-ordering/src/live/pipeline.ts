@@ -18,62 +18,69 @@ import type { OrderEvents } from "../events.ts";
 import { type Order, ORDERS } from "../orders.ts";
 import { LIVE_PREFIX } from "./prefix.ts";
 
-/** Orders and revenue, and couriers, are counted by the minute. */
+/** The window size for orders, revenue and courier delays. */
 export const MINUTE_MS = 60_000;
-/** Top dishes are those of the last five minutes, the current one included. */
+/** The window size for top dishes. It includes the current minute. */
 export const DISHES_MS: number = 5 * MINUTE_MS;
-/** An order is tried for five seconds after it got its time, and may be stored after ones that are younger. */
+/**
+ * An order is retried for 5 s after it gets its timestamp, so it can be stored after newer ones.
+ */
 const MAX_DISORDER_MS = 10_000;
-/** A shard without orders for so long does not hold the others' windows open. */
+/** A shard with no orders for this long no longer holds back the watermark. */
 const IDLE_AFTER_MS = 60_000;
-/** Of one that was out of reach longer than that, orders are still counted in their windows for so long. */
+/**
+ * Late orders, such as those of a shard that was unreachable, still update their windows for this
+ * long.
+ */
 const ALLOWED_LATENESS_MS = 10 * MINUTE_MS;
-/** A courier that comes later than that is not waited for. */
+/** A courier that is dispatched later than this is not joined with its order. */
 const MAX_DELAY_MS = 60 * MINUTE_MS;
 /**
- * Windows are shown while they fill. Sums with each record: the sink keeps the last of a checkpoint, so
- * the minutes are always those of the totals. The best dishes are sorted, and so often only.
+ * The refresh interval of the top dishes, which need a sort. Sums are emitted for every record
+ * instead, so that minutes and totals agree in every checkpoint.
  */
 const REFRESH_MS = 1_000;
 
-/** An order, as far as it is counted. */
+/** The fields of an order that the pipeline uses. */
 export interface PlacedOrder {
   readonly id: string;
   readonly district: string;
   readonly placedAtMs: number;
   readonly revenueCents: number;
   readonly dishes: readonly DishCount[];
-  /** Whether a courier brings it. */
+  /** Whether the order needs a courier. */
   readonly isDelivered: boolean;
 }
 
-/** How many of a dish were ordered. */
+/** The ordered quantity of a dish. */
 export interface DishCount {
   readonly dish: string;
   readonly quantity: number;
 }
 
-/** A courier was sent to an order. */
+/** The dispatch of a courier. */
 export interface SentCourier {
   readonly orderId: string;
   readonly sentAtMs: number;
 }
 
-/** Where the pipeline reads and writes. */
+/** The sources and the sink of the pipeline. */
 export interface LiveConnectors {
   readonly orders: Source<PlacedOrder>;
   readonly couriers: Source<SentCourier>;
   readonly rows: Sink<LiveRow>;
 }
 
-/** What is counted while it happens, in event time: orders and revenue, top dishes, couriers' delay. */
+/**
+ * Builds the operators, which use event time: orders and revenue, top dishes and courier delays.
+ */
 export function livePipeline({ orders, couriers, rows }: LiveConnectors): Pipeline {
   const pipeline = createPipeline();
   const placed = pipeline
-    .from(orders, { watermarks: inBounds<PlacedOrder>(({ placedAtMs }) => placedAtMs) })
+    .from(orders, { watermarks: watermarksBy<PlacedOrder>(({ placedAtMs }) => placedAtMs) })
     .named("orders");
   const sent = pipeline
-    .from(couriers, { watermarks: inBounds<SentCourier>(({ sentAtMs }) => sentAtMs) })
+    .from(couriers, { watermarks: watermarksBy<SentCourier>(({ sentAtMs }) => sentAtMs) })
     .named("couriers");
 
   const byDistrict = placed.keyBy(({ district }) => district);
@@ -112,7 +119,7 @@ export function livePipeline({ orders, couriers, rows }: LiveConnectors): Pipeli
     .keyBy(({ id }) => id)
     .intervalJoin(
       sent.keyBy(({ orderId }) => orderId),
-      // Their times are of two processes, whose clock may have been set back in between.
+      // The timestamps come from two processes, so a dispatch can appear to precede its order.
       { fromMs: -MAX_DISORDER_MS, toMs: MAX_DELAY_MS },
       ({ district, placedAtMs }, { sentAtMs }): Delay => {
         return { district, delayMs: Math.max(0, sentAtMs - placedAtMs) };
@@ -131,11 +138,11 @@ export function livePipeline({ orders, couriers, rows }: LiveConnectors): Pipeli
   return totals.union(minutes, late, dishes, delay).named("rows").to(rows, "live");
 }
 
-function inBounds<T>(timestampOf: (value: T) => number): ReturnType<typeof boundedDisorder<T>> {
+function watermarksBy<T>(timestampOf: (value: T) => number): ReturnType<typeof boundedDisorder<T>> {
   return boundedDisorder(timestampOf, MAX_DISORDER_MS, { idleAfterMs: IDLE_AFTER_MS });
 }
 
-/** What orders come to. */
+/** The number and revenue of some orders. */
 export interface Sales {
   readonly orders: number;
   readonly revenueCents: number;
@@ -156,13 +163,13 @@ const sales: Aggregate<PlacedOrder, Sales, Sales> = {
   result: (total) => total,
 };
 
-/** From the placing of an order until a courier was sent. */
+/** The time from placing an order to dispatching its courier. */
 interface Delay {
   readonly district: string;
   readonly delayMs: number;
 }
 
-/** What delays come to. */
+/** The totals of some courier delays. */
 export interface Delays {
   readonly couriers: number;
   readonly totalMs: number;
@@ -180,10 +187,13 @@ const delays: Aggregate<Delay, Delays, Delays> = {
 };
 
 const TOP = 5;
-/** Of one window; what merchants call their dishes is up to them. Those that come beyond are not counted. */
+/**
+ * Maximum distinct dishes per window, because callers choose the names. Further dishes are not
+ * counted.
+ */
 export const MAX_DISHES = 10_000;
 
-/** The dishes that are ordered most, the most first; equals by their names. */
+/** The most ordered dishes, by descending quantity and then by name. */
 export const topDishes: Aggregate<PlacedOrder, Map<string, number>, readonly DishCount[]> = {
   create: () => new Map(),
   add: (counts, { dishes }) => {
@@ -202,18 +212,18 @@ export const topDishes: Aggregate<PlacedOrder, Map<string, number>, readonly Dis
       .slice(0, TOP),
 };
 
-/** All orders there ever were, and of these the ones that came too late for their minute; and what has windows. */
+/** `totals` and `late` cover all time. The other tables have one row per window. */
 type Table = "totals" | "late" | "minutes" | "dishes" | "delays";
-/** Of each district, but for the dishes. */
+/** A result row. Rows are keyed by district, except in `dishes`. */
 export type LiveRow = TableRow<Table>;
 
-/** Windows that began longer before the newest one are forgotten. */
-export const KEPT_MS: number = 24 * 60 * 60_000;
-/** The counts, beside the locks and registrations. */
+/** Windows that start this long before the newest one are deleted. */
+export const RETENTION_MS: number = 24 * 60 * 60_000;
+/** The result tables, in the coordination store. */
 export const TABLES: KvTables<Table> = new KvTables<Table>({
   prefix: LIVE_PREFIX,
   windows: ["minutes", "dishes", "delays"],
-  keptMs: KEPT_MS,
+  keptMs: RETENTION_MS,
 });
 
 /** The stores that the pipeline reads and writes. */
@@ -236,24 +246,25 @@ export function orderPipeline({ stores, counts, checkpoints, events }: LiveSourc
   const shards = Object.fromEntries(stores);
   return livePipeline({
     orders:
-      events?.source(counted) ?? kvSource({ stores: shards, prefix: ORDERS, decode: placedOrder }),
+      events?.source(toPlacedOrder) ??
+      kvSource({ stores: shards, prefix: ORDERS, decode: placedOrder }),
     couriers: kvSource({ stores: shards, prefix: DELIVERIES, decode: sentCourier }),
     rows: TABLES.sink(counts, checkpoints),
   });
 }
 
 export function placedOrder({ value }: Pick<KeyValue, "value">): PlacedOrder {
-  return counted(JSON.parse(utf8(value)) as Order);
+  return toPlacedOrder(JSON.parse(utf8(value)) as Order);
 }
 
-function counted(order: Order): PlacedOrder {
+function toPlacedOrder(order: Order): PlacedOrder {
   const { id, district, placedAt, totalCents, items, delivery = false } = order;
   const dishes = items.map(({ dish, quantity }) => ({ dish, quantity }));
   const placedAtMs = Date.parse(placedAt);
   return { id, district, placedAtMs, revenueCents: totalCents, dishes, isDelivered: delivery };
 }
 
-/** Undefined for one that was sent by a version that did not say when. */
+/** Decodes a delivery. Returns undefined if it has no timestamp, as in data of early versions. */
 export function sentCourier({ key, value }: KeyValue): SentCourier | undefined {
   const { dispatchedAt } = JSON.parse(utf8(value)) as Delivery;
   if (dispatchedAt === undefined) return undefined;

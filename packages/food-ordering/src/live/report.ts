@@ -12,52 +12,51 @@ import {
   TABLES,
 } from "./pipeline.ts";
 
-/** What the streaming process has counted, all of one checkpoint. */
+/** The live counts. All values are from the same checkpoint. */
 export interface LiveReport extends Sales {
-  /** Of the checkpoint; 0 before there is one. */
+  /** The ID of the checkpoint, or 0 before the first one. */
   readonly checkpoint: number;
-  /** Of these, orders that came too late for their minute. */
+  /** The number of orders that arrived after their window had closed. `orders` includes them. */
   readonly late: number;
-  /** All orders there ever were. */
+  /** All-time totals per district. */
   readonly districts: readonly DistrictTotal[];
-  /** The oldest first. */
+  /** Sales per district and minute, oldest first. */
   readonly minutes: readonly DistrictMinute[];
-  /** What was ordered most in the last five minutes. */
+  /** The most ordered dishes of the last five minutes. */
   readonly topDishes: readonly DishCount[];
-  /** The oldest first. */
+  /** Courier delays per district and minute, oldest first. */
   readonly courierDelays: readonly DistrictDelay[];
 }
 
 export interface DistrictTotal extends Sales {
   readonly district: string;
-  /** Of these, what came too late for its minute. */
+  /** The part of the total that arrived after its window had closed. */
   readonly late: Sales;
 }
 
-/** The orders of one minute. */
+/** The sales of one district in one minute. */
 export interface DistrictMinute extends Sales {
-  /** When the minute starts: ISO 8601, UTC. */
+  /** The start of the minute: ISO 8601, UTC. */
   readonly start: string;
   readonly district: string;
 }
 
-/** The couriers that were sent in one minute. */
+/** The couriers dispatched for one district in one minute. */
 export interface DistrictDelay {
   readonly start: string;
   readonly district: string;
   readonly couriers: number;
-  /** From the order until they were sent. */
+  /** The mean time from order to dispatch. */
   readonly meanMs: number;
   readonly maxMs: number;
 }
 
-/** What is needed of the store. */
 type ReportKv = Pick<KvClient, "range">;
 
 /**
- * Reads the counts at one revision of their store.
+ * Reads the counts at a single revision of their store.
  *
- * @param lastMinutes how many minutes to tell, up to the newest
+ * @param lastMinutes The number of minutes to include, up to the newest.
  * @throws {KvError} `unavailable`.
  */
 export async function liveReport(kv: ReportKv, lastMinutes: number): Promise<LiveReport> {
@@ -92,24 +91,24 @@ export async function liveReport(kv: ReportKv, lastMinutes: number): Promise<Liv
   };
 }
 
-/** What the streaming process has counted, and how it is. */
+/** The live counts and the state of the process that computes them. */
 export interface LiveStatus extends LiveReport {
   readonly process: LiveProcess;
 }
 
-/** How the process is that counts. */
+/** The state of the process that runs the live pipeline. */
 export interface LiveProcess extends PipelineProcess {}
 
-/** How the streaming process is, and how far behind the orders. */
+/** The state of the live pipeline's process, and its lag. */
 export interface StreamerStatus extends LiveProcess {
-  /** Orders that are in the shards and not in the counts yet; absent while these cannot be read. */
+  /** The number of stored orders that are not counted yet. Absent if the counts cannot be read. */
   readonly ordersBehind?: number;
 }
 
-/** For a status, whose other parts take half a second at most. */
+/** Matches the timeout of the other queries in a status request. */
 const COUNTS_TIMEOUT_MS = 500;
 
-/** How many orders are counted; undefined when nobody answers in time. */
+/** Returns the number of counted orders, or undefined if the store does not respond in time. */
 export async function countedOrders(kv: ReportKv): Promise<number | undefined> {
   try {
     const totals = await TABLES.rows<Sales>(kv, "totals", { timeoutMs: COUNTS_TIMEOUT_MS });

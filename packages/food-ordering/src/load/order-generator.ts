@@ -1,7 +1,7 @@
 import { ClusterError } from "@quorate/cluster";
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import { readFile } from "node:fs/promises";
-import { ajv, inWords } from "@quorate/cluster/http";
+import { ajv, describeSchemaErrors } from "@quorate/cluster/http";
 import type { ReviewRequest } from "../reviews.ts";
 import { ORDER_REQUEST_SCHEMA, type OrderItem, type OrderRequest } from "../orders.ts";
 
@@ -27,18 +27,18 @@ const DISHES: readonly (readonly [string, number])[] = [
   ["Tiramisu", 540],
 ];
 
-/** The first `count` of `generateOrders`. */
+/** Returns the first `count` orders of `generateOrders`. */
 export function firstOrders(seed: string | number, count: number): OrderRequest[] {
   const orders = generateOrders(seed);
   return Array.from({ length: count }, () => orders.next().value);
 }
 
-/** Food orders without end, plausible, and the same for the same seed. */
+/** Generates an endless sequence of plausible orders. The same seed gives the same sequence. */
 export function* generateOrders(seed: string | number): Generator<OrderRequest, never> {
   const random = seededRandom(seed).fork("orders");
   for (;;) {
     yield {
-      merchantId: `m${favouring(random, MERCHANTS)}`,
+      merchantId: `m${skewedInteger(random, MERCHANTS)}`,
       customerId: `c${integerBetween(random, 1, CUSTOMERS)}`,
       district: pick(random, DISTRICTS),
       items: Array.from({ length: integerBetween(random, 1, MAX_DISHES) }, () => item(random)),
@@ -51,22 +51,24 @@ function item(random: Random): OrderItem {
   return { dish, quantity: integerBetween(random, 1, 3), priceCents };
 }
 
-/** From 1 to `count`, the small ones more often: some merchants are better known than others. */
-function favouring(random: Random, count: number): number {
+/** Returns an integer from 1 to `count`, skewed toward small values to model popular merchants. */
+function skewedInteger(random: Random, count: number): number {
   return 1 + Math.floor(count * random.next() ** 2);
 }
 
 const isOrderRequest = ajv.compile(ORDER_REQUEST_SCHEMA);
 
-/** What is wrong with it as an order, in words; undefined when nothing is. */
-export function orderFault(value: unknown): string | undefined {
-  return isOrderRequest(value) ? undefined : inWords(isOrderRequest.errors ?? [], "the order");
+/** Validates an order. Returns a description of the error, or undefined if the order is valid. */
+export function validateOrder(value: unknown): string | undefined {
+  return isOrderRequest(value)
+    ? undefined
+    : describeSchemaErrors(isOrderRequest.errors ?? [], "the order");
 }
 
 /**
- * Reads a file with an order a line, as JSON; empty lines are passed over.
+ * Reads a JSON Lines file of orders, and skips empty lines.
  *
- * @throws {ClusterError} `bad-input`, with the number of the first line that is not an order.
+ * @throws {ClusterError} `bad-input`, with the number of the first invalid line.
  */
 export async function readOrderFile(path: string): Promise<OrderRequest[]> {
   const text = await readFile(path, "utf8").catch((cause: Error) => {
@@ -74,22 +76,22 @@ export async function readOrderFile(path: string): Promise<OrderRequest[]> {
   });
   const orders = text
     .split("\n")
-    .map((line, at) => (line.trim() === "" ? undefined : order(line, `${path}:${at + 1}`)))
+    .map((line, at) => (line.trim() === "" ? undefined : parseOrder(line, `${path}:${at + 1}`)))
     .filter((found) => found !== undefined);
-  if (orders.length === 0) throw new ClusterError("bad-input", `${path} has no order in it`);
+  if (orders.length === 0) throw new ClusterError("bad-input", `${path} contains no orders`);
   return orders;
 }
 
-function order(line: string, place: string): OrderRequest {
+function parseOrder(line: string, location: string): OrderRequest {
   let value: unknown;
   try {
     value = JSON.parse(line);
   } catch (cause) {
     const reason = (cause as Error).message;
-    throw new ClusterError("bad-input", `${place}: not JSON: ${reason}`, { cause });
+    throw new ClusterError("bad-input", `${location}: not JSON: ${reason}`, { cause });
   }
-  const fault = orderFault(value);
-  if (fault !== undefined) throw new ClusterError("bad-input", `${place}: ${fault}`);
+  const fault = validateOrder(value);
+  if (fault !== undefined) throw new ClusterError("bad-input", `${location}: ${fault}`);
   return value as OrderRequest;
 }
 
@@ -100,7 +102,7 @@ const WORDS: Readonly<Record<"bad" | "fair" | "good", readonly string[]>> = {
 };
 const MAX_PHRASES = 5;
 
-/** Reviews without end, plausible, and the same for the same seed. */
+/** Generates an endless sequence of plausible reviews. The same seed gives the same sequence. */
 export function* generateReviews(seed: string | number): Generator<ReviewRequest, never> {
   const random = seededRandom(seed).fork("reviews");
   for (;;) {
@@ -110,7 +112,7 @@ export function* generateReviews(seed: string | number): Generator<ReviewRequest
   }
 }
 
-/** Now and then, one that does not go with the stars. */
+/** Picks a phrase that matches the stars. One in ten is neutral regardless. */
 function phrase(random: Random, stars: number): string {
   if (random.next() < 0.1) return pick(random, WORDS.fair);
   if (stars <= 2) return pick(random, WORDS.bad);

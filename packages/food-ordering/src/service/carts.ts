@@ -6,7 +6,7 @@ import {
   type UpdatedSet,
 } from "@quorate/leaderless-store";
 import { isDeepStrictEqual } from "node:util";
-import { namesIn, ORDER_HEADERS, placed } from "./order-routes.ts";
+import { orderIdentifiers, ORDER_HEADERS, placementResponse } from "./order-routes.ts";
 import {
   ID_SCHEMA,
   ITEM_PROPERTIES,
@@ -19,11 +19,15 @@ import {
   requestOf,
   totalOf,
 } from "../orders.ts";
+import { rejectedBeforeWrite } from "../rejection.ts";
 
-/** What an order has beside the items of a cart. */
+/** The fields of an order that the cart does not supply. */
 type CartOrder = Omit<OrderRequest, "customerId" | "items" | "cart">;
 
-/** What customers have chosen. It can be changed as long as any node lives; to order it takes a majority. */
+/**
+ * The customers' carts. A cart can be changed while any node is reachable, but ordering it needs a
+ * majority. Every method throws `UnavailableError` if no node responds.
+ */
 export class Carts {
   readonly #sets: LeaderlessSets<OrderItem>;
   readonly #orders: OrderStore;
@@ -33,12 +37,12 @@ export class Carts {
     this.#orders = orders;
   }
 
-  /** @throws {UnavailableError} no node answers, as all calls here. */
+  /** Returns the items of a cart. A cart that does not exist is empty. */
   async find(customerId: string): Promise<readonly OrderItem[]> {
     return itemsOf(await this.#sets.get(customerId));
   }
 
-  /** Has so much of a dish in the cart, whatever it was; not in one that is full. */
+  /** Adds or replaces a dish. Does nothing if the dish is new and the cart is full. */
   put(customerId: string, item: OrderItem): Promise<UpdatedSet<OrderItem>> {
     return this.#sets.update(customerId, (elements) => {
       const remove = idsOf(elements, item.dish);
@@ -52,8 +56,8 @@ export class Carts {
   }
 
   /**
-   * Places an order of all that is in the cart, which is then empty but for what was added meanwhile. With an
-   * `idempotencyKey` it is placed at most once, whatever has become of the cart since.
+   * Orders the cart's items and removes them from the cart. Items added concurrently remain. With
+   * an `idempotencyKey`, repeated calls place one order, even if the cart has changed since.
    */
   async order(
     customerId: string,
@@ -61,11 +65,15 @@ export class Carts {
     idempotencyKey?: string,
     newId?: string,
   ): Promise<Placement | { readonly kind: "empty" }> {
-    const earlier =
-      idempotencyKey === undefined ? undefined : await this.#orders.placedUnder(idempotencyKey);
+    let earlier;
+    try {
+      if (idempotencyKey !== undefined) earlier = await this.#orders.placedUnder(idempotencyKey);
+    } catch (error) {
+      return rejectedBeforeWrite(error);
+    }
     if (earlier) {
-      const { items: _, cart, ...asked } = requestOf(earlier);
-      if (!cart || !isDeepStrictEqual(asked, { ...request, customerId })) {
+      const { items: _, cart, ...earlierRequest } = requestOf(earlier);
+      if (!cart || !isDeepStrictEqual(earlierRequest, { ...request, customerId })) {
         return { kind: "key-reused" };
       }
       await this.#empty(customerId, cart);
@@ -74,21 +82,24 @@ export class Carts {
     const found = await this.#sets.get(customerId);
     if (found.size === 0) return { kind: "empty" };
     const cart = [...found.keys()];
-    const whole = { ...request, customerId, items: itemsOf(found), cart };
-    const placement = await this.#orders.place(whole, idempotencyKey, newId);
-    // The same request came twice at once, and the cart was changed in between.
+    const orderRequest = { ...request, customerId, items: itemsOf(found), cart };
+    const placement = await this.#orders.place(orderRequest, idempotencyKey, newId);
+    // A concurrent duplicate of this request saw a different cart and won. Return its order.
     if (placement.kind === "key-reused") return this.order(customerId, request, idempotencyKey);
     if ("order" in placement) await this.#empty(customerId, cart);
     return placement;
   }
 
-  /** The order is placed, whatever comes of this; to repeat it with its key empties the cart, too. */
+  /**
+   * Ignores failures, because the order is placed. Repeating the request with its key retries the
+   * removal.
+   */
   async #empty(customerId: string, remove: readonly string[]): Promise<void> {
     await this.#sets.update(customerId, () => ({ remove })).catch(() => {});
   }
 }
 
-/** A dish that was put there on both sides of a cut counts as it was put last. */
+/** If both sides of a partition added the same dish, the later addition wins. */
 function itemsOf(elements: Elements<OrderItem>): OrderItem[] {
   return [...new Map([...elements.values()].map((item) => [item.dish, item])).values()];
 }
@@ -97,14 +108,14 @@ function idsOf(elements: Elements<OrderItem>, dish: string): string[] {
   return [...elements].filter(([, item]) => item.dish === dish).map(([id]) => id);
 }
 
-/** What an order service answers beside what it does for orders. */
+/** The routes that read and change a cart. */
 export const CART_ROUTES = [
   "GET /carts/:customerId",
   "PUT /carts/:customerId/items/:dish",
   "DELETE /carts/:customerId/items/:dish",
 ] as const;
 
-/** Answered as a new order is. */
+/** The route that orders a cart. It responds like `POST /orders`. */
 export const CART_ORDER = "POST /carts/:customerId/order";
 
 const { dish: DISH_SCHEMA, ...AMOUNT_PROPERTIES } = ITEM_PROPERTIES;
@@ -135,20 +146,27 @@ export function cartApi(carts: Carts): ApiRoutes<(typeof CART_ROUTES)[number] | 
       handle: async ({ params: { customerId, dish }, body }) => {
         const item = { dish, ...(body as object) } as OrderItem;
         const updated = await carts.put(customerId!, item);
-        if (idsOf(updated.elements, item.dish).length > 0) return changed(customerId!, updated);
-        return problem(409, `a cart has ${MAX_ITEMS} items at most`);
+        if (idsOf(updated.elements, item.dish).length > 0)
+          return updateResponse(customerId!, updated);
+        return problem(409, `the cart is full: it can hold at most ${MAX_ITEMS} different dishes`);
       },
     },
     "DELETE /carts/:customerId/items/:dish": {
       schemas: { params: PARAMS },
       handle: async ({ params: { customerId, dish } }) =>
-        changed(customerId!, await carts.remove(customerId!, dish!)),
+        updateResponse(customerId!, await carts.remove(customerId!, dish!)),
     },
     [CART_ORDER]: {
       schemas: { params: PARAMS, headers: ORDER_HEADERS, body: CART_ORDER_SCHEMA },
       handle: async ({ params: { customerId }, headers, body }) => {
-        const outcome = await carts.order(customerId!, body as CartOrder, ...namesIn(headers));
-        return outcome.kind === "empty" ? problem(409, "the cart is empty") : placed(outcome);
+        const outcome = await carts.order(
+          customerId!,
+          body as CartOrder,
+          ...orderIdentifiers(headers),
+        );
+        return outcome.kind === "empty"
+          ? problem(409, "the cart is empty")
+          : placementResponse(outcome);
       },
     },
   };
@@ -158,14 +176,17 @@ function cartOf(customerId: string, items: readonly OrderItem[]): object {
   return { customerId, items, totalCents: totalOf(items) };
 }
 
-function changed(customerId: string, { written, elements }: UpdatedSet<OrderItem>): ApiAnswer {
+function updateResponse(
+  customerId: string,
+  { written, elements }: UpdatedSet<OrderItem>,
+): ApiAnswer {
   if (written.kind === "rejected") {
-    return problem(503, `the cart was not changed and will not be: ${written.reason}`);
+    return problem(503, `the cart was not changed: ${written.reason}`);
   }
   if (written.kind === "written" || written.copies > 0) {
     return answered(200, cartOf(customerId, itemsOf(elements)));
   }
   const detail =
-    "the outcome is unknown: no node answered in time. The same request can be repeated.";
+    "the outcome is unknown: no node responded in time; it is safe to repeat the request";
   return problem(504, detail, { outcome: "unknown" });
 }

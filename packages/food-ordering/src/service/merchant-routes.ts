@@ -16,7 +16,11 @@ export const CACHE_HIT = "hit";
 const PARAMS = { type: "object", properties: { id: ID_SCHEMA } };
 /** Pages are small because menus can be long. */
 const MAX_LIMIT = 100;
-const LIMIT = { type: "string", pattern: "^([1-9][0-9]?|100)$" };
+const LIMIT = {
+  type: "string",
+  pattern: "^([1-9][0-9]?|100)$",
+  description: "an integer from 1 to 100",
+};
 const PAGE_QUERY = { type: "object", properties: { limit: LIMIT, from: ID_SCHEMA } };
 const READ_QUERY = {
   type: "object",

@@ -8,6 +8,7 @@ import {
   type ShardedKv,
 } from "@quorate/sharding";
 import type { OrderItem } from "../orders.ts";
+import { rejectedBeforeWrite } from "../rejection.ts";
 
 /** A merchant's profile and menu. */
 export interface MerchantRequest {
@@ -35,7 +36,7 @@ export const MERCHANT_TIMEOUT_MS = 5_000;
 
 /**
  * The merchants, sharded by ID range. Ranges can move between shards while they are in use. Reads
- * are linearizable. Every method can throw a `KvError` or `ShardingError` with code `unavailable`.
+ * are linearizable. Reads can throw a `KvError` or `ShardingError` with code `unavailable`.
  */
 export class Merchants {
   /** Lists, splits and moves the ranges. */
@@ -54,7 +55,11 @@ export class Merchants {
 
   /** Creates or replaces a merchant. */
   async put(id: string, request: MerchantRequest): Promise<WriteOutcome<PutResult>> {
-    await this.initialize();
+    try {
+      await this.initialize();
+    } catch (error) {
+      return rejectedBeforeWrite(error);
+    }
     return this.#db.put(id, JSON.stringify({ id, ...request } satisfies Merchant));
   }
 

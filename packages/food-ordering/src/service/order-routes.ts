@@ -3,10 +3,10 @@ import { REVIEW_REQUEST_SCHEMA, type ReviewRequest } from "../reviews.ts";
 import { type Placement, ID_SCHEMA, ORDER_REQUEST_SCHEMA, type OrderRequest } from "../orders.ts";
 import type { OrderStores } from "../stores.ts";
 
-/** As which order services register. */
+/** The name under which order services register. */
 export const ORDER_SERVICE = "orders";
 
-/** What an order service answers, and the gateway sends on to one. */
+/** The order routes, which the gateway forwards to a service. */
 export const ORDER_ROUTES = [
   "POST /orders",
   "PUT /orders/:id",
@@ -18,24 +18,32 @@ export const ORDER_ROUTES = [
 ] as const;
 
 /**
- * The id under which a service places a new order: the gateway draws it, and can so name it to its
- * client even when the service dies before it answers.
+ * The header with the ID for a new order. The gateway generates the ID, so that it can report it to
+ * the client even if the service crashes before it responds.
  */
 export const ORDER_ID_HEADER = "quorate-order-id";
 
 const PARAMS = { type: "object", properties: { id: ID_SCHEMA } };
-const LIMIT = { type: "string", pattern: "^([1-9][0-9]{0,2}|1000)$" };
+const LIMIT = {
+  type: "string",
+  pattern: "^([1-9][0-9]{0,2}|1000)$",
+  description: "an integer from 1 to 1000",
+};
 const PAGE = { type: "object", properties: { limit: LIMIT, before: ID_SCHEMA } };
-/** An id, also in quotes: as the draft of its standard has it (draft-ietf-httpapi-idempotency-key-header). */
-const KEY_SCHEMA = { type: "string", pattern: '^("?)[A-Za-z0-9._-]{1,64}\\1$' };
-/** Of a request that places a new order. */
+/** An ID, optionally quoted, as draft-ietf-httpapi-idempotency-key-header specifies. */
+const KEY_SCHEMA = {
+  type: "string",
+  pattern: '^("?)[A-Za-z0-9._-]{1,64}\\1$',
+  description: "a key of 1 to 64 letters, digits, dots, underscores or hyphens",
+};
+/** The schema of the headers of a request that places an order. */
 export const ORDER_HEADERS: object = {
   type: "object",
   properties: { "idempotency-key": KEY_SCHEMA, [ORDER_ID_HEADER]: ID_SCHEMA },
 };
 const DEFAULT_LIMIT = 100;
 
-/** Outcomes as answers: the only place that knows HTTP's numbers for them. */
+/** Creates the handlers for `ORDER_ROUTES`. */
 export function orderApi({
   orders,
   deliveries,
@@ -45,22 +53,22 @@ export function orderApi({
     "POST /orders": {
       schemas: { headers: ORDER_HEADERS, body: ORDER_REQUEST_SCHEMA },
       handle: async ({ body, headers }) =>
-        placed(await orders.place(body as OrderRequest, ...namesIn(headers))),
+        placementResponse(await orders.place(body as OrderRequest, ...orderIdentifiers(headers))),
     },
     "PUT /orders/:id": {
       schemas: { params: PARAMS, body: ORDER_REQUEST_SCHEMA },
       handle: async ({ body, params }) =>
-        placed(await orders.put(params["id"]!, body as OrderRequest)),
+        placementResponse(await orders.put(params["id"]!, body as OrderRequest)),
     },
     "GET /orders/:id": {
       schemas: { params: PARAMS },
       handle: async ({ params: { id } }) =>
-        found(await orders.find(id!), `there is no order ${id}`),
+        foundOr404(await orders.find(id!), `order ${id} not found`),
     },
     "GET /orders/:id/delivery": {
       schemas: { params: PARAMS },
       handle: async ({ params: { id } }) =>
-        found(await deliveries.find(id!), `no courier is sent to order ${id}`),
+        foundOr404(await deliveries.find(id!), `order ${id} has no courier`),
     },
     "PUT /orders/:id/review": {
       schemas: { params: PARAMS, body: REVIEW_REQUEST_SCHEMA },
@@ -70,9 +78,9 @@ export function orderApi({
           case "reviewed":
             return answered(200, reviewed.review);
           case "no-order":
-            return problem(404, `there is no order ${id}`);
+            return problem(404, `order ${id} not found`);
           case "rejected":
-            return problem(503, `it was not reviewed and will not be: ${reviewed.reason}`);
+            return problem(503, `the review was not saved: ${reviewed.reason}`);
           case "unknown":
             return unknownReview(reviewed.reason, id);
         }
@@ -81,7 +89,7 @@ export function orderApi({
     "GET /orders/:id/review": {
       schemas: { params: PARAMS },
       handle: async ({ params: { id } }) =>
-        found(await reviews.find(id!), `order ${id} was not reviewed`),
+        foundOr404(await reviews.find(id!), `order ${id} has no review`),
     },
     "GET /merchants/:id/orders": {
       schemas: { params: PARAMS, query: PAGE },
@@ -91,49 +99,51 @@ export function orderApi({
   };
 }
 
-/** Under which a new order is placed. */
-export function namesIn(
+/** Extracts the idempotency key and the gateway's order ID from the headers. */
+export function orderIdentifiers(
   headers: Readonly<Record<string, string | undefined>>,
 ): [idempotencyKey: string | undefined, newId: string | undefined] {
   const { "idempotency-key": key, [ORDER_ID_HEADER]: id } = headers;
   return [key?.replaceAll('"', ""), id];
 }
 
-function found(value: object | undefined, otherwise: string): ApiAnswer {
+function foundOr404(value: object | undefined, otherwise: string): ApiAnswer {
   return value ? answered(200, value) : problem(404, otherwise);
 }
 
-export function placed(placement: Placement): ApiAnswer {
+export function placementResponse(placement: Placement): ApiAnswer {
   switch (placement.kind) {
     case "placed":
       return answered(201, placement.order, { location: `/orders/${placement.order.id}` });
     case "repeated":
       return answered(200, placement.order, { "idempotent-replayed": "true" });
     case "key-reused":
-      return problem(422, "this Idempotency-Key belongs to another order");
+      return problem(422, "this Idempotency-Key was used for a different order; use a new key");
     case "id-taken":
-      return problem(409, "this id belongs to another order, which cannot be changed");
+      return problem(
+        409,
+        "a different order has this ID, and orders cannot be changed; use a new ID",
+      );
     case "rejected":
-      return problem(503, `the order was not placed and will not be: ${placement.reason}`);
+      return problem(503, `the order was not placed: ${placement.reason}`);
     case "unknown":
       return unknownPlacement(placement.reason, placement.id);
   }
 }
 
-/** Nobody knows yet whether the order is placed. `orderId`: where to look, if that is known. */
+/** The response for an order whose outcome is unknown. `orderId` is the ID to check, if known. */
 export function unknownPlacement(reason: string, orderId: string | undefined): ApiAnswer {
-  const look = orderId === undefined ? "" : `GET /orders/${orderId} shows it once it is. `;
+  const hint = orderId === undefined ? "" : `Check with GET /orders/${orderId}. `;
   const detail =
-    `the outcome is unknown (${reason}): the order may be placed, now or a little later, or not. ` +
-    `${look}A PUT, and a POST with an Idempotency-Key, can be repeated as it is: the order is ` +
-    `placed at most once.`;
+    `the outcome is unknown (${reason}): the order may have been placed, or may be placed shortly. ` +
+    `${hint}It is safe to repeat a PUT, or a POST with an Idempotency-Key.`;
   return problem(504, detail, { outcome: "unknown", ...(orderId !== undefined && { orderId }) });
 }
 
-/** Nobody knows yet whether the review is written. */
+/** The response for a review whose outcome is unknown. */
 export function unknownReview(reason: string, orderId: string | undefined): ApiAnswer {
   const detail =
-    `the outcome is unknown (${reason}): the review may be written, now or a little later, or not. ` +
-    `The same PUT can be repeated.`;
+    `the outcome is unknown (${reason}): the review may have been saved, or may be saved shortly. ` +
+    "It is safe to repeat the request.";
   return problem(504, detail, { outcome: "unknown", orderId });
 }

@@ -11,7 +11,8 @@ import {
   type Transactions,
   type TransactionsDependencies,
 } from "@quorate/transactions";
-import { placed, unknownPlacement } from "./order-routes.ts";
+import { rejectedBeforeWrite } from "../rejection.ts";
+import { placementResponse } from "./order-routes.ts";
 import {
   entriesOf,
   ID_SCHEMA,
@@ -23,25 +24,31 @@ import {
   type Placement,
 } from "../orders.ts";
 
-/** What runs out, by its name: `money/WHO` in cents, `portions/MERCHANT/DISH` and `couriers/DISTRICT`. */
+/** Amounts by name: `money/OWNER` in cents, `portions/MERCHANT/DISH` and `couriers/DISTRICT`. */
 export type Supplies = Readonly<Record<string, number>>;
 
-/** How buying an order ended: `not-enough` has changed nothing. */
+/** The outcome of a purchase. `not-enough` means that nothing was changed. */
 export type Purchase = Placement | { readonly kind: "not-enough"; readonly reason: string };
 
 type Shards = Readonly<Record<string, KvHandle>>;
 
-/** `SUPPLIES` + a name, in the shard of the name. */
+/** Key prefix of supplies. Each is stored in the shard that owns its name. */
 const SUPPLIES = "supplies/";
-/** A service that died is taken to have left its purchases behind after so long. */
+/**
+ * A purchase that is undecided for this long is presumed abandoned, and another service resolves
+ * it.
+ */
 const OVERDUE_MS = 5_000;
-const WORK_MS = 2_000;
-const ALL_TRIES_MS = 4_000;
-const LOOK_EVERY_MS = 30_000;
-/** Before a purchase that met another one is tried again, at most. */
+const ATTEMPT_TIMEOUT_MS = 2_000;
+const PURCHASE_TIMEOUT_MS = 4_000;
+const RESOLVE_INTERVAL_MS = 30_000;
+/** Maximum random delay before a conflicting purchase is retried. */
 const RETRY_MS = 50;
 
-/** Bought orders: portions, money, a courier and the order itself, in as many shards, in one transaction. */
+/**
+ * Paid orders. One distributed transaction takes the portions and a courier, transfers the money,
+ * and stores the order.
+ */
 export class Purchases {
   readonly #orders: OrderStore;
   readonly #stores: ReadonlyMap<string, TransactionKv>;
@@ -49,10 +56,7 @@ export class Purchases {
   readonly #random: Random;
   readonly #transactions: Transactions<Record<string, Participant<KvHandle>>>;
 
-  /**
-   * @param stores of each shard, by its name
-   * @param coordination where it is decided whether a purchase is made
-   */
+  /** @param coordination The store that records the commit decisions. */
   constructor(
     { orders, stores }: { orders: OrderStore; stores: ReadonlyMap<string, TransactionKv> },
     coordination: TransactionKv,
@@ -68,12 +72,12 @@ export class Purchases {
       decisions: kvDecisions(coordination),
       participants: Object.fromEntries(shards),
       overdueMs: OVERDUE_MS,
-      resolveEveryMs: LOOK_EVERY_MS,
+      resolveEveryMs: RESOLVE_INTERVAL_MS,
     };
     this.#transactions = createTransactions(options, { clock, random });
   }
 
-  /** Ends what services have left behind that died, from now on. */
+  /** Starts to resolve the transactions that crashed services left behind. */
   start(): Promise<void> {
     return this.#transactions.start();
   }
@@ -82,30 +86,41 @@ export class Purchases {
     return this.#transactions.stop();
   }
 
-  /** Buys an order under this id, at most once, however often it is called. */
+  /** Places and pays for an order. Repeated calls with the same ID do so at most once. */
   async buy(id: string, request: OrderRequest): Promise<Purchase> {
     const order = newOrder(id, this.#clock.wallTime(), request);
-    const untilMs = this.#clock.now() + ALL_TRIES_MS;
-    for (;;) {
-      const earlier = await this.#orders.repeated(order);
+    const deadlineMs = this.#clock.now() + PURCHASE_TIMEOUT_MS;
+    for (let isFirst = true; ; isFirst = false) {
+      let earlier;
+      try {
+        earlier = await this.#orders.repeated(order);
+      } catch (error) {
+        const rejection = rejectedBeforeWrite(error);
+        // An earlier attempt may have found that this ID is already committed.
+        return isFirst ? rejection : { ...rejection, kind: "unknown", id };
+      }
       if (earlier) return earlier;
       const work = (shards: Shards): Promise<void> => this.#take(order, shards);
-      const outcome = await this.#transactions.run(work, { id, timeoutMs: WORK_MS });
+      const outcome = await this.#transactions.run(work, { id, timeoutMs: ATTEMPT_TIMEOUT_MS });
       if (outcome.kind === "committed") return { kind: "placed", order };
       if (outcome.kind === "unknown") return { ...outcome, kind: "unknown" };
-      const { reason, cause } = { reason: "it is placed soon", cause: undefined, ...outcome };
+      const { reason, cause } = {
+        reason: "an earlier request has committed, but the order is not visible yet",
+        cause: undefined,
+        ...outcome,
+      };
       if (cause instanceof NotEnough) return { kind: "not-enough", reason: cause.message };
-      if (this.#clock.now() >= untilMs) {
+      if (this.#clock.now() >= deadlineMs) {
         return outcome.kind === "repeated"
           ? { kind: "unknown", reason, id }
           : { kind: "rejected", reason };
       }
-      // Somebody else has bought of the same supplies in between.
+      // A concurrent purchase used the same supplies.
       await pause(this.#clock, this.#random.next() * RETRY_MS, []);
     }
   }
 
-  /** Sets these supplies, all or none. */
+  /** Sets the given supplies atomically. */
   async supply(supplies: Supplies): Promise<"committed" | "rejected" | "unknown"> {
     const { kind } = await this.#transactions.run(async (shards) => {
       for (const [name, amount] of Object.entries(supplies)) {
@@ -115,7 +130,11 @@ export class Purchases {
     return kind === "repeated" ? "committed" : kind;
   }
 
-  /** All there are, shard by shard. @throws {KvError} `unavailable`. */
+  /**
+   * Reads all supplies, shard by shard, so the result is not a snapshot.
+   *
+   * @throws {KvError} `unavailable`.
+   */
   async supplies(): Promise<Supplies> {
     const found: [name: string, amount: number][] = [];
     for (const store of this.#stores.values()) {
@@ -131,7 +150,8 @@ export class Purchases {
     const take = async (name: string, amount: number): Promise<void> => {
       const shard = this.#shardOf(name, shards);
       const left = Number((await shard.get(SUPPLIES + name)) ?? 0);
-      if (left < amount) throw new NotEnough(`${name} has ${left} left, not ${amount}`);
+      if (left < amount)
+        throw new NotEnough(`${name} has ${left} left, but the order needs ${amount}`);
       await shard.put(SUPPLIES + name, String(left - amount));
     };
     for (const { dish, quantity } of items) await take(`portions/${merchantId}/${dish}`, quantity);
@@ -149,7 +169,7 @@ export class Purchases {
 
 class NotEnough extends Error {}
 
-/** What an order service answers beside what it does for plain orders. */
+/** The routes for purchases and supplies. */
 export const PURCHASE_ROUTES = ["PUT /purchases/:id", "PUT /supplies", "GET /supplies"] as const;
 
 const PARAMS = { type: "object", properties: { id: ID_SCHEMA } };
@@ -157,7 +177,10 @@ const SUPPLIES_SCHEMA = {
   type: "object",
   minProperties: 1,
   maxProperties: 100,
-  propertyNames: { pattern: "^(money|portions|couriers)/.{1,200}$" },
+  propertyNames: {
+    pattern: "^(money|portions|couriers)/.{1,200}$",
+    description: "a name that starts with money/, portions/ or couriers/",
+  },
   additionalProperties: { type: "integer", minimum: 0, maximum: 1_000_000_000 },
 };
 
@@ -167,7 +190,9 @@ export function purchaseApi(purchases: Purchases): ApiRoutes<(typeof PURCHASE_RO
       schemas: { params: PARAMS, body: ORDER_REQUEST_SCHEMA },
       handle: async ({ body, params }) => {
         const purchase = await purchases.buy(params["id"]!, body as OrderRequest);
-        return purchase.kind === "not-enough" ? problem(409, purchase.reason) : placed(purchase);
+        return purchase.kind === "not-enough"
+          ? problem(409, purchase.reason)
+          : placementResponse(purchase);
       },
     },
     "PUT /supplies": {
@@ -175,8 +200,11 @@ export function purchaseApi(purchases: Purchases): ApiRoutes<(typeof PURCHASE_RO
       handle: async ({ body }) => {
         const kind = await purchases.supply(body as Supplies);
         if (kind === "committed") return answered(200, body);
-        if (kind === "rejected") return problem(503, "nothing was supplied");
-        return unknownPlacement("the stores did not answer", undefined);
+        if (kind === "rejected")
+          return problem(503, "the supplies were not changed; retry the request");
+        const detail =
+          "the outcome is unknown: the stores did not respond in time; check with GET /supplies";
+        return problem(504, detail, { outcome: "unknown" });
       },
     },
     "GET /supplies": {
