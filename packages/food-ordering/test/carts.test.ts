@@ -15,7 +15,7 @@ describe("a customer's cart", () => {
   let network;
   let shards;
   let nodes;
-  /** Of a service beside each node. */
+  /** One service per node. */
   let apis;
 
   beforeEach(async () => {
@@ -64,7 +64,7 @@ describe("a customer's cart", () => {
     for (const other of NODES) if (other !== id) network.partition(id, other);
   };
 
-  it("has each dish as it was put last, whichever service is asked", async () => {
+  it("has the last write of each dish, through any service", async () => {
     expect(await cart("n1")).toEqual({ status: 200, customerId: "ada", items: [], totalCents: 0 });
     await put("n1", TEA);
     await put("n2", { ...TEA, quantity: 3 });
@@ -77,7 +77,7 @@ describe("a customer's cart", () => {
     expect((await cart("n2")).items).toEqual([{ ...TEA, quantity: 3 }]);
   });
 
-  it("that is changed on both sides of a cut has what either added, and not what was removed", async () => {
+  it("keeps both sides' additions and removals after a partition", async () => {
     await put("n1", TEA);
     await put("n1", SOUP);
     cutOff("n3");
@@ -95,7 +95,7 @@ describe("a customer's cart", () => {
     }
   });
 
-  it("becomes an order, and is empty but for what is added meanwhile", async () => {
+  it("is emptied by an order, except for concurrent additions", async () => {
     await put("n1", TEA);
     const { place } = shards.orders;
     shards.orders.place = async (...args) => {
@@ -108,10 +108,10 @@ describe("a customer's cart", () => {
     expect((await cart("n3")).items).toEqual([SOUP]);
   });
 
-  it("is ordered at most once under one Idempotency-Key, also when the service died before it was emptied", async () => {
+  it("is ordered at most once per Idempotency-Key, even if the service crashed before emptying it", async () => {
     await put("n1", TEA);
     await put("n1", SOUP);
-    cutOff("n1"); // it places the order, and empties the cart where nobody sees it
+    cutOff("n1"); // n1 places the order, but no other node sees it empty the cart.
     const first = await order("n1", "k1");
     expect((await cart("n2")).items).toHaveLength(2);
     await put("n2", { ...TEA, quantity: 9 });
@@ -124,14 +124,14 @@ describe("a customer's cart", () => {
     expect(orders).toHaveLength(1);
   });
 
-  it("is one order when the same request comes twice at once", async () => {
+  it("yields one order for two concurrent identical requests", async () => {
     await put("n1", TEA);
     const answers = await Promise.all(["n1", "n2", "n3"].map((service) => order(service, "k2")));
     expect(new Set(answers.map(({ id }) => id)).size).toBe(1);
     expect(answers.filter(({ status }) => status === 201)).toHaveLength(1);
   });
 
-  it("stays as it is when the order cannot be placed", async () => {
+  it("is unchanged if the order is rejected", async () => {
     await put("n1", TEA);
     shards.trouble = "no-leader";
     expect(await order("n1")).toMatchObject({ status: 503 });
@@ -139,15 +139,15 @@ describe("a customer's cart", () => {
   });
 
   it.each([
-    ["no order without items", () => order("n1"), 409],
-    ["no order without a district", () => order("n1", "k", { merchantId: "ramen-ya" }), 400],
-    ["no item without a price", () => put("n1", { dish: "Tea", quantity: 1 }), 400],
-    ["no dish without a name", () => put("n1", { ...TEA, dish: "x".repeat(129) }), 400],
-  ])("takes %s", async (_, asked, status) => {
+    ["an order without items", () => order("n1"), 409],
+    ["an order without a district", () => order("n1", "k", { merchantId: "ramen-ya" }), 400],
+    ["an item without a price", () => put("n1", { dish: "Tea", quantity: 1 }), 400],
+    ["a dish name that is too long", () => put("n1", { ...TEA, dish: "x".repeat(129) }), 400],
+  ])("rejects %s", async (_, asked, status) => {
     expect(await asked()).toMatchObject({ status });
   });
 
-  it("takes 50 dishes at most, and changes of these", async () => {
+  it("holds at most 50 dishes, which can still be updated", async () => {
     for (let at = 0; at < 50; at++) await put("n1", { ...TEA, dish: `Tea ${at}` });
     expect(await put("n1", SOUP)).toMatchObject({ status: 409 });
     expect(await put("n1", { ...TEA, dish: "Tea 7", quantity: 7 })).toMatchObject({ status: 200 });

@@ -16,7 +16,10 @@ import { firstOrders } from "../src/load/order-generator.ts";
 import { addedSales } from "../src/live/pipeline.ts";
 import { newOrder } from "../src/orders.ts";
 
-/** Two acknowledged orders and one unknown are there, one unknown and one rejected are not. */
+/**
+ * Two acknowledged orders and one unknown order are stored. One unknown and one rejected order are
+ * not.
+ */
 function honest(): {
   book: BookEntry[];
   orders: Holdings["orders"][number][];
@@ -47,12 +50,12 @@ function honest(): {
 const NOTHING_WRONG = { lost: 0, duplicated: 0, rejectedPresent: 0, examples: [] };
 
 describe("the acceptance check", () => {
-  it("finds nothing where every promise was kept", () => {
+  it("finds no violation in a correct run", () => {
     const { book, ...holdings } = honest();
     expect(check(book, holdings)).toEqual(NOTHING_WRONG);
   });
 
-  it("passes over orders of others", () => {
+  it("ignores orders that are not in the book", () => {
     const { book, orders, listed } = honest();
     const others = firstOrders("others", 2).map((request) => newOrder("x", 0, request));
     orders.push(...others.map((order) => ({ order, writes: 3 })));
@@ -65,13 +68,13 @@ describe("the acceptance check", () => {
     expect(check(book, { orders, listed })).toMatchObject({ lost: 1, duplicated: 0 });
   });
 
-  it("counts one that is missing in its merchant's list as lost", () => {
+  it("counts an order that is missing from its merchant's list as lost", () => {
     const { book, orders, listed } = honest();
     listed.delete([...listed][1]!);
     expect(check(book, { orders, listed })).toMatchObject({ lost: 1, duplicated: 0 });
   });
 
-  it("counts one that is there under another id, or with other content, as lost", () => {
+  it("counts an order with a different ID or content as lost", () => {
     const { book, orders, listed } = honest();
     orders[0] = { ...orders[0]!, order: { ...orders[0]!.order, id: "other" } };
     orders[1] = { ...orders[1]!, order: { ...orders[1]!.order, customerId: "someone" } };
@@ -81,7 +84,7 @@ describe("the acceptance check", () => {
   it.each([
     ["acknowledged", 0],
     ["unknown", 2],
-  ])("counts an order that is there twice as duplicated: %s", (_, at) => {
+  ])("counts an order that is stored twice as duplicated: %s", (_, at) => {
     const { book, orders, listed } = honest();
     orders.push({ ...orders[at]!, order: { ...orders[at]!.order, id: "again" } });
     const findings = check(book, { orders, listed });
@@ -95,7 +98,7 @@ describe("the acceptance check", () => {
     expect(check(book, { orders, listed })).toMatchObject({ lost: 0, duplicated: 1 });
   });
 
-  it("finds a rejected order that is there", () => {
+  it("finds a rejected order that is stored", () => {
     const { book, orders, listed } = honest();
     orders.push({ order: newOrder("id4", 0, book[4]!.request), writes: 1 });
     expect(check(book, { orders, listed })).toMatchObject({ rejectedPresent: 1, lost: 0 });
@@ -103,7 +106,7 @@ describe("the acceptance check", () => {
 });
 
 describe("the check of the live counts", () => {
-  /** Counts that are what the book says: three of five orders are there. */
+  /** Counts that match the book, in which three of five orders are stored. */
   function counts() {
     const { book, orders } = honest();
     const expected = expectedSales(book, orders);
@@ -115,7 +118,7 @@ describe("the check of the live counts", () => {
     return { book, orders, expected, districts, minutes };
   }
 
-  it("finds no difference where they are the acknowledged orders, and unknown ones that are there", () => {
+  it("accepts counts of the acknowledged orders and the stored unknown ones", () => {
     const { expected, orders, districts, minutes } = counts();
     const all = [...expected.values()].reduce(addedSales);
     const revenueCents = orders.reduce((sum, { order }) => sum + order.totalCents, 0);
@@ -123,7 +126,7 @@ describe("the check of the live counts", () => {
     expect(differencesOf(expected, { districts, minutes }, true)).toEqual([]);
   });
 
-  it("holds them to what callers were told, not to what is there", () => {
+  it("expects the acknowledged orders, even if the stored ones differ", () => {
     const { book, orders, expected } = counts();
     expect(expectedSales(book, orders.slice(1))).toEqual(expected); // lost
     expect(expectedSales(book, [...orders, orders[0]!])).toEqual(expected); // duplicated
@@ -132,7 +135,7 @@ describe("the check of the live counts", () => {
     expect([...more.values()].reduce(addedSales).orders).toBe(4);
   });
 
-  it("finds an order that was counted twice or left out, in a total, in a minute, or under its price", () => {
+  it("finds a duplicated, missing or mispriced order in a total or a minute", () => {
     const { expected, districts, minutes } = counts();
     const [first, ...rest] = districts;
     const twice = { ...first!, orders: first!.orders + 1 };
@@ -151,7 +154,7 @@ describe("the check of the live counts", () => {
     ]);
   });
 
-  it("waits for one that is not counted yet, and reads again when one has come that nobody knew of", async () => {
+  it("waits for lagging counts, and rereads the orders if an unknown one was stored later", async () => {
     const { book, orders, districts, minutes } = counts();
     const all = [...districts].reduce((sum, each) => sum + each.orders, 0);
     const late = { orders: all, revenueCents: 1, late: 0, districts, minutes };
@@ -171,7 +174,7 @@ describe("the check of the live counts", () => {
     expect(read).toEqual(["again"]);
   });
 
-  it("one that is too late for its minute is counted where it says so", () => {
+  it("accepts an order that is counted as late instead of in its minute", () => {
     const { expected, districts, minutes } = counts();
     const [{ district, start, ...late }] = minutes as [(typeof minutes)[number]];
     const told = districts.map((one) => (one.district === district ? { ...one, late } : one));
@@ -219,7 +222,7 @@ describe("the verdict", () => {
     replicasAgree: true,
   };
 
-  it("is good only when nothing at all is wrong", () => {
+  it("passes only if every check passes", () => {
     expect(isPassed(good)).toBe(true);
     for (const fault of [
       "lost",
@@ -249,8 +252,8 @@ describe("the verdict", () => {
   });
 });
 
-describe("how long a killed service got requests", () => {
-  /** One service; `tell` what the balancer does with it. */
+describe("service failover time", () => {
+  /** One service. `tell` emits a load balancer event for it. */
   function clusterOf() {
     const listeners = new Set<(event: HealthEvent) => void>();
     const state = { picks: 10, killed: [] as string[] };
@@ -271,7 +274,7 @@ describe("how long a killed service got requests", () => {
     return { cluster, state, tell, listeners };
   }
 
-  it("is from its kill until it is ejected or unhealthy, whichever comes first", () => {
+  it("lasts from the kill until the service is ejected or unhealthy", () => {
     const { cluster, state, tell, listeners } = clusterOf();
     const killed = killService(cluster, "s1");
     expect(state.killed).toEqual(["s1"]);
@@ -291,7 +294,7 @@ describe("failover time", () => {
     return { shard, sentAtMs, endedAtMs };
   };
 
-  it("ends with the first thing that the shard did of those that it was asked after the kill", () => {
+  it("ends with the first served request that was sent after the kill", () => {
     const all = [served("a", 99, 101), served("a", 160, 460), served("a", 150, 450)];
     expect(failoverMs({ atMs: 100, shards: ["a"] }, all)).toBe(350);
     expect(failoverMs({ atMs: 1_000, shards: ["a"] }, all)).toBeNull();

@@ -5,7 +5,7 @@ import { MemoryShards } from "./memory-shards.ts";
 
 const [ORDER] = firstOrders("deliveries", 1);
 
-describe("a dispatch under the token of a lock", () => {
+describe("a dispatch with a fencing token", () => {
   let shards: MemoryShards;
 
   beforeEach(async () => {
@@ -25,13 +25,13 @@ describe("a dispatch under the token of a lock", () => {
     expect(await deliveries.countWaiting()).toBe(2);
   });
 
-  it("one that is to be fetched gets none, and neither does one that is not there", async () => {
+  it("assigns no courier to a pickup order or an unknown order", async () => {
     expect(await shards.deliveries.dispatch("fetched", "courier-1", 7n)).toBe("taken");
     expect(await shards.deliveries.dispatch("nobody", "courier-1", 7n)).toBe("taken");
     expect(await shards.deliveries.find("fetched")).toBeUndefined();
   });
 
-  it("with an older token than one that was seen is refused, whatever the order", async () => {
+  it("is rejected if the shard has seen a higher token, for any order", async () => {
     const { deliveries } = shards;
     expect(await deliveries.dispatch("a", "courier-1", 10n)).toBe("dispatched");
     expect(await deliveries.dispatch("b", "courier-1", 9n)).toBe("stale-token");
@@ -41,12 +41,12 @@ describe("a dispatch under the token of a lock", () => {
     expect(await deliveries.dispatch("c", "courier-1", 99n)).toBe("stale-token");
   });
 
-  it("a token that was only looked with does not lock others out", async () => {
+  it("does not raise the fence if it assigns no courier", async () => {
     expect(await shards.deliveries.dispatch("fetched", "courier-1", 50n)).toBe("taken");
     expect(await shards.deliveries.dispatch("a", "courier-1", 7n)).toBe("dispatched");
   });
 
-  it("without an answer is unknown", async () => {
+  it("is unknown after a timeout", async () => {
     shards.trouble = "timeout";
     expect(await shards.deliveries.dispatch("a", "courier-1", 7n)).toBe("unknown");
   });

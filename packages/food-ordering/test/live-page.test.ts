@@ -47,7 +47,7 @@ describe("the page of the live counts", () => {
 
   afterEach(() => server.current.close());
 
-  it("is what a browser gets of `GET /live`; whoever does not ask for HTML gets the counts", async () => {
+  it("is served to clients that accept HTML, and others get JSON", async () => {
     const ask = (accept: string) => server.current.inject({ url: "/live", headers: { accept } });
     const page = await ask(HTML);
     expect(page.headers).toMatchObject({
@@ -60,7 +60,7 @@ describe("the page of the live counts", () => {
     }
   });
 
-  it("tells what was counted of as many minutes as are asked for, or that nothing is", async () => {
+  it("returns the requested minutes, or an error if counts are disabled", async () => {
     const ask = (query: string) => server.current.inject(`/live${query}`);
     live = () => undefined;
     expect((await ask("")).statusCode).toBe(503);
@@ -82,7 +82,7 @@ describe("the page of the live counts", () => {
     expect((await ask("")).statusCode).toBe(503);
   });
 
-  it("loads and runs nothing from elsewhere, and nothing that stands in the page", async () => {
+  it("allows no external resources or inline scripts", async () => {
     const { headers, body } = await server.current.inject({
       url: "/live",
       headers: { accept: HTML },
@@ -135,7 +135,7 @@ describe("the page of the live counts", () => {
         /is not responding.*it has said/s,
       ],
       [{ checkpoint: { id: 1, at: "2026-11-01T10:00:00.000Z" } }, /stale.*was at 10:00:00 UTC/s],
-    ] as const)("says when the counts are not of now: %j", async (process, why) => {
+    ] as const)("reports counts that are not current: %j", async (process, why) => {
       live = () => counted(process);
       await page.goto(`${server.url}/live`);
       await page
@@ -147,7 +147,7 @@ describe("the page of the live counts", () => {
       expect(await page.locator("main").innerText()).toContain("56,789.05");
     });
 
-    it("says when there are no counts, and when nobody answers", async () => {
+    it("reports disabled counts and an unreachable gateway", async () => {
       live = () => undefined;
       await page.goto(`${server.url}/live`);
       await page.getByText("live counts are disabled: the cluster runs with --no-live").waitFor();

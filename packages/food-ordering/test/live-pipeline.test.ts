@@ -43,7 +43,7 @@ async function run(
   return latest(rows.committed);
 }
 
-/** The same by plain loops over all of it. */
+/** A reference implementation with plain loops. */
 function counted(orders: readonly PlacedOrder[], couriers: readonly SentCourier[]): Rows {
   const rows: Record<string, any> = {};
   const add = (key: string, { revenueCents }: PlacedOrder): void => {
@@ -87,7 +87,7 @@ const dish = fc.record({
   quantity: fc.integer({ min: 1, max: 3 }),
 });
 const START_MS = 1_790_000_000_000;
-/** In the order of their writing; each up to 9 s older than one before it. */
+/** Orders in write order. Each is up to 9 s older than an earlier one. */
 const placed = fc
   .array(
     fc.record({
@@ -124,20 +124,16 @@ const crashes: fc.Arbitrary<readonly Crash[]> = fc.array(
 );
 
 describe("the live counts", () => {
-  it(
-    "are those of the same orders in one loop, whatever the disorder in bounds and wherever it crashes",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(placed, crashes, async ({ orders, couriers }, planned) => {
-          expect(await run(orders, couriers, planned)).toEqual(counted(orders, couriers));
-        }),
-        { numRuns: 100 },
-      );
-    },
-  );
+  it("match a plain loop under bounded disorder and crashes", { tags: "long" }, async () => {
+    await fc.assert(
+      fc.asyncProperty(placed, crashes, async ({ orders, couriers }, planned) => {
+        expect(await run(orders, couriers, planned)).toEqual(counted(orders, couriers));
+      }),
+      { numRuns: 100 },
+    );
+  });
 
-  it("an order that is too late for its minute is in the totals, and counted as late", async () => {
+  it("include an order that missed its window in the totals, as late", async () => {
     const order = (id: string, placedAtMs: number): PlacedOrder => {
       const dishes = [{ dish: "Ramen", quantity: 1 }];
       return { id, district: "Altona", placedAtMs, revenueCents: 100, dishes, isDelivered: false };
@@ -151,7 +147,7 @@ describe("the live counts", () => {
     expect(rows[`live/minutes/${timeKey(start)}/Altona`]).toMatchObject({ orders: 1 });
   });
 
-  it("dishes beyond the most that a window knows are not counted, and take no memory", () => {
+  it("ignore dishes beyond a window's limit", () => {
     const dishes = Array.from({ length: MAX_DISHES }, (_, at) => ({ dish: `${at}`, quantity: 1 }));
     const order = { id: "", district: "", placedAtMs: 0, revenueCents: 0, isDelivered: false };
     const full = topDishes.add(topDishes.create(), { ...order, dishes });

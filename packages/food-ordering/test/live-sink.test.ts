@@ -37,7 +37,7 @@ describe("the live counts in the store", () => {
   const altona = (orders: number): LiveRow =>
     total("totals", "Altona", { orders, revenueCents: 100 * orders });
 
-  it("are there once their checkpoint is kept, all at once, the last of each key", async () => {
+  it("become visible atomically when their checkpoint completes", async () => {
     const transaction = await prepared(1, altona(1), altona(2), altona(3));
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 0, orders: 0, districts: [] });
     await writer.commit(transaction);
@@ -51,20 +51,20 @@ describe("the live counts in the store", () => {
     expect(await prepared(2)).toBeUndefined();
   });
 
-  it("a commit that is repeated, or comes after a newer one, has no effect", async () => {
+  it("ignore a repeated or outdated commit", async () => {
     const first = await prepared(7, altona(1));
     const second = await prepared(9, altona(2));
     await writer.commit(first);
     await writer.commit(second);
-    await writer.commit(first); // of a process that was killed, still under way
+    await writer.commit(first); // A delayed commit of a killed process.
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 9, orders: 2 });
     await sink.recover({ id: "live" }, [second]);
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 9, orders: 2 });
   });
 
-  it("a commit that fails is repeated by the next run", async () => {
+  it("get a failed commit from the next run", async () => {
     const transaction = await prepared(1, altona(1));
-    kv.trouble = "timeout"; // it was applied, and nobody knows
+    kv.trouble = "timeout"; // The write is applied, but its reply is lost.
     await expect(writer.commit(transaction)).rejects.toThrow(
       "was not confirmed by the store: timeout",
     );
@@ -73,7 +73,7 @@ describe("the live counts in the store", () => {
     expect(await liveReport(kv, 5)).toMatchObject({ checkpoint: 1, orders: 1 });
   });
 
-  it("without a checkpoint to go on from, what is there is forgotten, and counted again", async () => {
+  it("are deleted and recounted if the checkpoint is lost", async () => {
     await writer.commit(await prepared(9, altona(1)));
     isFirst = true;
     await sink.recover({ id: "live" }, []);
@@ -84,7 +84,7 @@ describe("the live counts in the store", () => {
     await expect(sink.recover({ id: "live" }, [])).rejects.toThrow("of a lost run: unavailable");
   });
 
-  it("more rows than fit into one transaction of the store", async () => {
+  it("can exceed the size of one transaction", async () => {
     const rows = Array.from({ length: 350 }, (_, at) =>
       total("totals", `district ${at}`, { orders: 1, revenueCents: 2 }),
     );
@@ -94,7 +94,7 @@ describe("the live counts in the store", () => {
     expect(report.districts).toHaveLength(350);
   });
 
-  it("windows are forgotten after a day, totals never", async () => {
+  it("drop windows after a day, but never totals", async () => {
     const sales = { orders: 1, revenueCents: 5 };
     const old = windowed("minutes", NOON_MS, sales, "Altona");
     await writer.commit(await prepared(1, altona(1), old));
@@ -102,7 +102,7 @@ describe("the live counts in the store", () => {
     await writer.commit(await prepared(2, dayLater));
     expect((await liveReport(kv, 3_000)).minutes).toHaveLength(2);
     const minuteLater = windowed("minutes", NOON_MS + RETENTION_MS + MINUTE_MS, sales, "Altona");
-    await writer.commit(await prepared(3, minuteLater, old)); // a late one of a window that is over
+    await writer.commit(await prepared(3, minuteLater, old)); // A late row for an expired window.
     const { minutes, orders } = await liveReport(kv, 3_000);
     expect(orders).toBe(1);
     expect(minutes).toEqual([
@@ -111,7 +111,7 @@ describe("the live counts in the store", () => {
     ]);
   });
 
-  it("are reported for the last minutes, with the dishes of the last five, delays and late ones", async () => {
+  it("are reported with recent minutes, top dishes, delays and late orders", async () => {
     const minute = (at: number): number => NOON_MS + at * MINUTE_MS;
     const rows = [0, 1, 2].flatMap((at) => [
       windowed("minutes", minute(at), { orders: at, revenueCents: 0 }, "Altona"),

@@ -87,13 +87,13 @@ describe("quorate live", () => {
     }
   });
 
-  it("is a line where there is no terminal", () => {
+  it("prints one line if the output is not a terminal", () => {
     expect(liveLine(SOME)).toBe("1,234 orders, 56,789.05 in revenue; at 10:04 Altona 40");
     expect(liveLine(NOTHING)).toBe("0 orders, 0.00 in revenue");
     expect(shown(NOTHING)).toBe("0 orders, 0.00 in revenue");
   });
 
-  it("says that orders came too late for their minute, and that its process is down, and why", () => {
+  it("reports late orders, and why the process is down", () => {
     const status: LiveStatus = {
       ...SOME,
       late: 3,

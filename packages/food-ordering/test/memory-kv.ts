@@ -9,16 +9,16 @@ import {
 import type { DeliveryKv } from "../src/deliveries.ts";
 import type { OrderKv } from "../src/orders.ts";
 
-/** What a store answers when no quorum does. */
+/** The ways in which a store without a quorum fails. */
 export type Trouble = "no-leader" | "timeout";
 
 const BY_KEY: Sort = { target: "key", order: "ascending" };
 
-/** A store of one replica in memory; told of trouble, it answers as a cluster without a quorum. */
+/** An in-memory store. While `trouble` is set, it fails like a cluster without a quorum. */
 export class MemoryKv implements OrderKv, DeliveryKv {
   readonly #machine = new KvStateMachine();
   trouble: Trouble | undefined;
-  /** What writes meet alone. */
+  /** A failure that affects only writes. */
   troubleOfWrites: Trouble | undefined;
   #index = 0;
 
@@ -40,9 +40,9 @@ export class MemoryKv implements OrderKv, DeliveryKv {
 
   readonly get: OrderKv["get"] = async (key) => (await this.range({ key, rangeEnd: "" })).kvs[0];
 
-  /** What happens here is asked for, not watched. */
+  /** Watches are not supported. */
   readonly watch: DeliveryKv["watch"] = () => {
-    throw new KvError("unavailable", "a store in memory tells no watches");
+    throw new KvError("unavailable", "MemoryKv does not support watches");
   };
 
   #apply(operation: Operation): ReturnType<typeof decodeResult> {

@@ -5,7 +5,7 @@ import { Deliveries } from "../src/deliveries.ts";
 import { Reviews } from "../src/reviews.ts";
 import { OrderStore } from "../src/orders.ts";
 
-/** The orders of a cluster whose shards are in memory. */
+/** The order stores, on in-memory shards. */
 export class MemoryShards {
   readonly ring: Locator;
   readonly stores: ReadonlyMap<string, MemoryKv>;
@@ -22,7 +22,7 @@ export class MemoryShards {
     this.reviews = new Reviews(this.ring, this.stores);
   }
 
-  /** Of all shards. */
+  /** Makes all shards fail. */
   set trouble(trouble: Trouble | undefined) {
     for (const store of this.stores.values()) store.trouble = trouble;
   }

@@ -21,7 +21,7 @@ describe("merchants", () => {
     const clients = await Promise.all(
       stores.map(async (store, at) => [`shard-${at + 1}`, await store.client()]),
     );
-    // In different processes, which know nothing of each other; the last one begins later.
+    // Independent services. The third makes its first call later.
     services = [1, 2, 3].map(() => new Merchants(new Map(clients)));
     caches = services.map((merchants) => new MerchantCache(merchants, new Map(clients)));
   });
@@ -42,9 +42,9 @@ describe("merchants", () => {
   }
   const put = (service, id, body = RAMEN_YA) => ask(service, "PUT /merchants/:id", { id, body });
 
-  it("are what they said last, whichever shard they have moved to since, and are listed by their ids", async () => {
+  it("keep their last write across moves, and are listed by ID", async () => {
     const ids = ["a-1", "b-2", "c-3", "d-4", "e-5"];
-    // The first calls of all, at the same moment.
+    // The first calls race to initialize the key space.
     await Promise.all(ids.map((id, at) => put(at % 2, id)));
     const { ranges } = services[0];
     await ranges.split("c");
@@ -82,7 +82,7 @@ describe("merchants", () => {
       400,
     ],
     ["more than a page", () => ask(0, "GET /merchants", { limit: "101" }), 400],
-  ])("answer %s with a problem", async (_, asked, status) => {
+  ])("respond to %s with a problem document", async (_, asked, status) => {
     expect(await asked()).toMatchObject({ status, detail: expect.any(String) });
   });
 });

@@ -6,7 +6,7 @@ import { firstOrders, validateOrder, readOrderFile } from "../src/load/order-gen
 import { tmpdir } from "node:os";
 
 describe("generated orders", () => {
-  it("are the same for the same seed, however many are asked for, and pass the gateway's schema", () => {
+  it("are deterministic per seed, and match the gateway's schema", () => {
     fc.assert(
       fc.property(fc.string(), fc.nat(40), fc.nat(40), (seed, some, more) => {
         const orders = firstOrders(seed, some + more);
@@ -36,28 +36,24 @@ describe("a file of orders", () => {
   const [good] = firstOrders("a", 1);
   const line = JSON.stringify(good);
 
-  it("has one a line; empty lines are passed over", async () => {
+  it("has one order per line, and may have empty lines", async () => {
     expect(await read(`${line}\n\n${line}\n`)).toEqual([good, good]);
   });
 
   it.each([
     ["text that is not JSON", "{", /orders\.jsonl:3: not JSON/],
     ["a missing field", '{"merchantId":"m1"}', /:3: the order must have required property/],
-    ["a field too many", JSON.stringify({ ...good, tip: 1 }), /:3: .*tip/],
+    ["an unknown field", JSON.stringify({ ...good, tip: 1 }), /:3: .*tip/],
     ["a wrong type", JSON.stringify({ ...good, items: "soup" }), /:3: the order\.items must be/],
-    [
-      "an id that is no part of a key",
-      JSON.stringify({ ...good, merchantId: "a/b" }),
-      /merchantId/,
-    ],
-  ])("is refused with the number of the line for %s", async (_, bad, message) => {
+    ["an ID with a slash", JSON.stringify({ ...good, merchantId: "a/b" }), /merchantId/],
+  ])("is rejected with the line number for %s", async (_, bad, message) => {
     await expect(read(`${line}\n\n${bad}\n${line}\n`)).rejects.toMatchObject({
       code: "bad-input",
       message: expect.stringMatching(message),
     });
   });
 
-  it("is refused when there is none in it", async () => {
+  it("is rejected if it has no orders", async () => {
     await expect(read("\n")).rejects.toMatchObject({ code: "bad-input" });
   });
 });

@@ -38,7 +38,7 @@ describe("purchases", () => {
       ...more,
     });
 
-  it("neither make nor lose money, and sell no more than there is, from several services at once", async () => {
+  it("conserve money and never oversell, across concurrent services", async () => {
     await supply();
     const random = seededRandom("buyers");
     const buyers = Array.from({ length: 20 }, (_, at) => {
@@ -62,7 +62,7 @@ describe("purchases", () => {
     expect(orders).toHaveLength(placed);
   });
 
-  it("take nothing at all when something is missing", async () => {
+  it("change nothing if a supply is short", async () => {
     await supply({ "couriers/Altona": 0 });
     const before = await services[0].supplies();
     expect(await services[0].buy("soup", soupFor("ada"))).toEqual({
@@ -76,7 +76,7 @@ describe("purchases", () => {
     expect(answer).toMatchObject({ status: 409, body: expect.stringContaining("has 0 left") });
   });
 
-  it("are made once under an id, whoever repeats them, and never in the place of another order", async () => {
+  it("are idempotent per ID, and never replace another order", async () => {
     await supply();
     const [first, again] = [
       await services[0].buy("soup", soupFor("ada")),

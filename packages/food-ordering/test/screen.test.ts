@@ -37,7 +37,7 @@ function down(id: string): NodeStatus {
   return { id, state: "down", pid: undefined, restarts: 1, reason: "a long reason ".repeat(20) };
 }
 
-/** Led by the nodes in turn; `leaderless` of them by none. */
+/** Creates shards with round-robin leaders. The first `leaderless` shards have none. */
 function shardsOf(nodes: readonly NodeStatus[], leaderless: number): ShardStatus[] {
   return Array.from({ length: MAX_SHARDS }, (_, at) => ({
     name: `shard-${at + 1}`,
@@ -87,19 +87,19 @@ describe("the live view", () => {
     },
   );
 
-  it("says which node leads how many shards, or which shards have no leader", () => {
+  it("shows how many shards each node leads, or which have no leader", () => {
     const nodes = [node("n1", "leader"), node("n2", "leader"), node("n3", "follower")];
     expect(view(nodes).join("\n")).toContain("shards    16: n1 leads 6, n2 5, n3 5");
     expect(view(nodes, 2).join("\n")).toContain("no leader for shard-1 and 1 more");
   });
 
-  it("says which services get no requests, and how often others stood in", () => {
+  it("shows unhealthy services, retries and ejections", () => {
     expect(view([node("n1", "leader")]).join("\n")).toContain(
       "services  16: s14 unhealthy and 2 more; 197,520 retries, 15,984 ejections",
     );
   });
 
-  it("says what it means that nodes are down", () => {
+  it("explains the effect of nodes that are down", () => {
     const [leader, follower] = [node("n1", "leader"), node("n2", "follower")];
     expect(view([leader, follower, node("n3", "follower")]).join("\n")).toContain(
       "tolerates the loss of 1",

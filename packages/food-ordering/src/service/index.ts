@@ -4,7 +4,7 @@
  * @packageDocumentation
  */
 export { Merchants } from "./merchants.ts";
-export { ORDER_SERVICE, orderApi } from "./order-routes.ts";
+export { orderApi } from "./order-routes.ts";
 export {
   type OrderService,
   type OrderServiceDependencies,

@@ -3,9 +3,6 @@ import { REVIEW_REQUEST_SCHEMA, type ReviewRequest } from "../reviews.ts";
 import { type Placement, ID_SCHEMA, ORDER_REQUEST_SCHEMA, type OrderRequest } from "../orders.ts";
 import type { OrderStores } from "../stores.ts";
 
-/** The name under which order services register. */
-export const ORDER_SERVICE = "orders";
-
 /** The order routes, which the gateway forwards to a service. */
 export const ORDER_ROUTES = [
   "POST /orders",
