@@ -53,7 +53,7 @@ describe("a cluster that is restarted on its data directory", { timeout: TIMEOUT
     expect(await (await fetch(`${urlNow}/orders/${order.id}`)).json()).toEqual(order);
     // It was started without live counts, and reports that.
     const { stderr, process } = await quorate.run("live", "--port", new URL(urlNow).port);
-    const why = "quorate: no orders are counted: it runs with --no-live\n";
+    const why = "quorate: live counts are disabled: the cluster runs with --no-live\n";
     expect([process.exitCode, stderr]).toEqual([2, why]);
   });
 });
