@@ -3,8 +3,8 @@ import { ordersPanel } from "./orders.js";
 
 /** @typedef {import("../src/live/report.ts").LiveStatus} Live */
 /** @typedef {import("../src/gateway/cache-statistics.ts").CacheStatistics} CacheStatistics */
-/** @typedef {import("@quorate/cluster/administration").PageState} PageState */
-/** @typedef {PageState & { live?: Live, merchantCache?: CacheStatistics }} State */
+/** @typedef {{ live?: Live, merchantCache?: CacheStatistics }} OrderState */
+/** @typedef {import("@quorate/cluster/administration").PageState & OrderState} State */
 
 showCluster({
   name: "Orders, on Quorate",

@@ -32,7 +32,9 @@ describe("the merchant cache", () => {
     for (const [name, client] of clients) {
       const methods = ["transaction", "range", "watch", "read"];
       own.set(name, {
-        ...Object.fromEntries(methods.map((each) => [each, vi.fn(client[each].bind(client))])),
+        ...Object.fromEntries(
+          methods.map((each) => [each, vi.fn<() => unknown>(client[each].bind(client))]),
+        ),
         cache: (...args) => {
           loads.push(client.cache(...args).then(wrap));
           return loads.at(-1);

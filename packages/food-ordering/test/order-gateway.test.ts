@@ -11,13 +11,13 @@ it("the gateway counts the services' cache hits and misses for the dashboard", a
   const coordination = await store.client();
   const stores = new Map([["shard-1", coordination]]);
   const ring = { locate: () => "shard-1", shares: () => new Map([["shard-1", 1]]) };
-  const carts = { get: vi.fn(), put: vi.fn() };
+  const carts = { get: vi.fn<() => never>(), put: vi.fn<() => never>() };
   await using service = await startOrderService({ ring, stores, coordination, carts });
   const network = new MemoryServices();
   network.add("s1", new Api({ ...service.api, ...healthRoutes(() => true) }));
   const endpoint = { id: "s1", host: "127.0.0.1", port: 1, metadata: { transportPort: "1" } };
   const services = new BalancedServices([endpoint], network);
-  const nodes = { stores, coordination, status: vi.fn() };
+  const nodes = { stores, coordination, status: vi.fn<() => never>() };
   const gateway = new OrderGateway({ nodes, ring, services, rank: async () => [] });
   const server = createProblemServer();
   gateway.addRoutes(server, { seen: undefined });

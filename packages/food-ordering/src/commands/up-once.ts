@@ -14,6 +14,7 @@ import type { OrderRequest } from "../orders.ts";
 const EXIT_CHECK_FAILED = 1;
 /** With fewer orders, there is no load during which a leader could be killed. */
 const MIN_ORDERS = 10;
+const EXIT_DELAY_MS = 1_000;
 const BAR_WIDTH = 40;
 
 /**
@@ -30,9 +31,13 @@ export async function upOnce(options: UpOptions, startCluster: StartCluster): Pr
   const cluster = await startCluster(clusterOptions({ port: 0, ...options }, data));
   try {
     await Promise.race([report(cluster, requests, options), stop.received]);
-  } finally {
+  } catch (error) {
     await cluster.stop();
+    // After a failure, the run's callers keep retrying. The delay lets the command print the error.
+    setTimeout(() => process.exit(), EXIT_DELAY_MS).unref();
+    throw error;
   }
+  await cluster.stop();
   // An interrupted run still has requests in flight, which would keep the process alive.
   if (stop.isReceived) process.exit(EXIT_INTERRUPTED);
   stop.ignore();
