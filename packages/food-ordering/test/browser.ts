@@ -2,9 +2,9 @@ import { execFileSync } from "node:child_process";
 import { type Browser, chromium, type Page } from "playwright-core";
 
 /** The path of the browser, or undefined if none is installed. */
-export const CHROMIUM: string | undefined = [
-  ...["chromium", "chromium-browser", "google-chrome"].flatMap(pathOf),
-].at(0);
+export const CHROMIUM: string | undefined = ["chromium", "chromium-browser", "google-chrome"]
+  .flatMap(pathOf)
+  .at(0);
 /** A suffix for the titles of tests that need the browser. */
 export const WHERE_CHROMIUM = CHROMIUM ? "in Chromium" : "in Chromium (skipped: none on the PATH)";
 
