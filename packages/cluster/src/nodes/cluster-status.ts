@@ -81,9 +81,15 @@ export function isAgreed(status: StatusFields): boolean {
   );
 }
 
-/** @deprecated Use `countLeaders`. */
+/**
+ * @deprecated Use `countLeaders`.
+ * @alias
+ */
 export const leads: typeof countLeaders = countLeaders;
-/** @deprecated Use `isHealthy`. */
+/**
+ * @deprecated Use `isHealthy`.
+ * @alias
+ */
 export const isWhole: typeof isHealthy = isHealthy;
 
 function replicasOf({ nodes }: StatusFields, shard: string): ShardReport[] {

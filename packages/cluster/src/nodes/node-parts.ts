@@ -142,6 +142,7 @@ export function describeDamages(damages: readonly NodeDamage[]): string {
 
 /**
  * @deprecated Use `describeDamages`.
+ * @alias
  * @internal
  */
 export const damagesInWords: typeof describeDamages = describeDamages;

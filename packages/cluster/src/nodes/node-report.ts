@@ -72,7 +72,10 @@ export async function fetchNodeReport<N extends Numbers = Numbers>(
   return JSON.parse(new TextDecoder().decode(response)) as NodeReport<N>;
 }
 
-/** @deprecated Use `fetchNodeReport`. */
+/**
+ * @deprecated Use `fetchNodeReport`.
+ * @alias
+ */
 export const askNodeReport: typeof fetchNodeReport = fetchNodeReport;
 
 async function reportOf(sources: ReportSources): Promise<NodeReport> {

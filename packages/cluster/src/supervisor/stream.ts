@@ -82,5 +82,8 @@ export async function reportProgress(
   }
 }
 
-/** @deprecated Use `reportProgress`. */
+/**
+ * @deprecated Use `reportProgress`.
+ * @alias
+ */
 export const tellProgress: typeof reportProgress = reportProgress;

@@ -27,7 +27,7 @@ export interface CachedMerchant {
 /** A shard's client. If it has no `cache` method, every read of that shard is a miss. */
 export type CacheableKv = GroupKv & Partial<Pick<ExtendedKvClient, "cache">>;
 
-export const MAX_STALENESS_MS = 5_000;
+const MAX_STALENESS_MS = 5_000;
 /** Maximum cached bytes per shard. A shard with more merchant data is read without the cache. */
 const MAX_BYTES_PER_SHARD = 16 * 1_024 * 1_024;
 /** Minimum delay before a failed load is retried. */

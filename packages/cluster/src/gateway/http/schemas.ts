@@ -27,7 +27,10 @@ export function describeSchemaErrors(errors: readonly ErrorObject[], subject: st
   return `${subject}${first.instancePath.replaceAll("/", ".")} ${describeError(first)}`;
 }
 
-/** @deprecated Use `describeSchemaErrors`. */
+/**
+ * @deprecated Use `describeSchemaErrors`.
+ * @alias
+ */
 export const inWords: typeof describeSchemaErrors = describeSchemaErrors;
 
 function describeError({ keyword, params, message, parentSchema }: ErrorObject): string {

@@ -42,7 +42,10 @@ export function generateToken(
   return { token, known: { name, role, sha256: hashOf(token).toString("hex") } };
 }
 
-/** @deprecated Use `generateToken`. */
+/**
+ * @deprecated Use `generateToken`.
+ * @alias
+ */
 export const drawToken: typeof generateToken = generateToken;
 
 /** Authorizes requests by bearer token (RFC 6750). */
