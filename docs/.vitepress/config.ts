@@ -70,6 +70,7 @@ export default defineConfig({
     search: { provider: "local" },
     nav: [
       { text: "Getting started", link: "/getting-started" },
+      { text: "Tutorial", link: "/build-your-own-cluster" },
       { text: "Architecture", link: "/architecture" },
       { text: "Reference", link: "/reference/" },
       { text: "API", link: "/api/index.html", ...STATIC_PAGE },
@@ -93,6 +94,14 @@ export default defineConfig({
           { text: "Test your own system", link: "/test-your-own-system" },
           { text: "Troubleshooting", link: "/troubleshooting" },
           { text: "Glossary", link: "/glossary" },
+        ],
+      },
+      {
+        text: "Build your own cluster",
+        items: [
+          { text: "Steps 1 to 4: bookings", link: "/build-your-own-cluster" },
+          { text: "Steps 5 to 7: background jobs", link: "/build-your-own-cluster-jobs" },
+          { text: "Step 8: three machines", link: "/build-your-own-cluster-machines" },
         ],
       },
       { text: "Headline packages", items: HEADLINE_PACKAGES.map(pagesOf) },
