@@ -99,8 +99,12 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       systemClock,
     );
     const { founding } = entry;
-    const others = () => nodes.ids().filter((other) => other !== id);
-    const coordination = connectCoordination(others, transport);
+    // This node may have no store yet, so it queries itself only if it is the only node.
+    const queried = (): readonly string[] => {
+      const others = nodes.ids().filter((other) => other !== id);
+      return others.length > 0 ? others : [id];
+    };
+    const coordination = connectCoordination(queried, transport);
     const founders = Object.keys(founding.births);
     const members = new MemberList(coordination, founders, file.places.nodes);
     members.onChange(({ formerIds }) => {
