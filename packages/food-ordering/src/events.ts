@@ -42,6 +42,11 @@ const JOBS = {
   sessionTimeoutMs: 3_000,
   attempts: 10_000,
   maxBackoffMs: 10_000,
+  onWarning: (warning: Error): void => {
+    // With so short a session, these two are part of every failover.
+    const code: unknown = Reflect.get(warning, "code");
+    if (code !== "revoked" && code !== "unavailable") process.emitWarning(warning);
+  },
 };
 
 /**
