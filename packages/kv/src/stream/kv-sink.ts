@@ -2,7 +2,7 @@ import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Sink } from "@quorate/stream";
 import type { BytesLike } from "../byte-string.ts";
 import type { KvClient } from "../client/kv-client.ts";
-import { validate } from "../kv-error.ts";
+import { KvError, validate } from "../kv-error.ts";
 import type { Delete, Put } from "../operation.ts";
 import { withPrefix } from "../prefix.ts";
 import { put, remove, value } from "../transaction-parts.ts";
@@ -41,6 +41,7 @@ interface KvTransaction<T> {
 
 /** The key, under the prefix, that holds the ID of the last checkpoint written. */
 const CHECKPOINT = "checkpoint";
+const RESERVED_KEY = new RegExp(`^${CHECKPOINT}(/\\d+)?$`);
 /** Puts per transaction, below the store's limit on operations. */
 const MAX_PUTS = 100;
 /** Pads any safe integer, so that byte order equals numeric order. */
@@ -72,7 +73,7 @@ export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
       const rows = new Map<string, T>();
       return {
         write: (records) => {
-          for (const record of records) rows.set(keyOf(record), record);
+          for (const record of records) rows.set(unreserved(keyOf(record)), record);
         },
         prepare: (checkpointId): KvTransaction<T> | undefined => {
           if (rows.size === 0) return undefined;
@@ -84,6 +85,13 @@ export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
       };
     },
   };
+}
+
+/** A record under the marker's key would be overwritten, or make the sink skip later checkpoints. */
+function unreserved(key: string): string {
+  if (!RESERVED_KEY.test(key)) return key;
+  const message = `keyOf returned "${key}", where the sink stores its progress; give the keys a prefix of their own`;
+  throw new KvError("invalid-option", message);
 }
 
 async function deleteAll(store: KvSinkOptions<never>["store"], prefix: string): Promise<void> {

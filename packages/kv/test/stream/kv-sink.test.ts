@@ -46,6 +46,10 @@ describe("a store as a sink", () => {
     return Object.fromEntries(entries);
   }
 
+  it.each(["checkpoint", "checkpoint/1"])("rejects a record with the reserved key %s", (of) => {
+    expect(() => writer().write([{ of, count: 1 }])).toThrow("where the sink stores its progress");
+  });
+
   it("holds the latest checkpoint despite reordered and repeated commits", async () => {
     const commits = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
     await fc.assert(
