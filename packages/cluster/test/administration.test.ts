@@ -137,7 +137,7 @@ describe("Administration", () => {
   });
 
   it.each([
-    ["features.teleport", "true", "there is features.acceptOrders"],
+    ["features.teleport", "true", "the settings are features.acceptOrders"],
     ["features.acceptOrders", "maybe", "must be true or false, not maybe"],
     ["shards.shard-1", "n1", "shards are fixed"],
   ])("rejects setting %s to %s", async (name, value, reason) => {

@@ -72,6 +72,16 @@ describe("a supervised process", () => {
     });
   });
 
+  it("that is paused lets a request time out", async () => {
+    const clock = new VirtualClock();
+    const worker = supervise([], { clock });
+    await worker.start();
+    worker.pause();
+    const response = worker.ask("one", { timeoutMs: 50 }).catch(({ message }) => message);
+    await clock.advance(50);
+    expect(await response).toBe("w1 did not respond within 50 ms");
+  });
+
   it("rejects pending requests when it exits", async () => {
     const worker = supervise([]);
     await expect(worker.ask("early")).rejects.toThrow("w1 is down");

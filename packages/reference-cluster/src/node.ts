@@ -2,9 +2,10 @@
  * A node: one replica of every shard. A replica is a kv state machine behind a Raft or Paxos log,
  * and all logs of a node share its TCP transport.
  *
- * `@quorate/cluster` opens the transport and the data directory, starts the logs that `createLog`
- * returns, serves their stores to clients, and handles membership changes and repairs.
+ * `@quorate/cluster` opens the data directory, starts the transport and the logs that are created
+ * here, serves the stores to clients, and handles membership changes and repairs.
  */
+import type { NodeWiring } from "@quorate/cluster/app";
 import {
   type FeatureConfig,
   featureRules,
@@ -16,8 +17,21 @@ import {
 import { countStoredOrders, FEATURES } from "@quorate/food-ordering";
 import { createPaxosLog, LogWalStorage } from "@quorate/paxos/log";
 import { createRaftNode, WalStorage } from "@quorate/raft";
+import {
+  createTcpTransport,
+  type TcpTransport,
+  type TcpTransportOptions,
+} from "@quorate/transport/tcp";
 import { loadRing, shardNames } from "./routing.ts";
 import { CARTS, type OrderSettings } from "./settings.ts";
+
+export const ORDER_NODE: NodeWiring<OrderSettings> = { createTransport, configure: orderNode };
+
+/** `options` has the node's name and address, its peers and, on several machines, its TLS files. */
+function createTransport(options: TcpTransportOptions): TcpTransport {
+  // Requests wait for a connection, so a restarted node must be reached again quickly.
+  return createTcpTransport({ ...options, reconnectBackoffMs: { min: 50, max: 200 } });
+}
 
 /** Returns the options of a node whose shards hold orders. */
 export function orderNode(

@@ -37,7 +37,7 @@ export const TOPOLOGY: ClusterApp<string, OrderSettings, Gateway> = new ClusterA
   stores: storesOf,
   // Only the dispatcher needs a lock, and it creates its own.
   locks: false,
-  node: async () => (await import("./node.ts")).orderNode,
+  node: async () => (await import("./node.ts")).ORDER_NODE,
   gateway: async (context) => (await import("./gateway.ts")).orderGateway(context),
   services: {
     service: {

@@ -116,8 +116,8 @@ export class ClusterApp<
     type Arguments = NodeStart & { readonly application: string; readonly settings: Settings };
     const { application: _, settings, ...start } = JSON.parse(json) as Arguments;
     const { runNode } = await import("../nodes/start-node.ts");
-    const configure = await this.#plan.loadNode();
-    return runNode(configure(start, settings));
+    const { configure, createTransport } = await this.#plan.loadNode();
+    return runNode({ createTransport, ...configure(start, settings) });
   }
 
   /** Returns a service or background process as a `Part`, for `runPart` and `startPart`. */

@@ -16,8 +16,8 @@ import type { StoreOptions } from "../nodes/connected-nodes.ts";
 import type { FileFormat, ReachedBy } from "../nodes/machines/cluster-file.ts";
 import type {
   ClusterDeclaration,
-  ConfigureNode,
   InstanceOptions,
+  NodeWiring,
   ProcessDeclaration,
   ServiceDeclaration,
   SettingsDeclaration,
@@ -156,11 +156,13 @@ export class ClusterPlan {
     );
   }
 
-  async loadNode(): Promise<ConfigureNode<object>> {
+  async loadNode(): Promise<NodeWiring<object>> {
     if (this.declaration.node) return this.declaration.node();
-    return (start, settings) => {
-      const { timeoutMs: _timeoutMs, backup: _backup, ...stores } = this.stores(settings);
-      return { ...start, ...stores };
+    return {
+      configure: (start, settings) => {
+        const { timeoutMs: _timeoutMs, backup: _backup, ...stores } = this.stores(settings);
+        return { ...start, ...stores };
+      },
     };
   }
 }

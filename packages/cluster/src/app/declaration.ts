@@ -5,6 +5,7 @@ import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { Restore } from "../nodes/backup/index.ts";
 import type { ClusterFolder } from "../nodes/cluster-folder.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
+import type { CreateTransport } from "../nodes/known-nodes.ts";
 import type { Setting } from "../nodes/machines/cluster-file.ts";
 import type { NodeStart } from "../nodes/node-processes.ts";
 import type { JoinedCluster } from "../nodes/parts.ts";
@@ -41,17 +42,24 @@ export interface ClusterDeclaration<
   /** Settings that are fixed when the cluster is created, such as a hash ring. */
   readonly settings?: SettingsDeclaration<Settings>;
   /**
-   * Loads the function that configures a node. It is called only in node processes.
+   * Loads the wiring of a node. It is called only in node processes.
    *
    * @default the declared stores on Raft, with one shared write-ahead log
    */
-  readonly node?: () => Promise<ConfigureNode<Settings>>;
+  readonly node?: () => Promise<NodeWiring<Settings>>;
   /**
    * Creates the gateway, without starting it.
    *
    * @default (context) => context.createGateway()
    */
   readonly gateway?: (context: GatewayContext<Settings>) => Gateway | Promise<Gateway>;
+}
+
+/** The functions that assemble a node. */
+export interface NodeWiring<Settings> {
+  readonly configure: ConfigureNode<Settings>;
+  /** Called first, because the settings may come from other nodes. @default TCP */
+  readonly createTransport?: CreateTransport;
 }
 
 /** Returns the options of a node. `NodeOptions<any>` because each program has its own config. */

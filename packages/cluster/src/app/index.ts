@@ -39,6 +39,7 @@ export type {
   ClusterDeclaration,
   ConfigureNode,
   InstanceOptions,
+  NodeWiring,
   ProcessContext,
   ProcessDeclaration,
   Route,

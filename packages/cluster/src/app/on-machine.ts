@@ -33,9 +33,11 @@ async function startNode(
   own: OwnProcess<string>,
   fail: Supervisor["fail"],
 ): Promise<SupervisedProgram> {
+  const { configure, createTransport } = await plan.loadNode();
   const node = new MachineNode(own as OwnProcess, {
     settings: plan.createSettings(own.file.settings),
-    node: await plan.loadNode(),
+    node: configure,
+    createTransport,
     fail,
     leave: () => void process.kill(process.pid, "SIGTERM"),
   });

@@ -19,6 +19,13 @@ const RECONNECT_BACKOFF_MS = {
   max: 200,
 };
 
+/** Creates a transport without starting it. `options` has the names, addresses and TLS files. */
+export type CreateTransport = (options: TcpTransportOptions) => TcpTransport;
+
+function createDefaultTransport(options: TcpTransportOptions): TcpTransport {
+  return createTcpTransport({ reconnectBackoffMs: RECONNECT_BACKOFF_MS, ...options });
+}
+
 const LOOPBACK = "127.0.0.1";
 
 /** Disconnects a process from all peers to simulate a partition, or reconnects it. */
@@ -47,14 +54,16 @@ export class KnownNodes<T extends PeerList = TcpTransport> {
    *
    * @throws {ClusterError} `invalid-option` if it would listen beyond loopback without TLS.
    */
-  static connect(options: TcpTransportOptions): KnownNodes {
+  static connect(
+    options: TcpTransportOptions,
+    createTransport: CreateTransport = createDefaultTransport,
+  ): KnownNodes {
     const { host = LOOPBACK } = options.listen ?? {};
     if (!options.tls && !isLoopback(host)) {
       const message = `${options.nodeId} must not listen at ${host} without TLS: any client could impersonate a node`;
       throw new ClusterError("invalid-option", message);
     }
-    const transport = createTcpTransport({ reconnectBackoffMs: RECONNECT_BACKOFF_MS, ...options });
-    return new KnownNodes(transport, options.peers ?? {});
+    return new KnownNodes(createTransport(options), options.peers ?? {});
   }
 
   /** Returns the current node names. Store clients take this function as their `nodes` option. */

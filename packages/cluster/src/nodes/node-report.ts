@@ -3,7 +3,9 @@ import type { ReplicationStatus } from "@quorate/replication";
 import type { DrivenNode, NodeMetrics } from "@quorate/replication/driver";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { TcpTransport, TcpTransportMetrics } from "@quorate/transport/tcp";
+import { is } from "@quorate/runtime/options";
 import { COORDINATION } from "./coordination.ts";
+import { NAMES, parseMessage, type Shape } from "./json-message.ts";
 
 /** Application metrics of a shard. */
 export type Numbers = Readonly<Record<string, number>>;
@@ -51,6 +53,12 @@ export interface ReportSources {
 
 const PROTOCOL = "quorate/cluster/report";
 const NOTHING = new Uint8Array(0);
+const REPORT: Shape<NodeReport> = {
+  pid: is.integer(),
+  shards: is.arrayOf(is.object()),
+  explain: NAMES,
+  metrics: is.object(),
+};
 
 export function serveNodeReports(sources: ReportSources): Unsubscribe {
   return sources.transport.onRequest(PROTOCOL, async () =>
@@ -69,7 +77,7 @@ export async function fetchNodeReport<N extends Numbers = Numbers>(
   timeoutMs: number,
 ): Promise<NodeReport<N>> {
   const response = await transport.request(nodeId, PROTOCOL, NOTHING, { timeoutMs });
-  return JSON.parse(new TextDecoder().decode(response)) as NodeReport<N>;
+  return parseMessage<NodeReport<N>>(`the report of ${nodeId}`, response, REPORT);
 }
 
 /**

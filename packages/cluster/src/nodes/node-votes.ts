@@ -3,7 +3,9 @@ import type { PaxosLogNode } from "@quorate/paxos/log";
 import type { RaftNode } from "@quorate/raft";
 import type { WaitOptions } from "@quorate/replication";
 import type { Transport, Unsubscribe } from "@quorate/transport";
+import { is } from "@quorate/runtime/options";
 import { CONFIG, type ConfigNode } from "./shared-config.ts";
+import { NAMES, parseMessage } from "./json-message.ts";
 
 /**
  * A node's replica of a shard: a Raft or Paxos log with a key-value state machine.
@@ -60,6 +62,7 @@ const ADMIT_TIMEOUT_MS = 60_000;
  */
 const MEMBERS_TIMEOUT_MS = 24 * 3_600_000;
 const REQUEST_TIMEOUT_MS = 1_000;
+const VOTES = { votes: is.boolean };
 /** Several election timeouts. */
 const HAND_OVER_TIMEOUT_MS = 5_000;
 
@@ -107,7 +110,7 @@ export function serveVotes(
     return log ? standingOf(log) : { votes: config.votes, term: 0 };
   };
   return transport.onRequest(PROTOCOL, async (_from, bytes, signal) =>
-    encode(await respond(decode(bytes) as VoteRequest, signal)),
+    encode(await respond(parseRequest(bytes), signal)),
   );
 }
 
@@ -120,7 +123,7 @@ export async function fetchStanding(
 ): Promise<Standing> {
   const request = encode({ kind: "look", part } satisfies VoteRequest);
   const response = await transport.request(nodeId, PROTOCOL, request, { timeoutMs });
-  return decode(response) as Standing;
+  return parseMessage<Standing>(`the response of ${nodeId}`, response, VOTES);
 }
 
 /** Requests that the leader of a part transfer its leadership. @throws {TransportError} */
@@ -180,7 +183,8 @@ async function requestVoterChange(
 ): Promise<Admission> {
   try {
     const options = { timeoutMs: timeoutMs + REQUEST_TIMEOUT_MS, ...(signal && { signal }) };
-    return decode(await transport.request(voter, PROTOCOL, encode(request), options)) as Admission;
+    const response = await transport.request(voter, PROTOCOL, encode(request), options);
+    return parseMessage<Admission>(`the response of ${voter}`, response, VOTES);
   } catch (error) {
     return { votes: false, reason: (error as Error).message };
   }
@@ -215,6 +219,13 @@ function encode(message: object): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(message));
 }
 
-function decode(bytes: Uint8Array): unknown {
-  return JSON.parse(new TextDecoder().decode(bytes));
+function parseRequest(bytes: Uint8Array): VoteRequest {
+  const source = "the voting request";
+  const { kind } = parseMessage<VoteRequest>(source, bytes, { kind: is.string });
+  const shape = {
+    part: is.string,
+    ...(kind === "members" && { voters: NAMES }),
+    ...((kind === "admit" || kind === "forget") && { nodeId: is.string }),
+  };
+  return parseMessage<VoteRequest>(source, bytes, shape);
 }

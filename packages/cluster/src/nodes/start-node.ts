@@ -19,7 +19,7 @@ import {
   type Replication,
   type ShardOptions,
 } from "./create-shard.ts";
-import { KnownNodes } from "./known-nodes.ts";
+import { type CreateTransport, KnownNodes } from "./known-nodes.ts";
 import { type OptionalParts, optionalParts, QUEUE } from "./optional-parts.ts";
 import { describeDamages, type NodeDamage, type NodePart, NodeParts } from "./node-parts.ts";
 import { openNodeFiles } from "./node-keys.ts";
@@ -58,6 +58,8 @@ export interface NodeOptions<C = unknown> extends NodeStart, OptionalParts {
    * @default Raft or Paxos, according to `replication`
    */
   readonly createLog?: (context: LogContext) => ShardNode;
+  /** Creates the node's transport. @default TCP with a short reconnect backoff */
+  readonly createTransport?: CreateTransport | undefined;
 }
 
 /** JavaScript callers may omit `bootstrap`, which then counts as false. */
@@ -79,6 +81,7 @@ const OPTION_RULES: OptionRules<CheckedOptions> = {
   config: is.object("ConfigRules", ["set"]),
   count: is.function,
   createLog: is.function,
+  createTransport: is.function,
   leaderless: is.arrayOf(is.nonEmptyString),
   queue: is.boolean,
   files: is.boolean,
@@ -158,7 +161,8 @@ async function openNode<C>(
   const lock = await lockFolder(directory);
   cleanup.add(() => lock[Symbol.asyncDispose]());
   const listen = peers[nodeId] ?? { port: 0 };
-  const nodes = connected ?? KnownNodes.connect({ nodeId, clusterId, listen, peers });
+  const nodes =
+    connected ?? KnownNodes.connect({ nodeId, clusterId, listen, peers }, options.createTransport);
   const { transport } = nodes;
   cleanup.add(() => transport.stop());
   if (!connected) await transport.start();

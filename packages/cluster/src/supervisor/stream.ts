@@ -41,7 +41,7 @@ export function pipelineProcess(
   const silentMs = heard ? clock.now() - heard.atMs : 0;
   const isSilent = isUp && silentMs >= SILENT_AFTER_MS;
   const silence = `no heartbeat for ${Math.floor(silentMs / 1_000)} s`;
-  const reason = isSilent ? silence : lastWords;
+  const reason = isSilent ? silence : isUp ? undefined : lastWords;
   return {
     state: isSilent ? "silent" : isUp ? "up" : "down",
     ...(pid !== undefined && { pid }),

@@ -8,6 +8,7 @@ import type { ProgramMessage, SupervisorMessage } from "./supervised-program.ts"
 
 /** A process that has not exited this long after `stop` is killed. */
 const STOP_TIMEOUT_MS = 5_000;
+const ASK_TIMEOUT_MS = 600_000;
 
 /** The program to supervise, and how to start it. */
 export interface ProcessOptions {
@@ -190,26 +191,37 @@ export class SupervisedProcess implements AsyncDisposable {
    * Sends a JSON request to the current process and resolves with its response. A paused process
    * responds after it is resumed.
    *
-   * @throws {ClusterError} `node-failed` if the process is down, exits first, or its handler throws.
+   * @throws {ClusterError} `node-failed` if the process is down, exits first, does not respond
+   * within `timeoutMs`, or its handler throws. After a timeout it may still handle the request.
    */
-  async ask(request: unknown): Promise<unknown> {
+  async ask(
+    request: unknown,
+    { timeoutMs = ASK_TIMEOUT_MS }: { readonly timeoutMs?: number } = {},
+  ): Promise<unknown> {
+    validate.argument("timeoutMs", timeoutMs, is.integer({ min: 1, max: 2 ** 31 - 1 }));
     const { id } = this;
     const child = this.#child?.process;
     if (!child?.connected) throw new ClusterError("node-failed", `${id} is down`);
     const number = ++this.#lastRequestNumber;
     return new Promise<unknown>((resolve, reject) => {
-      const fail = (what: string): void => reject(new ClusterError("node-failed", `${id} ${what}`));
+      const settle = (outcome: () => void): void => {
+        timer.cancel();
+        child.off("message", onMessage);
+        unsubscribe();
+        outcome();
+      };
+      const fail = (what: string): void =>
+        settle(() => reject(new ClusterError("node-failed", `${id} ${what}`)));
+      const timer = this.#clock.setTimer(timeoutMs, () =>
+        fail(`did not respond within ${timeoutMs} ms`),
+      );
       const onMessage = (message: ProgramMessage): void => {
         if (!isObject(message) || !("to" in message) || message.to !== number) return;
         if ("failure" in message) fail(`failed to handle the request: ${message.failure}`);
-        else resolve(message.answer);
-        child.off("message", onMessage);
-        unsubscribe();
+        else settle(() => resolve(message.answer));
       };
       const unsubscribe = this.onEvent(({ kind }) => {
-        if (kind !== "ended" && kind !== "halted") return;
-        fail("exited before it responded");
-        unsubscribe();
+        if (kind === "ended" || kind === "halted") fail("exited before it responded");
       });
       child.on("message", onMessage);
       child.send({ ask: request, number } satisfies SupervisorMessage, () => {});

@@ -4,8 +4,10 @@ import { join } from "node:path";
 import { type Clock, pause, systemFileSystem } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import { makeDurableDirectory } from "@quorate/wal";
+import { is } from "@quorate/runtime/options";
 import { ClusterError } from "../../cluster-error.ts";
 import { type Founding, type Introduction, type Origin, originOf } from "../core/founding.ts";
+import { optional, parseMessage, type Shape } from "../json-message.ts";
 
 /**
  * Options for `enterCluster`.
@@ -44,6 +46,14 @@ const PROTOCOL = "quorate/cluster/founding";
 const REQUEST_TIMEOUT_MS = 1_000;
 const RETRY_INTERVAL_MS = 500;
 const NOTHING = new Uint8Array(0);
+const INTRODUCTION: Shape<Introduction> = {
+  birth: is.nonEmptyString,
+  founding: optional({
+    expected: "a bootstrap record",
+    accepts: (value) => is.object().accepts(Reflect.get(Object(value), "births")),
+  }),
+};
+const RECORD: Shape<NodeRecord> = { ...INTRODUCTION, nodeId: is.string, hasEntered: is.boolean };
 
 /**
  * Determines whether a node creates a cluster, joins one, returns to it or has lost its data. It
@@ -51,7 +61,8 @@ const NOTHING = new Uint8Array(0);
  * responds to the same question from other nodes, during and after the wait.
  *
  * @param transport a started transport
- * @throws {ClusterError} `wrong-folder` if the directory holds another node's data.
+ * @throws {ClusterError} `wrong-folder` if the directory holds another node's data, and
+ * `bad-input` if its `node.json` is corrupt.
  * @internal
  */
 export async function enterCluster(
@@ -123,7 +134,7 @@ async function queryPeers(
       try {
         const options = { timeoutMs: REQUEST_TIMEOUT_MS };
         const response = await transport.request(node, PROTOCOL, NOTHING, options);
-        return [[node, JSON.parse(new TextDecoder().decode(response)) as Introduction]] as const;
+        return [[node, parseMessage<Introduction>(node, response, INTRODUCTION)]] as const;
       } catch {
         return []; // the next round retries
       }
@@ -144,7 +155,7 @@ async function openRecord(directory: string, nodeId: string): Promise<NodeRecord
     await write(directory, record);
     return record;
   }
-  const record = JSON.parse(text) as NodeRecord;
+  const record = parseMessage<NodeRecord>(path, text, RECORD);
   if (record.nodeId === nodeId) return record;
   const message = `${directory} holds the data of ${record.nodeId}, not of ${nodeId}`;
   throw new ClusterError("wrong-folder", message);

@@ -3,7 +3,7 @@ import { pause, systemClock } from "@quorate/runtime";
 import { enterCluster } from "./founding.ts";
 import { type OwnProcess, transportOptions } from "./own-process.ts";
 import { connectCoordination, COORDINATION } from "../coordination.ts";
-import { KnownNodes } from "../known-nodes.ts";
+import { type CreateTransport, KnownNodes } from "../known-nodes.ts";
 import { MemberList } from "./member-list.ts";
 import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import type { NodeStart } from "../node-processes.ts";
@@ -23,6 +23,8 @@ export interface MachineNodeOptions<S = unknown, C = unknown> {
   readonly settings: S;
   /** Returns the node's options. `settings` are those that the cluster was created with. */
   readonly node: (start: NodeStart, settings: S) => NodeOptions<C>;
+  /** Creates the node's transport. @default TCP with a short reconnect backoff */
+  readonly createTransport?: CreateTransport | undefined;
   /** Called when the node fails. It should exit the process, so that it is restarted. */
   readonly fail: (error: Error) => void;
   /**
@@ -54,7 +56,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
    * @param isRepaired true if the other nodes have been notified that its data is gone
    */
   async start(isRepaired = false): Promise<void> {
-    const nodes = KnownNodes.connect(transportOptions(this.#own));
+    const nodes = KnownNodes.connect(transportOptions(this.#own), this.#options.createTransport);
     const { transport } = nodes;
     this.#stop = () => transport.stop();
     await transport.start();

@@ -1,8 +1,10 @@
 import { type KeyValue, type KvClient, KvError, modRevision, put, utf8 } from "@quorate/kv";
 import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { ClusterError } from "../../cluster-error.ts";
 import type { MemberChange } from "../cluster-folder.ts";
 import type { NodeAddresses } from "../known-nodes.ts";
+import { NAMES, parseMessage, type Shape } from "../json-message.ts";
 
 /** The membership of a multi-machine cluster. */
 export interface Members {
@@ -15,6 +17,8 @@ export interface Members {
   /** The addresses of the members and of any joining node. */
   readonly addresses: NodeAddresses;
 }
+
+const MEMBERS: Shape<Members> = { nodeIds: NAMES, formerIds: NAMES, addresses: is.object() };
 
 const KEY = "quorate/members";
 const POLL_INTERVAL_MS = 1_000;
@@ -146,7 +150,7 @@ export class MemberList implements AsyncDisposable {
   #applyStored(stored: KeyValue | undefined): void {
     if (!stored || stored.modRevision <= this.#revision) return;
     this.#revision = stored.modRevision;
-    this.#publish(JSON.parse(utf8(stored.value)) as Members);
+    this.#publish(parseMessage<Members>("the member list", utf8(stored.value), MEMBERS));
   }
 
   #publish(members: Members): void {

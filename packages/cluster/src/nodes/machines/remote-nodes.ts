@@ -1,6 +1,7 @@
 import { statfs } from "node:fs/promises";
 import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
+import { is } from "@quorate/runtime/options";
 import { ClusterError } from "../../cluster-error.ts";
 import type { ClusterHealth } from "../cluster-health.ts";
 import type { Log } from "../../supervisor/log.ts";
@@ -10,6 +11,7 @@ import type { MemberChanges } from "../member-changes.ts";
 import type { MemberList } from "./member-list.ts";
 import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import type { WantedChange } from "../plan-change.ts";
+import { optional, parseMessage } from "../json-message.ts";
 
 /** The status that a node's process reports, even while the node is not participating. */
 export interface ProcessReport {
@@ -152,7 +154,13 @@ export class RemoteProcess {
       const bytes = new TextEncoder().encode(request);
       const options = { timeoutMs: REPORT_TIMEOUT_MS };
       const response = await this.#transport.request(this.id, PROTOCOL, bytes, options);
-      const report = JSON.parse(new TextDecoder().decode(response)) as ProcessReport;
+      const report = parseMessage<ProcessReport>("the node's report", response, {
+        pid: is.integer(),
+        startedAtMs: is.number(),
+        isUp: is.boolean,
+        damages: optional(is.arrayOf(is.object())),
+        isLost: optional(is.boolean),
+      });
       if (this.#lastReport && this.#lastReport.startedAtMs !== report.startedAtMs) {
         this.#restarts++;
         this.#lastElection = 0;
