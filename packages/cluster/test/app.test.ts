@@ -49,6 +49,7 @@ it(
     const { shards, nodes } = await hotel.get<Status>("/status");
     process.kill(nodes.find(({ id }) => id === shards[0]?.leader)!.pid, "SIGKILL");
     await expect.poll(() => hotel.get("/rooms/1"), POLL).toBe(winner);
+    await expect.poll(hotel.output, POLL).toContain("is down: its process ended by SIGKILL");
 
     expect((await fetch(`${hotel.url}/metrics`)).status).toBe(200);
     expect((await fetch(`${hotel.url}/broken`)).status).toBe(500);

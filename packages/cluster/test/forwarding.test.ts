@@ -133,6 +133,12 @@ describe("a service behind the gateway", () => {
     expect(received[0]?.headers).toEqual(KEY);
   });
 
+  it("that returns an invalid header gets a logged 500 with a problem document", async () => {
+    const { send, logged } = setUp({ handle: async () => answered(200, {}, { "x-city": "東京" }) });
+    expect((await send("POST")).json()).toMatchObject({ status: 500 });
+    expect(String(logged[0]?.error)).toContain("x-city");
+  });
+
   it("never receives the gateway's token", async () => {
     const { gateway, send, received } = setUp();
     const { token, known } = drawToken("ada", "write");

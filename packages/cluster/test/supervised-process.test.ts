@@ -82,6 +82,24 @@ describe("a supervised process", () => {
     expect(await response).toBe("w1 did not respond within 50 ms");
   });
 
+  it("delivers all its output before a crash", async () => {
+    let lines = 0;
+    const onOutput = (_, stream) => void (stream === "stdout" && lines++);
+    const worker = supervise([], { onOutput });
+    await worker.start();
+    await expect(worker.ask("flood")).rejects.toThrow("exited");
+    expect(lines).toBe(5_000);
+  });
+
+  it("whose stop hangs exits although nothing kills it", { tags: "long" }, async () => {
+    // This clock never fires the supervisor's own timeout, as if the supervisor had died.
+    const worker = supervise(["first", "stuck"], { clock: new VirtualClock() });
+    await worker.start();
+    const ended = next(worker, "ended");
+    await worker.stop();
+    expect(await ended).toMatchObject({ reason: "its process ended with exit code 1" });
+  });
+
   it("rejects pending requests when it exits", async () => {
     const worker = supervise([]);
     await expect(worker.ask("early")).rejects.toThrow("w1 is down");

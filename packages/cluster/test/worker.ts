@@ -21,9 +21,15 @@ await runSupervised(async (supervisor) => {
         process.stdout.write("to stdout\n");
         process.stderr.write("to stderr\n");
       }
+      if (request === "flood") {
+        for (let line = 0; line < 5_000; line++) console.log(".".repeat(200));
+        supervisor.fail(new Error("flooded"));
+      }
       if (request === "mood") return process.env["MOOD"];
       return { request, told };
     },
-    stop: async () => {},
+    stop: async () => {
+      if (mood === "stuck") await new Promise(() => setInterval(() => {}, 1_000));
+    },
   };
 });

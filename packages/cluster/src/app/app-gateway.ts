@@ -1,5 +1,6 @@
 /** The standard gateway of a declared cluster, and the context from which a custom one is built. */
 import type { LoadBalancer, LoadBalancerOptions } from "@quorate/load-balancer";
+import { messageOf } from "@quorate/runtime/options";
 import type { FastifyInstance } from "fastify";
 import {
   type AdministeredNodes,
@@ -11,7 +12,7 @@ import { createProblemServer } from "../gateway/http/index.ts";
 import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway/services.ts";
 import type { ClusterNodes, ConnectedNodes, HelperProcess } from "../nodes/index.ts";
 import type { TlsFiles } from "../nodes/machines/index.ts";
-import type { ClusterPlan } from "./cluster-plan.ts";
+import { type ClusterPlan, invalid } from "./cluster-plan.ts";
 import type { Route } from "./declaration.ts";
 
 /** An HTTP gateway. The cluster makes `server` listen. */
@@ -80,7 +81,15 @@ export async function createAppGateway(
     createGateway: (extensions = {}) => standardGateway(plan, context, extensions),
   };
   const { gateway } = plan.declaration;
-  return gateway ? gateway(context) : context.createGateway();
+  const created = await (gateway ? gateway(context) : context.createGateway());
+  try {
+    await created.server.ready();
+  } catch (error) {
+    if (Reflect.get(Object(error), "code") !== "FST_ERR_DUPLICATED_ROUTE") throw error;
+    const problem = "a route collides with another service's or with one of the gateway's own";
+    throw invalid(`${problem}; choose another path: ${messageOf(error)}`);
+  }
+  return created;
 }
 
 /** Forwards the declared routes, and serves the dashboard, metrics and administration routes. */

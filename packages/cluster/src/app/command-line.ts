@@ -8,18 +8,19 @@ import {
   timeOf,
   wholeNumber,
 } from "../gateway/commands/index.ts";
-import { stopSignal } from "../supervisor/stop-signal.ts";
+import { stderrPrinter } from "../supervisor/process-output.ts";
+import { EXIT_INTERRUPTED, stopSignal } from "../supervisor/stop-signal.ts";
+import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import type { ClusterApp } from "./cluster-app.ts";
+import type { LocalCluster } from "./local-cluster.ts";
 
 type App = Pick<ClusterApp, "name" | "format" | "commands" | "runOnMachine"> & {
   start(options: Parameters<ClusterApp["start"]>[0]): Promise<RunningCluster>;
 };
 
-interface RunningCluster {
-  readonly url: string;
-  readonly dataDirectory: string;
-  stop(): Promise<void>;
-}
+type RunningCluster = Pick<LocalCluster, "url" | "dataDirectory" | "instances" | "stop"> & {
+  readonly nodes: { readonly processes: { readonly processes: readonly SupervisedProcess[] } };
+};
 
 interface UpFlags {
   readonly data: string;
@@ -57,6 +58,9 @@ export async function runCommandLine(app: App, argv: readonly string[]): Promise
 
 async function up(app: App, { data, nodes, rateLimit, demo, ...flags }: UpFlags): Promise<void> {
   const signal = stopSignal();
+  let isUp = false;
+  const starting = new AbortController();
+  void signal.received.then(() => starting.abort());
   try {
     const cluster = await app.start({
       ...flags,
@@ -64,11 +68,29 @@ async function up(app: App, { data, nodes, rateLimit, demo, ...flags }: UpFlags)
       nodes: nodes === undefined ? undefined : Number(nodes),
       rateLimit: rateLimit === undefined ? undefined : { requests: rateLimit, windowMs: 1_000 },
       isDemo: demo,
+      signal: starting.signal,
     });
+    isUp = true;
     process.stdout.write(`${app.name} is up at ${cluster.url}/ (data: ${cluster.dataDirectory})\n`);
+    const unsubscribes = reportExits(cluster);
     await signal.received;
+    for (const unsubscribe of unsubscribes) unsubscribe();
     await cluster.stop();
+  } catch (error) {
+    // Ctrl-C also reaches the children, and kills those that are still loading.
+    if (!signal.isReceived || isUp) throw error;
+    process.exitCode = EXIT_INTERRUPTED;
   } finally {
     signal.ignore();
   }
+}
+
+function reportExits({ nodes, instances }: RunningCluster): (() => void)[] {
+  return [...nodes.processes.processes, ...Object.values(instances).flat()].map((each) =>
+    each.onEvent((event) => {
+      if (event.kind === "reported") return;
+      const text = event.kind === "up" ? "is up again" : `is down: ${event.reason}`;
+      stderrPrinter().print("supervisor", `${each.id} ${text}`);
+    }),
+  );
 }

@@ -132,7 +132,12 @@ export interface ProcessDeclaration<
    */
   readonly start: (
     context: ProcessContext<Store, Settings>,
-  ) => Promise<SupervisedProgram | void> | SupervisedProgram | void;
+  ) => Promise<StartedProcess | void> | StartedProcess | void;
+}
+
+/** The result of a background process's `start`. */
+export interface StartedProcess extends Omit<SupervisedProgram, "stop"> {
+  stop?(): Promise<void> | void;
 }
 
 /** The cluster as a route handler or a background process sees it. */

@@ -46,6 +46,7 @@ export type {
   RouteHandler,
   ServiceDeclaration,
   SettingsDeclaration,
+  StartedProcess,
   StartedService,
 } from "./declaration.ts";
 export type { LocalCluster, StartOptions } from "./local-cluster.ts";

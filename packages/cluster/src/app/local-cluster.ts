@@ -1,6 +1,6 @@
 /** Runs a declared cluster on one machine: this process is the supervisor and the gateway. */
 import { join } from "node:path";
-import { CleanupStack } from "@quorate/runtime";
+import { CleanupStack, pause, systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { checkPackageFile } from "@quorate/runtime/package-files";
 import { ClusterError } from "../cluster-error.ts";
@@ -16,6 +16,7 @@ import {
 import { requireNoRestore } from "../nodes/parts.ts";
 import { lockFolder } from "../supervisor/folder-lock.ts";
 import { listenLocally, requireFree } from "../supervisor/free-ports.ts";
+import { stderrPrinter } from "../supervisor/process-output.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { type AppGateway, createAppGateway } from "./app-gateway.ts";
 import {
@@ -49,6 +50,8 @@ export interface StartOptions {
   readonly rateLimit?: RateLimitOptions | undefined;
   /** Adds dashboard buttons that kill, pause and cut off processes. @default false */
   readonly isDemo?: boolean | undefined;
+  /** Aborting it before `start` resolves stops all processes, and rejects with its reason. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** A cluster that runs on this machine. */
@@ -79,6 +82,7 @@ interface RestoreFlag {
 
 const DEFAULT_PORT = 8_080;
 const DEFAULT_NODES = 3;
+const SLOW_START_MS = 60_000;
 const START_OPTIONS: OptionRules<StartOptions> = {
   dataDirectory: required(critical(is.nonEmptyString, ["data", "directory", "dir"])),
   nodes: critical(is.oneOf(1, 3, 5, 7)),
@@ -90,6 +94,7 @@ const START_OPTIONS: OptionRules<StartOptions> = {
   at: is.number(),
   rateLimit: critical(is.options(RATE_LIMIT_RULES)),
   isDemo: is.boolean,
+  signal: is.abortSignal,
 };
 
 /** Resolves when every store has a leader and all processes are up. On failure, none is left. */
@@ -179,7 +184,7 @@ interface Prepared {
 
 async function startProcesses(
   plan: ClusterPlan,
-  { port = DEFAULT_PORT, keys, isDemo = false, rateLimit }: StartOptions,
+  { port = DEFAULT_PORT, keys, isDemo = false, rateLimit, signal }: StartOptions,
   { directory, ids, backup }: Prepared,
   cleanup: CleanupStack,
 ): Promise<LocalCluster> {
@@ -212,7 +217,11 @@ async function startProcesses(
   // No request is accepted, and no other process starts, before a restore has finished.
   if (backup) await restoreInto(nodes, backup);
   const url = await listenLocally(gateway.server, port);
-  await Promise.all([backup ? undefined : nodes.start(), ...all.map((each) => each.start())]);
+  const started = Promise.all([
+    backup ? undefined : nodes.start(),
+    ...all.map((each) => each.start()),
+  ]);
+  await waitForStart(started, [...nodes.processes.processes, ...all], signal);
   await requireNoRestore(nodes.coordination);
   await gateway.start();
 
@@ -226,6 +235,25 @@ async function startProcesses(
   };
   const cluster = { url, dataDirectory, settings, nodes, gateway, instances, process, stop };
   return { ...cluster, [Symbol.asyncDispose]: stop };
+}
+
+/** A start has no deadline, because replaying a large log takes long. A slow one is reported. */
+async function waitForStart(
+  started: Promise<unknown>,
+  processes: readonly SupervisedProcess[],
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const settled = Promise.allSettled([started]);
+  let isSettled = false;
+  void settled.then(() => (isSettled = true));
+  for (;;) {
+    await pause(systemClock, SLOW_START_MS, signal ? [signal] : [], settled);
+    signal?.throwIfAborted();
+    if (isSettled) return void (await started);
+    const pending = processes.filter(({ isUp }) => !isUp).map(({ id }) => id);
+    const subject = pending.length > 0 ? `${pending.join(", ")} to start` : "a leader";
+    stderrPrinter().print("supervisor", `still waiting for ${subject}`);
+  }
 }
 
 function createInstances(

@@ -4,10 +4,12 @@ import { ClusterError, validate } from "../cluster-error.ts";
 import { type Child, forkChild, inheritedNodeFlags } from "./child-process.ts";
 import { stderrPrinter } from "./process-output.ts";
 import { RestartBackoff, type StartTurns } from "./restarts.ts";
-import type { ProgramMessage, SupervisorMessage } from "./supervised-program.ts";
+import {
+  type ProgramMessage,
+  STOP_TIMEOUT_MS,
+  type SupervisorMessage,
+} from "./supervised-program.ts";
 
-/** A process that has not exited this long after `stop` is killed. */
-const STOP_TIMEOUT_MS = 5_000;
 const ASK_TIMEOUT_MS = 600_000;
 
 /** The program to supervise, and how to start it. */

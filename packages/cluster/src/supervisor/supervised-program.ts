@@ -6,6 +6,8 @@ import { ClusterError, validate } from "../cluster-error.ts";
 export const SUPERVISED_VARIABLE = "QUORATE_SUPERVISED";
 /** Starts a stderr line that the supervisor reports as the exit reason instead of printing it. */
 export const EXIT_REASON_PREFIX = "quorate-exit-reason: ";
+/** A process that has not exited this long after its supervisor disconnected is ended by force. */
+export const STOP_TIMEOUT_MS = 5_000;
 const EXIT_FAILED = 1;
 
 /** An IPC message from a program to its supervisor. */
@@ -70,8 +72,11 @@ export async function runSupervised(
   if (process.send && !process.connected) {
     fail(new ClusterError("node-failed", "the parent process has exited"));
   }
-  // Logging during shutdown must not fail because the supervisor that read it has died.
-  if (isSupervised()) for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
+  if (isSupervised()) {
+    for (const out of [process.stdout, process.stderr]) prepareOutput(out);
+    // A supervisor that has died cannot kill a program whose `stop` hangs.
+    process.once("disconnect", () => setTimeout(() => process.exit(EXIT_FAILED), STOP_TIMEOUT_MS));
+  }
   // A program that is still starting exits immediately: it may be waiting for peers indefinitely.
   void stopped.then(() => isUp || process.exit(0));
   const program = await start({ report: (report) => void send({ report }), halt, fail }).catch(
@@ -88,6 +93,14 @@ export async function runSupervised(
   if ((await stopped) === "signal") await program.drain?.();
   await program.stop();
   process.exit(0);
+}
+
+function prepareOutput(out: NodeJS.WriteStream): void {
+  // Logging during shutdown must not fail because the supervisor that read it has died.
+  out.on("error", () => {});
+  // Otherwise Node.js buffers what a full pipe does not take, and an exit discards that buffer.
+  const handle = Reflect.get(out, "_handle") as { setBlocking?(isOn: boolean): void } | undefined;
+  handle?.setBlocking?.(true);
 }
 
 function stopRequest(): Promise<"disconnect" | "signal"> {

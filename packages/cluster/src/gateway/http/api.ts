@@ -3,6 +3,7 @@ import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ValidateFunction } from "ajv";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";
+import { validateHeaderValue } from "node:http";
 import { ClusterError, validate } from "../../cluster-error.ts";
 import { answered, type ApiAnswer, errorResponse, problem, sendAnswer } from "./answers.ts";
 import { SERVER_RULES, type ServerOptions } from "./problem-server.ts";
@@ -181,6 +182,8 @@ function checkResponse(response: ApiAnswer): ApiAnswer {
     const got = describeKind(response);
     throw new TypeError(`a handler must return answered(...) or problem(...); got ${got}`);
   }
+  // An invalid header would otherwise fail in the gateway, without naming the route.
+  for (const [name, value] of Object.entries(headers)) validateHeaderValue(name, value);
   const isSerialized = typeof body === "string" || ArrayBuffer.isView(body);
   return isSerialized ? { status, headers, body } : answered(status, body, headers);
 }
