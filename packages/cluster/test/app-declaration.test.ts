@@ -5,6 +5,7 @@ import { AcquireTimeout } from "@quorate/distributed-lock";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ClusterPlan } from "../src/app/cluster-plan.ts";
 // Loaded up front, so that the first call of `start` does not spend its timeout on imports.
+// oxlint-disable-next-line import/no-unassigned-import
 import "../src/app/local-cluster.ts";
 import { bindRoute } from "../src/app/declared-part.ts";
 import { answered, ClusterApp, type Route, uncommitted } from "../src/app/index.ts";

@@ -41,7 +41,7 @@ it(
     onTestFinished(() => rm(directory, { recursive: true, force: true }));
     const hotel = await up(directory, []);
     const statuses = await Promise.all(["ada", "bob"].map((guest) => hotel.book("1", guest)));
-    expect(statuses.toSorted()).toEqual([201, 409]);
+    expect(statuses.toSorted((a, b) => a - b)).toEqual([201, 409]);
     const winner = statuses[0] === 201 ? "ada" : "bob";
     expect(await hotel.get("/rooms/cleaned-by")).toBe("cleaner-1");
 

@@ -21,7 +21,11 @@ it.each([
   "{",
 ])("a malformed voting request fails and changes no membership: %s", async (request) => {
   const [gateway, node] = await twoTransports();
-  const log = { status: () => ({ votedFor: "" }), reconfigure: vi.fn(), admitWithoutData: vi.fn() };
+  const log = {
+    status: () => ({ votedFor: "" }),
+    reconfigure: vi.fn<() => void>(),
+    admitWithoutData: vi.fn<() => void>(),
+  };
   serveVotes(new Map([["s", log]]), {}, node);
   await expect(
     gateway.request("n1", "quorate/cluster/votes", Buffer.from(request), { timeoutMs: 5_000 }),

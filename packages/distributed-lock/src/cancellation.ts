@@ -68,7 +68,7 @@ class SharedSignal implements Cancellation {
   readonly #signal: AbortSignal;
   readonly #listeners = new Set<() => void>();
   readonly #notify = (): void => {
-    for (const listener of [...this.#listeners]) listener();
+    for (const listener of Array.from(this.#listeners)) listener();
   };
 
   constructor(signal: AbortSignal) {

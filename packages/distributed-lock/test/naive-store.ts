@@ -21,7 +21,7 @@ export class NaiveStore {
   }
 
   expire(nowMs: number): void {
-    for (const { id, endsMs } of [...this.#sessions]) if (endsMs <= nowMs) this.close(id);
+    for (const { id, endsMs } of Array.from(this.#sessions)) if (endsMs <= nowMs) this.close(id);
   }
 
   failOver(nowMs: number): void {

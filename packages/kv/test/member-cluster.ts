@@ -51,7 +51,7 @@ export class MemberCluster {
       { clock: this.clock, random: seededRandom(seed) },
     );
     onTestFinished(async () => {
-      for (const address of [...this.running.keys()]) await this.stop(address);
+      for (const address of Array.from(this.running.keys())) await this.stop(address);
     });
   }
 

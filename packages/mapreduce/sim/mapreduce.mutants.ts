@@ -23,7 +23,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a backup is committed in addition to the original attempt",
       file: `${SRC}/tracker/tracker.ts`,
-      original: "    for (const other of [...task.running]) this.#cancel(attempt, other);\n",
+      original: "    for (const other of Array.from(task.running)) this.#cancel(attempt, other);\n",
       planted: "",
     },
     {

@@ -120,7 +120,7 @@ export class Upkeep {
     if (isUnchanged && env.clock.wallTime() < idle.untilMs) return;
     const problems = new Set<string>();
     let untilMs = Infinity;
-    for (const topic of [...state.topics.values()]) {
+    for (const topic of Array.from(state.topics.values())) {
       const { ageMs, bytes, byKey } = topic.retention;
       if (!byKey && (ageMs ?? bytes) === undefined) continue;
       for (const key of keysOf(topic)) {

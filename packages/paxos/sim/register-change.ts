@@ -99,7 +99,7 @@ export class RegisterChange {
       for (let tries = 0; tries < MAX_TRIES && !this.#isInEpoch(node, config); tries++)
         yield "later";
       if (!this.#isInEpoch(node, config)) continue;
-      for (const key of [...this.#cluster.disk(node).keys.keys()]) {
+      for (const key of Array.from(this.#cluster.disk(node).keys.keys())) {
         const carried = yield carry(key);
         if (carried?.kind !== "committed") return undefined;
       }

@@ -46,7 +46,7 @@ describe("a Multi-Paxos node", () => {
     const first = await cluster.leader();
     for (let at = 0; at < 50; at++) await propose(cluster, first, `${at}`);
     const disks = cluster.members.map(({ name, disk }) => ({ name, disk }));
-    for (const member of [...cluster.members]) {
+    for (const member of Array.from(cluster.members)) {
       member.disk.crash();
       await member.stop().catch(() => {});
     }

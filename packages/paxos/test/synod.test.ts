@@ -31,9 +31,16 @@ describe("the Synod, message by message", () => {
     expect(knownIn(cluster)).toEqual(["noodles", "noodles", "noodles"]);
     const kinds = cluster.sent.map(({ from, to, message }) => `${from}>${to} ${message.type}`);
     expect(kinds).toEqual([
-      ...["n1>n2 prepare", "n1>n3 prepare", "n2>n1 promise", "n3>n1 promise"],
-      ...["n1>n2 accept", "n1>n3 accept", "n2>n1 accepted", "n3>n1 accepted"],
-      ...["n1>n2 chosen", "n1>n3 chosen"],
+      "n1>n2 prepare",
+      "n1>n3 prepare",
+      "n2>n1 promise",
+      "n3>n1 promise",
+      "n1>n2 accept",
+      "n1>n3 accept",
+      "n2>n1 accepted",
+      "n3>n1 accepted",
+      "n1>n2 chosen",
+      "n1>n3 chosen",
     ]);
   });
 

@@ -83,11 +83,11 @@ describe("a Raft node", () => {
       const first = await cluster.leader();
       const texts = Array.from({ length: 30 }, (_, at) => `${at}`);
       for (const text of texts) expect(await propose(cluster, first, text)).toBe("committed");
-      for (const member of [...cluster.members]) {
+      for (const member of Array.from(cluster.members)) {
         member.disk.crash();
         await member.stop().catch(() => {});
       }
-      for (const { name, disk } of [...cluster.members]) await cluster.boot(name, disk);
+      for (const { name, disk } of Array.from(cluster.members)) await cluster.boot(name, disk);
       await cluster.leader();
       for (const { machine } of cluster.members) {
         await cluster.until(() => machine.lines.length === texts.length);
@@ -116,7 +116,7 @@ describe("a Raft node", () => {
       expect(snapshotIndex).toBeGreaterThan(firstIndex);
       expect(lastIndex - firstIndex).toBeLessThan(60);
       await cluster.stop();
-      for (const { name, disk } of [...cluster.members]) await cluster.boot(name, disk);
+      for (const { name, disk } of Array.from(cluster.members)) await cluster.boot(name, disk);
       const next = await cluster.leader();
       let again: unknown;
       void next.log.propose(bytes("once"), { session }).then((outcome) => (again = outcome));

@@ -34,15 +34,18 @@ export async function startRanking(nodes: ClusterNodes): Promise<Ranking> {
     program: PROGRAM,
     args: (start) => ["ranker", JSON.stringify(start)],
   });
-  const result = job.result
-    .then(async () => {
+  const finish = async (): Promise<readonly MerchantRank[]> => {
+    try {
+      await job.result;
       const merchants = await readRanking(output);
       const lines = merchants.map((merchant) => `${JSON.stringify(merchant)}\n`);
       await nodes.files?.writeFile(LATEST_RANKING, lines);
       return merchants;
-    })
-    .finally(() => rm(output, { recursive: true, force: true }));
-  return { ...job, result };
+    } finally {
+      await rm(output, { recursive: true, force: true });
+    }
+  };
+  return { ...job, result: finish() };
 }
 
 /** Merges the output files of the reduce tasks, best merchant first. */

@@ -1,14 +1,14 @@
 import { execFileSync } from "node:child_process";
 import { type Browser, chromium, type Page } from "playwright-core";
 
-/** Path of the browser, or undefined if none is on the PATH. */
-export const CHROMIUM: string | undefined = [
-  ...["chromium", "chromium-browser", "google-chrome"].flatMap(pathOf),
-].at(0);
+/** The path of the browser, or undefined if none is installed. */
+export const CHROMIUM: string | undefined = ["chromium", "chromium-browser", "google-chrome"]
+  .flatMap(pathOf)
+  .at(0);
 /** A suffix for the titles of tests that need the browser. */
-export const WHERE_CHROMIUM = CHROMIUM ? "in Chromium" : "in Chromium (left out: none on the PATH)";
+export const WHERE_CHROMIUM = CHROMIUM ? "in Chromium" : "in Chromium (skipped: none on the PATH)";
 
-/** Starts a browser that contacts only the test's pages. */
+/** Flags that disable the browser's own network requests. */
 const QUIET = [
   "--disable-background-networking",
   "--disable-component-update",
@@ -21,7 +21,7 @@ export function launch(): Promise<Browser> {
   return chromium.launch({ executablePath: CHROMIUM!, args: QUIET });
 }
 
-/** Collects the page's errors, such as scripts that its security policy blocks. */
+/** Collects the page's errors, such as scripts that its policy blocks. */
 export function complaintsOf(page: Page): readonly string[] {
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(error.message));

@@ -23,10 +23,16 @@ describe("processes started from a cluster file", { timeout: 300_000 }, () => {
     const ports = await freePorts(5);
     const next = (): string => `"127.0.0.1:${ports.pop()}"`;
     const lines = [
-      ...['cluster = "orders"', 'certificates = "certificates"', 'keys = "keys"'],
+      'cluster = "orders"',
+      'certificates = "certificates"',
+      'keys = "keys"',
       `nodes = { ${NODES.map((id) => `${id} = ${next()}`).join(", ")} }`,
-      ...[`services = { s1 = ${next()} }`, `gateways = { g1 = ${next()} }`],
-      ...["[[tokens]]", 'name = "test"', 'role = "admin"', `sha256 = "${admin.known.sha256}"`],
+      `services = { s1 = ${next()} }`,
+      `gateways = { g1 = ${next()} }`,
+      "[[tokens]]",
+      'name = "test"',
+      'role = "admin"',
+      `sha256 = "${admin.known.sha256}"`,
     ];
     await writeFile(file, lines.join("\n"));
     vi.stubEnv("QUORATE_TOKEN", admin.token);

@@ -28,7 +28,7 @@ export class Listeners<Args extends readonly unknown[] = []> {
    */
   emit(...args: Args): void {
     const errors: unknown[] = [];
-    for (const listener of [...this.#listeners]) {
+    for (const listener of Array.from(this.#listeners)) {
       if (!this.#listeners.has(listener)) continue;
       try {
         listener(...args);

@@ -49,12 +49,19 @@ export async function startRestate(bank: Bank): Promise<Teller> {
   const node = await freePort();
   const server = await startServer("restate", (folder, port) => ({
     command: [
-      ...["env", "RESTATE_DISABLE_TELEMETRY=true"],
+      "env",
+      "RESTATE_DISABLE_TELEMETRY=true",
       `RESTATE_INGRESS__BIND_ADDRESS=127.0.0.1:${port}`,
       `RESTATE_ADMIN__BIND_ADDRESS=127.0.0.1:${admin}`,
       join(restate.folder, "@restatedev/restate-server-linux-x64/bin/restate-server"),
-      ...["--listen-mode", "tcp", "--bind-address", `127.0.0.1:${node}`],
-      ...["--node-name", "bench", "--base-dir", join(folder, "data")],
+      "--listen-mode",
+      "tcp",
+      "--bind-address",
+      `127.0.0.1:${node}`,
+      "--node-name",
+      "bench",
+      "--base-dir",
+      join(folder, "data"),
     ],
     ready: {
       answers: async () => {

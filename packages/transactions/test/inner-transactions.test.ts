@@ -33,7 +33,7 @@ function createBranch() {
     return (sql: string) => inner.run({ session, sql, send: () => execute(sql), acknowledge() {} });
   };
   const stall = (): void => {
-    for (const fire of [...timers]) if (timers.delete(fire)) fire();
+    for (const fire of Array.from(timers)) if (timers.delete(fire)) fire();
   };
   return { rows, inner, connect, stall };
 }

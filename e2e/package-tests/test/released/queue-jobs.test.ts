@@ -13,12 +13,13 @@ async function all(items) {
 /** Runs a worker until its group has `left` jobs, and returns the values that it processed. */
 async function runJobs(queue, left) {
   const values = [];
-  await using _worker = queue
+  const worker = queue
     .topic("mail")
     .work({ group: "senders" }, ({ value }) => void values.push(value));
   await vi.waitFor(async () => expect(await queue.lag("senders")).toMatchObject([{ lag: left }]), {
     timeout: 60_000,
   });
+  await worker.stop();
   return values.toSorted((a, b) => a.localeCompare(b));
 }
 

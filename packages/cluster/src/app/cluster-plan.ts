@@ -90,7 +90,7 @@ const ROUTE_OBJECT: Rule = {
   ...is.options<{ schemas?: object; handle: unknown }>({
     // A misspelled key would turn validation off.
     schemas: critical(is.object()),
-    handle: required(is.function) as Rule & { required: true },
+    handle: required(is.function),
   }),
   expected: "a function or { schemas, handle }",
 };

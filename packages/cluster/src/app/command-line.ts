@@ -41,7 +41,12 @@ export async function runCommandLine(app: App, argv: readonly string[]): Promise
     .description("Run the whole cluster on this machine, until Ctrl-C.")
     .option("--data <directory>", "the data directory", `.${app.name}`)
     .addOption(
-      new Option("--nodes <count>", "nodes of a new cluster (default: 3)").choices([..."1357"]),
+      new Option("--nodes <count>", "nodes of a new cluster (default: 3)").choices([
+        "1",
+        "3",
+        "5",
+        "7",
+      ]),
     )
     .option("--port <number>", "the gateway's port, 0 for any (default: 8080)", wholeNumber(0))
     .option("--keys <directory>", "encrypt the data with the newest key in this directory")

@@ -34,7 +34,7 @@ async function startNode(
   fail: Supervisor["fail"],
 ): Promise<SupervisedProgram> {
   const { configure, createTransport } = await plan.loadNode();
-  const node = new MachineNode(own as OwnProcess, {
+  const node = new MachineNode(own, {
     settings: plan.createSettings(own.file.settings),
     node: configure,
     createTransport,
@@ -53,9 +53,9 @@ async function startGateway(
   const { createAppGateway } = await import("./app-gateway.ts");
   const { file, log, tls } = own;
   const { tokens, alerts, rateLimit } = file;
-  const joined = await joinNodes(own as OwnProcess);
+  const joined = await joinNodes(own);
   const settings = joined.founding.settings as object;
-  const nodes = new RemoteCluster(own as OwnProcess, joined, plan.stores(settings));
+  const nodes = new RemoteCluster(own, joined, plan.stores(settings));
   const instances: Record<string, { readonly id: string }[]> = {};
   const processes: Record<string, ReturnType<RemoteCluster["helpers"]>> = {};
   for (const { name, table, service } of plan.kinds) {
@@ -73,7 +73,7 @@ async function startGateway(
   });
   nodes.start();
   await gateway.start();
-  const url = await gateway.server.listen(listenAt(own as OwnProcess));
+  const url = await gateway.server.listen(listenAt(own));
   log.info("the gateway listens", { url });
   return {
     stop: async () => {

@@ -26,8 +26,19 @@ const NODES = [
 /** Keys of every type. The golden file records where each locator places them. */
 export const GOLDEN_KEYS: readonly Key[] = [
   ...Array.from({ length: 40 }, (_, index) => `user:${index}`),
-  ...["", "é", "你好", "😀", "\ud800", "a\udc00b"],
-  ...[0, 1, -1, 42, Number.MAX_SAFE_INTEGER, 2n ** 63n, -(2n ** 63n)],
+  "",
+  "é",
+  "你好",
+  "😀",
+  "\ud800",
+  "a\udc00b",
+  0,
+  1,
+  -1,
+  42,
+  Number.MAX_SAFE_INTEGER,
+  2n ** 63n,
+  -(2n ** 63n),
   Uint8Array.of(0, 255, 128),
 ];
 

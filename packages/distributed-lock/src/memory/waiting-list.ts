@@ -33,7 +33,7 @@ export class WaitingList {
     const waiting = this.#waiting.get(name);
     if (!waiting) return 0;
     const count = waiting.size;
-    for (const wake of [...waiting]) wake();
+    for (const wake of Array.from(waiting)) wake();
     return count;
   }
 }

@@ -19,7 +19,7 @@ export class Listener {
       onNotification: (channel) => this.#wake(channel),
       onClose: () => {
         this.#heartbeat?.cancel();
-        for (const channel of [...this.#subscribers.keys()]) this.#wake(channel);
+        for (const channel of Array.from(this.#subscribers.keys())) this.#wake(channel);
       },
     });
     this.#scheduleHeartbeat();
@@ -85,6 +85,6 @@ export class Listener {
   }
 
   #wake(channel: string): void {
-    for (const wake of [...(this.#subscribers.get(channel) ?? [])]) wake();
+    for (const wake of Array.from(this.#subscribers.get(channel) ?? [])) wake();
   }
 }

@@ -237,7 +237,7 @@ export class DrivenSession implements LockSession {
     this.#timer?.cancel();
     this.#resumeRequests();
     if (cause !== "revoked") this.#emit({ kind: "expired", cause });
-    for (const member of [...this.#members]) member.sessionEnded(cause);
+    for (const member of Array.from(this.#members)) member.sessionEnded(cause);
     this.#members.clear();
     this.#ended.abort(NOT_NEEDED);
   }

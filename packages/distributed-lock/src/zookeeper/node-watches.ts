@@ -29,7 +29,7 @@ export class NodeWatches {
 
   /** Wakes all waiters. Called when the session expires, which removes its watches. */
   fireAll(): void {
-    for (const name of [...this.#watches.keys()]) this.#fire(name);
+    for (const name of Array.from(this.#watches.keys())) this.#fire(name);
   }
 
   async #subscribe(

@@ -357,7 +357,7 @@ export class StorageNode implements AsyncDisposable {
   async #repairQueued({ repairer }: Parts): Promise<void> {
     const { members } = repairer;
     let failure: unknown;
-    for (const block of [...this.#queue.keys()]) {
+    for (const block of Array.from(this.#queue.keys())) {
       // After a membership change, other blocks may be more urgent.
       if (this.#stopping.signal.aborted || members !== repairer.members) break;
       const isSuspect = this.#queue.get(block) === true;

@@ -118,7 +118,7 @@ export class WatchStream {
 
   /** Cancels all watches. */
   close(): void {
-    for (const id of [...this.#watchers.keys()]) this.cancel(id);
+    for (const id of Array.from(this.#watchers.keys())) this.cancel(id);
   }
 
   /** Called by a watch that may have a message. */

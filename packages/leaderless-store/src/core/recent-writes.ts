@@ -35,7 +35,7 @@ export class RecentWrites {
 
   /** Iterates over the writes that `upTo` does not cover, each actor's oldest chunk first. */
   *after(upTo: Context): Generator<RecentWrite> {
-    for (const [actor, chunks] of [...this.#actors]) {
+    for (const [actor, chunks] of Array.from(this.#actors)) {
       const last = upTo[actor] ?? 0;
       for (const [first, chunk] of [...chunks].toSorted(([a], [b]) => a - b)) {
         if (first + CHUNK_WRITES <= last) continue;

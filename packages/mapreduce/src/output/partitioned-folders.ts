@@ -87,7 +87,7 @@ class FoldersWriter<R> implements RecordWriter<R> {
   }
 
   close(): void {
-    for (const name of [...this.#open.keys()]) this.#close(name);
+    for (const name of Array.from(this.#open.keys())) this.#close(name);
   }
 
   abandon(): void {

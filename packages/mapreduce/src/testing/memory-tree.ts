@@ -101,7 +101,7 @@ export class MemoryFolder {
 
   /** Removes all entries recursively, as separate changes that a crash can undo in any subset. */
   empty(): void {
-    for (const [name, node] of [...this.names]) {
+    for (const [name, node] of Array.from(this.names)) {
       if (node instanceof MemoryFolder) node.empty();
       this.change({ names: [[name, undefined]] });
     }

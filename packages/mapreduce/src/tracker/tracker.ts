@@ -221,7 +221,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
       return;
     }
     const task = this.#ledger.task(attempt)!;
-    for (const other of [...task.running]) this.#cancel(attempt, other);
+    for (const other of Array.from(task.running)) this.#cancel(attempt, other);
     task.result = { attempt: attempt.attempt, worker, report, tookMs };
     if (attempt.kind === "map" && this.#state.reduces.tasks.length > 0) {
       this.#ledger.complete(attempt);
@@ -352,7 +352,7 @@ export class Tracker<M extends TaskReport = TaskReport> {
   #cancelAll(): void {
     for (const { kind, tasks } of this.#ledger.phases) {
       for (const [task, { running }] of tasks.entries()) {
-        for (const each of [...running]) this.#cancel({ kind, task }, each);
+        for (const each of Array.from(running)) this.#cancel({ kind, task }, each);
       }
     }
   }

@@ -26,8 +26,23 @@ function onlyListing(disk: MemoryDisk, folders: readonly string[]): MemoryDisk {
 
 describe("a glob", () => {
   const part = fc.constantFrom(
-    ...["*", "**", "a", "?", "a*", "{a,b}", "[ab]*", "!(a)", "+(a|b)", "{a,c/a}", "@(a/b|c)"],
-    ...["{a/b,b/a,c}", "a**", "**b", "{a,{b,c/a}}", "*.c", "*=*"],
+    "*",
+    "**",
+    "a",
+    "?",
+    "a*",
+    "{a,b}",
+    "[ab]*",
+    "!(a)",
+    "+(a|b)",
+    "{a,c/a}",
+    "@(a/b|c)",
+    "{a/b,b/a,c}",
+    "a**",
+    "**b",
+    "{a,{b,c/a}}",
+    "*.c",
+    "*=*",
   );
   const pattern = fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => parts.join("/"));
   const name = fc.constantFrom("a", "b", "c", "ab", "ba", "x.c", "_a=b");

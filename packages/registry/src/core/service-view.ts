@@ -67,7 +67,7 @@ export class ServiceView {
   /** Replaces the view with a full read. Instances that are missing from it count as expired. */
   reset(instances: readonly Instance[], nowMs: number): void {
     const ids = new Set(instances.map(({ id }) => id));
-    for (const id of [...this.#live.keys()]) if (!ids.has(id)) this.expire(id, nowMs);
+    for (const id of Array.from(this.#live.keys())) if (!ids.has(id)) this.expire(id, nowMs);
     for (const instance of instances) this.put(instance);
   }
 

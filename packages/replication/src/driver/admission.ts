@@ -221,7 +221,7 @@ export class Admission {
     this.#wasVoter = isVoter;
     if (!hasReturned) return;
     const ownKeys = [transport.nodeId, CLUSTER_ID_KEY, ...JOIN_POSITION_KEYS];
-    for (const [node, storageId] of [...births.known]) {
+    for (const [node, storageId] of Array.from(births.known)) {
       if (ownKeys.includes(node) || storageId === NO_STORAGE_ID) continue;
       this.#responses.delete(node);
       this.#recorded = births.note(node, NO_STORAGE_ID);

@@ -121,5 +121,5 @@ function incarnationOf(heartbeat: Uint8Array): bigint {
 }
 
 function notifyAll({ listeners }: Watched, silentMs: number): void {
-  for (const listener of [...listeners]) listener(silentMs);
+  for (const listener of Array.from(listeners)) listener(silentMs);
 }

@@ -63,7 +63,7 @@ export class LinearizableReads {
       read.fail("timeout");
     }
     this.#confirmed = this.#confirmed.filter(({ read }) => this.#reads.has(read));
-    for (const read of [...this.#toRetry]) this.#request(read);
+    for (const read of Array.from(this.#toRetry)) this.#request(read);
   }
 
   stop(): void {

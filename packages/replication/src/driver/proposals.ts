@@ -73,7 +73,8 @@ export class Proposals {
 
   /** Reports that a snapshot replaced the entries up to `upTo`, so their outcomes are unknown. */
   passedBySnapshot(upTo: number): void {
-    for (const index of [...this.#abandonedAt.keys()]) if (index <= upTo) this.#forget(index);
+    for (const index of Array.from(this.#abandonedAt.keys()))
+      if (index <= upTo) this.#forget(index);
     this.#settleWhere((index) => index <= upTo, "snapshot");
   }
 

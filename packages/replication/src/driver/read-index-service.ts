@@ -66,7 +66,7 @@ export class ReadIndexService {
 
   stop(): void {
     this.#unsubscribe();
-    for (const id of [...this.#waiting.keys()]) this.#notify(id, undefined);
+    for (const id of Array.from(this.#waiting.keys())) this.#notify(id, undefined);
   }
 
   #askCore(listener: ReadIndexListener): void {

@@ -267,7 +267,7 @@ export class ReconfigurableLog<
   }
 
   protected override ended(): void {
-    for (const id of [...this.#changes.keys()]) {
+    for (const id of Array.from(this.#changes.keys())) {
       this.#settle(id, { kind: "unknown", reason: "stopped" });
     }
   }

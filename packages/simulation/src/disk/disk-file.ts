@@ -112,7 +112,7 @@ export class DiskFile {
 
   /** Models a killed process: each change in flight is applied completely or not at all. */
   kill(random: Random): void {
-    for (const change of [...this.#inFlight]) {
+    for (const change of Array.from(this.#inFlight)) {
       if (random.next() < 0.5) this.apply(change);
     }
     this.#inFlight.clear();

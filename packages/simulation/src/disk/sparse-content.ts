@@ -45,7 +45,8 @@ export class SparseContent {
   truncate(size: number): void {
     if (size < this.#size) {
       const last = Math.floor(size / PAGE_BYTES);
-      for (const number of [...this.#pages.keys()]) if (number > last) this.#pages.delete(number);
+      for (const number of Array.from(this.#pages.keys()))
+        if (number > last) this.#pages.delete(number);
       // Bytes beyond the end must read as zeros if the file grows again.
       this.#pages.get(last)?.fill(0, size % PAGE_BYTES);
     }

@@ -150,7 +150,7 @@ export class SimulatedNetwork implements NetworkSwitch {
 
   /** Removes all blocks, clogs and bandwidth limits. Loss and other fault rates still apply. */
   heal(): void {
-    for (const link of [...this.#directions.values()]) this.#restore(link);
+    for (const link of Array.from(this.#directions.values())) this.#restore(link);
   }
 
   /**

@@ -108,7 +108,7 @@ function electionCases(create: CreateCluster): void {
       await write(cluster, await cluster.leader(), 3);
       const { members } = cluster;
       await Promise.all(members.map((member) => member.stop()));
-      for (const { name, disk } of [...members]) await cluster.boot(name, disk);
+      for (const { name, disk } of Array.from(members)) await cluster.boot(name, disk);
       const startedMs = cluster.clock.now();
       await cluster.leader();
       tookMs.push(cluster.clock.now() - startedMs);

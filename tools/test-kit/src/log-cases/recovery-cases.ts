@@ -88,7 +88,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
       // Add empty nodes: two under the old names and one under a new name.
       for (const { name } of [...lost, { name: "n4" }]) await join(cluster, first, name);
       for (const member of cluster.members) await member.stop();
-      for (const { name, disk } of [...cluster.members]) await cluster.boot(name, disk);
+      for (const { name, disk } of Array.from(cluster.members)) await cluster.boot(name, disk);
       await commit(cluster, "after a restart");
       await cluster.until(() =>
         cluster.members.every(({ machine }) => machine.lines.at(-1) === "after a restart"),

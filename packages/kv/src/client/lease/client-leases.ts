@@ -128,7 +128,7 @@ export class ClientLeases implements LeaseOwner {
 
   /** Drops all leases. A lease with the same ID in the new store may have other keys or owners. */
   storeReplaced(): void {
-    for (const lease of [...this.#held]) {
+    for (const lease of Array.from(this.#held)) {
       const message = `lease ${lease.id} was lost because the store was wiped, restored or recovered`;
       lease.lose(new KvError("lease-not-found", message, { isStoreReplaced: true }));
     }
@@ -137,7 +137,7 @@ export class ClientLeases implements LeaseOwner {
   /** Stops all renewals. The leases remain in the store until they expire. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    for (const lease of [...this.#held]) lease.lose(stopped());
+    for (const lease of Array.from(this.#held)) lease.lose(stopped());
     await this.#keepAliver.stop();
   }
 

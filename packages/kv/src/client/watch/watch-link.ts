@@ -86,7 +86,7 @@ export class WatchLink implements WatchSource {
 
   /** Fails all watches. The stream may lead to the previous store, so it is closed too. */
   storeReplaced(): void {
-    for (const watch of [...this.#watches.values()]) watch.fail(this.#replacedError());
+    for (const watch of Array.from(this.#watches.values())) watch.fail(this.#replacedError());
     this.#connection?.controller.abort();
   }
 
@@ -129,7 +129,7 @@ export class WatchLink implements WatchSource {
     this.#running = undefined;
     this.#overdue?.cancel();
     this.#overdue = undefined;
-    for (const watch of [...this.#watches.values()]) watch.fail(stoppedError());
+    for (const watch of Array.from(this.#watches.values())) watch.fail(stoppedError());
   }
 
   /** Resolves when the stream closes, with whether the node sent anything. Never rejects. */
@@ -160,7 +160,7 @@ export class WatchLink implements WatchSource {
     } catch (error) {
       if (!connection.controller.signal.aborted) this.#lastError = error;
       if (!isRetryable(error, connection)) {
-        for (const watch of [...this.#watches.values()]) watch.fail(error);
+        for (const watch of Array.from(this.#watches.values())) watch.fail(error);
       }
     } finally {
       progress.stop();
@@ -296,7 +296,7 @@ export class WatchLink implements WatchSource {
     if (this.#stopping.aborted) return;
     const nowMs = this.#clock.now();
     let nextMs = Infinity;
-    for (const watch of [...this.#watches.values()]) {
+    for (const watch of Array.from(this.#watches.values())) {
       const sinceMs = Math.max(watch.attachedAtMs, this.#unservedSinceMs);
       const failsAtMs = sinceMs + watch.timeoutMs;
       if (failsAtMs <= nowMs) {

@@ -71,7 +71,7 @@ export class RollingWriter<T> implements SinkWriter<T> {
 
   /** Resolves when all files are durable under their hidden names. */
   async prepare(): Promise<readonly WrittenFile[] | undefined> {
-    for (const bucket of [...this.#open.keys()]) await this.#roll(bucket);
+    for (const bucket of Array.from(this.#open.keys())) await this.#roll(bucket);
     const written = this.#written;
     this.#written = [];
     if (written.length === 0) return undefined;
