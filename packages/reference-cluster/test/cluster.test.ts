@@ -92,7 +92,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
     await vi.waitFor(async () => expect((await post(url)).status).toBe(503), SOON);
     const wrong = await quorate.run("config", "set", "features.teleport", "true", ...at);
     expect(wrong.process.exitCode).toBe(2);
-    expect(wrong.stderr).toContain("there is features.acceptOrders");
+    expect(wrong.stderr).toContain("the settings are features.acceptOrders");
     await set("true");
     await vi.waitFor(async () => expect((await post(url)).status).toBe(201), SOON);
   });
