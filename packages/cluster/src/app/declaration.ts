@@ -115,9 +115,14 @@ export type Route<Store extends string = string, Settings extends object = objec
   | RouteHandler<Store, Settings>
   | { readonly schemas?: ApiRoute["schemas"]; readonly handle: RouteHandler<Store, Settings> };
 
+/** A request to a route. Every parameter in the route's path has a value. */
+export interface RouteRequest extends Omit<Parameters<ApiRoute["handle"]>[0], "params"> {
+  readonly params: Readonly<Record<string, string>>;
+}
+
 /** Handles a validated request. Build the response with `answered`, `problem` or `uncommitted`. */
 export type RouteHandler<Store extends string = string, Settings extends object = object> = (
-  request: Parameters<ApiRoute["handle"]>[0],
+  request: RouteRequest,
   context: ProcessContext<Store, Settings>,
 ) => Promise<ApiAnswer> | ApiAnswer;
 

@@ -7,7 +7,7 @@ import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
 import type { SupervisedProgram } from "../supervisor/supervised-program.ts";
 import { type ClusterPlan, invalid } from "./cluster-plan.ts";
-import type { ProcessContext, Route, ServiceDeclaration } from "./declaration.ts";
+import type { ProcessContext, Route, RouteRequest, ServiceDeclaration } from "./declaration.ts";
 
 /** Default timeout of a store operation. The gateway waits longer, so the service responds first. */
 const STORE_TIMEOUT_MS = 5_000;
@@ -103,7 +103,7 @@ export function bindRoute(name: string, route: Route, context: ProcessContext): 
     handle: async (request) => {
       let response: ApiAnswer;
       try {
-        response = await handle(request, context);
+        response = await handle(request as RouteRequest, context);
       } catch (error) {
         if (!isTransientLockError(error)) throw error;
         return lockProblem(name, error);

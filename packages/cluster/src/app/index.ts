@@ -44,6 +44,7 @@ export type {
   ProcessDeclaration,
   Route,
   RouteHandler,
+  RouteRequest,
   ServiceDeclaration,
   SettingsDeclaration,
   StartedProcess,

@@ -6,7 +6,7 @@
 import { Counter, Gauge, Registry } from "prom-client";
 import type { NodeStatus, ShardReport } from "../nodes/index.ts";
 import type { ServiceStatus } from "./services.ts";
-import type { PipelineProcess } from "../supervisor/stream.ts";
+import type { PipelineProcess } from "../supervisor/pipeline-status.ts";
 
 export { LatencyRecorder } from "./latency-recorder.ts";
 

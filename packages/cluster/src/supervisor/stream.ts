@@ -5,29 +5,10 @@
  */
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { PipelineRun } from "@quorate/stream";
+import type { PipelineProcess, PipelineProgress } from "./pipeline-status.ts";
 import type { SupervisedProcess } from "./supervised-process.ts";
 
-/**
- * The state of a pipeline's process. While it is not up, its results stall. It catches up later.
- */
-export interface PipelineProcess extends PipelineProgress {
-  /**
-   * `silent` means that the process runs but has sent no report for 5 s, for example when paused.
-   */
-  readonly state: "up" | "silent" | "down";
-  readonly pid?: number;
-  readonly restarts: number;
-  /** Why the process is not up, if known. */
-  readonly reason?: string;
-}
-
-/** The progress that a pipeline's process reports once per second. */
-export interface PipelineProgress {
-  /** The latest checkpoint since the process started, and when it was seen (ISO 8601). */
-  readonly checkpoint?: { readonly id: number; readonly at: string };
-  /** Earlier events have been processed, except late ones (ISO 8601). Absent before any record. */
-  readonly watermark?: string;
-}
+export type { PipelineProcess, PipelineProgress };
 
 const REPORT_INTERVAL_MS = 1_000;
 const SILENT_AFTER_MS = 5_000;
