@@ -17,6 +17,9 @@ const ANYTHING: object = new Proxy(() => ANYTHING, {
   get: (_, name) => (name === Symbol.iterator ? () => [].values() : ANYTHING),
 });
 
+/** The same for options that are checked to be objects. */
+const ANY_OBJECT: object = new Proxy({}, { get: () => ANYTHING });
+
 /** The HTTP routes of the reference cluster's gateway in the checkout `root`: `PUT /orders/:id`. */
 export async function gatewayRoutes(root: string): Promise<readonly string[]> {
   const source = join(root, "packages/reference-cluster/src/gateway.ts");
@@ -34,7 +37,7 @@ export async function gatewayRoutes(root: string): Promise<readonly string[]> {
   subscribe("fastify.initialization", listen);
   try {
     // The routes are listed, not called, so anything will do for what they call.
-    const options = { nodes: ANYTHING, ring: ANYTHING, services: ANYTHING, rank: ANYTHING };
+    const options = { nodes: ANY_OBJECT, ring: ANYTHING, services: ANY_OBJECT, rank: ANYTHING };
     const { server } = createGateway(options);
     await server.ready();
     await server.close();
