@@ -27,7 +27,8 @@ export class Child {
     for (;;) {
       const [, url] = /Try it, at (\S+):\n/.exec(this.stdout) ?? [];
       if (url !== undefined) return url;
-      if (this.process.exitCode !== null) throw new Error(`the process exited: ${this.stderr}`);
+      const { exitCode, signalCode } = this.process;
+      if ((exitCode ?? signalCode) !== null) throw new Error(`the process exited: ${this.stderr}`);
       await Promise.race([once(this.process.stdout!, "data"), this.#ended]);
     }
   }
