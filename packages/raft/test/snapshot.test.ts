@@ -148,3 +148,28 @@ describe("log compaction (§7)", () => {
     expect(cluster.sentOf("append-accepted").at(-1)).toMatchObject({ message: { matchIndex: 2 } });
   });
 });
+
+describe("a snapshot of a durable state machine that is ahead after a restart", () => {
+  function restarted() {
+    const cluster = compacted(100);
+    cluster.boot("n2");
+    const core = cluster.core("n2");
+    expect(core.server.commitIndex).toBeLessThan(core.server.log.last.index);
+    return core;
+  }
+
+  it("advances the commit index, and requests no restore", () => {
+    const core = restarted();
+    const { last } = core.server.log;
+    core.compact(last, 0);
+    expect([core.ready().restore, core.ready().restore]).toEqual([undefined, undefined]);
+    expect(core.server.commitIndex).toBe(last.index);
+  });
+
+  it("is ignored until the log has its last entry", () => {
+    const core = restarted();
+    const { snapshot, log } = core.server;
+    core.compact({ index: log.last.index + 1, term: log.last.term }, 0);
+    expect([core.ready().restore, core.server.snapshot]).toEqual([undefined, snapshot]);
+  });
+});

@@ -266,6 +266,13 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
    */
   compact(position: LogPosition, keepEntries: number, keepBytes?: CatchUpBytes): LogPosition {
     const { log } = this.#server;
+    // After a restart, a durable state machine can be ahead of the commit index.
+    if (position.index > this.#server.commitIndex) {
+      if (!log.has(position)) return log.base;
+      // Only committed entries are ever applied.
+      this.#server.commitIndex = position.index;
+      this.#lastDelivered = position.index;
+    }
     this.#server.snapshot = position;
     const needed = this.#leading?.neededAfter ?? Number.POSITIVE_INFINITY;
     const base = baseBehind(position.index, keepEntries, keepBytes, needed, (index) =>
