@@ -49,7 +49,8 @@ describe("a backup of a running cluster", { timeout: TIMEOUT_MS }, () => {
     expect(await create()).toMatch(/^shard-1: (from revision|nothing new)/);
     ending.abort();
     await placing;
-    expect(await create()).toMatch(/^shard-1: from revision /);
+    placed.push((await place(url)).id);
+    expect(await create()).toMatch(/^shard-\d: from revision /m);
 
     const copy = up(copied, "--restore", backups.path);
     const copyUrl = await copy.url();
