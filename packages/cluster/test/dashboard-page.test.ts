@@ -1,14 +1,11 @@
 /** @module-tag long */
-import { spawnSync } from "node:child_process";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { CHROMIUM, launch } from "@quorate/test-kit/browser";
+import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { dashboardFiles } from "../src/dashboard.ts";
 import type { PageState } from "../src/gateway/administration/index.ts";
 import { createProblemServer, sendProblem } from "../src/gateway/http/index.ts";
 
-const CHROMIUM = ["chromium", "chromium-browser", "google-chrome"]
-  .map((command) => spawnSync("which", [command], { encoding: "utf8" }).stdout?.trim())
-  .find(Boolean);
 const TIME = "2030-01-01T12:00:00.000Z";
 const SHARDS = ["coordination", "shard-1", "shard-2", "shard-3"];
 const LATENCY = { queueMs: 0.02, processingMs: 13.4, transmissionMs: 0.3, meanMs: 14, p99Ms: 120 };
@@ -68,8 +65,7 @@ describe.skipIf(!CHROMIUM)("the dashboard (requires Chromium on the PATH)", () =
     for (const [path, { headers, body }] of await dashboardFiles()) {
       server.get(path, (_, reply) => reply.headers(headers).send(body));
     }
-    const args = ["--disable-background-networking", "--disable-component-update", "--disable-gpu"];
-    browser = await chromium.launch({ executablePath: CHROMIUM ?? "", args });
+    browser = await launch();
     page = await browser.newPage();
     await page.goto(await server.listen({ host: "127.0.0.1", port: 0 }));
     await page.getByText("All is well").waitFor();

@@ -1,11 +1,11 @@
 /** @module-tag long */
 import { dashboardFiles } from "@quorate/cluster/dashboard";
 import fastify, { type FastifyInstance } from "fastify";
+import { CHROMIUM, complaintsOf, launch, WHERE_CHROMIUM } from "@quorate/test-kit/browser";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import type { PageState } from "@quorate/cluster/administration";
 import type { LiveStatus } from "@quorate/food-ordering/live";
-import { CHROMIUM, complaintsOf, launch, WHERE_CHROMIUM } from "./browser.ts";
 import { BuiltCommand } from "@quorate/test-kit/built-command";
 import { COMMAND, temporaryFolder } from "./child.ts";
 import { DASHBOARD } from "@quorate/food-ordering/gateway";
