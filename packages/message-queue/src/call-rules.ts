@@ -36,7 +36,7 @@ const SETTINGS: Fields = {
   name: SCALAR,
   partitions: SCALAR,
   maxMessageBytes: SCALAR,
-  retention: optional(RETENTION),
+  retention: is.optional(RETENTION),
   configChanges: ABSENT,
   resetsConfigs: ABSENT,
 };
@@ -56,7 +56,7 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     request: TEXT,
     key: TEXT,
     letters: listOf(
-      objectWith({ offset: COUNT, retry: optional(objectWith({ key: TEXT, batch: is.bytes })) }),
+      objectWith({ offset: COUNT, retry: is.optional(objectWith({ key: TEXT, batch: is.bytes })) }),
     ),
   },
   deleteGroup: { group: TEXT },
@@ -67,22 +67,22 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     instance: orNull(TEXT),
     client: TEXT,
     host: TEXT,
-    life: optional(TEXT),
+    life: is.optional(TEXT),
     sessionMs: COUNT,
     rebalanceMs: COUNT,
     protocolType: TEXT,
     assignor: orNull(TEXT),
     topics: orNull(listOf(TEXT)),
     owned: orNull(listOf(TEXT)),
-    assigned: optional(COUNT),
-    finished: optional(listOf(pairOf(TEXT, COUNT))),
+    assigned: is.optional(COUNT),
+    finished: is.optional(listOf(pairOf(TEXT, COUNT))),
   },
-  take: { ...LEASE, from: is.oneOf("earliest", "latest"), maxJobs: optional(COUNT) },
+  take: { ...LEASE, from: is.oneOf("earliest", "latest"), maxJobs: is.optional(COUNT) },
   advance: {
     ...LEASE,
     offset: is.integer(),
     change: COUNT,
-    jobs: optional(mapOf(COUNT, orNull(JOB_STATE))),
+    jobs: is.optional(mapOf(COUNT, orNull(JOB_STATE))),
   },
   bury: { ...LEASE, offset: COUNT, topic: TEXT, batch: is.bytes },
   restoreBatches: { key: TEXT, from: COUNT, end: COUNT, batches: is.bytes },
@@ -100,7 +100,7 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
         id: TOPIC_ID,
         name: TEXT,
         retention: RETENTION,
-        kafkaConfigs: optional(mapOf(TEXT, TEXT)),
+        kafkaConfigs: is.optional(mapOf(TEXT, TEXT)),
       }),
     ),
   },
@@ -109,10 +109,10 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     offset: is.integer(),
     maxBytes: COUNT,
     waitMs: is.number({ min: 0, max: MAX_POLL_MS }),
-    watch: optional(
+    watch: is.optional(
       objectWith({
         waitMs: is.number({ min: 0, max: MAX_POLL_MS }),
-        cursor: optional(objectWith({ tracker: TEXT, sequence: COUNT })),
+        cursor: is.optional(objectWith({ tracker: TEXT, sequence: COUNT })),
       }),
     ),
   },
@@ -158,10 +158,6 @@ function isShallow(value: unknown, depth: number): boolean {
   if (depth === 0) return false;
   const children: unknown[] = value instanceof Map ? [...value] : Object.values(value);
   return children.every((child) => isShallow(child, depth - 1));
-}
-
-function optional(rule: Rule): Rule {
-  return { ...rule, accepts: (value) => value === undefined || rule.accepts(value) };
 }
 
 export function orNull(rule: Rule): Rule {

@@ -129,6 +129,7 @@ describe("rules", () => {
     [is.positiveNumber, [0.1], [0, Infinity, "1"]],
     [is.bytes, [Buffer.of(1), runInNewContext("new Uint8Array(1)")], ["a", [1], new Int8Array(1)]],
     [is.either(is.oneOf("a", 1), is.function), ["a", 1, () => {}], ["1", {}]],
+    [is.optional(is.string), ["a", undefined], [null, 1]],
     [is.abortSignal, [AbortSignal.abort()], [new AbortController(), null]],
     [is.object("a Map", ["get"]), [new Map()], [{ get: 1 }, "a"]],
     [is.arrayOf(is.boolean), [[], [true]], [[1], new Set()]],

@@ -5,7 +5,7 @@ import { describeValue } from "@quorate/runtime/options";
 import { type ApiAnswer, problem, unknownOutcome } from "../gateway/http/answers.ts";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
-import type { SupervisedProgram } from "../supervisor/supervised-program.ts";
+import { hooksOf, type SupervisedProgram } from "../supervisor/supervised-program.ts";
 import { type ClusterPlan, invalid } from "./cluster-plan.ts";
 import type { ProcessContext, Route, RouteRequest, ServiceDeclaration } from "./declaration.ts";
 
@@ -37,12 +37,7 @@ export function declaredPart(plan: ClusterPlan, name: string): Part<object> {
         ? await startService(name, service, context, cleanup)
         : await process.start(context);
       cleanup.add(() => program?.stop?.());
-      return {
-        ...(program?.told && { told: program.told.bind(program) }),
-        ...(program?.asked && { asked: program.asked.bind(program) }),
-        ...(program?.drain && { drain: program.drain.bind(program) }),
-        stop,
-      };
+      return { ...hooksOf(program ?? {}), stop };
     } catch (error) {
       await stop();
       throw error;

@@ -10,10 +10,6 @@ export const NAMES: Rule = {
   accepts: (value) => Array.isArray(value) && value.every((each) => typeof each === "string"),
 };
 
-export function optional(rule: Rule): Rule {
-  return { ...rule, accepts: (value) => value === undefined || rule.accepts(value) };
-}
-
 /**
  * @param source names the data in the error, such as `the report of n1`
  * @throws {ClusterError} `bad-input`.

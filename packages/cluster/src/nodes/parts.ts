@@ -12,6 +12,7 @@ import { connectCoordination } from "./coordination.ts";
 import { KnownNodes, type NodeAddresses } from "./known-nodes.ts";
 import type { OwnProcess } from "./machines/own-process.ts";
 import {
+  hooksOf,
   runSupervised,
   type SupervisedProgram,
   type Supervisor,
@@ -158,14 +159,5 @@ export async function startPart<S>(
       await joined.stop();
       await nodes.transport.stop();
     },
-  };
-}
-
-/** Returns a program's optional methods. A spread would drop those of a class instance. */
-function hooksOf(program: SupervisedProgram): Omit<SupervisedProgram, "stop"> {
-  return {
-    ...(program.told && { told: program.told.bind(program) }),
-    ...(program.asked && { asked: program.asked.bind(program) }),
-    ...(program.drain && { drain: program.drain.bind(program) }),
   };
 }

@@ -34,6 +34,15 @@ export interface SupervisedProgram {
   stop(): Promise<void>;
 }
 
+/** Returns a program's optional methods. A spread would drop those of a class instance. */
+export function hooksOf(program: Omit<SupervisedProgram, "stop">): Omit<SupervisedProgram, "stop"> {
+  return {
+    ...(program.told && { told: program.told.bind(program) }),
+    ...(program.asked && { asked: program.asked.bind(program) }),
+    ...(program.drain && { drain: program.drain.bind(program) }),
+  };
+}
+
 /** A program's handle on its supervisor. Messages are discarded if there is no supervisor. */
 export interface Supervisor {
   /** Sends a JSON value, which the supervisor sees as `SupervisedProcess.heard`. */

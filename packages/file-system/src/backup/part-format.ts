@@ -47,7 +47,7 @@ const ID = matching(/^[\da-f]+$/);
 const KEY = matching(/^(\/|[\da-f]+\/[^/]+)$/);
 const PIECE = is.either(
   shape({ length: COUNT, upload: ID }),
-  shape({ length: COUNT, data: is.string, upload: optional(is.oneOf()) }),
+  shape({ length: COUNT, data: is.string, upload: is.optional(is.oneOf()) }),
 );
 const ENTRY = shape({
   id: ID,
@@ -77,7 +77,7 @@ const RECORD = is.either(
   shape({
     type: is.oneOf("header"),
     position: POSITION,
-    since: optional(POSITION),
+    since: is.optional(POSITION),
     listsAll: is.boolean,
   }),
 );
@@ -135,10 +135,6 @@ function shape(fields: Readonly<Record<string, Rule>>): Rule {
       value !== null &&
       rules.every(([name, rule]) => rule.accepts(Reflect.get(value, name))),
   };
-}
-
-function optional(rule: Rule): Rule {
-  return { ...rule, accepts: (value) => value === undefined || rule.accepts(value) };
 }
 
 function matching(pattern: RegExp): Rule {

@@ -32,14 +32,14 @@ function list({ accepts }: Rule): Rule {
   return { expected: "an array", accepts: (value) => Array.isArray(value) && value.every(accepts) };
 }
 
-function optional({ expected, accepts }: Rule): Rule {
-  return { expected, accepts: (value) => value === undefined || accepts(value) };
-}
-
 const TASK = { kind: is.oneOf("map", "reduce"), task: COUNT };
 const ATTEMPT = shape("an attempt ID", { ...TASK, attempt: COUNT });
 const ATTEMPTS = list(ATTEMPT);
-const ERROR = shape("an error", { code: is.string, message: is.string, place: optional(OBJECT) });
+const ERROR = shape("an error", {
+  code: is.string,
+  message: is.string,
+  place: is.optional(OBJECT),
+});
 const COUNTERS: Rule = {
   expected: "counters",
   accepts: (value) => OBJECT.accepts(value) && Object.values(value as object).every(NUMBER.accepts),
@@ -55,7 +55,7 @@ const STATISTICS = {
 const REPORT = shape("a task report", {
   counters: COUNTERS,
   ...STATISTICS,
-  badRecords: optional(list(OBJECT)),
+  badRecords: is.optional(list(OBJECT)),
 });
 const SEGMENTS = list(
   shape("a segment", {
@@ -68,11 +68,11 @@ const SEGMENTS = list(
 );
 const PLANNED_SPLIT = {
   source: COUNT,
-  split: shape("a split", { hosts: optional(list(is.string)) }),
+  split: shape("a split", { hosts: is.optional(list(is.string)) }),
 };
-const RANGES = optional(list(is.string));
+const RANGES = is.optional(list(is.string));
 const JOB_STEP = { job: is.string, step: COUNT };
-const JOINING = { host: is.string, slots: is.integer({ min: 1 }), holds: optional(ATTEMPTS) };
+const JOINING = { host: is.string, slots: is.integer({ min: 1 }), holds: is.optional(ATTEMPTS) };
 const ENDED = {
   "attempt-finished": { attempt: ATTEMPT, report: REPORT, tookMs: NUMBER },
   "attempt-failed": { attempt: ATTEMPT, error: ERROR, retry: is.boolean },
@@ -81,7 +81,7 @@ const ENDED = {
 
 export const TASK_RESULT: Rule = shape(
   "a TaskResult whose report and segments have finite numbers in all numeric fields",
-  { report: REPORT, segments: optional(SEGMENTS) },
+  { report: REPORT, segments: is.optional(SEGMENTS) },
 );
 
 export const JOB_PLAN: Rule = shape(
@@ -89,7 +89,7 @@ export const JOB_PLAN: Rule = shape(
   {
     splits: list(shape("a planned split", PLANNED_SPLIT)),
     partitions: COUNT,
-    steps: optional(is.integer({ min: 1 })),
+    steps: is.optional(is.integer({ min: 1 })),
     ranges: RANGES,
   },
 );
@@ -97,12 +97,12 @@ export const JOB_PLAN: Rule = shape(
 export const SYNC_REQUEST: Rule = shape("a worker's sync request", {
   worker: is.nonEmptyString,
   ...JOINING,
-  job: optional(is.string),
+  job: is.optional(is.string),
   step: COUNT,
   epoch: COUNT,
   running: ATTEMPTS,
   progressed: ATTEMPTS,
-  leaves: optional(is.boolean),
+  leaves: is.optional(is.boolean),
   ended: list(union("an ended attempt", ENDED)),
 });
 
@@ -136,7 +136,7 @@ export const SEGMENTS_REQUEST: Rule = shape("a request for map output", {
 
 export const SEGMENTS_HEADER: Rule = shape("a header of map output", {
   attempt: ATTEMPT,
-  segments: optional(SEGMENTS),
+  segments: is.optional(SEGMENTS),
 });
 
 export const JOURNAL_START: Rule = shape("a job and its plan", { job: is.string, plan: JOB_PLAN });

@@ -60,6 +60,8 @@ interface CommonRules {
   oneOf(...values: readonly (string | number | boolean | null)[]): Rule;
   /** A value that one of `rules` accepts. Elements and nested keys are not checked. */
   either(...rules: readonly Rule[]): Rule;
+  /** Also accepts `undefined`. For a field of a message: an option is optional by default. */
+  optional(rule: Rule): Rule;
   arrayOf(items: Rule): Rule;
   /** An iterable object, such as an array or a set. A string is rejected. */
   iterable(expected: string): Rule;
@@ -108,6 +110,7 @@ export const is: CommonRules = {
     expected: rules.map((rule) => rule.expected).join(" or "),
     accepts: (value) => rules.some((rule) => rule.accepts(value)),
   }),
+  optional: (rule) => ({ ...rule, accepts: (value) => value === undefined || rule.accepts(value) }),
   arrayOf: (items) => ({ expected: "an array", accepts: Array.isArray, items }),
   iterable: (expected) => ({
     expected,

@@ -7,7 +7,7 @@ import { makeDurableDirectory } from "@quorate/wal";
 import { is } from "@quorate/runtime/options";
 import { ClusterError } from "../../cluster-error.ts";
 import { type Founding, type Introduction, type Origin, originOf } from "../core/founding.ts";
-import { optional, parseMessage, type Shape } from "../json-message.ts";
+import { parseMessage, type Shape } from "../json-message.ts";
 
 /**
  * Options for `enterCluster`.
@@ -48,7 +48,7 @@ const RETRY_INTERVAL_MS = 500;
 const NOTHING = new Uint8Array(0);
 const INTRODUCTION: Shape<Introduction> = {
   birth: is.nonEmptyString,
-  founding: optional({
+  founding: is.optional({
     expected: "a bootstrap record",
     accepts: (value) => is.object().accepts(Reflect.get(Object(value), "births")),
   }),

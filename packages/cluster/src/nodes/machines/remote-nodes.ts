@@ -11,7 +11,7 @@ import type { MemberChanges } from "../member-changes.ts";
 import type { MemberList } from "./member-list.ts";
 import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import type { WantedChange } from "../plan-change.ts";
-import { optional, parseMessage } from "../json-message.ts";
+import { parseMessage } from "../json-message.ts";
 
 /** The status that a node's process reports, even while the node is not participating. */
 export interface ProcessReport {
@@ -158,8 +158,8 @@ export class RemoteProcess {
         pid: is.integer(),
         startedAtMs: is.number(),
         isUp: is.boolean,
-        damages: optional(is.arrayOf(is.object())),
-        isLost: optional(is.boolean),
+        damages: is.optional(is.arrayOf(is.object())),
+        isLost: is.optional(is.boolean),
       });
       if (this.#lastReport && this.#lastReport.startedAtMs !== report.startedAtMs) {
         this.#restarts++;
