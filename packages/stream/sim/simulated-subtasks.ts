@@ -1,5 +1,5 @@
 import { type Clock, integerBetween, type Random } from "@quorate/runtime";
-import type { ExchangeBatch } from "../src/core/exchange/exchange-batch.ts";
+import { type ExchangeBatch, usesCredit } from "../src/core/exchange/exchange-batch.ts";
 import type { Graph } from "../src/graph.ts";
 import type { SubtaskFactory } from "../src/run/attempt.ts";
 import { type LoopOptions, SubtaskLoop } from "../src/run/subtask-loop.ts";
@@ -69,7 +69,7 @@ class SimulatedExchange {
   readonly #world: ExchangeWorld;
   /** Arrival time of the last message on each link. */
   readonly #comesAtMs = new Map<string, number>();
-  /** Number of batches per link that were sent but not yet processed. */
+  /** Number of batches per link whose credit has not been returned. */
   readonly #inFlight = new Map<string, number>();
 
   constructor(world: ExchangeWorld) {
@@ -98,7 +98,7 @@ class SimulatedExchange {
   #send(edge: number, subtask: number, target: number, batch: ExchangeBatch): void {
     const { credits, cover, fail } = this.#world;
     const link = `${edge}: ${subtask} to ${target}`;
-    const inFlight = (this.#inFlight.get(link) ?? 0) + 1;
+    const inFlight = (this.#inFlight.get(link) ?? 0) + (usesCredit(batch) ? 1 : 0);
     this.#inFlight.set(link, inFlight);
     if (inFlight >= credits) cover("writers without credit");
     if (isIdle(batch)) cover("subtasks that told others that they are idle");

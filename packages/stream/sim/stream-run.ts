@@ -21,10 +21,7 @@ import { StreamLife, type StreamWorld } from "./stream-life.ts";
 import { textCodec } from "./text-codec.ts";
 import { type Line, TransactionalLog } from "./transactional-log.ts";
 
-/**
- * Virtual time within which a run without faults must finish. Most take a second, but when
- * checkpoints run back to back with one credit, barriers leave little capacity for records.
- */
+/** Virtual time within which a run without faults must finish. Most take a second. */
 const DEADLINE_MS = 600_000;
 
 /**

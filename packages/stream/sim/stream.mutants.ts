@@ -127,15 +127,14 @@ const mutants: MutantsOfTarget = {
     {
       bug: "credits are not returned",
       file: `${SRC}/core/exchange/exchange-gate.ts`,
-      original: "    this.#current = undefined;\n    this.#onForwarded(writer);\n",
-      planted: "    this.#current = undefined;\n",
+      original: "    if (cursor.usesCredit) this.#onForwarded(writer);\n",
+      planted: "",
     },
     {
       bug: "credits are returned twice",
       file: `${SRC}/core/exchange/exchange-gate.ts`,
-      original: "    this.#current = undefined;\n    this.#onForwarded(writer);\n",
-      planted:
-        "    this.#current = undefined;\n    this.#onForwarded(writer);\n    this.#onForwarded(writer);\n",
+      original: "    if (cursor.usesCredit) this.#onForwarded(writer);\n",
+      planted: "    if (cursor.usesCredit) this.#onForwarded(writer);\n".repeat(2),
     },
     {
       bug: "a full sink buffer applies no backpressure",

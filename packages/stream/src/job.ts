@@ -58,7 +58,7 @@ export interface ExchangeOptions {
   /** Maximum number of batches in flight per edge and pair of subtasks. */
   readonly credits: number;
   readonly send: (edge: number, target: number, batch: ExchangeBatch) => void;
-  /** Called when a batch from `writer` has been processed, so that it may send another. */
+  /** Called to return the credit of a processed batch to `writer`. */
   readonly onForwarded: (edge: number, writer: number) => void;
 }
 

@@ -16,6 +16,12 @@ describe("pipelines on a process that crashes", () => {
     },
   );
 
+  it("records are read although checkpoints run back to back with a single credit", async () => {
+    const { failure, simulatedMs } = await target.run(170_995_304, { mode: "safety" });
+    expect(failure).toBeUndefined();
+    expect(simulatedMs).toBeLessThan(60_000);
+  });
+
   it("forty more seeds pass", async () => {
     for (let seed = 1_000; seed < 1_040; seed++) {
       const { failure } = await target.run(seed, { mode: "safety" });

@@ -17,6 +17,15 @@ const IDLE = 1;
 const BARRIER = 2;
 const END = 3;
 
+/**
+ * Whether a batch counts against its sender's credits. A barrier without records does not, or
+ * back-to-back checkpoints could hold the last credit forever. Only one barrier is in flight at a
+ * time, so the queues stay bounded.
+ */
+export function usesCredit({ timestampsMs, marks }: ExchangeBatch): boolean {
+  return timestampsMs.length > 0 || marks.at(-2) !== BARRIER;
+}
+
 /** Collects the events of one batch. */
 export class BatchBuilder {
   #values: unknown[] = [];
@@ -73,13 +82,16 @@ export class BatchBuilder {
 
 /** Forwards the events of a batch in order, and can pause between them. */
 export class BatchCursor {
+  readonly usesCredit: boolean;
   readonly #values: readonly unknown[];
   readonly #timestampsMs: Float64Array;
   readonly #marks: Float64Array;
   #at = 0;
   #mark = 0;
 
-  constructor({ values, timestampsMs, marks }: ExchangeBatch, codec: StateCodec) {
+  constructor(batch: ExchangeBatch, codec: StateCodec) {
+    const { values, timestampsMs, marks } = batch;
+    this.usesCredit = usesCredit(batch);
     this.#values =
       values instanceof Uint8Array ? (codec.decode(values) as readonly unknown[]) : values;
     this.#timestampsMs = timestampsMs;

@@ -83,9 +83,10 @@ export class ExchangeGate {
     if (writer === undefined) return;
     this.#current ??= this.#startBatch(writer);
     const port = this.#ports[writer] as Port;
-    if (!this.#current.cursor.forward(port, this.#isHeld)) return;
+    const { cursor } = this.#current;
+    if (!cursor.forward(port, this.#isHeld)) return;
     this.#current = undefined;
-    this.#onForwarded(writer);
+    if (cursor.usesCredit) this.#onForwarded(writer);
   }
 
   #startBatch(writer: number): { readonly writer: number; readonly cursor: BatchCursor } {

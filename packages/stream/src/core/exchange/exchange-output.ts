@@ -2,7 +2,7 @@ import type { Channel } from "../channel.ts";
 import type { Backpressure } from "../flow.ts";
 import { isKey, type Key, keyGroup, subtaskOfGroup } from "../state/key-groups.ts";
 import type { StateCodec } from "../state/layer.ts";
-import { BatchBuilder, type ExchangeBatch } from "./exchange-batch.ts";
+import { BatchBuilder, type ExchangeBatch, usesCredit } from "./exchange-batch.ts";
 
 /** Routes each record to the subtask that owns its key group, or to all subtasks. */
 export type Exchange =
@@ -114,7 +114,7 @@ export class ExchangeOutput implements Channel<never> {
     const batch = (this.#builders[target] as BatchBuilder).take(
       target === subtask ? undefined : codec,
     );
-    this.#credits[target] = (this.#credits[target] as number) - 1;
+    if (usesCredit(batch)) this.#credits[target] = (this.#credits[target] as number) - 1;
     this.#applyBackpressure();
     send(target, batch);
   }
