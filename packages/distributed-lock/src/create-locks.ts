@@ -30,7 +30,10 @@ const DEPENDENCY_RULES: OptionRules<LocksDependencies> = {
   random: is.object("a Random", ["next", "fork"]),
 };
 
-/** A store reports at most 1,000 contenders ahead of a waiter. */
+/**
+ * The rule for a semaphore's total permits. A store reports at most 1,000 contenders ahead of a
+ * waiter, which sets the maximum.
+ */
 const TOTAL_PERMITS = is.integer({ min: 1, max: 1_000 });
 
 /**

@@ -9,9 +9,12 @@ export interface Pass {
   readonly token: bigint;
   /** `shared` for a reader. @default "exclusive" */
   readonly role?: Role;
-  /** `HeldLock.ref`. Required for a semaphore. */
+  /** The holder's unique ID, from `HeldLock.ref`. Required for a semaphore. */
   readonly ref?: string;
-  /** `HeldLock.alongside`. Required for a semaphore. */
+  /**
+   * The `ref`s of the earlier holders at the time of acquisition, from `HeldLock.alongside`.
+   * Required for a semaphore.
+   */
   readonly alongside?: readonly string[];
 }
 

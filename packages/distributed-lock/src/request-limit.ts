@@ -1,6 +1,9 @@
 import type { Cancellation } from "./cancellation.ts";
 
-/** Low enough for a slow store to respond to all in time. More would not raise throughput. */
+/**
+ * Maximum number of concurrent requests. It is low enough for a slow store to respond to all in
+ * time, and more would not raise throughput.
+ */
 const MAX_IN_FLIGHT = 100;
 
 /** The limit while a renewal is unacknowledged, so that few requests are ahead of its retry. */

@@ -131,7 +131,10 @@ export function slotHasKey({ ring }: KeySlot, number: number): boolean {
   return (ring?.numbers ?? [0]).includes(number);
 }
 
-/** Returns a data key that must exist. Key 0 always does, and authenticates the sync mark. */
+/**
+ * Returns the data key with this number, which must exist. Key 0 always exists, and authenticates
+ * the sync mark.
+ */
 export function dataKey({ byNumber }: DataKeys, number: number): Uint8Array {
   const key = byNumber.get(number);
   if (!key) throw new Error(`invariant violated: data key ${number} is missing`);
@@ -144,7 +147,10 @@ export function wrappedKeyTooLong(path: string, { keyId, wrapped }: WrappedKey):
   return new FileSystemError("io-error", path, message);
 }
 
-/** A failure of the key service says nothing about the file, so it is never `damaged`. */
+/**
+ * Calls the key service. Its failure does not mean that the file is corrupt, so it is never
+ * reported as `damaged`.
+ */
 async function callService<T>(path: string, verb: string, call: () => Promise<T>): Promise<T> {
   try {
     return await inTime(systemClock, KEY_SERVICE_TIMEOUT_MS, new AbortController(), call);

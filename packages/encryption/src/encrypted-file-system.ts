@@ -289,7 +289,7 @@ export class EncryptedFileSystem implements FileSystem {
         }
         const ringKey = await generateKey(this.#keys, path);
         await verifyKey(this.#keys, path, ringKey);
-        // Evidence for removing a leftover draft: its source still exists, and is open here.
+        // A leftover draft is safe to remove: its source still exists, and is open here.
         await this.#disk.remove(draft).catch(ignoreNotFound);
         const encrypted = await this.#create(draft, ringKey);
         try {
@@ -297,7 +297,7 @@ export class EncryptedFileSystem implements FileSystem {
         } finally {
           await encrypted.close();
         }
-        // Evidence for replacing the plaintext: the copy is complete and synced.
+        // The plaintext is safe to replace: the copy is complete and synced.
         assert(encrypted.reusableState, "the encrypted copy must be durable");
         await this.#disk.rename(draft, path);
         await this.#disk.syncDirectory(dirname(path));

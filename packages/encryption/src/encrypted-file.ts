@@ -209,8 +209,8 @@ export class EncryptedFile implements File {
     const { index, durable, storedBytes, keys } = this.#state;
     if (keys.hasSyncMark) await this.#rewriteUnsyncedFrames();
     if (storedBytes > index.end) {
-      // Evidence for truncating: recovery found no proof that these bytes were ever durable, or
-      // the write that added them failed. The sync keeps them from reappearing after new frames.
+      // Truncating is safe: recovery found no proof that these bytes were ever durable, or the
+      // write that added them failed. The sync keeps them from reappearing after new frames.
       assert(index.end >= durable, "durable frames must not be truncated");
       await this.#file.truncate(index.end);
       await this.#syncFile();

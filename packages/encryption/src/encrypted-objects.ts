@@ -74,7 +74,7 @@ export function encryptedObjects<Listed>(
         const key = await generateKey(keys, name);
         if (key.keyId === slot.keyId) return false;
         await verifyKey(keys, name, key);
-        // Evidence for replacing the object: `put` completes only if all of it was authenticated.
+        // The object is safe to replace: `put` completes only if all of it was authenticated.
         await objects.put(name, encrypt(name, decryptFrames(name, reader, keys, slot), key));
         return true;
       } finally {

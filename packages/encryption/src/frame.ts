@@ -34,7 +34,7 @@ export type KeysByNumber = ReadonlyMap<number, Uint8Array>;
 export const FRAME_KINDS: readonly Frame["kind"][] = ["data", "size", "index"];
 export const FRAME_MAGIC: Buffer = Buffer.from("qNCR");
 export const FRAME_HEADER_BYTES = 72;
-/** Reading one byte decrypts at most this many. */
+/** Maximum payload of a frame, and so the most that is decrypted to read one byte. */
 export const MAX_PAYLOAD_BYTES = 65_536;
 
 const NONCE_AT = 28;

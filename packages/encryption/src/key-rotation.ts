@@ -50,7 +50,7 @@ export async function rotateFile(
   const old = await openDataKeys(service, path, header);
   await verifyKey(service, path, ringKey);
   const keys = await addDataKey({ file, path, header }, old, ringKey, generation + 1);
-  // Evidence for overwriting a slot: the other one is durable, and has every key that is in use.
+  // A slot is safe to overwrite: the other one is durable, and has every key that is in use.
   const order = slots[0]?.generation === generation ? [1, 0] : [0, 1];
   for (const index of order) {
     await file.write(keys.slotBytes.subarray(0, SLOT_BYTES), index * SLOT_BYTES);
@@ -72,7 +72,7 @@ async function addDataKey(
   const extended = seal([...all, added]);
   if (extended) return extended;
 
-  // The slot is full. Evidence for dropping a key: the file's complete index has no frame with it.
+  // The slot is full. A key is safe to drop if no frame in the file's complete index uses it.
   const { keyNumbers } = (await recoverFile(file, path, header, old)).index;
   const needed = all.filter(
     ([number], at) => number === 0 || keyNumbers.has(number) || at >= all.length - SPARED_KEYS,

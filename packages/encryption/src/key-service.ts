@@ -34,7 +34,7 @@ export interface WrappedKey {
 }
 
 export const KEY_BYTES = 32;
-/** JavaScript callers also use numbers, such as a year. */
+/** The rule for a key ID. JavaScript callers also use numbers, such as a year. */
 export const KEY_ID: Rule = is.either(is.string, is.number());
 export const KEY_SERVICE: Rule & { readonly required: true } = required(
   sensitive(is.object("a KeyService with wrap() and unwrap()", ["wrap", "unwrap"])),

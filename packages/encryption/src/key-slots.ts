@@ -22,7 +22,7 @@ export interface KeySlot extends WrappedKey {
 export interface KeyRing {
   /** The numbers of the keys, ascending. */
   readonly numbers: readonly number[];
-  /** The keys in that order, encrypted with the slot's wrapped key. */
+  /** The data keys in the order of `numbers`, encrypted with the slot's wrapped key. */
   readonly encrypted: Uint8Array;
   /** False for a file that was created in version 1, whose header has no sync mark. */
   readonly hasSyncMark: boolean;

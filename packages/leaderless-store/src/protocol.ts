@@ -27,7 +27,10 @@ export function protocolOf(store = "store"): string {
 /** The encodings that a requester accepts in the response. */
 export interface Accepts {
   readonly deflate?: boolean;
-  /** Version 2: the requester's message limit. It also accepts omitted contexts and values. */
+  /**
+   * The requester's maximum message size, sent since protocol version 2. A requester that sends it
+   * also accepts responses that omit contexts and values.
+   */
   readonly maxBytes?: number | undefined;
 }
 

@@ -276,7 +276,7 @@ function describeRow({ rowsAbove, bytes }: HeadRow): string {
 const DECIMAL_COMMA = /^\s*[\p{Sc}+\u2212-]*\d[\d.' ]*,\d+\s*[%\p{Sc}]?\s*$/u;
 /** Several words. Chinese and Japanese have no spaces between them. */
 const PHRASE = /\s|[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}]{4}/u;
-/** Tells a date, time or range from other `DATA`. */
+/** Distinguishes a date, time or range from other matches of `DATA`. */
 const DATE = /\d[-/:]\d|^\d\d?\.\d\d?\.(\d\d|\d{4})(\s|$)/;
 const YEAR = /^(19|20)\d\d$/;
 /** A number, amount, percentage, date or time. */

@@ -68,7 +68,7 @@ function rejectMergedRows(record: string, width: number): void {
   throw new RecordsError("invalid-record", message);
 }
 
-/** Ends each error about quotes. */
+/** Appended to each error message about quotes. */
 export const QUOTING_ADVICE = "if quotes are ordinary characters in this file, set quoting: false";
 
 /** Splits a delimiter into its character and whether spaces after it are ignored. */

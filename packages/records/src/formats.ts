@@ -74,7 +74,10 @@ function optionsOf(format: RecordFormat<unknown>): FormatOptions | undefined {
   return (format as { readonly [OPTIONS]?: FormatOptions })[OPTIONS];
 }
 
-/** A built-in format, which decodes whole batches. A copy of it falls back to its `decode`. */
+/**
+ * A built-in format, which decodes whole batches. A copy such as `{ ...format }` loses that fast
+ * path, and is read by calling `decode` for each record.
+ */
 class BatchFormat<T> implements RecordFormat<T> {
   readonly isQuoted: boolean;
   readonly hasHeader: boolean;

@@ -79,7 +79,7 @@ export class RecordCutter {
   /** Cached positions of the next line end and the next quote. Stale if less than `#at`. */
   #nextEnd = -1;
   #nextQuote = -1;
-  /** The same for each kind of line end, in a file whose lines end with CR. */
+  /** Cached positions of the next CR and the next LF, in a file whose lines end with CR. */
   #nextReturn = -1;
   #nextLineFeed = -1;
   #isInQuotes = false;

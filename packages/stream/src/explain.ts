@@ -19,7 +19,7 @@ export function toMermaid(graph: Graph, metrics?: Metrics): string {
   return ["flowchart LR", ...lines].join("\n");
 }
 
-/** Writes characters that Mermaid or HTML would interpret as Mermaid's entity codes. */
+/** Replaces characters that are special in Mermaid or HTML with Mermaid's entity codes. */
 function escape(text: string): string {
   return text.replaceAll(/["#%&<>|`\p{Cc}]/gu, (character) => `#${character.codePointAt(0)};`);
 }

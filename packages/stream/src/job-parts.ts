@@ -67,8 +67,8 @@ export class JobParts {
   readonly #wiring: Wiring;
   readonly #state: OpenState | undefined;
   /**
-   * Whether operators get an `OperatorInput`. If one skips errors, all need it, or that one would
-   * also swallow the errors of the operators after it.
+   * Whether operators get an `OperatorInput`. If any operator skips errors, all need one. Otherwise
+   * the skipping operator would also swallow the errors of the operators downstream.
    */
   readonly #wrapsInputs: boolean;
 

@@ -6,7 +6,7 @@ import type { Branch, Participant, Participants, Use } from "./participant.ts";
 import { TransactionsError } from "./transactions-error.ts";
 
 export interface AttemptOptions extends CommitOptions {
-  /** The start of all branch names. */
+  /** The prefix of all branch names. */
   readonly prefix: string;
   readonly participants: Participants;
   readonly timeoutMs: number;
@@ -26,7 +26,10 @@ interface Enlisted {
   callsInFlight: number;
 }
 
-/** Shared, because an abort without a reason builds a stack trace for every transaction. */
+/**
+ * The abort reason of a finished attempt. It is shared, because an abort without a reason builds a
+ * stack trace for every transaction.
+ */
 const FINISHED = new TransactionsError("over", "the transaction has finished");
 
 /** One execution of a transaction's callback: it begins branches on demand, then commits them. */
@@ -35,7 +38,7 @@ export class Attempt {
   /** By key: the participant's name, followed by a dot and a number for an action. */
   readonly #branches = new Map<string, Enlisted>();
   readonly #inFlight = new Set<Promise<unknown>>();
-  /** Makes the branches release their connections. */
+  /** Aborted to make the branches release their connections. */
   readonly #lifetime = new AbortController();
   /** The branch that commits together with the decision. */
   #last: Branch | undefined;
@@ -159,8 +162,9 @@ export class Attempt {
   }
 
   /**
-   * No database sees a deadlock that spans several. Any such cycle has a transaction that waits at
-   * one participant while it holds locks in a later one, so only that kind is aborted.
+   * Detects a deadlock across participants. No database sees a deadlock that spans several. Any
+   * such cycle has a transaction that waits at one participant while it holds locks in a later one,
+   * so only that kind is aborted.
    */
   #watchForDeadlock(waiting: Enlisted): Timer | undefined {
     const { clock, deadlockTimeoutMs, participants } = this.#options;
@@ -190,7 +194,7 @@ export class Attempt {
         .then(({ branch }) =>
           this.#options.deadline(participantName, () => branch.rollback(isBusy)),
         )
-        .catch(() => {}); // The end of its connection rolls it back, or else recovery does.
+        .catch(() => {}); // Closing its connection rolls the branch back. If not, recovery does.
       if (!isBusy) idle.push(rollback);
     }
     await Promise.all(idle);

@@ -29,7 +29,10 @@ export function commitOf(attempt: string): string {
   return `commit ${attempt}`;
 }
 
-/** If another attempt with the same ID has committed, this one aborts. */
+/**
+ * Returns the verdict that a stored decision implies for an attempt. If another attempt with the
+ * same ID has committed, this one aborts.
+ */
 export function verdictOf(attempt: string, decision: string): Verdict {
   return decision === commitOf(attempt) ? "commit" : "abort";
 }

@@ -58,11 +58,14 @@ interface LogRecord {
   readonly atMs: number;
 }
 
-/** Each key takes about 300 bytes of memory, and the heap of Node.js is limited to 2 to 4 GB. */
+/**
+ * Maximum number of keys in the store. Each key takes about 300 bytes of memory, and the heap of
+ * Node.js is limited to 2 to 4 GB.
+ */
 const MAX_KEYS = 5_000_000;
 /** Size of one log file. Disk space is reclaimed in whole files. */
 const SEGMENT_BYTES = 4 * 2 ** 20;
-/** The log is compacted when it has this many records more than twice the number of keys. */
+/** Compaction starts when the log's record count exceeds twice the number of keys by this much. */
 const SLACK_RECORDS = 1_000;
 /** Pruning waits for the disk after this many keys, or decisions of this total length. */
 const PRUNE_BATCH_KEYS = 1_000;

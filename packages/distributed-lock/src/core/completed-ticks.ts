@@ -7,9 +7,12 @@ const FORMAT_VERSION = 1;
 export class CompletedTicks {
   static readonly NONE: CompletedTicks = new CompletedTicks([], []);
 
-  /** The largest ones, in ascending order. One tick from a wrong clock thus blocks no other. */
+  /**
+   * The largest completed numeric ticks, in ascending order. One tick from a wrong clock thus
+   * blocks no other.
+   */
   readonly #numbers: readonly number[];
-  /** The most recently completed ones. Strings have no order. */
+  /** The most recently completed string ticks. Strings have no order. */
   readonly #strings: readonly string[];
 
   private constructor(numbers: readonly number[], strings: readonly string[]) {

@@ -57,7 +57,10 @@ export function resolveTick(tick: Tick, clock: Clock): number | string {
   );
 }
 
-/** Not an error, because instances can also share a fresh timestamp, for example of an event. */
+/**
+ * Warns if a tick looks like `Date.now()`. This is not an error, because instances can also share a
+ * fresh timestamp, for example of an event.
+ */
 function warnIfCurrentTime(tick: number, clock: Clock): void {
   const isRawTimestamp = tick >= MIN_TIMESTAMP && tick % 10 !== 0;
   if (!isRawTimestamp || Math.abs(clock.wallTime() - tick) > JUST_NOW_MS) return;

@@ -60,7 +60,10 @@ export type QuorateClient = Pick<
   "grantLease" | "range" | "revokeLease" | "timeToLive" | "transaction" | "watch"
 >;
 
-/** Enough to recognize a client. A partial one works for callers that only list locks. */
+/**
+ * The methods by which a client is recognized. No more are required, because a partial client works
+ * for callers that only list locks.
+ */
 const CLIENT_METHODS = ["range", "transaction"];
 const CLIENT_REQUIREMENT =
   "createQuorateStore takes a client of @quorate/kv, such as `await connectKv(address)`";

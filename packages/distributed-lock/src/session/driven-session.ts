@@ -218,7 +218,7 @@ export class DrivenSession implements LockSession {
     this.#setTimer();
   }
 
-  /** A renewal has no caller to throw to. */
+  /** Reports a store bug as a process warning, because a renewal has no caller to throw to. */
   #warnOnce(bug: StoreBug): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;

@@ -6,7 +6,7 @@ import { DISPATCH_LOCK } from "../deliveries.ts";
 import { rankInMemory } from "../ranking.ts";
 
 const TIMEOUT_MS = 60_000;
-/** A status request itself takes a few milliseconds. */
+/** Default interval between polls, in ms. A status request itself takes a few milliseconds. */
 const POLL_MS = 25;
 
 /** Polls until `isReached` or for one minute, and returns the last value either way. */

@@ -164,8 +164,8 @@ function canUpgrade({ headers }: IncomingMessage): boolean {
 }
 
 /**
- * Does the work that the server has stopped doing for a socket: it handles errors, forwards `drain`
- * and detects a disconnect. That requires reading, so early input is buffered.
+ * Manages a socket that the HTTP server has detached for an upgrade: handles errors, forwards
+ * `drain` and detects a disconnect. Detecting one requires reading, so early input is buffered.
  *
  * @returns A function that pauses the socket and puts the buffered input back.
  */

@@ -20,7 +20,9 @@ export interface Sync {
   readonly worker: string;
   readonly host: string;
   readonly slots: number;
-  /** The worker's current job. `step` is its step, and `epoch` the newest master's known epoch. */
+  /**
+   * The worker's current job. `step` is its step, and `epoch` the highest master epoch it knows.
+   */
   readonly job?: string;
   readonly step: number;
   readonly epoch: number;

@@ -69,7 +69,7 @@ class TaskThreads implements ThreadTasks {
       const outputFolder = writesOutput ? committer.makeAttemptFolder(work) : folder;
       const report = await runner.run({ work, folder, outputFolder }, onProgress);
       const result = withChecksums(disk, work, report as MapReport);
-      // Only now, because an error above stops the thread, which must then not be reused.
+      // Release the thread last: an error above stops it, and it must then not be reused.
       this.#release(key, runner);
       return result;
     } catch (error) {

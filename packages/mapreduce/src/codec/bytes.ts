@@ -29,7 +29,10 @@ export class ByteSink {
   }
 }
 
-/** A call to `set` costs about as much as copying 80 bytes in a loop. */
+/**
+ * Short ranges are copied in a loop, because a call to `set` costs about as much as looping over 80
+ * bytes.
+ */
 const SHORT_BYTES = 80;
 
 /** Copies `from`, from `start` up to `end` (exclusive), to position `at` of `into`. */

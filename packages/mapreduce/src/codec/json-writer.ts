@@ -1,6 +1,9 @@
 import { warnOnce } from "../warn-once.ts";
 
-/** Checking every value would slow encoding by a fifth or more, so later ones are sampled. */
+/**
+ * Number of initial values that are all checked. Later ones are sampled, because checking every
+ * value would slow encoding by a fifth or more.
+ */
 const FULLY_CHECKED_VALUES = 10_000;
 /** A prime, so that the sample covers all kinds of values in a repeating pattern. */
 const SAMPLE_INTERVAL = 101;

@@ -70,7 +70,7 @@ export async function describePlan(
   ].join("\n");
 }
 
-/** The ratio of the largest partition to the average from which the report warns about skew. */
+/** The report warns about skew if the largest partition is at least this many times the average. */
 const MIN_SKEW = 2;
 /** Skew is not reported if the reduce phase was shorter than this. */
 const MIN_SKEWED_REDUCE_MS = 5_000;

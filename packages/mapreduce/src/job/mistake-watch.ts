@@ -16,12 +16,18 @@ export class MistakeWatch {
     this.#role = role;
   }
 
-  /** Takes the further arguments of `write`. `array.forEach(write)` passes both of them. */
+  /**
+   * Detects a call such as `write(key, value)`, given the second and third arguments of `write`. A
+   * call with both is not a mistake, because `array.forEach(write)` passes both.
+   */
   checkWrite(second: unknown, third: unknown): void {
     if (second !== undefined && third === undefined) this.#hasExtraArgument = true;
   }
 
-  /** Takes a result of the function. `isWanted && write(x)` and `[].map(write)` return no data. */
+  /**
+   * Detects data that the job's function returned instead of writing it. Booleans and empty arrays,
+   * as from `isWanted && write(x)` and `[].map(write)`, do not count as data.
+   */
   checkResult(result: unknown): void {
     if (!result || result === true) return;
     this.#hasReturned ||= !Array.isArray(result) || result.length > 0;

@@ -31,7 +31,7 @@ export const ORDER_BYTES = 8;
 export const MIN_CHUNK_BYTES = 16;
 /** A larger chunk would not stay in the processor's cache. */
 export const MAX_CHUNK_BYTES: number = 32 * 1_024;
-/** Same as in the program. */
+/** Maximum size of an encoded number. Must match `assembly/program/sort.ts`. */
 const MAX_NUMBER_BYTES = 16;
 const REF_MASK = 2 ** 29 - 1;
 

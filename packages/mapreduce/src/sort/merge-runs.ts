@@ -6,7 +6,7 @@ import { GroupedMerge } from "./grouped-merge.ts";
 import { Merge } from "./merge.ts";
 import { RunWriter } from "./run-writer.ts";
 
-/** Each segment of a merge is an open file. */
+/** Maximum number of segments in one merge, each of which is an open file. */
 const MAX_OPEN_RUNS = 256;
 /** Keeps the blocks well within the 4 GiB that a WebAssembly memory can have. */
 const MAX_BLOCKS_BYTES = 2 ** 31;

@@ -14,7 +14,7 @@ interface MergeProgram {
   readonly corruptRun: { readonly value: number };
 }
 
-/** Same as in the program. */
+/** Size of one run's cursor. Must match `assembly/program/merge.ts`. */
 const CURSOR_BYTES = 32;
 const POSITION_WORDS = 4;
 /** The maximum number of pairs that one call of the program merges. */

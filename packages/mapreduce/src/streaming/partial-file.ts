@@ -25,7 +25,10 @@ export function configuredColumns({ input, source, conf }: TaskInput): string[] 
   }
 }
 
-/** If the position in the file is unknown, a first line that equals the columns is the header. */
+/**
+ * Reads the records of a part of a file. If the position in the file is unknown, a first line that
+ * equals the columns is the header.
+ */
 export async function* readPartialFile(task: TaskInput): AsyncIterable<RecordBatch> {
   const { input, conf, stdin, options } = task;
   if (hasOtherEncoding(input)) {

@@ -163,7 +163,7 @@ class ContentClues {
   #isAscii = true;
   /** The last three bytes. */
   #tail: number[] = [];
-  /** Exact up to 2. */
+  /** The number of line feeds seen. The count is exact only up to 2. */
   #lineFeeds = 0;
 
   add(chunk: Uint8Array): void {

@@ -120,7 +120,7 @@ function mapBatch(reading: Reading, record: RecordView, batch: RecordBatch): voi
   for (let index = 0; index < batch.count; index++) {
     if (mapsSeveral) {
       const next = map.mapSeveral!(batch, index);
-      // After one refusal, further attempts would cost more than mapping each record.
+      // Once the fast path declines, retrying it would cost more than mapping each record.
       mapsSeveral = next > index;
       index = next;
       if (index === batch.count) break;

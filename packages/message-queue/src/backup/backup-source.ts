@@ -21,11 +21,16 @@ interface PageRequest {
 }
 
 export interface BackupPage extends Fetched {
-  /** Only messages before this offset can have caused the compaction of others. */
+  /**
+   * How far compaction has progressed: only messages before this offset can have replaced others.
+   */
   readonly compactedUpTo: number;
   /** Equal for two pages if they come from one node and no compaction started between them. */
   readonly generation: string;
-  /** By group name. Present if retention has removed the requested offset. */
+  /**
+   * Each group's current position in the partition, by group name. Present only if retention has
+   * removed the requested offset.
+   */
   readonly positions?: ReadonlyMap<string, CapturedPosition> | undefined;
 }
 

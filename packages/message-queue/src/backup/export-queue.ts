@@ -25,7 +25,10 @@ import { digestOf, type PartRecord } from "./part-records.ts";
 /** Times that the export of one partition may start over because of compaction. */
 const MAX_RESTARTS = 3;
 
-/** Whether `state` has partitions of `since`, and none of them went backwards. */
+/**
+ * Whether a backup of `state` can be incremental to `since`: they share at least one partition, and
+ * no shared partition's end offset has decreased.
+ */
 export function canContinue(state: CapturedState, since: CapturedState): boolean {
   const earlier = partitionsOf(since);
   const shared = [...partitionsOf(state)].filter(([key]) => earlier.has(key));

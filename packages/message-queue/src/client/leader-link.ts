@@ -39,7 +39,10 @@ interface LinkUser {
 const ATTEMPT_TIMEOUT_MS = 6_000;
 const RETRY_BACKOFF = { minBackoffMs: 5, maxBackoffMs: 250, jitter: 0 };
 const MAY_HAVE_ARRIVED = new Set(["timeout", "connection-lost", "stopped", "remote-error"]);
-/** A transport starts only once and its node ID is unique, so it identifies a run of a process. */
+/**
+ * The incarnation ID of each transport. A transport starts only once and its node ID is unique, so
+ * it identifies a run of a process.
+ */
 const lives = new WeakMap<Transport, string>();
 
 /**

@@ -245,7 +245,8 @@ export class PartitionJobs {
     const context = this.#context;
     const limitMs = context.isolationMs(interruptions);
     return context.link.options.clock.setTimer(limitMs, () => {
-      // A crash no longer counts. After one, the delay lets the other suspects run alone first.
+      // From now on, a crash does not use up an attempt of this job. After a crash, the delay lets
+      // the other suspects run alone first.
       const state: JobState = [attempt - 1, Number.MAX_SAFE_INTEGER, limitMs, interruptions + 1];
       this.#progress.record(record.offset, state);
       this.#track(this.#progress.committed.then(() => context.slots.share(slot)));

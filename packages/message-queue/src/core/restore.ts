@@ -99,7 +99,7 @@ export function finishRestore(
       throw new QueueError("unknown-topic", `"${name}" was deleted during the restore`);
     const existing = state.topics.get(name);
     if (!existing || existing.id === id) continue;
-    // Evidence for the deletion below: no partition has ever assigned an offset.
+    // The deletion below is safe: no partition has ever assigned an offset.
     if (keysOf(existing).every((key) => partitionOf(state, key).end === 0)) continue;
     throw new QueueError("not-empty", `a client published to "${name}" during the restore`);
   }

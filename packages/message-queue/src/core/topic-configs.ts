@@ -28,7 +28,9 @@ const DEFAULTS: ReadonlyMap<string, string> = new Map([
   ["max.message.bytes", `${DEFAULT_MESSAGE_BYTES}`],
   ["min.compaction.lag.ms", "0"],
 ]);
-/** Any other value would promise behavior that is not implemented. */
+/**
+ * Configs whose values are fixed. Any other value would promise behavior that is not implemented.
+ */
 const FIXED: ReadonlyMap<string, string> = new Map([
   ["message.timestamp.type", "CreateTime"],
   ["message.timestamp.before.max.ms", MAX_INT64],

@@ -20,9 +20,12 @@ import {
 
 export { DEFAULT_TOMBSTONE_MS } from "./topic-configs.ts";
 
-/** Limit for all topics together. */
+/** Maximum number of partitions in all topics together. */
 const MAX_PARTITIONS = 10_000;
-/** Fits into one log command, including the headers that a dead letter adds. */
+/**
+ * Upper limit of `maxMessageBytes`. Such a message fits into one log command, including the headers
+ * that a dead letter adds.
+ */
 const LARGEST_MESSAGE_BYTES = 8_000_000;
 /** A deleted topic is not created automatically for this long. */
 const DELETION_GRACE_MS = 2_000;

@@ -98,10 +98,13 @@ export const ERROR = {
   INVALID_REGULAR_EXPRESSION: 128,
 } as const;
 
-/** Kafka's error codes for ours. */
+/** Maps `QueueError` codes to Kafka error codes. */
 export type Codes = Partial<Readonly<Record<QueueErrorCode, number>>>;
 
-/** Never -1: clients treat it as a final failure, and would duplicate a write that was stored. */
+/**
+ * The default mapping of error codes. It never uses -1: clients treat that as a final failure, and
+ * would duplicate a write that was stored.
+ */
 const CODES: Required<Codes> = {
   "invalid-option": ERROR.INVALID_CONFIG,
   "invalid-name": ERROR.INVALID_TOPIC_EXCEPTION,

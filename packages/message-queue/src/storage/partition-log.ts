@@ -47,8 +47,9 @@ export class PartitionLog implements StoredLog {
   compacted: Compacted;
   tail: Batch[] = [];
   /**
-   * Only messages before this offset can have caused the compaction of others. Unlike
-   * `compacted.upTo`, it covers interrupted passes and those of the node that sent a snapshot.
+   * How far compaction has progressed: only messages before this offset can have replaced others.
+   * Unlike `compacted.upTo`, it covers interrupted passes and those of the node that sent a
+   * snapshot.
    */
   compactedUpTo = 0;
   /** Compaction passes started since the node started. */

@@ -245,8 +245,8 @@ export class QueueMachine implements StateMachine {
 
   /**
    * Removes the segments of deleted messages without writing any message. It rewrites the last
-   * checkpoint with its old state and fewer segments. The evidence for the removal is a committed
-   * command, which the node applies again after a restart.
+   * checkpoint with its old state and fewer segments. This is safe because the deletion is a
+   * committed command, which the node applies again after a restart.
    */
   async #removeDeletedSegments(): Promise<void> {
     const prune = (key: PartitionKey, log: StoredLog): StoredLog =>

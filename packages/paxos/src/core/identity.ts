@@ -17,7 +17,7 @@ export interface Identity {
   readonly votes: boolean;
 }
 
-/** Leaves 2^52 safe integers for later incarnations. */
+/** The largest storage ID. It leaves 2^52 safe integers for later incarnations. */
 const LARGEST_BIRTH = 2 ** 52;
 
 /**

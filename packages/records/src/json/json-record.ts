@@ -11,7 +11,10 @@ import {
 const SHOWN_CHARACTERS = 40;
 /** Matches every fraction that has more digits than a number is sure to hold. */
 const LONG_DECIMAL = /(?<![\d.])(?=[\d.]{17})\d+\./;
-/** A quick filter for those. Spelled out, it lets the engine skip most characters. */
+/**
+ * A quick prefilter for `LONG_DECIMAL`. Repeating the character class instead of using a count lets
+ * the regular expression engine skip most characters.
+ */
 const LONG_NUMBER = new RegExp(`${"[\\d.]".repeat(17)}[\\d.]*(?:[eE][+-]?\\d+)?`, "g");
 
 /**

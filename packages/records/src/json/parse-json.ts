@@ -27,7 +27,10 @@ export const JSON_OPTION_RULES: OptionRules<JsonOptions> = {
   largeIntegers: is.oneOf("reject", "text", "bigint", "round"),
 };
 
-/** A quick filter. Spelled out, it lets the regular expression engine skip most characters. */
+/**
+ * A quick prefilter for large integers. Repeating the digit class instead of using a count lets the
+ * regular expression engine skip most characters.
+ */
 const SIXTEEN_DIGITS = /\d\d\d\d\d\d\d\d\d\d\d\d\d\d\d\d/;
 /** A finer filter, which excludes fractions and most digits in strings. */
 const LONG_INTEGER = /(?:^|[\s:,[])-?\d{16,}(?![\d.eE])/;

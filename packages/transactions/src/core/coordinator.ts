@@ -49,7 +49,10 @@ export class Coordinator {
     return [...this.#awaitingVote].map((branch) => ({ do: "prepare", branch }));
   }
 
-  /** A missing response counts as no. The branch may be prepared, so it is rolled back too. */
+  /**
+   * Records a branch's vote. A missing response counts as no. The branch may be prepared, so it is
+   * rolled back too.
+   */
   voted(branch: string, canCommit: boolean): readonly Step[] {
     if (!this.#awaitingVote.delete(branch) || this.#verdict) return [];
     if (!canCommit) return this.abort();

@@ -27,7 +27,10 @@ const SERVICE_URL = secret({
   expected: "an http or https URL without credentials (pass those in headers.authorization)",
   accepts: isServiceUrl,
 });
-/** Enough for the largest result, and for a list of about half a million branches in doubt. */
+/**
+ * Size limit of a response. It fits the largest result, and a list of about half a million branches
+ * in doubt.
+ */
 const MAX_RESPONSE_BYTES = 64 * 1_048_576;
 /** A service's error message is truncated to this length. */
 const MAX_TITLE_CHARACTERS = 2_000;
@@ -61,7 +64,10 @@ export function http<Served extends Actions>(
   };
 }
 
-/** Messages show only the URL's origin, because its path and query may contain a token. */
+/**
+ * Sends requests to a service. Error messages show only the URL's origin, because its path and
+ * query may contain a token.
+ */
 class ServiceClient {
   readonly #url: URL;
   readonly #options: HttpOptions;

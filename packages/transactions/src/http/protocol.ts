@@ -13,7 +13,7 @@
 export interface Reply {
   /** Present, and never `undefined`, if the status is 200. */
   readonly result?: unknown;
-  /** The `result` of `null` stands for `undefined`. */
+  /** Set if a `result` of `null` stands for `undefined`. */
   readonly isUndefined?: true;
   /** The error message. */
   readonly title?: string;

@@ -105,8 +105,9 @@ export function serveActions(participant: Participant<WithActions>): RequestList
 }
 
 /**
- * Any page can make a browser post to a loopback or internal address. Browsers add `Origin` to
- * every POST and pages cannot remove it, while `fetch` in Node.js sends neither header.
+ * Rejects requests from web pages. Any page can make a browser post to a loopback or internal
+ * address. Browsers add `Origin` to every POST and pages cannot remove it, while `fetch` in Node.js
+ * sends neither header.
  */
 function rejectBrowsers({ headers }: IncomingMessage): void {
   if (headers.origin === undefined && (headers["sec-fetch-site"] ?? "none") === "none") return;

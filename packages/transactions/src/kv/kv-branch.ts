@@ -29,7 +29,7 @@ export type Write = readonly [key: string, value: Value];
 
 const SHARED_LOCKS_START = "\0\0\0";
 const SHARED_LOCKS_END = "\0\0\u0001";
-/** Keys that the message of a conflict names. */
+/** Maximum number of keys that a conflict's error message lists. */
 const MAX_NAMED_KEYS = 5;
 
 export function operationOf([key, value]: Write): Put | Delete {

@@ -48,7 +48,10 @@ export interface KvHandle {
   delete(key: string): Promise<void>;
 }
 
-/** Each key takes two operations, its write and its unlock, and the branch's record takes one. */
+/**
+ * Maximum number of keys that one step of `finish` handles. Each key takes two operations, its
+ * write and its unlock, and the branch's record takes one.
+ */
 const KEYS_PER_FINISH = Math.floor((MAX_OPERATIONS - 1) / 2);
 const RESERVED = [LOCKS, PREPARED, DECISIONS];
 const WELL_FORMED: Rule = {

@@ -101,7 +101,10 @@ export const CATALOG_PROCEDURES: ReadonlyMap<string, string> = new Map(
   ]),
 );
 
-/** Each kind of server runs its own comment. */
+/**
+ * A subquery for the tables on which this session holds a write metadata lock. MariaDB executes
+ * only the first SQL comment, and MySQL only the second.
+ */
 const WRITE_LOCKS = `(select
     /*M! table_schema as db, table_name as name from information_schema.metadata_lock_info
          where thread_id = connection_id() and lock_mode = 'MDL_SHARED_WRITE' */

@@ -39,12 +39,15 @@ export function imageTableOf(table: string): string {
   return `quorate_undo_${stemOf(table)}`;
 }
 
-/** Returns how the names of replaced image tables start. They may still hold undecided writes. */
+/**
+ * Returns the name prefix of archives, which are image tables that have been replaced. They may
+ * still hold undecided writes.
+ */
 export function archivePrefixOf(table: string): string {
   return `quorate_old_${digestOf(table)}_`;
 }
 
-/** Returns how the names of archives start whose table has been replaced or lost its triggers. */
+/** Returns the name prefix of the archives of a table that was replaced or lost its triggers. */
 export function detachedPrefixOf(table: string): string {
   return `${archivePrefixOf(table)}detached_`;
 }

@@ -32,7 +32,9 @@ type Method = "query" | "execute";
 /** The statements that begin and end one kind of transaction. */
 export interface TransactionStatements {
   readonly begin: string;
-  /** Sent after the work, before each of the following three. Must not end the transaction. */
+  /**
+   * Sent after the work, before `prepare`, `commit` or `rollback`. Must not end the transaction.
+   */
   readonly end: string;
   readonly prepare: string;
   readonly commit: string;
@@ -40,8 +42,9 @@ export interface TransactionStatements {
   /** Finishes the prepared branch. Present only for XA, where the server rejects a COMMIT. */
   readonly finish?: Readonly<Record<Verdict, string>>;
   /**
-   * `prepare` makes the server close the session if it stays idle. Without that, a session to which
-   * the prepared branch stays attached is closed immediately, so that others can finish the branch.
+   * Whether `prepare` makes the server close the session if it stays idle. If not, and the prepared
+   * branch stays attached to its session, that session is closed immediately so that other sessions
+   * can finish the branch.
    */
   readonly isTimeLimited?: boolean;
 }
@@ -282,7 +285,7 @@ export class MysqlBranch implements Branch {
 
   #release(isBroken: boolean): void {
     if (this.#state === "released") return;
-    // Requested first, so that it can get the connection that replaces this one.
+    // Request the kill first, so that it can use the connection that replaces this one.
     if (this.#state === "working" && this.#interrupt) this.#kill();
     this.#state = "released";
     this.#signal?.removeEventListener("abort", this.#abandon);
@@ -317,7 +320,7 @@ export function handleIn<Query, Execute>(use: Use): MysqlHandle<Query, Execute> 
 /**
  * Runs `work` in a local transaction, which commits unless `work` or one of its statements fails.
  *
- * @param signal The transaction's signal, for the purpose `work`.
+ * @param signal The transaction's signal. Used if `purpose` is `"work"`.
  */
 export async function inTransaction<T>(
   pool: MysqlPool,

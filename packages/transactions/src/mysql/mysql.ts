@@ -62,7 +62,10 @@ export function mysql<
   const calls = new DatabaseCalls(all, triedIn(pool));
   const hasActions = Object.keys(all).length > 0;
   const xa = new XaBranches(pool);
-  /** With actions, a server that cannot do XA is accepted, and only queries are rejected. */
+  /**
+   * The error for queries if the server cannot do XA. A participant with actions accepts such a
+   * server, and rejects only queries.
+   */
   let withoutXa: TransactionsError | undefined;
   return {
     check: async (name = "") => {

@@ -50,8 +50,8 @@ export async function undoBranch(pool: MysqlPool, catalog: Catalog, name: string
 }
 
 /**
- * Cascades to the branch's undo records, images and locks, even in a session that has turned
- * foreign key checks off. Each kind of server runs its own comment.
+ * Deletes a branch's row. This cascades to its undo records, images and locks, even in a session
+ * that has turned foreign key checks off. MariaDB and MySQL each execute their own SQL comment.
  */
 async function deleteBranch(pool: MysqlPool, db: Db, name: string): Promise<void> {
   await db.query(

@@ -47,7 +47,7 @@ export class TableUndo {
   readonly #db: Db;
   readonly #definition: Definition;
   readonly #pairs: readonly Pair[];
-  /** Columns that exist only in the table, and only in the images. */
+  /** Columns that exist only in the table. `#removed` has those that exist only in the images. */
   readonly #added: readonly Column[];
   readonly #removed: readonly Column[];
   /** Writes that were undone without the server's foreign key checks. */
@@ -167,7 +167,10 @@ export class TableUndo {
       where ${isImage("new", number)} and ${isImage("old", number)} and ${same.join(" and ")}`));
   }
 
-  /** Locks the row with the key of the first side. Each column must equal one of `sides`. */
+  /**
+   * Returns whether each column of the row equals its value in one of the images in `sides`. Finds
+   * and locks the row by the key of the first image.
+   */
   #rowMatches(number: number, sides: readonly Side[]): Promise<boolean> {
     const same = this.#pairs.map(
       (pair) => `(${sides.map((side) => isEqual(pair, "t", side)).join(" or ")})`,

@@ -20,7 +20,9 @@ const TIME_CHARACTERS = 6;
 const HASH_CHARACTERS = 3;
 /** An ID has two parts of up to this length. */
 const PART_BYTES = 64;
-/** With this, the longest branch name fills both parts. */
+/**
+ * Maximum length of a participant's name. The longest branch name then fills both parts of an ID.
+ */
 export const MAX_PARTICIPANT_CHARACTERS = 24;
 const NAME = /^quorate\/([A-Za-z0-9-]{1,20}\/[\w.:~-]{1,73}\/[A-Za-z0-9-]{1,24})$/;
 /**

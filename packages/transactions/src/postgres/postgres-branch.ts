@@ -43,7 +43,10 @@ export class PostgresBranch implements Branch {
   readonly client: PostgresClient;
   readonly pool: PostgresPool;
   readonly name: string;
-  /** Orders the application's queries, and turns its own transactions into savepoints. */
+  /**
+   * Runs the application's queries one at a time, and turns the transactions that the application
+   * begins into savepoints.
+   */
   readonly inner: InnerTransactions = new InnerTransactions(
     {
       dialect: "postgres",
@@ -305,7 +308,8 @@ export class PostgresBranch implements Branch {
 /**
  * Runs `work` in a local transaction, which commits durably unless `work` throws.
  *
- * @param signal For the purpose `work`: the transaction's signal. Other purposes have a deadline.
+ * @param signal The transaction's signal. Used only if `purpose` is `"work"`; the other purposes
+ *   have a deadline instead.
  */
 export async function inTransaction<T>(
   pool: PostgresPool,

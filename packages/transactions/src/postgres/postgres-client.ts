@@ -12,7 +12,7 @@ export interface PostgresResult {
   readonly rows: readonly Readonly<Record<string, unknown>>[];
 }
 
-/** A `Pool` of `pg`. `Query` is the type of its `query` method, which handles take over. */
+/** A `Pool` of `pg`. `Query` is the type of its `query` method, and also of a handle's `query`. */
 export interface PostgresPool<Query = unknown> {
   readonly query: Query;
   connect(done: (error: Error | undefined, client: any) => void): unknown;

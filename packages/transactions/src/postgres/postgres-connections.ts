@@ -35,7 +35,7 @@ interface PoolState {
 const REFRESH_MS = 1_000;
 /** Timeout for comparing an extra connection with the pool's. */
 const VERIFY_TIMEOUT_MS = 10_000;
-/** An extra connection must equal the pool's connections in these. */
+/** The session properties in which an extra connection must match the pool's connections. */
 const IDENTITY = ["database", "sessionUser", "currentUser", "searchPath", "isStandby"] as const;
 
 const READ_SESSION = `select current_database()::text as "database",

@@ -22,7 +22,10 @@ import { DDL_LOCK_TIMEOUT_MS, guardTable, ONLINE_UNDO_SCHEMA, UNDO_VERSION } fro
 /** Raised by the schema's functions for a table or a branch that could not be undone. */
 const NOT_IN_PREREQUISITE_STATE = "55000";
 const INSUFFICIENT_PRIVILEGE = "42501";
-/** DDL that cannot get its locks is attempted this often, with a pause for the blocked queries. */
+/**
+ * Maximum attempts for DDL that cannot get its locks. A pause between attempts lets the blocked
+ * queries run.
+ */
 const MAX_DDL_ATTEMPTS = 8;
 const DDL_RETRY_MS = 500;
 

@@ -66,7 +66,10 @@ export function postgres<
   };
 }
 
-/** Actions need no prepared transactions. Without them, the server rejects queries at prepare. */
+/**
+ * Verifies the server's settings. A participant with actions may have prepared transactions
+ * disabled, because actions do not need them. Branches with queries then fail at prepare.
+ */
 async function checkServer(client: PostgresClient, hasActions: boolean): Promise<void> {
   const { rows } = await client.query(
     `select current_setting('max_prepared_transactions') as prepared,

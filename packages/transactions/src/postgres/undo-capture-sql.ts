@@ -14,7 +14,10 @@ set plan_cache_mode to force_generic_plan`;
 
 /** An index entry holds about 2,700 bytes. Longer lock keys are hashed. */
 const MAX_KEY_BYTES = 2_000;
-/** A lock that is released between the insert and the check is requested again, this often. */
+/**
+ * Maximum attempts to take a lock. An attempt is repeated if the lock was released between the
+ * insert and the check.
+ */
 const MAX_LOCK_ATTEMPTS = 100;
 
 export const CAPTURE_SQL: string = String.raw`

@@ -6,8 +6,9 @@ import { describeSaga, type OpenRecord, SagaJournal, type SagaRef } from "./saga
 /** Renewals within `overdueMs`, so that a claim survives the loss of two of them. */
 const RENEWALS_PER_EXPIRY = 3;
 /**
- * Claims that stay in the store. A number is thus not free again before the claim below it has
- * expired, so a holder whose claim is fresh notices a takeover by its write alone.
+ * Number of recent claims that stay in the store. A claim number is thus not free again until the
+ * previous claim has expired. A holder whose claim is fresh can therefore detect a takeover from
+ * the result of its own write, without a read.
  */
 const RETAINED_CLAIMS = RENEWALS_PER_EXPIRY;
 

@@ -61,7 +61,7 @@ export class SagaEnvironment {
     if (this.stopped.aborted) this.#stopped = sharedController();
   }
 
-  /** Notes that this process holds the saga's claim, until the returned function is called. */
+  /** Records that this process holds the saga's claim, until the returned function is called. */
   hold(ref: SagaRef): () => void {
     const key = keyOf(ref);
     const release = (): void => {

@@ -220,7 +220,10 @@ export class SagaRunner {
     throw new TransactionsError("invalid-option", `${describeSaga(this.#ref)} was not found`);
   }
 
-  /** `undefined` as the input only asks for the outcome. Ends of earlier versions have no hash. */
+  /**
+   * Compares `input` with the saga's first input. An `undefined` input only requests the outcome,
+   * and end records of earlier versions have no hash to compare with.
+   */
   #compareInput(input: string | undefined, firstHash: string | undefined): void {
     if (input === undefined || firstHash === undefined || hashValue(input) === firstHash) return;
     const message =

@@ -216,7 +216,7 @@ export class Sagas {
       if (this.#slots.delete(key)) this.#fillSlots();
     };
     const options = { signal: environment.stopped, stopping, beforeRetry: freeSlot };
-    // Without retries, since the next round of recovery is one.
+    // Store calls are not retried here, because the next round of recovery repeats them.
     const journal = new SagaJournal(ref, environment.decisions);
     const checkAgainIn = (ms: number, isStuck: boolean): void => {
       this.#nextChecks.set(key, { atMs: environment.clock.now() + ms, isStuck });

@@ -18,7 +18,10 @@ import { TransactionsError } from "../transactions-error.ts";
  */
 export type Purpose = "control" | "completion" | "work";
 
-/** `further` is work of a transaction that already holds a connection. */
+/**
+ * The queue in which a request waits. `further` is for work of a transaction that already holds a
+ * connection.
+ */
 type Lane = "control" | "completion" | "further" | "first";
 
 /** A connection that is in use until `release` is called. Further calls are ignored. */
@@ -56,11 +59,17 @@ interface Owner {
 /** In order of priority. Each lane has its own extra connections, so none can block another. */
 const URGENT_LANES = ["control", "completion", "further"] as const;
 const LANES = [...URGENT_LANES, "first"] as const;
-/** `further` stays far lower in practice: each such transaction also holds a pool's connection. */
+/**
+ * Maximum number of connections outside the pool, by lane. `further` stays far below its limit in
+ * practice, because each such transaction also holds a connection of the pool.
+ */
 const MAX_EXTRA_CONNECTIONS = { control: 2, completion: 2, further: 100, first: 0 };
 /** Transactions that may wait for their first connection, per pool. */
 const MAX_WAITING = 100_000;
-/** A request to the pool cannot be cancelled. Beyond this many abandoned ones, they are reused. */
+/**
+ * Maximum number of abandoned requests to the pool, which cannot be cancelled. Beyond it, new
+ * requests reuse the abandoned ones.
+ */
 const MAX_SURPLUS_BORROWS = 1_000;
 /** After the pool has rejected an urgent request, it is repeated after this time. */
 const REBORROW_MS = 200;
@@ -232,7 +241,10 @@ export class ConnectionSource<Connection> {
     });
   }
 
-  /** Never stays negative, or a request could wait although the pool has a free connection. */
+  /**
+   * Returns the number of requests to the pool minus the number of waiters. It must not stay
+   * negative, or a waiter could wait although the pool has a free connection.
+   */
   #surplusBorrows(): number {
     return LANES.reduce((left, lane) => left - this.#waiting[lane].size, this.#borrows);
   }

@@ -59,8 +59,9 @@ interface Waiter {
 /** A query waits this long for an idle inner transaction, and then runs inside it. */
 const STALL_MS = 500;
 /**
- * The same, if only inner transactions are waiting. These are usually independent of the idle one.
- * A multiple of `STALL_MS`, and below the 2 s that Prisma waits for a transaction to begin.
+ * Replaces `STALL_MS` if only inner transactions are waiting, which are usually independent of the
+ * idle one. A multiple of `STALL_MS`, and below the 2 s that Prisma waits for a transaction to
+ * begin.
  */
 const INNER_STALL_MS = 1_500;
 /** Queries that may wait for one branch. One more fails the branch. */

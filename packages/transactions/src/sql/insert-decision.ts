@@ -1,4 +1,6 @@
-/** Inserts of one decision whose key other processes keep writing and removing. */
+/**
+ * Maximum attempts to insert a decision while other processes keep writing and removing its key.
+ */
 const MAX_INSERTS = 10;
 
 /** The statements of a SQL decision store for one decision. */

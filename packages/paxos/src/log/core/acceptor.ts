@@ -43,8 +43,8 @@ export class LogAcceptor {
   #state: AcceptorState<never>;
   #decided: number;
   /**
-   * The value of `decided` in the last write that was requested for it, and in the last completed
-   * one.
+   * The last value of `decided` that was submitted for writing. `#durableDecided` is the last one
+   * whose write has completed.
    */
   #recordedDecided: number;
   #durableDecided: number;
@@ -88,8 +88,9 @@ export class LogAcceptor {
   }
 
   /**
-   * The value of `decided` to report to the leader. It passes the last slot of a configuration only
-   * once that is on disk. Otherwise a restart could bring back voters that were shut down.
+   * The value of `decided` to report to the leader. It stays below the last slot of the previous
+   * configuration until the disk records that slot as decided. Otherwise a restart could bring back
+   * voters that were shut down.
    */
   get reportedDecided(): number {
     const boundary = this.#lastSlotOfPreviousVoters;
@@ -232,7 +233,7 @@ export class LogAcceptor {
     this.#unrecorded = this.#unrecorded.filter((index) => index > upTo);
   }
 
-  /** Called when it is on disk that the slots up to `decided` are decided. */
+  /** Called once the disk records that the slots up to `decided` are decided. */
   decidedRecorded(decided: number): void {
     this.#durableDecided = Math.max(this.#durableDecided, decided);
   }

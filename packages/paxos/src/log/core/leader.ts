@@ -110,9 +110,9 @@ export class Leader implements Role {
   }
 
   /**
-   * Whether a proposal of this size fits. It also does not if the oldest queued entry has already
-   * waited longer than `timeoutMs`. The proposal would time out too, and the retries of such
-   * proposals would keep the queue full.
+   * Whether a proposal of this size fits. Also false if the oldest queued entry has already waited
+   * longer than `timeoutMs`: the proposal would time out too, and the retries of such proposals
+   * would keep the queue full.
    */
   hasCapacityFor(bytes: number, timeoutMs: number): boolean {
     if (this.#queue.delayMs > timeoutMs) return false;

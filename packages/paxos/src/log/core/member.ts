@@ -142,7 +142,10 @@ export class Member {
     return { type: "promise", ballot, life: this.life, from, next, accepted };
   }
 
-  /** Reports how far this node has accepted in the promised ballot, once that is on disk. */
+  /**
+   * Sends phase 2b: every slot up to `match` is decided or accepted in the promised ballot. The
+   * message is withheld until those slots are on disk.
+   */
   sendAccepted(to: string): void {
     const { promised: ballot, match } = this.acceptor;
     this.persistence.promise(to, { type: "accepted", ballot, life: this.life, match });

@@ -11,7 +11,7 @@ export interface StoredState extends Omit<StateRecord, "kind"> {
   readonly voters: readonly string[];
   /** The number of slots after which a new configuration takes effect (Lamport's α). */
   readonly window: number;
-  /** See `RecoveredLog`. */
+  /** Set if this node was recovered as the only voter; see `RecoveredLog.survivor`. */
   readonly survivor?: Voter | undefined;
   /** The storage IDs and the cluster ID. See `Births`. */
   readonly births?: Readonly<Record<string, number>>;

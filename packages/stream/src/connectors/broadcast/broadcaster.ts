@@ -104,7 +104,10 @@ export class Broadcaster {
     for (const client of this.#clients) client.next = next;
   }
 
-  /** Sends the frames of a checkpoint. Call it even if there are none, so that the ring shrinks. */
+  /**
+   * Sends the frames of a checkpoint. Call it even if there are none, so that the replay buffer
+   * shrinks back after a large checkpoint.
+   */
   publish(frames: readonly Frame[]): void {
     this.#ring.add(frames);
     for (const client of this.#clients) {

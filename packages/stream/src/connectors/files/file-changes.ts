@@ -30,7 +30,7 @@ export interface Comparison<F> {
   readonly unknown: ReadonlyMap<string, Entry>;
 }
 
-/** A scan is repeated at most this often while files are being renamed. */
+/** Maximum number of attempts of a scan while files are being renamed. */
 const MAX_SCAN_ATTEMPTS = 3;
 
 /** Detects growth and rotation by comparing known files with the directory. Opens one at a time. */
@@ -177,7 +177,10 @@ export class FileChanges {
     return { modified, moved, unknown };
   }
 
-  /** Continues the position in `unclaimed` that belongs to this file, and removes it there. */
+  /**
+   * If this file is one of `unclaimed` under a new name, returns it with that file's position and
+   * removes that file from `unclaimed`.
+   */
   async #asRenamed(
     name: string,
     entry: Entry,

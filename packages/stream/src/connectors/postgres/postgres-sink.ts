@@ -106,7 +106,10 @@ interface WriterOptions extends SinkContext {
   readonly onClosed: () => void;
 }
 
-/** Number of clients that each pool has lent until a checkpoint. Commits need one more. */
+/**
+ * For each pool, the number of clients that writers hold until their next checkpoint. Commits need
+ * one more.
+ */
 const heldClients = new WeakMap<Pool, number>();
 
 /** Collects the records of a checkpoint in memory, and in the database beyond `maxRecords`. */

@@ -183,7 +183,10 @@ function aggregatingState<In, Acc, Out>(
   };
 }
 
-/** Such a state works until the first restart. Continuing after one would give wrong results. */
+/**
+ * Reports a state that was declared too late to be restored. It works until the first restart, so
+ * this only warns. After a restore it would give wrong results, so this throws.
+ */
 function reportLateState(name: string, isRestored: boolean): void {
   const message =
     `state ${name} is declared too late to be restored from a checkpoint; ` +

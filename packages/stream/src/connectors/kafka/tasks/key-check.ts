@@ -196,7 +196,8 @@ function observeKeys(
 ): void {
   const record = channel.record.bind(channel);
   channel.record = (value, timestampMs) => {
-    // If this throws or is no key, the operator's error policy applies, as it would without it.
+    // If `selectKey` throws or returns an invalid key, the operator's error policy applies, as it
+    // would without this check.
     const key = selectKey(value);
     if (isKey(key)) onKey(key);
     record(value, timestampMs);

@@ -264,7 +264,8 @@ export class Task {
     await this.#producer.send(changes.map((one) => changelogRecord(changelog, partition, one)));
     // A restart takes its positions from the changelog. These are for tools that monitor lag.
     await this.#producer.sendOffsets(application, offsetsOf(subtask, partition));
-    // Look it up while the transaction is open. After the commit, a new owner may already append.
+    // Read the position while the transaction is open. After the commit, a new owner may already
+    // append.
     const position = await this.#changelogPosition();
     await this.#checkPartitionCounts("fresh");
     await keyCheck?.synchronize();
