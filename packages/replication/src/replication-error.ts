@@ -90,7 +90,11 @@ export function describeThrown(thrown: unknown): string {
   return text;
 }
 
-/** Follows any advice to start a node with an empty directory. @internal */
+/**
+ * A warning to append to any message that advises starting a node with an empty directory.
+ *
+ * @internal
+ */
 export const KEEP_DIRECTORY: string =
   "Do not delete the old directory until you have checked the cluster's data: it may hold the " +
   "only copy, which recoverRaft or recoverPaxosLog can turn into a cluster again";

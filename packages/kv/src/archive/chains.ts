@@ -127,7 +127,7 @@ class RevisionClaims {
     this.#next = revisions.map((_, index) => index);
   }
 
-  /** Claims the unclaimed revisions from `first` to the end of `part`. */
+  /** Assigns to `part` each revision from `first` to `part.revision` that has no part yet. */
   claim(first: number, part: ArchivedPart): void {
     let at = this.#unclaimedFrom(firstAtLeast(this.#revisions, first));
     for (; (this.#revisions[at] ?? Infinity) <= part.revision; at = this.#unclaimedFrom(at)) {

@@ -7,7 +7,7 @@ import type { ObjectStore } from "./object-store.ts";
 
 const DAY_MS = 86_400_000;
 
-/** The states that stay restorable after pruning. The newest always does. */
+/** Selects the states that stay restorable after pruning. The newest state is always retained. */
 export interface Retention {
   /** Retains every part of this many past days. */
   readonly days: number;

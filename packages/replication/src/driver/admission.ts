@@ -205,7 +205,8 @@ export class Admission {
     if (!this.#own.isJoining || this.#isOpen) return false;
     return ![...this.#reportedVoters.values()].some((voters) => {
       const recorded = voters.filter((voter) => this.#responses.get(voter) === "has-data");
-      // An earlier release reports no voters, and neither does a node that counts this one already.
+      // An earlier release reports no voters. Nor does a node that already counts this one as a
+      // voter.
       return voters.length === 0 || recorded.length > voters.length / 2;
     });
   }
@@ -316,7 +317,8 @@ export class Admission {
     if (this.#isConfirmed) {
       this.#isOpen = true;
     } else if (witnesses.length > 0) {
-      // A witness may have missed this node's removal. The node waits while the rest can overrule it.
+      // A voter that knows another storage ID may have missed this node's removal. This node waits
+      // for as long as the other voters can still overrule it.
       this.#isOpen = false;
       if (witnesses.length < majority - 1) return;
       const reason = `${witnesses.join(", ")} recorded another storage ID for it`;

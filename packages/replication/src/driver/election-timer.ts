@@ -38,8 +38,8 @@ export class ElectionTimer {
   }
 
   /**
-   * During a restore, the timer stops short by a quarter of its random delay. Nodes that finish
-   * restoring together then do not start elections together.
+   * Advances the timer. During a restore, it stops a quarter of its random delay before it would
+   * expire, so that nodes that finish restoring together do not start elections together.
    */
   tick(elapsedMs: number, isRestoring: boolean): void {
     this.#elapsedMs += elapsedMs;

@@ -255,7 +255,8 @@ export class SnapshotKeeper {
   }
 
   /**
-   * A leader that offers a snapshot this node already has missed the last response, so repeat it.
+   * Whether to accept an offer. A leader that offers a snapshot that this node already has missed
+   * this node's last response, so the core is notified and repeats that response.
    */
   #wants(leader: string, { term, last }: SnapshotOffer): boolean {
     if (this.#engine.core.wantsSnapshot(term, last)) return true;

@@ -23,7 +23,7 @@ export interface OpenSnapshot {
 export interface IncomingSnapshot {
   readonly position: LogPosition;
   readonly summary: SnapshotSummary;
-  /** See `SnapshotFile`. */
+  /** The encoded membership at the snapshot's position, or undefined for the initial membership. */
   readonly members: Uint8Array | undefined;
 }
 

@@ -17,7 +17,7 @@ import type { Throttle } from "./throttle.ts";
 export interface SnapshotOffer {
   readonly term: number;
   readonly last: LogPosition;
-  /** See `SnapshotFile`. */
+  /** The encoded membership at the snapshot's position, or undefined for the initial membership. */
   readonly members: Uint8Array | undefined;
 }
 

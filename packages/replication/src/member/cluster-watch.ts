@@ -137,7 +137,10 @@ export class ClusterWatch {
     return !allMembers(newest).includes(transport.nodeId) && this.#confirmRemoval(newest.leader);
   }
 
-  /** Whether a view shows a running cluster that this node, now a sole voter, was wiped out of. */
+  /**
+   * Whether this node is a sole voter, and the view shows another running cluster that lists it as
+   * a member. This node was then wiped and has created a duplicate of that cluster.
+   */
   #isOriginal(bytes: Uint8Array): boolean {
     const { nodeId, voters } = this.#log.status();
     try {

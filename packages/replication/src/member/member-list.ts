@@ -110,7 +110,8 @@ export class MemberList {
   }
 
   /**
-   * Addresses are dropped only on the word of a node that has a leader. Returns whether one had.
+   * Updates the member list, and returns whether any view of the client's cluster names a leader.
+   * Only such a view can remove addresses.
    */
   #update(views: ReadonlyMap<string, ClusterView>): boolean {
     if (this.#stopping.signal.aborted) return false;

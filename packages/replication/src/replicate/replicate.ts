@@ -50,7 +50,8 @@ export async function replicateWith<State extends object, A extends Actions<Stat
   );
   const injected = validate.options("replicate", dependencies, MEMBER_DEPENDENCY_RULES);
   const { clock = systemClock, random = systemRandom } = injected;
-  // Snapshots write the whole state, so a large one is written only after as many bytes of calls.
+  // A snapshot writes the whole state, so the next one waits until the log has grown by the size of
+  // the last.
   const log = { snapshotAfterPercent: 100, ...memberOptions.log };
   const node = new ReplicatedNode<State, A>({ program, timeoutMs, clock, random });
   return node.start((machine) =>

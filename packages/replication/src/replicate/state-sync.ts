@@ -34,7 +34,10 @@ const REQUEST_TIMEOUT_MS = 1_000;
 const POLL_INTERVAL_MS = 200;
 /** A transfer that adds no part for this long is aborted. This also limits `migrate`. */
 const STALLED_TRANSFER_MS = 10_000;
-/** Repairs suspend actions, so a source rests this many times as long as its last repair took. */
+/**
+ * After a repair, its source waits this many times the repair's duration before it serves another,
+ * because repairs suspend actions.
+ */
 const REST_FACTOR = 4;
 
 export class StateSync {

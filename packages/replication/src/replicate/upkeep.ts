@@ -21,7 +21,7 @@ const FOLLOWER_CHECKPOINT_MS = 500;
 const LOG_TIMEOUT_MS = 1_000;
 /** A snapshot is taken once no entry has arrived for this long. */
 const IDLE_MS = 200;
-/** Idle snapshots are this many times as far apart as the last one took. */
+/** The interval between idle snapshots, as a multiple of the last snapshot's duration. */
 const SNAPSHOT_REST_FACTOR = 50;
 
 /**

@@ -35,7 +35,7 @@ const WRAPPER_CODES: ReadonlySet<unknown> = new Set([
   "worker-failed",
 ]);
 
-/** The file system cannot store a name. */
+/** Error codes for a name that the file system cannot store. */
 const NAME_CODES: ReadonlySet<unknown> = new Set(["ENAMETOOLONG", "EILSEQ"]);
 
 const PATH_CODES: ReadonlySet<unknown> = new Set([

@@ -72,7 +72,12 @@ export class Subtask {
     return this.#readings.map(({ id }) => id);
   }
 
-  /** Opens sinks and sources. `turns` restores a reading order, and ends the sources it omits. */
+  /**
+   * Opens sinks and sources.
+   *
+   * @param turns Source IDs in the order in which to read them, saved from the `turns` getter. A
+   *   source that is not listed is marked as ended instead of being opened.
+   */
   async open(turns?: readonly string[]): Promise<void> {
     await this.job.restored();
     const { subtask = 0, subtasks = 1, onReady = () => {} } = this.#options;

@@ -167,7 +167,7 @@ interface PendingRead {
   readonly reject: (error: Error) => void;
 }
 
-/** Returns the buffers that hold nothing else, which can be transferred without a copy. */
+/** Returns the buffers that only this batch uses, which can be transferred without a copy. */
 function buffersOf({ values, timestampsMs, marks }: ExchangeBatch): ArrayBuffer[] {
   const views: readonly ArrayBufferView[] = [
     timestampsMs,
