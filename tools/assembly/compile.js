@@ -46,6 +46,6 @@ function inlined(code) {
 }
 
 const text = inlined(await compiled()).toString("base64");
-console.log(`/** Made of \`${source}\` by \`pnpm assemble\`: WebAssembly, by base64. */
+console.log(`/** Base64 WebAssembly, generated from \`${source}\` by \`pnpm assemble\`. */
 export const ${name}: string = \`\\
 ${text.replaceAll(/.{1,96}/g, "$&\\\n")}\`;`);

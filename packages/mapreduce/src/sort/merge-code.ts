@@ -1,4 +1,4 @@
-/** Made of `assembly/program/merge.ts` by `pnpm assemble`: WebAssembly, by base64. */
+/** Base64 WebAssembly, generated from `assembly/program/merge.ts` by `pnpm assemble`. */
 export const MERGE_CODE: string = `\
 AGFzbQEAAAABFgRgAX8AYAJ/fwBgA39/fwBgAn9/AX8CDwEDZW52Bm1lbW9yeQIAAQMGBQABAgMABhUEfwFBAAt/AUF/C38B\
 QX8LfwFBAAsHOAUMZXhoYXVzdGVkUnVuAwEKY29ycnVwdFJ1bgMCBWJlZ2luAAQIc2V0QmxvY2sAAgVtZXJnZQADCvYHBa4C\

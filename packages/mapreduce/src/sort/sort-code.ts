@@ -1,4 +1,4 @@
-/** Made of `assembly/program/sort.ts` by `pnpm assemble`: WebAssembly, by base64. */
+/** Base64 WebAssembly, generated from `assembly/program/sort.ts` by `pnpm assemble`. */
 export const SORT_CODE: string = `\
 AGFzbQEAAAABGwRgAn9/AGACfH8Bf2ADf39/AGAFf39/f38BfwI0AwRzb3J0CXNvcnRJdGVtcwAABHNvcnQMZW5jb2RlTnVt\
 YmVyAAEDZW52Bm1lbW9yeQIAAQMDAgIDBgsCfwFBAAt/AUEACwctBAxlbmNvZGVkQnl0ZXMDAApwcmVmZXRjaGVkAwEEc29y\

@@ -1,4 +1,4 @@
-/** Made of `assembly/program/index.ts` by `pnpm assemble`: WebAssembly, by base64. */
+/** Base64 WebAssembly, generated from `assembly/program/index.ts` by `pnpm assemble`. */
 export const TABLE_CODE: string = `\
 AGFzbQEAAAABNQlgAX8Bf2ADf39/AX9gAABgAX8AYAJ8fAF8YAV/f39/fwF/YAN/f3wBf2AAAX9gBH9/f38AAj0DB2VudHJp\
 ZXMFdmlzaXQAAwdjb21iaW5lE2NvbWJpbmVJbkphdmFTY3JpcHQABANlbnYGbWVtb3J5AgABAw0MAQUGAAIABwABCAIABmIS\

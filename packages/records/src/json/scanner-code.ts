@@ -1,4 +1,4 @@
-/** Made of `assembly/json-scanner.ts` by `pnpm assemble`: WebAssembly, by base64. */
+/** Base64 WebAssembly, generated from `assembly/json-scanner.ts` by `pnpm assemble`. */
 export const SCANNER_CODE: string = `\
 AGFzbQEAAAABGQRgAn9/AX9gA39/fwF/YAF/AX9gA39/fwACDwEDZW52Bm1lbW9yeQIAAQMIBwIAAQMBAAAGFQR/AUEAC38B\
 QQALfwFBAAt/AUEACwcUAgl1c2VGaWVsZHMAAwRzY2FuAAQKxxoHrwMCAn8BeyAAQQFqIQADQCABRQRAIAD9AAQAIgP9DCIi\
