@@ -33,6 +33,17 @@ export class ClusterError extends QuorateError<ClusterErrorCode> {
   override readonly name = "ClusterError";
 }
 
+/**
+ * A `not-ready` error from a check that precedes a change of nodes or a drill, so nothing has changed.
+ *
+ * @internal
+ */
+export class ChangeRejected extends ClusterError {
+  constructor(message: string) {
+    super("not-ready", message);
+  }
+}
+
 /** @internal */
 export const validate: Validator = new Validator(
   (message) => new ClusterError("invalid-option", message),

@@ -1,3 +1,4 @@
+import { KvError } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
 import type { FastifyInstance } from "fastify";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -6,7 +7,8 @@ import {
   Administration,
   type AdministrationOptions,
 } from "../src/gateway/administration/index.ts";
-import { ClusterError } from "../src/cluster-error.ts";
+import { backupRoutes } from "../src/gateway/administration/backup-routes.ts";
+import { ChangeRejected, ClusterError } from "../src/cluster-error.ts";
 import { createProblemServer } from "../src/gateway/http/index.ts";
 import { type ClusterStatus, type ConnectedNodes, featureRules } from "../src/nodes/index.ts";
 import type { ServiceStatus } from "../src/gateway/services.ts";
@@ -38,6 +40,7 @@ describe("Administration", () => {
       members: {
         repair: async (nodeId) => {
           if (nodeId === "n1") return { nodeId, setAside: ["/n1/shard-2.damaged-1"], admitted: [] };
+          if (nodeId === "n3") throw new ChangeRejected("n3 cannot be repaired");
           const isUp = nodeId === "n2";
           throw new ClusterError(
             isUp ? "invalid-option" : "not-ready",
@@ -78,6 +81,25 @@ describe("Administration", () => {
       status: 503,
       detail: "n3 cannot be repaired",
     });
+  });
+
+  it("responds 504 if a setting or a repair may have been applied", async () => {
+    const set = () => Promise.reject(new ClusterError("not-ready", "no majority"));
+    administer({ nodes: { ...nodes, config: { ...nodes.config, set } } });
+    const payload = { name: "features.acceptOrders", value: "false" };
+    const patched = await gateway.inject({ method: "PATCH", url: "/config", payload });
+    expect(patched.json()).toMatchObject({ status: 504, outcome: "unknown" });
+    expect(await post("/nodes/n4/repair")).toMatchObject({ status: 504, outcome: "unknown" });
+  });
+
+  it("responds 504 to an interrupted restore of a store, and 503 to an export", async () => {
+    const fail = () => Promise.reject(new KvError("unavailable", "no leader"));
+    backupRoutes(gateway, new Map([["a", { exportFrom: fail, importFrom: fail }]]));
+    const url = "/stores/a/backup";
+    const headers = { "content-type": "application/octet-stream" };
+    const restored = await gateway.inject({ method: "PUT", url, headers, payload: "part" });
+    expect(restored.json()).toMatchObject({ status: 504, outcome: "unknown" });
+    expect((await gateway.inject(`${url}?from=0`)).statusCode).toBe(503);
   });
 
   it("limits the request rate and validates the limit", async () => {

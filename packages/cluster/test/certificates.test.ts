@@ -5,11 +5,12 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   expiryWarning,
   makeCertificates,
   readCertificates,
+  watchExpiry,
 } from "../src/nodes/machines/certificates.ts";
 
 describe("certificates", () => {
@@ -37,6 +38,20 @@ describe("certificates", () => {
     expect(expiryWarning({ cert }, new Date())).toBeUndefined();
     expect(expiryWarning({ cert }, later)).toContain("renew it with quorate certs");
     expect(renewed(await make({}, later))).toEqual(["127.0.0.1", "::1", "ada.example"]);
+  });
+
+  it("cause a daily warning in their last 30 days", async () => {
+    const dayMs = 24 * 3_600_000;
+    await make({ "bob.example": ["n4"] });
+    const tls = await readCertificates(folder, "n4", "bob.example");
+    vi.useFakeTimers({ now: Date.now() + 793.5 * dayMs, toFake: ["Date", "setInterval"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const warnings: string[] = [];
+    watchExpiry(tls, (warning) => void warnings.push(warning));
+    vi.advanceTimersByTime(dayMs);
+    expect(warnings).toEqual([]);
+    vi.advanceTimersByTime(2 * dayMs);
+    expect(warnings).toHaveLength(2);
   });
 
   it("have keys that only their owner can read", async () => {

@@ -2,6 +2,7 @@ import { KvError } from "@quorate/kv";
 import { type Failure, MemoryServices } from "@quorate/test-kit/memory-services";
 import type { InjectOptions } from "fastify";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { ClusterError } from "../src/cluster-error.ts";
 import { guard } from "../src/gateway/administration/guard.ts";
 import { answered, Api, type ApiRoute, createProblemServer } from "../src/gateway/http/index.ts";
 import { BalancedServices, type ForwardOptions, forwardRoutes } from "../src/gateway/services.ts";
@@ -80,6 +81,7 @@ describe("a handler that throws", () => {
 
   it.each([
     new KvError("unavailable", "no leader"),
+    new ClusterError("not-ready", "the configuration cannot be reached"),
     new KvError("overloaded", "too many calls"),
     Object.assign(new Error("no quorum"), { code: "unavailable" }),
   ])("gives 504 for a write and 503 for a read when a store fails: %s", async (error) => {

@@ -72,7 +72,7 @@ export function minutesPanel({ minutes }, time) {
  * @returns {{ level: "good" | "warning" | "bad", headline: string, explanation: string }}
  */
 export function describeCounting({ process, checkpoint: newest }, time) {
-  const { state, reason = "it is starting", checkpoint, restarts } = process;
+  const { state, reason = "startup has not finished", checkpoint, restarts } = process;
   const stay = "The counts will not change until it resumes.";
   if (state !== "up") {
     const headline =

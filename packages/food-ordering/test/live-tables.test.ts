@@ -93,6 +93,11 @@ describe("quorate live", () => {
     expect(shown(NOTHING)).toBe("0 orders, 0.00 in revenue");
   });
 
+  it("reports a process that is still starting", () => {
+    const text = shown({ ...SOME, process: { state: "down", restarts: 0 } });
+    expect(text).toContain("the counting process is down: startup has not finished");
+  });
+
   it("reports late orders, and why the process is down", () => {
     const status: LiveStatus = {
       ...SOME,

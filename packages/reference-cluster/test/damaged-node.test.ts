@@ -32,7 +32,7 @@ describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
       { id: "n3", state: "up" },
     ]);
     expect(second.stderr).toContain(
-      `n1 does not take part: ${LOGS.join(", ")} are damaged in ${file}`,
+      `n1 cannot vote or serve requests: ${LOGS.join(", ")} are damaged in ${file}`,
     );
     const { stdout } = await quorate.run("status", "--port", new URL(url).port);
     expect(stdout).toMatch(/n1 .*│ down [^]*\nn1: .*quorate nodes repair n1\n/);

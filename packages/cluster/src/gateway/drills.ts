@@ -1,5 +1,5 @@
 import { is } from "@quorate/runtime/options";
-import { ClusterError, validate } from "../cluster-error.ts";
+import { ChangeRejected, ClusterError, validate } from "../cluster-error.ts";
 import type { CutOffMessage } from "../nodes/known-nodes.ts";
 import type { OutageLog } from "./outage-log.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
@@ -48,7 +48,7 @@ export class Drills {
     const process = this.#processes().find((each) => each.id === id);
     if (!process) throw new ClusterError("invalid-option", `unknown process ${id}`);
     const { pid } = process;
-    if (pid === undefined) throw new ClusterError("not-ready", `${id} is not running`);
+    if (pid === undefined) throw new ChangeRejected(`${id} is not running`);
     switch (drill) {
       case "kill":
         process.kill();

@@ -1,7 +1,7 @@
 import { DfsError, type DistributedFileSystem } from "@quorate/file-system";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
-import { ClusterError } from "../cluster-error.ts";
+import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { MemberChange } from "./cluster-folder.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 import { askMembers, fetchStanding } from "./node-votes.ts";
@@ -132,9 +132,9 @@ export class MemberChanges {
    *   the change is recorded and can be resumed.
    */
   async change(wanted: WantedChange): Promise<ChangedMembers> {
-    if (this.#isStopped) throw new ClusterError("not-ready", "the cluster is stopping");
+    if (this.#isStopped) throw new ChangeRejected("the cluster is stopping");
     if (this.#repairs > 0) {
-      throw new ClusterError("not-ready", "a node is being repaired: change nodes after that");
+      throw new ChangeRejected("a node is being repaired: change nodes after that");
     }
     const before = this.#run;
     if (before && isSame(before.wanted, wanted)) return before.result;
@@ -145,7 +145,7 @@ export class MemberChanges {
     } else if (before || (begun && !isSame(wantedOf(begun), wanted))) {
       const what = begun ? describeChange(begun) : "another change is starting";
       const remedy = remedyFor(begun);
-      throw new ClusterError("not-ready", `${what}: wait until that is done${remedy}`);
+      throw new ChangeRejected(`${what}: wait until that is done${remedy}`);
     }
     return this.#startRun(wanted, before?.result);
   }
@@ -169,7 +169,7 @@ export class MemberChanges {
     if (this.#run) {
       const { begun } = this;
       const what = begun ? describeChange(begun) : "the members are being changed";
-      throw new ClusterError("not-ready", `${what}: repair nodes after that`);
+      throw new ChangeRejected(`${what}: repair nodes after that`);
     }
     this.#repairs++;
     const dependencies = {
@@ -248,7 +248,7 @@ export class MemberChanges {
     if (leaves !== undefined) {
       await this.#drain(leaves, signal);
       await nodes.end(leaves);
-      steps.push(`${leaves} has ended`);
+      steps.push(`${leaves} was removed from the cluster`);
     }
     const { formerIds } = nodes.folder;
     await nodes.keep({

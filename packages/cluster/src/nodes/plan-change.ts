@@ -1,5 +1,5 @@
 import type { TcpAddress } from "@quorate/transport/tcp";
-import { ClusterError } from "../cluster-error.ts";
+import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { ClusterFolder, MemberChange } from "./cluster-folder.ts";
 
 /** A requested membership change: add a node, remove a node, or both atomically. */
@@ -102,7 +102,7 @@ function requireMajority(
   const names = missing.join(" and ");
   const are = missing.length === 1 ? "is" : "are";
   const message = `${consequence}: of ${members.join(", ")}, ${names} ${are} down or without a vote`;
-  throw new ClusterError("not-ready", message);
+  throw new ChangeRejected(message);
 }
 
 /** Returns a name whose number is higher than that of any current or former node. */

@@ -1,7 +1,7 @@
 import { rename, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Transport } from "@quorate/transport";
-import { ClusterError } from "../cluster-error.ts";
+import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { damagesOf } from "./node-parts.ts";
 import {
@@ -96,12 +96,12 @@ async function requireSafeToForget(
 ): Promise<void> {
   const others = nodes.processes.filter(({ id, halted }) => id !== nodeId && halted === undefined);
   const down = others.find(({ isUp }) => !isUp);
-  if (down) throw new ClusterError("not-ready", `${down.id} is down: ${nodeId} needs the others`);
+  if (down) throw new ChangeRejected(`${down.id} is down: ${nodeId} needs the others`);
   if (part === CONFIG) return; // the register updates a node before it readmits it
   const written = await stores.get(part)!.delete(NO_KEY);
   if (written.kind !== "committed") {
     const { reason } = written;
-    throw new ClusterError("not-ready", `${part} takes no writes at the moment: ${reason}`);
+    throw new ChangeRejected(`${part} takes no writes at the moment: ${reason}`);
   }
   const fetchAll = () => standingsOf(others, part, transport);
   let standings = await fetchAll();
@@ -117,13 +117,13 @@ async function requireSafeToForget(
     standing.leader === first?.leader &&
     standing.term === first.term;
   if (!standings.every(agree)) {
-    throw new ClusterError("not-ready", `${part} is electing a leader: try again`);
+    throw new ChangeRejected(`${part} is electing a leader: try again`);
   }
   if (!standings.some((standing) => assumesEntriesOn(nodeId, standing))) return;
   const message =
     `${first?.leader} has led ${part} since before ${nodeId} was damaged, and assumes that it still has its entries: ` +
     `try again, or replace ${nodeId} by another node`;
-  throw new ClusterError("not-ready", message);
+  throw new ChangeRejected(message);
 }
 
 function standingsOf(

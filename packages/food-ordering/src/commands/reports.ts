@@ -187,7 +187,7 @@ function formatDelay(delays: readonly DistrictDelay[]): string {
 function processWarnings({ state, reason }: LiveProcess): readonly string[] {
   if (state === "up") return [];
   if (state === "silent") return [pc.yellow(`the counting process is silent: ${reason}`)];
-  return [pc.red(`the counting process is down: ${reason ?? "it is starting"}`)];
+  return [pc.red(`the counting process is down: ${reason ?? "startup has not finished"}`)];
 }
 
 /** Formats an ISO 8601 time as 12:00 or 12:00:00. */

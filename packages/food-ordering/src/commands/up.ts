@@ -77,7 +77,7 @@ export async function up(options: UpOptions, startCluster: StartCluster): Promis
 async function reportCorruptNodes(cluster: RunningCluster): Promise<void> {
   for (const { id, damages, reason } of (await cluster.status()).nodes) {
     if (!damages) continue;
-    process.stderr.write(`${pc.red("quorate:")} ${id} does not take part: ${reason}\n`);
+    process.stderr.write(`${pc.red("quorate:")} ${id} cannot vote or serve requests: ${reason}\n`);
   }
 }
 

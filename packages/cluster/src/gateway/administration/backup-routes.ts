@@ -123,7 +123,12 @@ async function headersOf(part: BackupPart): Promise<Record<string, string | numb
 function sendKvError(reply: FastifyReply, error: unknown): FastifyReply {
   if (!(error instanceof KvError)) throw error;
   const { code, message, compactRevision } = error;
-  const status = CONFLICTS.includes(code) ? 409 : 503;
+  const isConflict = CONFLICTS.includes(code);
+  if (!isConflict && reply.request.method === "PUT") {
+    // An import takes many writes, and some of them may have been applied.
+    return sendProblem(reply, 504, message, { code, outcome: "unknown" });
+  }
+  const status = isConflict ? 409 : 503;
   return sendProblem(reply, status, message, { code, compactRevision });
 }
 

@@ -3,6 +3,7 @@ import { dashboardFiles, type DashboardOptions } from "../../dashboard.ts";
 import { type Drill, DRILLS, type Drills } from "../drills.ts";
 import { sendProblem } from "../http/answers.ts";
 import type { PageStates } from "./page-state.ts";
+import { SINGLE_CHANGE } from "./routes.ts";
 
 /** Options for a dashboard with custom panels. */
 export interface PageOptions extends Partial<DashboardOptions> {
@@ -58,7 +59,7 @@ export function pageRoutes(
 export function drillRoutes(gateway: FastifyInstance, drills: Drills): void {
   gateway.post<{ Params: { readonly id: string; readonly drill: Drill } }>(
     "/processes/:id/:drill",
-    { schema: { params: ONE_PROCESS } },
+    { ...SINGLE_CHANGE, schema: { params: ONE_PROCESS } },
     ({ params: { id, drill } }, reply) => {
       if (!drills.knows(id)) return sendProblem(reply, 404, `unknown process ${id}`);
       drills.run(drill, id);

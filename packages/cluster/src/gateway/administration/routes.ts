@@ -1,7 +1,8 @@
 import { createLocks } from "@quorate/distributed-lock";
 import { createQuorateStore } from "@quorate/distributed-lock/quorate";
 import type { KvClient } from "@quorate/kv";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, RouteShorthandOptions } from "fastify";
+import { ChangeRejected } from "../../cluster-error.ts";
 import { placeOf } from "../../nodes/machines/cluster-file.ts";
 import type { EventLog } from "../event-log.ts";
 import type { HealthWatch } from "../health-watch.ts";
@@ -32,7 +33,15 @@ interface Setting {
 }
 
 const STRING = { type: "string" };
+/** Options for a route that makes one change, so a rejection proves that nothing changed. */
+export const SINGLE_CHANGE: Pick<RouteShorthandOptions, "errorHandler"> = {
+  errorHandler(error, _request, reply) {
+    if (!(error instanceof ChangeRejected)) throw error;
+    void sendProblem(reply, 503, error.message);
+  },
+};
 const JOINING = {
+  ...SINGLE_CHANGE,
   schema: {
     body: {
       type: ["object", "null"],
@@ -71,7 +80,7 @@ const EVENTS = {
 
 /**
  * Adds the routes that change settings, members and keys. They respond 400 to an invalid request,
- * and 503 if the cluster is not ready for it.
+ * 503 if a change was rejected before it started, and 504 if its outcome is unknown.
  */
 export function changeRoutes(
   gateway: FastifyInstance,
@@ -88,13 +97,15 @@ export function changeRoutes(
   gateway.post<Joining>("/nodes", JOINING, ({ body }) =>
     nodes.change({ joins: true, ...newNode(body) }),
   );
-  gateway.post<OneNode>("/nodes/:id/remove", ({ params: { id } }) =>
+  gateway.post<OneNode>("/nodes/:id/remove", SINGLE_CHANGE, ({ params: { id } }) =>
     nodes.change({ joins: false, leaves: id }),
   );
   gateway.post<OneNode & Joining>("/nodes/:id/replace", JOINING, ({ params: { id }, body }) =>
     nodes.change({ joins: true, leaves: id, ...newNode(body) }),
   );
-  gateway.post<OneNode>("/nodes/:id/repair", ({ params: { id } }) => members.repair(id));
+  gateway.post<OneNode>("/nodes/:id/repair", SINGLE_CHANGE, ({ params: { id } }) =>
+    members.repair(id),
+  );
   gateway.post("/keys/rotate", () => nodes.rotateKeys());
 }
 

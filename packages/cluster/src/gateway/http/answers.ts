@@ -86,7 +86,8 @@ export function errorResponse(error: unknown, { method, url, log }: FailedRoute)
     return problem(503, `the cluster is unavailable: ${messageOf(error)}`);
   }
   if (error instanceof ClusterError) {
-    return problem(CLIENT_ERROR_CODES.includes(error.code) ? 400 : 503, error.message);
+    if (CLIENT_ERROR_CODES.includes(error.code)) return problem(400, error.message);
+    return isRead ? problem(503, error.message) : unknownOutcome(error.message);
   }
   if (typeof statusCode === "number" && statusCode >= 400 && statusCode < 500) {
     return problem(statusCode, messageOf(error));

@@ -124,6 +124,21 @@ export function expiryWarning({ cert }: Pick<TlsFiles, "cert">, now: Date): stri
   return `the certificate of this machine expires on ${day}: renew it with quorate certs`;
 }
 
+/**
+ * Calls `warn` with any expiry warning, now and then daily for the life of the process. The timer
+ * does not keep the process alive.
+ *
+ * @internal
+ */
+export function watchExpiry(tls: Pick<TlsFiles, "cert">, warn: (message: string) => void): void {
+  const check = (): void => {
+    const warning = expiryWarning(tls, new Date());
+    if (warning !== undefined) warn(warning);
+  };
+  check();
+  setInterval(check, DAY_MS).unref();
+}
+
 /** Adds the private keys to the directory's `.gitignore`, preserving its other lines. */
 async function ignoreKeysInGit(directory: string): Promise<void> {
   const path = join(directory, ".gitignore");

@@ -48,7 +48,7 @@ export async function openOwn<Kind extends string>(
   // Loaded on demand, because the processes of a local cluster need none of these.
   const { readClusterFile } = await import("./cluster-file.ts");
   const { createLog } = await import("../../supervisor/log.ts");
-  const { expiryWarning, readCertificates } = await import("./certificates.ts");
+  const { readCertificates, watchExpiry } = await import("./certificates.ts");
   const file = await readClusterFile(config, format);
   const name = await findOwn(kind, file.places[kind], id);
   const place = file.places[kind][name]!;
@@ -63,8 +63,7 @@ export async function openOwn<Kind extends string>(
   }
   const tls =
     certificates === undefined ? undefined : await readCertificates(certificates, name, place.host);
-  const warning = tls && expiryWarning(tls, new Date());
-  if (warning !== undefined) log.warn(warning);
+  if (tls) watchExpiry(tls, (warning) => log.warn(warning));
   return { id: name, place, reachedBy, file, tls, log };
 }
 
