@@ -95,18 +95,21 @@ export class MemoryEngine implements StoreEngine {
 
   sweep(below: number, max: number): Swept {
     this.#clearLookups();
-    const removed: Entry[] = [];
+    // Only the last change of each key matters. Dropping versions once per change would copy the
+    // history of a frequently written key thousands of times.
+    const lastChanges = new Map<ByteString, Entry>();
     let revision = 0;
     for (let taken = 0; ; taken++) {
       const first = this.#log.first;
-      if (!first || first.modRevision >= below) return { removed, upTo: below };
-      if (taken >= max && first.modRevision !== revision) {
-        return { removed, upTo: first.modRevision };
-      }
+      if (!first || first.modRevision >= below) break;
+      if (taken >= max && first.modRevision !== revision) break;
       revision = first.modRevision;
       this.#log.dropFirst();
-      this.#dropVersionsBefore(first, removed);
+      lastChanges.set(first.key, first);
     }
+    const removed: Entry[] = [];
+    for (const change of lastChanges.values()) this.#dropVersionsBefore(change, removed);
+    return { removed, upTo: Math.min(below, this.#log.first?.modRevision ?? below) };
   }
 
   batch<R>(run: () => R): R {
