@@ -69,10 +69,10 @@ export function validated(
   const { voters, directory, bootstrap, readLeases = false } = checked;
   requireVoters(voters, MAX_VOTERS);
   return {
-    ...validatedNodeOptions(checked, transport),
     voters: [...voters],
     directory,
     readLeases,
+    ...validatedNodeOptions(checked, transport),
     ...(bootstrap !== undefined && { bootstrap }),
   };
 }

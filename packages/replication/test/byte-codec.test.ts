@@ -27,6 +27,21 @@ describe("the byte codec", () => {
     );
   });
 
+  it("keeps the output of interleaved pooled writers apart, even when they grow", () => {
+    const sizes = fc.array(fc.nat(1_100), { minLength: 1, maxLength: 30, size: "max" });
+    const writes = fc.array(fc.tuple(fc.nat(), field), { maxLength: 100, size: "max" });
+    fc.assert(
+      fc.property(sizes, writes, (firstBytes, fields) => {
+        const pairs = firstBytes.map((bytes) => [ByteWriter.pooled(bytes), new ByteWriter()]);
+        for (const [at, { kind, value }] of fields) {
+          for (const writer of pairs[at % pairs.length]!) writer[kind](value as never);
+        }
+        for (const [pooled, separate] of pairs)
+          expect(pooled!.finish()).toEqual(separate!.finish());
+      }),
+    );
+  });
+
   it("produces the bytes that existing disks and peers use", () => {
     const writer = new ByteWriter()
       .byte(7)

@@ -50,6 +50,6 @@ export class PlaceCollector {
 
   /** The place of each record, in order. Valid once all the batches are written. */
   get places(): Float64Array {
-    return Float64Array.from(this.#batches, ({ place }, at) => place + this.#offsets[at]!);
+    return new Float64Array(this.#batches.map(({ place }, at) => place + this.#offsets[at]!));
   }
 }

@@ -18,7 +18,8 @@ class SequenceWindow {
   }
 
   end(sequence: number): void {
-    this.#finished.add(sequence);
+    if (sequence === this.#answeredBelow) this.#answeredBelow++;
+    else this.#finished.add(sequence);
     while (this.#finished.delete(this.#answeredBelow)) this.#answeredBelow++;
   }
 }

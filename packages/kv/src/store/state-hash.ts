@@ -96,22 +96,39 @@ export class StateHash {
       const words = (part.length + 3) >> 2;
       this.#words[words - 1] = 0; // zero padding for the last word
       this.#scratch.write(part, 0, "latin1");
-      for (let at = 0; at < words; at++) this.#mix(this.#words[at] as number);
+      this.#mixWords(words);
     }
   }
 
-  #mixNumber(value: number): void {
-    this.#mix(value | 0);
-    this.#mix((value / 2 ** 32) | 0);
+  /** Mixes the first `count` words of the scratch buffer, with the state in local variables. */
+  #mixWords(count: number): void {
+    const words = this.#words;
+    let high = this.#high | 0;
+    let low = this.#low | 0;
+    for (let at = 0; at < count; at++) {
+      high = murmurRound(high, words[at]!);
+      low = xxRound(low, words[at]!);
+    }
+    this.#high = high;
+    this.#low = low;
   }
 
-  #mix(word: number): void {
-    const spread = Math.imul(word, 0xcc9e2d51);
-    const high = this.#high ^ Math.imul((spread << 15) | (spread >>> 17), 0x1b873593);
-    this.#high = (Math.imul((high << 13) | (high >>> 19), 5) + 0xe6546b64) | 0;
-    const low = (this.#low + Math.imul(word, 0x85ebca77)) | 0;
-    this.#low = Math.imul((low << 13) | (low >>> 19), 0x9e3779b1);
+  #mixNumber(value: number): void {
+    const upper = (value / 2 ** 32) | 0;
+    this.#high = murmurRound(murmurRound(this.#high, value | 0), upper);
+    this.#low = xxRound(xxRound(this.#low, value | 0), upper);
   }
+}
+
+function murmurRound(state: number, word: number): number {
+  const spread = Math.imul(word, 0xcc9e2d51);
+  const mixed = state ^ Math.imul((spread << 15) | (spread >>> 17), 0x1b873593);
+  return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
+}
+
+function xxRound(state: number, word: number): number {
+  const mixed = (state + Math.imul(word, 0x85ebca77)) | 0;
+  return Math.imul((mixed << 13) | (mixed >>> 19), 0x9e3779b1);
 }
 
 function finalize(mixed: number): number {

@@ -40,7 +40,7 @@ const HEAD_BYTES = 9;
 const ENTRY_HEAD_BYTES = 4;
 
 export function encodeMessage(message: Message): Uint8Array {
-  const writer = new ByteWriter(bytesOf(message));
+  const writer = ByteWriter.pooled(bytesOf(message));
   writer.byte(TYPES.indexOf(wireTypeOf(message))).number(message.term);
   switch (message.type) {
     case "pre-vote-request":

@@ -31,7 +31,7 @@ export function raftAlgorithm(
     },
     logOf: ({ log }) => log,
     createCore: (recovered, random, joinedAt) =>
-      new RaftCore({ ...options, id: nodeId, joinedAt }, recovered, random),
+      new RaftCore({ id: nodeId, joinedAt, ...options }, recovered, random),
     status: statusOf,
     stoppedStatus: () => ({ ...stoppedStatus(nodeId, options.voters), votedFor: undefined }),
     explain: ({ diskPendingMs, server }, { status, isRestoring }) => {

@@ -33,14 +33,13 @@ export type SharedRecord = { readonly group: string } & (
 
 export function encodeRecord(record: SharedRecord): Uint8Array {
   const payloadBytes = record.kind === "entry" ? record.entry.record.length : 0;
-  const writer = new ByteWriter(MAX_HEADER_BYTES + payloadBytes).raw(NO_CRC);
+  const writer = ByteWriter.pooled(MAX_HEADER_BYTES + payloadBytes).raw(NO_CRC);
   writer.byte(KINDS.indexOf(record.kind)).name(record.group);
   if (record.kind === "hard-state") writer.raw(encodeHardState(record.hardState));
   else if ("index" in record) writer.number(record.index);
   if (record.kind === "entry") writer.raw(record.entry.record);
-  const bytes = writer.since(0);
-  new DataView(bytes.buffer, bytes.byteOffset).setUint32(0, crc32(bytes.subarray(CRC_BYTES)), true);
-  return bytes;
+  writer.setUint32(0, crc32(writer.since(CRC_BYTES)));
+  return writer.finish();
 }
 
 /**

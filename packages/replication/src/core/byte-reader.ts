@@ -3,6 +3,8 @@ import { ReplicationError } from "../replication-error.ts";
 const DECODER = new TextDecoder();
 /** Up to this length, a loop over ASCII takes a quarter of the time of a `TextDecoder`. */
 const SHORT_BYTES = 32;
+/** Converts floats. A `DataView` per reader would cost more than reading a small message. */
+const FLOAT = new DataView(new ArrayBuffer(8));
 
 /**
  * Decodes the fields that a `ByteWriter` wrote. Input is not trusted: for truncated or invalid data
@@ -13,13 +15,11 @@ const SHORT_BYTES = 32;
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;
-  readonly #view: DataView;
   readonly #failure: (reason: string) => Error;
   #at = 0;
 
   constructor(bytes: Uint8Array, failure: (reason: string) => Error = corrupt) {
     this.#bytes = bytes;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#failure = failure;
   }
 
@@ -39,7 +39,10 @@ export class ByteReader {
 
   /** Reads any 64-bit float. */
   float(): number {
-    return this.#view.getFloat64(this.#advance(8), true);
+    const at = this.#advance(8);
+    FLOAT.setInt32(0, int32At(this.#bytes, at), true);
+    FLOAT.setInt32(4, int32At(this.#bytes, at + 4), true);
+    return FLOAT.getFloat64(0, true);
   }
 
   name(): string {
@@ -80,7 +83,7 @@ export class ByteReader {
   }
 
   #length(): number {
-    return this.#view.getUint32(this.#advance(4), true);
+    return int32At(this.#bytes, this.#advance(4)) >>> 0;
   }
 
   #text(length: number): string {
@@ -102,6 +105,10 @@ export class ByteReader {
     if (this.#at <= this.#bytes.length) return at;
     throw this.#failure(`expected ${this.#at} bytes, but found only ${this.#bytes.length}`);
   }
+}
+
+function int32At(bytes: Uint8Array, at: number): number {
+  return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
 }
 
 function corrupt(reason: string): Error {

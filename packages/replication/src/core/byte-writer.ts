@@ -1,3 +1,5 @@
+import { BufferPool } from "./buffer-pool.ts";
+
 const FIRST_BYTES = 128;
 const MAX_NAME_BYTES = 255;
 const ENCODER = new TextEncoder();
@@ -5,6 +7,9 @@ const ENCODER = new TextEncoder();
 const SHORT_CHARACTERS = 32;
 /** Maximum UTF-8 size of one UTF-16 code unit. */
 const MAX_BYTES_PER_CHARACTER = 3;
+const SHORT_LIVED = new BufferPool();
+/** Converts floats. A `DataView` per writer would cost more than writing a small message. */
+const FLOAT = new DataView(new ArrayBuffer(8));
 
 /**
  * Encodes the fields of messages and records, little-endian, for a `ByteReader`. The buffer grows
@@ -14,12 +19,15 @@ const MAX_BYTES_PER_CHARACTER = 3;
  */
 export class ByteWriter {
   #bytes: Uint8Array;
-  #view: DataView;
   #at = 0;
 
-  constructor(firstBytes: number = FIRST_BYTES) {
-    this.#bytes = new Uint8Array(firstBytes);
-    this.#view = new DataView(this.#bytes.buffer);
+  constructor(firstBytes: number | Uint8Array = FIRST_BYTES) {
+    this.#bytes = typeof firstBytes === "number" ? new Uint8Array(firstBytes) : firstBytes;
+  }
+
+  /** Creates a writer on shared memory, for output that is sent or written and then dropped. */
+  static pooled(firstBytes: number): ByteWriter {
+    return new ByteWriter(SHORT_LIVED.allocate(firstBytes));
   }
 
   byte(value: number): this {
@@ -31,7 +39,9 @@ export class ByteWriter {
   /** Writes a 64-bit float. Integers are exact up to 2^53. */
   number(value: number): this {
     const at = this.#reserve(8);
-    this.#view.setFloat64(at, value, true);
+    FLOAT.setFloat64(0, value, true);
+    this.setUint32(at, FLOAT.getInt32(0, true));
+    this.setUint32(at + 4, FLOAT.getInt32(4, true));
     return this;
   }
 
@@ -48,7 +58,7 @@ export class ByteWriter {
   text(value: string): this {
     const at = this.#reserve(4 + MAX_BYTES_PER_CHARACTER * value.length);
     const written = encodeText(value, this.#bytes, at + 4, this.#at);
-    this.#view.setUint32(at, written, true);
+    this.setUint32(at, written);
     this.#at = at + 4 + written;
     return this;
   }
@@ -56,7 +66,7 @@ export class ByteWriter {
   /** Writes a 32-bit length and the bytes. */
   bytes(value: Uint8Array): this {
     const at = this.#reserve(4 + value.length);
-    this.#view.setUint32(at, value.length, true);
+    this.setUint32(at, value.length);
     this.#bytes.set(value, at + 4);
     return this;
   }
@@ -66,6 +76,15 @@ export class ByteWriter {
     const at = this.#reserve(value.length);
     this.#bytes.set(value, at);
     return this;
+  }
+
+  /** Overwrites the four bytes at offset `at`, for example with a checksum. */
+  setUint32(at: number, value: number): void {
+    const bytes = this.#bytes;
+    bytes[at] = value;
+    bytes[at + 1] = value >>> 8;
+    bytes[at + 2] = value >>> 16;
+    bytes[at + 3] = value >>> 24;
   }
 
   /** Bytes written so far. */
@@ -96,7 +115,6 @@ export class ByteWriter {
       const larger = new Uint8Array(Math.max(this.#at, 2 * this.#bytes.length));
       larger.set(this.#bytes);
       this.#bytes = larger;
-      this.#view = new DataView(larger.buffer);
     }
     return at;
   }

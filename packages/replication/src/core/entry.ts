@@ -1,4 +1,5 @@
 import { ReplicationError } from "../replication-error.ts";
+import { BufferPool } from "./buffer-pool.ts";
 
 /** The kinds of entries, with the numbers that are stored on disk. */
 export const ENTRY_KIND = { noop: 0, command: 1, configuration: 2 } as const;
@@ -29,21 +30,15 @@ const KINDS = Object.keys(ENTRY_KIND) as EntryKind[];
 /** Maximum number of bytes that the write-ahead log adds to a record. */
 const LOG_OVERHEAD_BYTES = 16;
 const NO_PAYLOAD = new Uint8Array(0);
-/**
- * Small records share buffers of this size, because separate allocations would dominate their cost.
- */
-const SHARED_BYTES = 8 * 1_024;
-const LARGEST_SHARING_BYTES = SHARED_BYTES / 8;
-
-let shared = new Uint8Array(SHARED_BYTES);
-let sharedEnd = 0;
+/** Entries leave the log in order, so those that share a slab release it together. */
+const RECORDS = new BufferPool();
 
 export function createEntry(
   term: number,
   kind: EntryKind,
   payload: Uint8Array = NO_PAYLOAD,
 ): Entry {
-  const record = memoryFor(HEADER_BYTES + payload.length);
+  const record = RECORDS.allocate(HEADER_BYTES + payload.length);
   record[0] = ENTRY_KIND[kind];
   const low = term % 2 ** 24;
   const high = (term - low) / 2 ** 24;
@@ -55,24 +50,13 @@ export function createEntry(
   return { term, kind, record };
 }
 
-/** Entries leave the log in order, so those that share a buffer release it together. */
-function memoryFor(length: number): Uint8Array {
-  if (length > LARGEST_SHARING_BYTES) return new Uint8Array(length);
-  if (sharedEnd + length > SHARED_BYTES) {
-    shared = new Uint8Array(SHARED_BYTES);
-    sharedEnd = 0;
-  }
-  sharedEnd += length;
-  return shared.subarray(sharedEnd - length, sharedEnd);
-}
-
 /**
  * Copies an entry, so that the buffer it was read from can be released.
  *
  * @internal
  */
 export function copiedEntry({ term, kind, record }: Entry): Entry {
-  const own = memoryFor(record.length);
+  const own = RECORDS.allocate(record.length);
   own.set(record);
   return { term, kind, record: own };
 }

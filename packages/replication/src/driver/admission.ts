@@ -395,7 +395,7 @@ export async function prepareAdmission<Recovered>(
       !hadData && isAnnounced && bootstrap === true && !parts.voters().includes(transport.nodeId),
   };
   const hasData = (): boolean => hadData || term() > 0;
-  return () => new Admission({ ...parts, births, hasData }, own);
+  return () => new Admission({ hasData, ...parts, births }, own);
 }
 
 async function ensureStorageId(births: Births, nodeId: string, random: Random): Promise<number> {

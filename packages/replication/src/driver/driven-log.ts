@@ -279,7 +279,9 @@ export class DrivenLog<
     this.#hurryFirstElection(running);
     const { clock, failureDetector } = this.#dependencies;
     this.#ticking = new Ticking({
-      ...running,
+      engine: running.engine,
+      admission: running.admission,
+      reads: running.reads,
       proposals: this.#proposals,
       clock,
       failureDetector,

@@ -105,7 +105,8 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
   #schedule(): void {
     if (this.#pumpScheduled) return;
     this.#pumpScheduled = true;
-    queueMicrotask(() => this.#pump());
+    // `queueMicrotask` would create an `AsyncResource` for each call.
+    void Promise.resolve().then(() => this.#pump());
   }
 
   #pump(): void {
