@@ -80,7 +80,8 @@ export class Validator {
       this.#warn(`${owner} ignores the ${problem}`);
     }
     const checked: Record<string, unknown> = {};
-    for (const [name, rule] of Object.entries(rules)) {
+    for (const name of Object.keys(rules)) {
+      const rule = rules[name]!;
       const value = options[name];
       if (value === undefined) {
         if (rule.required) throw this.#mismatch(prefix + name, value, rule);
@@ -98,17 +99,15 @@ export class Validator {
   }
 
   #checkContents(owner: string, name: string, value: unknown, rule: Rule): void {
-    const inherit = (inner: Rule): Rule => (rule.secret ? { ...inner, secret: true } : inner);
     if (rule.items) {
-      const items = inherit(rule.items);
+      const items = rule.secret ? asSecret(rule.items) : rule.items;
       for (const [index, item] of (value as unknown[]).entries()) {
         this.#check(owner, `${name}[${index}]`, item, items);
       }
     }
     if (rule.fields) {
-      const fields = Object.entries(rule.fields).map(([key, field]) => [key, inherit(field)]);
-      const nested = value as Record<string, unknown>;
-      this.#checkFields(owner, `${name}.`, nested, Object.fromEntries(fields) as Rules);
+      const fields = rule.secret ? allSecret(rule.fields) : rule.fields;
+      this.#checkFields(owner, `${name}.`, value as Record<string, unknown>, fields);
     }
   }
 
@@ -122,6 +121,14 @@ export class Validator {
     this.#warnings.add(message);
     emitWarning("QUORATE_UNKNOWN_OPTION", message);
   }
+}
+
+function asSecret(rule: Rule): Rule {
+  return { ...rule, secret: true };
+}
+
+function allSecret(rules: Rules): Rules {
+  return Object.fromEntries(Object.entries(rules).map(([name, rule]) => [name, asSecret(rule)]));
 }
 
 /** A value given in place of a container of secrets may itself be the secret. */

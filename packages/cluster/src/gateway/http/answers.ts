@@ -26,7 +26,7 @@ export interface Problem {
   readonly [extension: string]: unknown;
 }
 
-const JSON_TYPE = { "content-type": "application/json; charset=utf-8" };
+const JSON_TYPE = "application/json; charset=utf-8";
 const PROBLEM_TYPE = { "content-type": "application/problem+json" };
 /** An election usually finishes within one second. */
 const RETRY_AFTER = { "retry-after": "1" };
@@ -39,7 +39,8 @@ export function answered(
   value: unknown,
   headers: Readonly<Record<string, string>> = {},
 ): ApiAnswer {
-  return { status, headers: { ...JSON_TYPE, ...headers }, body: JSON.stringify(value) ?? "" };
+  const body = JSON.stringify(value) ?? "";
+  return { status, headers: { "content-type": JSON_TYPE, ...headers }, body };
 }
 
 /** Creates an error response with a problem document. A 503 includes `Retry-After`. */

@@ -109,8 +109,9 @@ export class Api {
   serve(transport: Pick<Transport, "onRequest">): Unsubscribe {
     return transport.onRequest(PROTOCOL, async (_from, message) => {
       const startMs = performance.now();
-      const [{ name, ...request }, body] = decodeMessage<ApiRequest & { name: string }>(message);
-      const answer = await this.answer(name, { ...request, ...(body.length > 0 && { body }) });
+      const [head, body] = decodeMessage<ApiRequest & { name: string }>(message);
+      const request = { params: head.params, query: head.query, headers: head.headers, body };
+      const answer = await this.answer(head.name, request);
       const { status, headers } = answer;
       return encodeMessage({ status, headers, workedMs: performance.now() - startMs }, answer.body);
     });
@@ -133,7 +134,7 @@ export async function askApi(
   const [head, answer] = decodeMessage<Omit<ApiAnswer, "body">>(
     await transport.request(node, PROTOCOL, message, { timeoutMs }),
   );
-  return { ...head, body: answer };
+  return { body: answer, ...head };
 }
 
 /**
@@ -208,8 +209,9 @@ function clientError(message: string, statusCode = 400): Error {
 }
 
 function encodeMessage(head: object, body: string | Uint8Array): Uint8Array {
-  const bytes = typeof body === "string" ? Buffer.from(body) : body;
-  return Buffer.concat([Buffer.from(`${JSON.stringify(head)}\n`), bytes]);
+  const line = `${JSON.stringify(head)}\n`;
+  if (typeof body === "string") return Buffer.from(line + body);
+  return Buffer.concat([Buffer.from(line), body]);
 }
 
 function decodeMessage<T>(message: Uint8Array): [head: T, body: Uint8Array] {

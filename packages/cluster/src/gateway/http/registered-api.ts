@@ -71,6 +71,9 @@ export async function startRegisteredApi(
   };
 }
 
+/** Routes take no signal. Declaring the parameter would make the transport create one per request. */
+const NEVER_ABORTED: AbortSignal = new AbortController().signal;
+
 /** Wraps a transport so that `inFlight` holds the requests that are being handled. */
 function trackRequests(
   transport: Pick<Transport, "onRequest">,
@@ -78,8 +81,8 @@ function trackRequests(
 ): Pick<Transport, "onRequest"> {
   return {
     onRequest: (protocol, handler) =>
-      transport.onRequest(protocol, (...request) => {
-        const response = Promise.resolve(handler(...request)).finally(() =>
+      transport.onRequest(protocol, (from, request) => {
+        const response = Promise.resolve(handler(from, request, NEVER_ABORTED)).finally(() =>
           inFlight.delete(response),
         );
         inFlight.add(response);
