@@ -6,12 +6,13 @@ import { type Bench, defineBench, measured, randomKeys } from "@quorate/bench";
 import { ClassicLevel } from "classic-level";
 import { ALL_KEYS, encodeCommand, KvStateMachine, put, range } from "../src/index.ts";
 import { LmdbEngine } from "../src/lmdb/index.ts";
-import { batches, perSecond, VALUE_BYTES } from "./workload.ts";
+import { batches, filled, perSecond, VALUE_BYTES } from "./workload.ts";
 
 /** Used only with `--case "open a store of 10 M"`, because filling it takes many minutes. */
 const MANY = 10_000_000;
 const RANGE_KEYS = 1_000;
 const FILL_BATCH = 20_000;
+const IN_MEMORY = "the in-memory engine";
 
 const bench: Bench = defineBench(async (options) => {
   // Skip the slow setup if none of these cases is selected.
@@ -47,6 +48,16 @@ const bench: Bench = defineBench(async (options) => {
       unit: "puts/s",
       ours: async () =>
         perSecond(keys.length, () => puts.forEach((batch) => void machine.apply(batch))),
+      peers: {
+        [IN_MEMORY]: async () => {
+          const memory = filled(keys);
+          return perSecond(keys.length, () => puts.forEach((batch) => void memory.apply(batch)));
+        },
+      },
+      goal: ({ ours, peers }) => {
+        const goal = 0.25 * peers[IN_MEMORY];
+        return { goal, met: ours >= goal };
+      },
     }),
     await measured(options, {
       case: `get among ${count} keys on LMDB`,

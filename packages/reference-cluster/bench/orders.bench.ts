@@ -22,7 +22,8 @@ const COMMAND = join(import.meta.dirname, "../bin/quorate.js");
 const CALLERS = 64;
 const WARM_MS = 20_000;
 const MEASURED_MS = 15_000;
-const GOAL_PER_SECOND = 3_000;
+const POSTGRES = "PostgreSQL, synchronous standby";
+const GOAL_RATIO = 1.5;
 
 /**
  * 64 callers place orders over HTTP, durable on a majority of three nodes, all on one machine. The
@@ -83,7 +84,7 @@ const bench: Bench = defineBench(async (options) => {
   const hasEtcd = hasProgram("etcd");
   if (!hasEtcd) reportMissingPeer("etcd", "not installed (apt-get install etcd-server)");
   const peers: Record<string, () => Promise<Sample>> = {
-    ...(!noPostgres && { "PostgreSQL, synchronous standby": postgres }),
+    ...(!noPostgres && { [POSTGRES]: postgres }),
     ...(hasEtcd && { "etcd, three members": etcd }),
   };
   return [
@@ -93,7 +94,12 @@ const bench: Bench = defineBench(async (options) => {
       ours,
       peers,
       limit: async () => (await peer("nothing")).value,
-      goal: ({ ours: value }) => ({ goal: GOAL_PER_SECOND, met: value >= GOAL_PER_SECOND }),
+      ...(!noPostgres && {
+        goal: (medians) => {
+          const goal = GOAL_RATIO * medians.peers[POSTGRES]!;
+          return { goal, met: medians.ours >= goal };
+        },
+      }),
     }),
   ];
 });

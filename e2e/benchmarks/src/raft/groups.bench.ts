@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BenchOptions, defineBench, measured } from "@quorate/bench";
+import { type BenchOptions, defineBench, measured, type Sample } from "@quorate/bench";
 import { closedLoop, loadSeconds } from "../cluster/closed-loop.ts";
 import type { Usage } from "./host-process.ts";
 import { ProcessCluster } from "../cluster/process-cluster.ts";
+import { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const GROUPS = 1_000;
 const SECONDS = 3;
@@ -11,6 +12,7 @@ const QUIET_AFTER_MS = 5_000;
 const COMMAND = new Uint8Array(256).fill(120);
 const MOST_SHARE = 3;
 const MOST_FILES = 100;
+const ONE_GROUP = "one group";
 
 /** Three processes, each with a node of every group. */
 export default defineBench(async (options) => {
@@ -18,6 +20,7 @@ export default defineBench(async (options) => {
   const size = groups.toLocaleString("en-US");
   const program = new URL("host-process.ts", import.meta.url);
   const cluster = await ProcessCluster.start(options, program, { groups });
+  const single = await RaftCluster.start(options);
   try {
     while (!(await usages(cluster)).every(({ haveLeaders }) => haveLeaders)) await sleep(100);
     return [
@@ -33,12 +36,12 @@ export default defineBench(async (options) => {
             const node = leaders[turn++ % leaders.length]!;
             return cluster.client.request(node, "bench/propose", COMMAND);
           };
-          const { perSecond, p50Ms, p99Ms } = await closedLoop(
-            1_000,
-            loadSeconds(options, SECONDS),
-            propose,
-          );
-          return { value: perSecond, p50Ms, p99Ms };
+          return commitRate(options, propose);
+        },
+        peers: { [ONE_GROUP]: () => commitRate(options, () => single.propose(COMMAND)) },
+        goal: ({ ours, peers }) => {
+          const goal = 0.3 * peers[ONE_GROUP];
+          return { goal, met: ours >= goal };
         },
       }),
       await measured(options, {
@@ -57,9 +60,15 @@ export default defineBench(async (options) => {
       }),
     ];
   } finally {
-    await cluster.stop();
+    await Promise.all([cluster.stop(), single.stop()]);
   }
 });
+
+async function commitRate(options: BenchOptions, propose: () => Promise<unknown>): Promise<Sample> {
+  const seconds = loadSeconds(options, SECONDS);
+  const { perSecond, p50Ms, p99Ms } = await closedLoop(1_000, seconds, propose);
+  return { value: perSecond, p50Ms, p99Ms };
+}
 
 /** The processor time of the busiest process, in percent of the time that passed. */
 async function idleShare(options: BenchOptions, cluster: ProcessCluster): Promise<number> {
