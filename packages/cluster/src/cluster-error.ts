@@ -39,6 +39,10 @@ export class ClusterError extends QuorateError<ClusterErrorCode> {
  * @internal
  */
 export class ChangeRejected extends ClusterError {
+  static {
+    brandError(this, "ChangeRejected");
+  }
+
   constructor(message: string) {
     super("not-ready", message);
   }

@@ -40,7 +40,10 @@ const FROM = {
     },
   },
 };
+/** Marks a POST that changes no data, so that its failure is not reported as an unknown outcome. */
+const READ_ONLY = { config: { isReadOnly: true } };
 const POSITIONS = {
+  ...READ_ONLY,
   // The position of a queue grows with its waiting jobs.
   bodyLimit: 64 * 1_024 * 1_024,
   schema: { body: { type: "object", required: ["position"] } },
@@ -134,7 +137,7 @@ function sendKvError(reply: FastifyReply, error: unknown): FastifyReply {
 
 function clusterRoutes(gateway: FastifyInstance, cluster: BackupCluster): void {
   gateway.get("/backup", () => cluster.layout());
-  gateway.post("/backup/cut", () => cluster.cut());
+  gateway.post("/backup/cut", READ_ONLY, () => cluster.cut());
   gateway.post<Named & Positions>(
     "/backup/sections/:name/export",
     POSITIONS,
@@ -156,7 +159,7 @@ function clusterRoutes(gateway: FastifyInstance, cluster: BackupCluster): void {
     }
   });
   const done = { done: true };
-  gateway.post("/backup/restore/check", () => cluster.requireEmpty().then(() => done));
+  gateway.post("/backup/restore/check", READ_ONLY, () => cluster.requireEmpty().then(() => done));
   gateway.post("/backup/restore/begin", () => cluster.beginRestore().then(() => done));
   gateway.post("/backup/restore/finish", () => cluster.finishRestore().then(() => done));
 }

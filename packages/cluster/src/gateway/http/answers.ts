@@ -66,6 +66,8 @@ interface FailedRoute {
   readonly method: string;
   /** The route's pattern. The actual URL is not logged, because it may contain secrets. */
   readonly url: string;
+  /** Whether the route changes no data, whatever its method. */
+  readonly isReadOnly?: boolean;
   readonly log?: Pick<Log, "error"> | undefined;
 }
 
@@ -74,9 +76,10 @@ interface FailedRoute {
  * with their message. Anything else is a bug: it is logged with its stack, and the client gets 500
  * without details.
  */
-export function errorResponse(error: unknown, { method, url, log }: FailedRoute): ApiAnswer {
+export function errorResponse(error: unknown, route: FailedRoute): ApiAnswer {
+  const { method, url, isReadOnly = false, log } = route;
   const { code, statusCode } = Object(error) as { code?: unknown; statusCode?: unknown };
-  const isRead = isReadMethod(method);
+  const isRead = isReadOnly || isReadMethod(method);
   const isStoreFailure =
     code === "unavailable" ||
     (error instanceof QuorateError && code === "unknown") ||

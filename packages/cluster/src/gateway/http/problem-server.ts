@@ -46,8 +46,12 @@ export function createProblemServer(
     request: FastifyRequest,
     reply: FastifyReply,
   ): FastifyReply => {
-    const url = request.routeOptions.url ?? "(no route)";
-    return sendAnswer(reply, errorResponse(error, { method: request.method, url, log }));
+    const { url = "(no route)", config } = request.routeOptions;
+    const isReadOnly = Reflect.get(Object(config), "isReadOnly") === true;
+    return sendAnswer(
+      reply,
+      errorResponse(error, { method: request.method, url, isReadOnly, log }),
+    );
   };
   const server: FastifyInstance = fastify({
     ...(tls && { https: tls as object }),
