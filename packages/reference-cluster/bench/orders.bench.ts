@@ -88,7 +88,7 @@ const bench: Bench = defineBench(async (options) => {
     ...(hasEtcd && { "etcd, three members": etcd }),
   };
   return [
-    await measured(options, {
+    await measured<string>(options, {
       case: `orders over HTTP, ${CALLERS} callers`,
       unit: "orders/s",
       ours,

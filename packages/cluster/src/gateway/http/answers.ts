@@ -91,7 +91,8 @@ export function errorResponse(error: unknown, route: FailedRoute): ApiAnswer {
   }
   if (error instanceof ClusterError) {
     if (CLIENT_ERROR_CODES.includes(error.code)) return problem(400, error.message);
-    return isRead ? problem(503, error.message) : unknownOutcome(error.message);
+    if (isRead) return problem(503, error.message);
+    return problem(504, error.message, { outcome: "unknown" });
   }
   if (typeof statusCode === "number" && statusCode >= 400 && statusCode < 500) {
     return problem(statusCode, messageOf(error));
