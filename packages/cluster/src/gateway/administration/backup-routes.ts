@@ -41,7 +41,7 @@ const FROM = {
   },
 };
 /** Marks a POST that changes no data, so that its failure is not reported as an unknown outcome. */
-const READ_ONLY = { config: { isReadOnly: true } };
+const READ_ONLY: { readonly config: object } = { config: { isReadOnly: true } };
 const POSITIONS = {
   ...READ_ONLY,
   // The position of a queue grows with its waiting jobs.
