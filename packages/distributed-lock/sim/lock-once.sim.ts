@@ -97,7 +97,12 @@ class OnceRun implements SwarmRun<object> {
 
   isSettled(core: readonly SimulatedNode<object>[]): boolean {
     const server = this.#context.nodes[0]!;
-    if (!this.#isHealed) this.#context.nemesis.heal([server, ...core]);
+    if (!this.#isHealed) {
+      const { nemesis, nodes, world } = this.#context;
+      nemesis.heal([server, ...core]);
+      // On a saturated link, queued requests can keep a holder's session alive ahead of its release.
+      for (const { name } of nodes.slice(1)) world.network.slow(name, server.name, undefined);
+    }
     this.#isHealed = true;
     return core.every(
       (node) => node === server || (node.instance as Instance | undefined)?.isFinished === true,
