@@ -21,7 +21,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a removed voter cannot return with an empty directory",
       file: `${DRIVER}/admission.ts`,
-      original: " || isConfirmed || !voters().includes(from);",
+      original: " || isConfirmed || isRemoved || isSuccessor;",
       planted: " || voters().length === 0;",
     },
     {

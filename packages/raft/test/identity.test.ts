@@ -30,6 +30,56 @@ it("a voter that missed a removal does not stop the node that was added again", 
   await cluster.stop();
 });
 
+/** Replaces a voter's disk while another is down. Three voters remain, of which one is running. */
+async function replacedUnnoticed() {
+  const cluster = await new VirtualRaftCluster(5, () => new Ledger()).start();
+  const leader = await cluster.leader();
+  await cluster.pass(100);
+  const [absent, first, ...spares] = cluster.members.filter((member) => member !== leader);
+  await absent!.stop();
+  const change = async (requested: Parameters<typeof leader.log.reconfigure>[0]) => {
+    expect((await cluster.settled(leader.log.reconfigure(requested))).kind).toBe("committed");
+  };
+  const replace = async (old: typeof leader) => {
+    await old.stop();
+    await change({ remove: old.name });
+    const replacement = await cluster.boot(old.name);
+    await change({ add: old.name });
+    await cluster.pass(100);
+    return replacement;
+  };
+  const second = await replace(first!);
+  const third = await replace(second);
+  await change({ voters: [leader.name, absent!.name, third.name] });
+  await cluster.pass(100);
+  for (const member of [...spares, third]) await member.stop();
+  return { cluster, absent: absent!, disks: { first: first!, second, third } };
+}
+
+it("a replacement that restarts is accepted by a voter that never saw it", async () => {
+  const { cluster, absent, disks } = await replacedUnnoticed();
+  await cluster.boot(absent.name, absent.disk);
+  await cluster.pass(1_000);
+  const back = await cluster.boot(disks.third.name, disks.third.disk);
+  await cluster.pass(1_000);
+  expect(back.log.explain()).toEqual([]);
+  expect(back.log.status()).toMatchObject({ role: "follower", isVoter: true });
+  await cluster.stop();
+});
+
+it.each(["first", "second"] as const)(
+  "a node that returns with its %s disk is not mistaken for its replacement",
+  async (which) => {
+    const { cluster, absent, disks } = await replacedUnnoticed();
+    await cluster.boot(absent.name, absent.disk);
+    await cluster.pass(1_000);
+    const outdated = await cluster.boot(disks[which].name, disks[which].disk);
+    await cluster.pass(1_000);
+    expect(outdated.log.explain().join()).toContain("has lost its data");
+    await cluster.stop();
+  },
+);
+
 it("a node that is added again while it cannot reach a voter is not stopped", async () => {
   const cluster = await new VirtualRaftCluster(3, () => new Ledger(), { bootstrap: true }).start();
   const leader = await cluster.leader();

@@ -16,6 +16,8 @@ export interface Announcement {
   readonly currentTerm: number;
   /** Whether the sender has dropped its record of the receiver's storage ID. */
   readonly needsStorageId: boolean;
+  /** Index of the configuration that the sender joined under, or 0 for an initial voter. */
+  readonly joinIndex: number;
 }
 
 /**
@@ -33,7 +35,7 @@ export interface ReportedConfiguration {
 }
 
 export function encodeAnnouncement(announcement: Announcement): Uint8Array {
-  return new ByteWriter(4 * 8 + 3)
+  return new ByteWriter(5 * 8 + 3)
     .number(announcement.storageId)
     .number(announcement.term)
     .number(announcement.clusterId)
@@ -41,6 +43,7 @@ export function encodeAnnouncement(announcement: Announcement): Uint8Array {
     .byte(Number(announcement.isJoining))
     .number(announcement.currentTerm)
     .byte(Number(announcement.needsStorageId))
+    .number(announcement.joinIndex)
     .finish();
 }
 
@@ -61,6 +64,7 @@ export function decodeAnnouncement(bytes: Uint8Array): Announcement & { isOldest
     isJoining: flag(),
     currentTerm: numberOr(term),
     needsStorageId: flag(),
+    joinIndex: numberOr(0),
   };
 }
 

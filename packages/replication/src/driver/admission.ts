@@ -20,13 +20,20 @@ import { isOfLaterEra, outlived } from "../core/era.ts";
 import { randomId } from "../core/random-id.ts";
 import { ReplicationError } from "../replication-error.ts";
 import {
+  type Announcement,
   decodeAnnouncement,
   decodeResponse,
   encodeAnnouncement,
   encodeResponse,
   type Response,
 } from "./admission-messages.ts";
-import { clearJoinPosition, JOIN_POSITION_KEYS, recordJoinPosition } from "./join-position.ts";
+import {
+  clearJoinPosition,
+  JOIN_POSITION_KEYS,
+  joinIndexKey,
+  joinPositionIn,
+  recordJoinPosition,
+} from "./join-position.ts";
 
 /**
  * The storage IDs that a node has recorded: its own, and those of the other voters. A storage ID is
@@ -213,10 +220,11 @@ export class Admission {
 
   /**
    * A node that becomes a voter again may have missed the replacement of other voters, and would
-   * accuse them of having lost their data. It drops their IDs and requests them again.
+   * accuse them of having lost their data. It drops their IDs and join indexes, and requests them
+   * again.
    */
   #dropOutdatedIds(): void {
-    const { births, voters, transport, failed } = this.#parts;
+    const { births, voters, transport } = this.#parts;
     const isVoter = voters().includes(transport.nodeId);
     const hasReturned = isVoter && !this.#wasVoter;
     this.#wasVoter = isVoter;
@@ -225,8 +233,7 @@ export class Admission {
     for (const [node, storageId] of Array.from(births.known)) {
       if (ownKeys.includes(node) || storageId === NO_STORAGE_ID) continue;
       this.#responses.delete(node);
-      this.#recorded = births.note(node, NO_STORAGE_ID);
-      this.#recorded.catch(failed);
+      this.#record(node, NO_STORAGE_ID);
     }
   }
 
@@ -258,6 +265,7 @@ export class Admission {
       // `term()` is 0 during the first call, while the node is still starting.
       currentTerm: Math.max(this.#own.term, this.#parts.term()),
       needsStorageId,
+      joinIndex: joinPositionIn(births).index,
     });
     let reply: ReturnType<typeof decodeResponse>;
     try {
@@ -329,9 +337,9 @@ export class Admission {
   }
 
   async #respond(from: string, bytes: Uint8Array): Promise<Uint8Array> {
-    const { births, hasData, voters, transport } = this.#parts;
+    const { hasData, voters, transport } = this.#parts;
     const announcement = decodeAnnouncement(bytes);
-    const { storageId, term, currentTerm, clusterId, isConfirmed, isJoining } = announcement;
+    const { term, currentTerm, clusterId, isJoining } = announcement;
     if (clusterId !== 0 && clusterId !== (this.#parts.clusterId() ?? clusterId)) {
       const message = `${from} belongs to another cluster than ${transport.nodeId}`;
       throw new ReplicationError("wrong-directory", message);
@@ -344,20 +352,43 @@ export class Admission {
     }
     this.#dropOutdatedIds();
     if (announcement.needsStorageId) this.#responses.delete(from);
-    const known = births.known.get(from) ?? NO_STORAGE_ID;
-    if (known !== storageId) {
-      // The promises of a node that was removed no longer count, so it may return with new data.
-      const isReplaceable = known === NO_STORAGE_ID || isConfirmed || !voters().includes(from);
-      if (!isReplaceable) return encodeResponse("knows-other");
-      // The peer's record of this node's ID was lost with its old data, so `ask` must send it again.
-      if (births.known.has(from)) this.#responses.delete(from);
-      this.#recorded = births.note(from, storageId);
-    }
+    if (!this.#accept(from, announcement)) return encodeResponse("knows-other");
     await this.#recorded;
     const response = hasData() ? "has-data" : "blank";
     if (announcement.isOldestFormat || voters().includes(from)) return encodeResponse(response);
     const position = this.#parts.configuredAt() ?? { term: 0, index: 0 };
     return encodeResponse(response, { position, voters: isJoining ? voters() : [] });
+  }
+
+  /** Starts recording a peer's storage ID. Returns false if the peer must have lost its data. */
+  #accept(from: string, { storageId, term, isConfirmed, joinIndex }: Announcement): boolean {
+    const { births, voters, configuredAt } = this.#parts;
+    const known = births.known.get(from) ?? NO_STORAGE_ID;
+    const knownIndex = births.known.get(joinIndexKey(from)) ?? 0;
+    if (known === storageId) {
+      if (joinIndex > knownIndex) this.#record(joinIndexKey(from), joinIndex);
+      return true;
+    }
+    // The promises of a node that was removed no longer count, so it may return with new data.
+    const isRemoved = !voters().includes(from);
+    // This node missed the removal, and the replacement has since received data and restarted.
+    const isSuccessor = term > 0 && joinIndex > knownIndex;
+    const isReplaceable = known === NO_STORAGE_ID || isConfirmed || isRemoved || isSuccessor;
+    if (!isReplaceable) return false;
+    // The peer's record of this node's ID was lost with its old data, so `ask` must send it again.
+    if (births.known.has(from)) this.#responses.delete(from);
+    this.#record(from, storageId);
+    // A blank peer learns its join index only from the response.
+    const reported = isRemoved && term === 0 ? (configuredAt()?.index ?? 0) : 0;
+    const index = Math.max(joinIndex, reported);
+    if (index !== knownIndex) this.#record(joinIndexKey(from), index);
+    return true;
+  }
+
+  #record(name: string, value: number): void {
+    const { births, failed } = this.#parts;
+    this.#recorded = births.note(name, value);
+    this.#recorded.catch(failed);
   }
 }
 

@@ -3,6 +3,9 @@
  * that name votes. Acting on one of them could elect a second leader. The node therefore records
  * the position of the configuration that it joined under, and neither votes nor campaigns before
  * its log has reached that position.
+ *
+ * The position also orders the disks that have used one name: a replacement joined at a higher
+ * index than its predecessor. Voters record that index with each peer's storage ID.
  */
 import type { LogPosition } from "../core/entry.ts";
 import type { Births } from "./admission.ts";
@@ -12,6 +15,11 @@ const TERM_KEY = "\0joined-term";
 const INDEX_KEY = "\0joined-index";
 
 export const JOIN_POSITION_KEYS: readonly string[] = [TERM_KEY, INDEX_KEY];
+
+/** Returns the name under which `Births` stores the index at which `peer` joined. */
+export function joinIndexKey(peer: string): string {
+  return `${INDEX_KEY}:${peer}`;
+}
 
 /** Returns the recorded position, or index 0 for an initial voter. */
 export function joinPositionIn(births: Births | undefined): LogPosition {
