@@ -62,6 +62,7 @@ interface CompiledRoute {
 export class Api {
   readonly #routes: ReadonlyMap<string, CompiledRoute>;
   readonly #log: ServerOptions["log"];
+  readonly #inFlight = new Set<Promise<unknown>>();
 
   /** @throws {ClusterError} `invalid-option`: a route has an invalid name, handler or schema. */
   constructor(routes: ApiRoutes, options: ServerOptions = {}) {
@@ -107,14 +108,25 @@ export class Api {
 
   /** Serves the routes to other processes of the cluster, which call them with `askApi`. */
   serve(transport: Pick<Transport, "onRequest">): Unsubscribe {
-    return transport.onRequest(PROTOCOL, async (_from, message) => {
-      const startMs = performance.now();
-      const [head, body] = decodeMessage<ApiRequest & { name: string }>(message);
-      const request = { params: head.params, query: head.query, headers: head.headers, body };
-      const answer = await this.answer(head.name, request);
-      const { status, headers } = answer;
-      return encodeMessage({ status, headers, workedMs: performance.now() - startMs }, answer.body);
+    return transport.onRequest(PROTOCOL, (_from, message) => {
+      const response = this.#respond(message).finally(() => this.#inFlight.delete(response));
+      this.#inFlight.add(response);
+      return response;
     });
+  }
+
+  /** Resolves when the transport requests that are now in flight have finished. @internal */
+  settled(): Promise<unknown> {
+    return Promise.allSettled(this.#inFlight);
+  }
+
+  async #respond(message: Uint8Array): Promise<Uint8Array> {
+    const startMs = performance.now();
+    const [head, body] = decodeMessage<ApiRequest & { name: string }>(message);
+    const request = { params: head.params, query: head.query, headers: head.headers, body };
+    const answer = await this.answer(head.name, request);
+    const { status, headers } = answer;
+    return encodeMessage({ status, headers, workedMs: performance.now() - startMs }, answer.body);
   }
 }
 

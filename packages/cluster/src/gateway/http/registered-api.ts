@@ -1,7 +1,6 @@
 import { createRegistry } from "@quorate/registry";
 import { pause, systemClock } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
-import type { Transport } from "@quorate/transport";
 import type { AddressInfo } from "node:net";
 import { validate } from "../../cluster-error.ts";
 import type { JoinedCluster } from "../../nodes/parts.ts";
@@ -39,8 +38,7 @@ export async function startRegisteredApi(
   const { transport } = nodes;
   let isReady = true;
   const api = new Api({ ...routes, ...healthRoutes(() => isReady) });
-  const inFlight = new Set<Promise<unknown>>();
-  const stopServing = api.serve(trackRequests(transport, inFlight));
+  const stopServing = api.serve(transport);
   const server = createProblemServer();
   api.serveHttp(server);
   await server.listen({ host: HOST, port: 0 });
@@ -65,29 +63,9 @@ export async function startRegisteredApi(
       const left = registration.deregister();
       await Promise.race([left, pause(systemClock, LEAVE_TIMEOUT_MS, [])]);
       await server.close();
-      await pause(systemClock, IN_FLIGHT_TIMEOUT_MS, [], Promise.allSettled(inFlight));
+      await pause(systemClock, IN_FLIGHT_TIMEOUT_MS, [], api.settled());
       stopServing();
     },
-  };
-}
-
-/** Routes take no signal. Declaring the parameter would make the transport create one per request. */
-const NEVER_ABORTED: AbortSignal = new AbortController().signal;
-
-/** Wraps a transport so that `inFlight` holds the requests that are being handled. */
-function trackRequests(
-  transport: Pick<Transport, "onRequest">,
-  inFlight: Set<Promise<unknown>>,
-): Pick<Transport, "onRequest"> {
-  return {
-    onRequest: (protocol, handler) =>
-      transport.onRequest(protocol, (from, request) => {
-        const response = Promise.resolve(handler(from, request, NEVER_ABORTED)).finally(() =>
-          inFlight.delete(response),
-        );
-        inFlight.add(response);
-        return response;
-      }),
   };
 }
 

@@ -60,7 +60,7 @@ export function encodeRecord(record: LogRecord, writer: ByteWriter = new ByteWri
       break;
   }
   const bytes = writer.since(start);
-  new DataView(bytes.buffer, bytes.byteOffset).setUint32(0, crcOf(bytes), true);
+  writer.setUint32(start, crcOf(bytes));
   return bytes;
 }
 
