@@ -11,10 +11,10 @@ import binaryen from "binaryen";
 
 const MEMORY = ["--importMemory", "--noExportMemory", "--memoryBase", "8"];
 const OPTIONS = ["-O3", "--noAssert", "--runtime", "stub", "--enable", "simd", ...MEMORY];
-/** What Node 20 has. */
+/** The WebAssembly features that Node.js 20 supports. */
 const { SIMD128, BulkMemory, BulkMemoryOpt, MutableGlobals } = binaryen.Features;
 const FEATURES = SIMD128 | BulkMemory | BulkMemoryOpt | MutableGlobals;
-/** Functions of up to so many nodes are written out where they are called: a tenth faster. */
+/** Functions with up to this many nodes are inlined, which makes the code 10% faster. */
 const INLINED_NODES = 60;
 
 const [source, name] = process.argv.slice(2);

@@ -17,7 +17,7 @@ export const FAULTS = [
 
 export type FaultName = (typeof FAULTS)[number];
 
-/** What clients do meanwhile. */
+/** The client workloads that can run while faults are injected. */
 export const WORKLOADS = ["kv", "lock", "live", "queue"] as const;
 
 export type WorkloadName = (typeof WORKLOADS)[number];
@@ -42,11 +42,14 @@ export interface Command {
 }
 
 const DEFAULT_MINUTES = "1";
-/** What a history has room for. */
+/** Limited by the capacity of a history. */
 const MAX_MINUTES = 60;
 const DEFAULT_NODES = "3";
 
-/** `freshSeed`: the seed of a run for which nobody chose one. @throws {UsageError} */
+/**
+ * @param freshSeed The seed to use if `--seed` is not given.
+ * @throws {UsageError}
+ */
 export function parseCommand(args: readonly string[], freshSeed: number): Command {
   // pnpm hands the "--" of `pnpm chaos -- --json` on.
   const own = args[0] === "--" ? args.slice(1) : [...args];

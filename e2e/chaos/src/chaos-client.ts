@@ -34,7 +34,7 @@ export interface ChaosClientDependencies {
   readonly keys: KeyRing;
   readonly history: History<KeyValueInput, KeyValueOutput>;
   readonly inserted: Inserted;
-  /** Told when an operation begins. */
+  /** Called when an operation starts. */
   readonly onOperation: () => void;
 }
 
@@ -45,7 +45,7 @@ export class ChaosClient {
   readonly #world: ChaosClientDependencies;
   readonly #transport: TcpTransport;
   readonly #kv: kv.KvClient;
-  /** What this client last knew of a key, for its compare-and-sets. */
+  /** The last value that this client saw for each key, for its compare-and-sets. */
   readonly #seen = new Map<string, string | null>();
   #written = 0;
   #incarnation = 0;

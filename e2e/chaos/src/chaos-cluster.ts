@@ -104,7 +104,7 @@ export class ChaosCluster {
     await Promise.all(this.nodes.map((node) => node.start()));
   }
 
-  /** Who leads in the highest term that any node reports; undefined when nobody does. */
+  /** Returns the leader of the highest term that any node reports, or undefined if it has none. */
   async leader(): Promise<NodeProcess | undefined> {
     const [store] = shardsOf(await askNodes(this.#transport, this.nodes), [STORE]);
     return this.nodes.find(({ id }) => id === store?.leader);
@@ -140,7 +140,11 @@ export class ChaosCluster {
     for (const link of this.#links.values()) link.state = HEALTHY;
   }
 
-  /** Of a call to the healed cluster that failed. @throws what is not the cluster's. */
+  /**
+   * Records a failed call to the healed cluster as a crash.
+   *
+   * @throws The error itself, unless it is a `KvError`.
+   */
   noteUnavailable(error: unknown): undefined {
     if (!(error instanceof KvError)) throw error;
     const reason = `the healed cluster does not serve: ${error.message}`;

@@ -8,10 +8,10 @@ const RECOVERY_TIMEOUT_MS = 60_000;
 const PAGE_KEYS = 1_000;
 
 /**
- * Reads all that is there, once the healed cluster answers, and adds a get of each shared key to the
- * history. Returns the names of the keys that were to be written once, each as often as it was.
+ * Reads all keys once the healed cluster responds, and adds a get of each shared key to the
+ * history. Returns the names of the write-once keys, each repeated as often as it was written.
  *
- * @throws {KvError} `unavailable`: it did not serve again within a minute.
+ * @throws {KvError} `unavailable` if the cluster does not recover within a minute.
  */
 export async function readFinalState(
   kv: Pick<KvClient, "range">,
@@ -31,7 +31,7 @@ export async function readFinalState(
     .flatMap(([key, { version }]) => Array.from({ length: version }, () => key));
 }
 
-/** What each key holds. The pages are reads of their own: nothing may be written meanwhile. */
+/** Reads all keys. Each page is a separate read, so there must be no concurrent writes. */
 async function readAll(kv: Pick<KvClient, "range">): Promise<Map<string, KeyValue>> {
   const deadlineMs = systemClock.now() + RECOVERY_TIMEOUT_MS;
   const found = new Map<string, KeyValue>();

@@ -6,7 +6,7 @@ const HOST = "127.0.0.1";
 /** Connections of one link that were not closed on both sides yet; one more is refused. */
 const MAX_CONNECTIONS = 64;
 
-/** What becomes of bytes: of those towards the dialled node, and of those back. */
+/** The state of each direction of a link: `forth` to the dialed node, and `back` from it. */
 export interface LinkState {
   readonly forth: "open" | "blocked";
   readonly back: "open" | "blocked";

@@ -60,7 +60,7 @@ function interruption(): AbortSignal {
   return controller.signal;
 }
 
-/** Of all workloads; their operations, and what these are about, have names of their own. */
+/** Concatenates the workloads' histories. Their operation names and keys do not overlap. */
 function historyOf({ kv, lock }: ChaosResult): string {
   return formatHistory(kv?.history ?? []) + formatHistory(lock?.history ?? []);
 }

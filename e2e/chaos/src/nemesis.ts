@@ -13,7 +13,7 @@ export interface NemesisOptions {
   /** Those that this machine can do. */
   readonly faults: Readonly<Partial<Record<FaultName, Fault>>>;
   readonly random: Random;
-  /** Told when a fault begins. */
+  /** Called when a fault starts. */
   readonly onFault: (name: FaultName) => void;
 }
 

@@ -23,14 +23,14 @@ export class NodeProcess extends SupervisedProcess {
   readonly volume: Volume;
   /** Set for its processes from the next start on, besides what this process has. */
   readonly environment: Record<string, string>;
-  /** Of its processes that were killed. */
+  /** The PIDs of this node's killed processes. */
   readonly killed: number[] = [];
   #isExpectedToDie = false;
 
   /**
-   * @param directory where its volume is
-   * @param node what a node is told, but for its folder and the settings of the cluster
-   * @param onDeath told why, of each death that nobody wanted
+   * @param directory The location of the node's volume.
+   * @param node The node's start options, without its directory and the cluster settings.
+   * @param onDeath Called with the reason whenever the process dies unexpectedly.
    */
   constructor(
     directory: string,
@@ -72,7 +72,7 @@ export class NodeProcess extends SupervisedProcess {
     return super.takeDown();
   }
 
-  /** Starts one that was taken down. Does not wait until it takes part in its cluster. */
+  /** Restarts a node that was taken down. Does not wait for it to rejoin the cluster. */
   goOn(): void {
     this.#isExpectedToDie = false;
     this.startAgain().catch(() => {}); // `onDeath` is told

@@ -13,8 +13,8 @@ interface Held {
 }
 
 /**
- * One direction of a connection: first in, first out. Its end waits in line as its bytes do: across
- * a partition nobody learns that the other side is gone.
+ * One direction of a connection, as a FIFO queue. The end of the stream is queued like data, so a
+ * peer cannot detect a disconnect across a partition.
  */
 export class Pipe {
   readonly #from: Socket;

@@ -1,9 +1,9 @@
 import cliProgress from "cli-progress";
 import type { FaultName } from "./arguments.ts";
 
-/** What a run tells while it lasts. */
+/** Progress callbacks of a run. */
 export interface Watcher {
-  /** What is done now, in words. */
+  /** Called with a human-readable description of the current phase. */
   onPhase(text: string): void;
   /** An operation began. */
   onOperation(): void;
@@ -13,7 +13,7 @@ export interface Watcher {
 
 const TICKS_PER_SECOND = 5;
 
-/** A bar where somebody looks; else a line for each phase and fault. */
+/** Shows a progress bar on a terminal, and otherwise prints a line for each phase and fault. */
 export class Progress implements Watcher {
   readonly #stream: NodeJS.WriteStream;
   readonly #seconds: number;

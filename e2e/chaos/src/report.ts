@@ -7,7 +7,7 @@ import type { LiveResult } from "./workloads/live-workload.ts";
 import type { LockResult } from "./workloads/lock-workload.ts";
 import type { QueueResult } from "./workloads/queue-workload.ts";
 
-/** What is printed of the workload `kv`. */
+/** The report of the `kv` workload. */
 export interface KvReport {
   readonly operations: number;
   readonly acknowledged: number;
@@ -15,18 +15,18 @@ export interface KvReport {
   readonly unknown: number;
   /** `null`: the checker met a bound, and does not know. */
   readonly linearizable: boolean | null;
-  /** Acknowledged writes that are not there in the end; `null`: it could not be read. */
+  /** Acknowledged writes missing from the final state, or `null` if it could not be read. */
   readonly lost: number | null;
   /** Writes that took effect more than once. */
   readonly duplicated: number | null;
-  /** Keys that are there though their write was rejected. */
+  /** Keys that exist although their write was rejected. */
   readonly unexpected: number | null;
   /** `null`: the healed cluster does not serve. */
   readonly watch: WatchResult | null;
   readonly leases: LeasesResult;
 }
 
-/** What is printed of the workload `lock`. */
+/** The report of the `lock` workload. */
 export interface LockReport {
   readonly acquisitions: number;
   /** Waits that were given up. */
@@ -44,16 +44,16 @@ export interface LockReport {
   readonly violations: readonly string[];
 }
 
-/** What is printed of the workload `live`. */
+/** The report of the `live` workload. */
 export interface LiveCountsReport {
-  /** Orders whose callers were told that they are placed, and that nobody knows. */
+  /** The number of acknowledged orders. `unknown` counts those with an unknown outcome. */
   readonly acknowledged: number;
   readonly unknown: number;
   /** The process that counts them: how often it was killed, paused, and started again. */
   readonly killed: number;
   readonly paused: number;
   readonly restarts: number;
-  /** What it came to in the end, and how many of these came too late for their minute. */
+  /** The final order count. `late` is how many of them missed their one-minute window. */
   readonly counted: number;
   readonly late: number;
   /** As in the acceptance run; `null`: the healed cluster does not serve. */
@@ -61,7 +61,7 @@ export interface LiveCountsReport {
   readonly violations: readonly string[];
 }
 
-/** What is printed of a run: of the workload `kv` without a name, of the others under their own. */
+/** The report of a run. The `kv` fields are at the top level; other workloads are nested. */
 export interface Report extends Partial<KvReport> {
   readonly seed: number;
   readonly faults: ChaosResult["faults"];

@@ -28,9 +28,9 @@ export interface ChaosResult {
   readonly crashes: readonly Crash[];
   /** Undefined where this workload was not asked for. */
   readonly kv: KvResult | undefined;
-  /** As `kv`. */
+  /** Undefined if this workload was not selected. */
   readonly lock: LockResult | undefined;
-  /** As `kv`. */
+  /** Undefined if this workload was not selected. */
   readonly live: LiveResult | undefined;
   readonly queue: QueueResult | undefined;
 }

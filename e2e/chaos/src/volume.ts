@@ -7,8 +7,8 @@ import { runCommand } from "./system-command.ts";
 /** Room for the log and the snapshots of an hour; what is not written takes no place. */
 const SIZE_BYTES = 256 * 1_024 * 1_024;
 /**
- * Seconds until the kernel makes metadata durable that nobody asked it to. Longer than any copy of
- * the image takes, so that the copy is of one moment; and a missing sync is not healed by luck.
+ * Seconds until the kernel persists metadata without a sync. Longer than copying the image takes,
+ * so that the copy is consistent and a background commit cannot hide a missing sync.
  */
 const COMMIT_SECONDS = 600;
 const BALLAST = "ballast";
@@ -16,7 +16,7 @@ const BALLAST_BLOCK = Buffer.alloc(4_096);
 
 /** The file system that a node's data lies on: a folder, or one of its own mounted there. */
 export class Volume {
-  /** Where the data is. Made by whoever writes there, unless something is mounted. */
+  /** The data directory. Unless a file system is mounted there, the writer creates it. */
   readonly directory: string;
   #isMounted = false;
 
@@ -40,9 +40,9 @@ export class Volume {
   }
 
   /**
-   * An image, or else a file system in memory: anything with a size. As `mountImage`.
+   * Same as `mountImage`, but falls back to tmpfs. Both have a limited size.
    *
-   * @throws {Error} why neither can be.
+   * @throws {Error} If neither can be mounted.
    */
   async mountAny(): Promise<void> {
     await this.mountImage().catch(() => this.#mountTmpfs());
@@ -65,7 +65,7 @@ export class Volume {
     }
   }
 
-  /** Takes away what `fill` put there, for good. */
+  /** Durably removes the file that `fill` wrote. */
   async free(): Promise<void> {
     await rm(join(this.directory, BALLAST), { force: true });
     await runCommand("sync", "--file-system", this.directory); // or a power cut brings it back
@@ -90,7 +90,7 @@ export class Volume {
     this.#isMounted = false;
   }
 
-  /** For the last moment of this process: detaches it, whoever still has a file open. */
+  /** Unmounts the volume even if files are still open. For use just before this process exits. */
   unmountNow(): void {
     if (this.#isMounted) execFileSync("umount", ["--lazy", this.directory]);
     this.#isMounted = false;

@@ -29,7 +29,7 @@ class Held {
   }
 }
 
-/** A run that is made up: who got the lock, what they wrote, and what of it is there. */
+/** A synthetic run: the lock's holders, their writes, and which writes were stored. */
 class Run {
   nowMs = 0;
   #sequence = 0;
@@ -57,7 +57,7 @@ class Run {
     if (told === "accepted") this.store(held, text);
   }
 
-  /** What the store has of it. */
+  /** Records a write as stored. */
   store({ token }: Held, text: string): void {
     const revision = this.#told.length + 1;
     this.#told.push({ key: "guarded/m", value: `${token} ${text}`, revision });

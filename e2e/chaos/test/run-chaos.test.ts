@@ -23,7 +23,7 @@ const COMMAND = {
   seed: 1,
 } as const;
 
-/** Clients at work: `has(n)` resolves when they have begun so many operations more. */
+/** Counts client operations. `has(n)` resolves when `n` more have started. */
 class Operations implements Watcher {
   readonly #awaited: { left: number; readonly resolve: () => void }[] = [];
 

@@ -5,7 +5,7 @@ import { text } from "node:stream/consumers";
 /** How a child process is run. */
 export interface CommandOptions {
   readonly cwd: string;
-  /** Killed with all its children after so long. */
+  /** Timeout in ms, after which the process and all its children are killed. */
   readonly timeoutMs: number;
   /** Written to its standard input. */
   readonly input?: string;
@@ -13,7 +13,7 @@ export interface CommandOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** What a child process did. */
+/** The output and exit code of a child process. */
 export interface CommandResult {
   /** Both outputs and the reason of its end: what a failed assertion should show. */
   readonly report: string;

@@ -44,7 +44,7 @@ export async function gatewayRoutes(root: string): Promise<readonly string[]> {
   } finally {
     unsubscribe("fastify.initialization", listen);
   }
-  // The files of its page are nobody's but the page's.
+  // Omit the dashboard's assets, which only the dashboard itself uses.
   const own = routes.filter((route) => !route.includes(" /dashboard/"));
   return [...new Set(own)].sort();
 }

@@ -14,13 +14,13 @@ import {
 import { publicPackages, type WorkspacePackage } from "@quorate/packaging/workspace";
 
 /**
- * What programs can import from each package of the checkout in `root`, by the name of its folder. A
- * line is a name, `@quorate/raft RaftNode`, or something that it has:
+ * Lists the exports of each package of the checkout in `root`, by directory name. Each line is an
+ * export, such as `@quorate/raft RaftNode`, or a detail of one:
  *
  * - `createRaftNode(2)`: it can be called with two arguments;
  * - `RaftNode.stop`: a member;
- * - `RaftOptions.sessions?`: a member of options that may be left out;
- * - `RaftErrorCode "stopped"`: a text of a union of texts.
+ * - `RaftOptions.sessions?`: an optional member of options;
+ * - `RaftErrorCode "stopped"`: a member of a string union.
  */
 export function publicSurface(root: string): ReadonlyMap<string, readonly string[]> {
   const packages = publicPackages(root);

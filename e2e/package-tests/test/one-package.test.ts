@@ -6,7 +6,7 @@ import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 const one = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 const packages = publicPackages().map(({ manifest }) => manifest);
 
-/** What the packages declare of others, a range for each name. */
+/** Returns the version range of each third-party dependency that the packages list in `field`. */
 function declared(field) {
   const all = packages.flatMap((manifest) => Object.entries(manifest[field] ?? {}));
   const others = all.filter(([name]) => !name.startsWith("@quorate/"));

@@ -7,7 +7,7 @@ import { ROOT } from "@quorate/packaging/workspace";
 
 const TIMEOUT_MS = 120_000;
 
-/** What a core must not touch, a line each. */
+/** One line of code for each API that a pure core must not use. */
 const IMPURE = [
   "export const a = Date.now();",
   "export const a = new Date();",

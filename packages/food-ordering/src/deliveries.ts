@@ -182,7 +182,7 @@ export class Dispatcher {
       try {
         await this.#lock.run((held) => this.#serve(held), { signal, metadata: this.#id });
       } catch {
-        // The lock was lost or a store is unreachable. Another dispatcher may be able to take aborted.
+        // The lock was lost or a store is unreachable. Another dispatcher may be able to take over.
       }
       await pause(this.#clock, RETRY_MS, [signal]);
     }

@@ -43,7 +43,7 @@ const JOBS = {
   attempts: 10_000,
   maxBackoffMs: 10_000,
   onWarning: (warning: Error): void => {
-    // With so short a session, these two are part of every failover.
+    // The session timeout is short, so every failover causes `revoked` and `unavailable` warnings.
     const code: unknown = Reflect.get(warning, "code");
     if (code !== "revoked" && code !== "unavailable") process.emitWarning(warning);
   },

@@ -167,12 +167,15 @@ export class RequestHandler {
       clock: replica.clock,
     };
     this.#antiEntropy.recordCopyRequest(from, page.isLast ? "end" : "page");
-    // A page carries no dots, so the effects of a write that a crash then lost would not spread.
+    // Flush first. A page carries no dots, so if a crash lost one of its writes here, the receiver
+    // would not pass that write on to other nodes.
     await this.#stored.flush();
     return response;
   }
 
-  /** An earlier version does not notice that its source has restarted, so the source checks. */
+  /**
+   * A peer on an earlier version cannot detect that this node restarted mid-copy, so check here.
+   */
   #requireSameRun(from: string, isFirstPage: boolean): void {
     if (isFirstPage) this.#earlierCopiers.add(from);
     if (this.#earlierCopiers.has(from)) return;

@@ -4,12 +4,12 @@ import { inspect, parseArgs, type ParseArgsConfig } from "node:util";
 const EXIT_FAILED = 1;
 const EXIT_USAGE = 2;
 
-/** What was typed cannot be done; the message says why. */
+/** The command line is invalid. The message gives the reason. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
-/** As `parseArgs` of Node. @throws {UsageError} */
+/** Same as `parseArgs` from `node:util`. @throws {UsageError} */
 export function parsed<T extends ParseArgsConfig>(config: T): ReturnType<typeof parseArgs<T>> {
   try {
     return parseArgs(config);
@@ -19,8 +19,8 @@ export function parsed<T extends ParseArgsConfig>(config: T): ReturnType<typeof 
 }
 
 /**
- * Runs a command, or prints `usage` when asked for help. Whoever typed wrong gets the message and `usage`,
- * with exit code 2; whoever has to mend the command gets the stack.
+ * Runs a command, or prints `usage` for `--help`. A `UsageError` prints its message and `usage`,
+ * with exit code 2. Any other error prints its stack trace.
  */
 export async function runMain(main: () => Promise<void>, usage: string): Promise<void> {
   if (process.argv.some((argument) => argument === "--help" || argument === "-h")) {

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 
-/** Whether a program is there, by its name. */
+/** Whether a program with this name is on the PATH. */
 export function hasProgram(name: string): boolean {
   try {
     execFileSync("sh", ["-c", `command -v ${name}`], { stdio: "ignore" });

@@ -28,7 +28,7 @@ interface JavaOptions {
   readonly isShort?: boolean;
 }
 
-/** It logs to nobody: there is no binding of SLF4J among the jars. */
+/** Returns the JVM arguments. Kafka logs nothing, because the jars include no SLF4J binding. */
 function java({ isShort }: JavaOptions): string[] {
   return [
     ...(isShort ? ["-Xmx384m", "-XX:TieredStopAtLevel=1"] : ["-Xmx1g"]),

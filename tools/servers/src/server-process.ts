@@ -5,7 +5,7 @@ import { isStopped, signalTree } from "./process-tree.ts";
 /** How a server tells that it is ready: by a line of its log, or, if it has none, by answering. */
 export type Ready = { readonly says: string } | { readonly answers: () => Promise<boolean> };
 
-/** Of its output, what is kept for errors; a line that says it is ready must be shorter. */
+/** Characters of output retained for error messages. The readiness line must be shorter. */
 const KEPT_CHARACTERS = 4_000;
 /** Below the minute that tests' hooks have, so that none leaves a server behind. */
 const START_WITHIN_MS = 45_000;
@@ -55,7 +55,7 @@ export class ServerProcess {
     }
   }
 
-  /** Of the process that runs now. */
+  /** The PID of the current process. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }
@@ -83,7 +83,7 @@ export class ServerProcess {
   }
 }
 
-/** What a process says, its end included. */
+/** Collects a process's output, and records its exit. */
 class Log {
   text = "";
   isOver = false;

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { freePort, type Ready, ServerProcess } from "../src/index.ts";
 
 const NODE = [process.execPath, "-e"];
-/** Says that it begins, then in two pieces that it is ready; ends when nobody needs it. */
+/** A server that prints a startup line, then its readiness line in two chunks. */
 const LISTENING = (port: number): string => `
   const { createServer } = require("node:net");
   process.stdout.write("beginning\\n");

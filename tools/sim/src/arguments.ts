@@ -8,7 +8,7 @@ export const USAGE =
 
 const DEFAULT_SEEDS = 100;
 
-/** The command line, understood. */
+/** The parsed command line. */
 export interface Command {
   readonly target: string;
   readonly json: boolean;
@@ -16,15 +16,18 @@ export interface Command {
   readonly twice: boolean;
   /** The first seed to run; the others follow it. */
   readonly firstSeed: number;
-  /** How many; Infinity when only `minutes` ends the run. */
+  /** The number of seeds to run, or Infinity if only `minutes` limits the run. */
   readonly seeds: number;
   readonly minutes: number | undefined;
-  /** Undefined: both in turn. */
+  /** If undefined, the two modes alternate. */
   readonly mode: TargetOptions["mode"] | undefined;
   readonly only: readonly number[] | undefined;
 }
 
-/** `freshSeed`: where seeds begin that nobody chose. @throws {UsageError} */
+/**
+ * @param freshSeed The first seed if neither `--seed` nor `--seeds` is given.
+ * @throws {UsageError}
+ */
 export function parseCommand(args: readonly string[], freshSeed: number): Command {
   const { values, positionals } = parsed({
     args: [...args],
@@ -54,7 +57,7 @@ function seedsOf(
   minutes: number | undefined,
   freshSeed: number,
 ): Pick<Command, "firstSeed" | "seeds"> {
-  // A number of seeds that was asked for is a fixed set, so that it means the same everywhere.
+  // `--seeds` starts at 1 by default, so that it runs the same seeds everywhere.
   const unchosen = seeds === undefined ? freshSeed : 1;
   const firstSeed = seed === undefined ? unchosen : number("seed", seed, 0);
   if (seeds !== undefined) return { firstSeed, seeds: number("seeds", seeds, 1) };

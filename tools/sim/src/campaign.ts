@@ -6,7 +6,7 @@ import {
   type TargetResult,
 } from "@quorate/simulation";
 
-/** What many runs of one target showed. */
+/** The combined results of all runs of one target. */
 export interface Summary {
   readonly target: string;
   readonly seeds: number;
@@ -18,12 +18,12 @@ export interface Summary {
   readonly simulatedMinutes: number;
 }
 
-/** Failures after which a campaign ends: more of the same help nobody. */
+/** A campaign stops after this many failures, because more would add no information. */
 const MOST_FAILURES = 10;
-/** Runs of a seed that are spent on finding a smaller failure. */
+/** Maximum reruns of a failing seed to shrink its failure. */
 const SHRINKING_RUNS = 60;
 
-/** Runs a target over seeds, and adds up what it did. */
+/** Runs a target with many seeds, and accumulates the results. */
 export class Campaign {
   readonly #target: SimulationTarget;
   readonly #options: { readonly only?: readonly number[] };
@@ -52,7 +52,7 @@ export class Campaign {
     this.#coverage = Object.fromEntries(target.coverage.map((name) => [name, 0]));
   }
 
-  /** Whether enough has failed. */
+  /** Whether the campaign has reached its failure limit. */
   get isOver(): boolean {
     return this.#failures.length >= MOST_FAILURES;
   }
@@ -70,7 +70,7 @@ export class Campaign {
     };
   }
 
-  /** Runs one seed; what it reports is the failure, if there is one. */
+  /** Runs one seed. Returns a report if it fails. */
   async run(seed: number, mode: TargetOptions["mode"]): Promise<FailureReport | undefined> {
     const options = { ...this.#options, mode };
     const result = await this.#target.run(seed, options);

@@ -20,7 +20,7 @@ const PACKAGES = join(import.meta.dirname, "../../../packages");
 /** `pnpm sim`: stdout gets the result and nothing else; exit code 1 on any failure. */
 async function main(args: readonly string[]): Promise<void> {
   if (args[0] === "mutants") await hunt(parseMutantsCommand(args.slice(1)));
-  // Whole seconds: another set of seeds in each run, and short enough to be typed.
+  // The time in seconds gives each run different seeds that are short enough to type.
   else await run(parseCommand(args, Math.floor(Date.now() / 1_000)));
 }
 

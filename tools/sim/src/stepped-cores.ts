@@ -1,11 +1,11 @@
-/** A message on its way. */
+/** A message in flight. */
 export interface Envelope<Message> {
   readonly from: string;
   readonly to: string;
   readonly message: Message;
 }
 
-/** What any core of a consensus algorithm has. */
+/** The interface that the cores of all consensus algorithms share. */
 interface Core<Message, Write, Proof> {
   receive(from: string, message: Message): void;
   tick(elapsedMs: number): void;
@@ -17,8 +17,8 @@ interface Core<Message, Write, Proof> {
 }
 
 /**
- * The cores of a cluster without their drivers: their messages and writes happen when a test says so.
- * An algorithm adds how its nodes start and what their disks keep.
+ * The cores of a cluster without their drivers. The test controls when messages arrive and writes
+ * complete. Each algorithm's subclass defines how nodes start and what their disks store.
  */
 export abstract class SteppedCores<
   Message,
@@ -28,7 +28,7 @@ export abstract class SteppedCores<
   Disk extends { pending: Write[] },
 > {
   readonly cores = new Map<string, Node>();
-  /** What was written, and the writes under way. */
+  /** Each node's persisted state and pending writes. */
   readonly disks = new Map<string, Disk>();
   /** Messages on their way, in the order in which they were sent. */
   network: Envelope<Message>[] = [];
@@ -41,10 +41,10 @@ export abstract class SteppedCores<
 
   abstract get nodes(): readonly string[];
 
-  /** A write has reached the disk. */
+  /** Called when a write reaches the disk. */
   protected abstract store(id: string, write: Write): void;
 
-  /** Does what a core wants besides its messages and its write, which are on their way. */
+  /** Handles a core's output other than its messages and its write, which are already queued. */
   protected carryOut(_id: string, _ready: ReturnType<Node["ready"]>): void {}
 
   core(id: string): Node {
@@ -55,7 +55,7 @@ export abstract class SteppedCores<
     return this.disks.get(id)!;
   }
 
-  /** Gives a node an input, and carries out what it wants. */
+  /** Passes an input to a node's core, and processes the output. */
   act<T>(id: string, input: (core: Node) => T): T {
     const core = this.core(id);
     const result = input(core);
@@ -71,7 +71,7 @@ export abstract class SteppedCores<
     return result;
   }
 
-  /** The oldest `count` writes of a node reach its disk. */
+  /** Completes a node's oldest `count` pending writes. */
   completeWrites(id: string, count: number = Number.POSITIVE_INFINITY): void {
     const disk = this.disk(id);
     for (let done = 0; done < count && disk.pending.length > 0; done++) {
@@ -86,7 +86,7 @@ export abstract class SteppedCores<
     this.act(envelope.to, (core) => core.receive(envelope.from, envelope.message));
   }
 
-  /** Delivers what is on its way, and what follows from it, until nothing is. */
+  /** Delivers the messages in flight, and any that they trigger, until none are left. */
   settle(): void {
     for (let next = this.network.shift(); next; next = this.network.shift()) this.deliver(next);
   }
@@ -95,7 +95,7 @@ export abstract class SteppedCores<
     this.act(id, (core) => core.tick(ms));
   }
 
-  /** Lets time pass on all nodes, in steps, and delivers what comes of it. */
+  /** Advances time on all nodes in steps, and delivers the messages after each step. */
   run(ms: number, stepMs: number = 10): void {
     for (let passed = 0; passed < ms; passed += stepMs) {
       for (const id of this.nodes) this.tick(id, stepMs);

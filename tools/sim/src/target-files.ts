@@ -11,7 +11,7 @@ export function targetFiles(packagesFolder: string): readonly string[] {
   return filesOfSims(packagesFolder, ".sim.ts");
 }
 
-/** Files in the packages' `sim` folders whose names end so, in the order of the packages' names. */
+/** Lists the files in `packages/<any>/sim` with the suffix `ending`, ordered by package name. */
 export function filesOfSims(packagesFolder: string, ending: string): readonly string[] {
   return readdirSync(packagesFolder)
     .toSorted()

@@ -2,7 +2,7 @@ import type { Committed, StateMachine } from "@quorate/replication";
 
 const DONE = new Uint8Array(1);
 
-/** The least that a state machine can do, so that consensus is what is measured. */
+/** A minimal state machine, so that the benchmark measures only consensus. */
 export class Counter implements StateMachine {
   applied = 0;
 

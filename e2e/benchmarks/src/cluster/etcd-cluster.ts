@@ -13,7 +13,7 @@ const NAMES = ["e1", "e2", "e3"];
 const SERVER = "go.etcd.io/etcd/server/v3";
 const PROGRAMS = join(PEERS, "etcd");
 
-/** etcd, three nodes with their data on this disk, and a load by its own client. */
+/** A three-node etcd cluster on the local disk. etcd's own client generates the load. */
 export class EtcdCluster {
   readonly names: readonly string[] = NAMES;
   readonly #directory: string;
@@ -45,7 +45,7 @@ export class EtcdCluster {
     return cluster;
   }
 
-  /** Also one that was killed. */
+  /** Starts a node, or restarts one that was killed. */
   startNode(name: string): void {
     const client = this.#clientUrls[name]!;
     const peer = this.#peerUrls[name]!;
@@ -81,7 +81,7 @@ export class EtcdCluster {
     this.#processes.get(name)!.kill("SIGKILL");
   }
 
-  /** So many puts of 256 bytes, or linearizable gets, under way at a time, to the leader. */
+  /** Sends 256-byte puts, or linearizable gets, to the leader, with `callers` in flight. */
   async measure(callers: number, seconds: number, reads = false): Promise<LoopResult> {
     const leader = this.#clientUrls[await this.findLeader()]!;
     const { stdout } = await run(join(PROGRAMS, "etcd-load"), [
@@ -106,7 +106,7 @@ export class EtcdCluster {
     if (!answer.ok) throw new Error(await answer.text());
   }
 
-  /** The one that all nodes follow; waits for it. */
+  /** Waits until all nodes agree on a leader, and returns its name. */
   async findLeader(): Promise<string> {
     for (;;) {
       const statuses = await Promise.all(NAMES.map((name) => statusOf(this.#clientUrls[name]!)));
@@ -156,7 +156,7 @@ interface EtcdStatus {
   readonly leader?: string;
 }
 
-/** Through etcd's JSON gateway; undefined while the node does not answer. */
+/** Queries etcd's JSON gateway. Returns undefined if the node does not respond. */
 async function statusOf(client: string): Promise<EtcdStatus | undefined> {
   try {
     const answer = await fetch(`${client}/v3/maintenance/status`, { method: "POST", body: "{}" });

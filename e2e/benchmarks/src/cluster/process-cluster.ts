@@ -7,18 +7,20 @@ import type { BenchOptions } from "@quorate/bench";
 import { freePort } from "@quorate/servers";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 
-/** What a node's process is told. */
+/** The arguments passed to a node's process. */
 export interface NodeArguments {
   readonly nodeId: string;
   readonly peers: Readonly<Record<string, { readonly host: string; readonly port: number }>>;
   readonly directory: string;
-  /** Those of the algorithm that are not its defaults. */
+  /** Overrides of the algorithm's default options. */
   readonly options: Readonly<Record<string, number | boolean>>;
 }
 
 const NAMES = ["n1", "n2", "n3"];
 
-/** Three nodes, or others, in processes of their own, their data on this disk, and a client here. */
+/**
+ * One process per node (three by default) with data on the local disk, and an in-process client.
+ */
 export class ProcessCluster {
   readonly names: readonly string[];
   readonly client: TcpTransport;
@@ -59,12 +61,15 @@ export class ProcessCluster {
     return this.#shared.peers;
   }
 
-  /** One more client, yet to be started. It dials at once, where `client` may wait before it tries again. */
+  /**
+   * Creates another client, which the caller must start. It connects immediately, whereas `client`
+   * may be waiting to reconnect.
+   */
   createClient(nodeId: string): TcpTransport {
     return createTcpTransport({ nodeId, clusterId: "bench", peers: this.#shared.peers });
   }
 
-  /** Also one that was killed. Resolves when it is ready. */
+  /** Starts a node, or restarts one that was killed. Resolves when it is ready. */
   async startNode(nodeId: string): Promise<void> {
     const node: NodeArguments = {
       ...this.#shared,
@@ -78,7 +83,7 @@ export class ProcessCluster {
     await once(child, "message");
   }
 
-  /** As by a machine that is gone, except that its system still closes the connections. */
+  /** Simulates a machine failure with SIGKILL, except that the OS still closes the connections. */
   kill(name: string): void {
     this.#processes.get(name)!.kill("SIGKILL");
   }
@@ -90,7 +95,7 @@ export class ProcessCluster {
   }
 }
 
-/** Asks a process to end, and waits until it has. */
+/** Sends SIGTERM to a process, and waits for it to exit. */
 export async function ended(process: ChildProcess): Promise<void> {
   if (process.exitCode !== null || process.signalCode !== null) return;
   const exit = once(process, "exit");

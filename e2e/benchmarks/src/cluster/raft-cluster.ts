@@ -7,7 +7,7 @@ const RAFT_NODE = new URL("raft-node-process.ts", import.meta.url);
 /** Three nodes of a replicated log, one of which leads. */
 export class RaftCluster {
   readonly nodes: ProcessCluster;
-  /** As of the start. */
+  /** The leader at the time the cluster started. */
   readonly leader: string;
 
   private constructor(nodes: ProcessCluster, leader: string) {
@@ -15,7 +15,7 @@ export class RaftCluster {
     this.leader = leader;
   }
 
-  /** `program` runs a node, by `serveBenchNode`. */
+  /** Starts the cluster. `program` must run a node by calling `serveBenchNode`. */
   static async start(
     options: BenchOptions,
     program: URL = RAFT_NODE,
@@ -29,12 +29,12 @@ export class RaftCluster {
     return this.nodes.client;
   }
 
-  /** A command that `node` proposes, which must lead; resolves when it is applied there. */
+  /** Proposes a command on `node`, which must be the leader. Resolves when it is applied there. */
   propose(command: Uint8Array, node: string = this.leader): Promise<unknown> {
     return this.client.request(node, "bench/propose", command);
   }
 
-  /** A linearizable read of the leader's. */
+  /** Runs a linearizable read on the leader. */
   read(): Promise<unknown> {
     return this.client.request(this.leader, "bench/read", new Uint8Array(0));
   }
@@ -44,7 +44,7 @@ export class RaftCluster {
   }
 }
 
-/** The one that all nodes follow; waits for it. */
+/** Waits until all nodes agree on a leader, and returns its name. */
 export async function findLeader({ client, names }: ProcessCluster): Promise<string> {
   for (;;) {
     const answers = await Promise.all(

@@ -12,7 +12,10 @@ const SECONDS = 3;
 const ETCD = "etcd, 3 nodes";
 const RAFT = "bare Raft";
 
-/** Three processes and one client on this machine, over TCP, fdatasync on; bare Raft and etcd beside. */
+/**
+ * Three processes and one client on this machine, over TCP, with fdatasync. Compared with bare Raft
+ * and etcd.
+ */
 const bench: Bench = defineBench(async (options) => {
   if (options.case && !/through the client/.test(options.case)) return [];
   const cluster = await ProcessCluster.start(options, KV_NODE);

@@ -6,15 +6,18 @@ const SECONDS = 3;
 const COMMAND = new Uint8Array(256).fill(120);
 const RAFT = "Raft, same set-up";
 const LOG_NODE = new URL("log-node-process.ts", import.meta.url);
-/** Of Raft's commits a second, and of what a commit takes there. */
+/** The throughput goal, as a fraction of Raft's commits per second. */
 const LEAST_SHARE = 0.8;
 
-/** Three processes and their load on this machine, fdatasync on, 256-byte commands; Raft beside. */
+/**
+ * Three processes and their load on this machine, with fdatasync and 256-byte commands. Compared
+ * with Raft.
+ */
 export default defineBench(async (options) => {
   const log = await RaftCluster.start(options, LOG_NODE);
   const raft = await RaftCluster.start(options);
   try {
-    // So that code is compiled and files are allocated.
+    // Warm up the JIT and allocate the files.
     for (const cluster of [log, raft])
       await closedLoop(1_000, loadSeconds(options, 1), propose(cluster));
     return [

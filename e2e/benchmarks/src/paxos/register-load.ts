@@ -8,13 +8,13 @@ const VALUE_BYTES = 256;
 /** Which node an operation on a key is sent to. */
 export type Route = (key: number, names: readonly string[]) => string;
 
-/** Always the same one, as a client does that hashes keys: then promises are kept. */
+/** Routes each key to a fixed node, like a hashing client, so its Paxos promises stay valid. */
 export const byKey: Route = (key, names) => names[key % names.length]!;
 
-/** Any: two of three find that another has written the key last. */
+/** Routes at random, so two in three operations find that another node wrote the key last. */
 export const anywhere: Route = (_, names) => names[Math.floor(Math.random() * names.length)]!;
 
-/** Updates of 10,000 keys, each with 256 bytes, one of them drawn at a time. */
+/** Returns an operation that writes 256 bytes to one of 10,000 keys, picked at random. */
 export function updates(cluster: ProcessCluster, route: Route): () => Promise<unknown> {
   const requests = requestsFor(VALUE_BYTES);
   return () => {
@@ -23,7 +23,7 @@ export function updates(cluster: ProcessCluster, route: Route): () => Promise<un
   };
 }
 
-/** Updates each key once, where it will be updated later: its first update takes a round trip more. */
+/** Updates each key once on its `byKey` node, because a first update takes an extra round trip. */
 export async function fill({ quick }: BenchOptions, cluster: ProcessCluster): Promise<void> {
   const keys = quick ? 100 : KEYS;
   const requests = requestsFor(VALUE_BYTES);
@@ -50,8 +50,8 @@ const WATCH_MS = 2_000;
 const CALLERS = 200;
 
 /**
- * Kills a node under load, or none: the longest time, in milliseconds, in which nobody got an answer.
- * The keys of the one that is gone go to the others; theirs stay where they were.
+ * Kills `victim`, if given, under load. Returns the longest time in which no caller got a response,
+ * in ms. Only the victim's keys are rerouted to other nodes.
  */
 export async function longestGapMs(
   { quick }: BenchOptions,
@@ -75,7 +75,7 @@ export async function longestGapMs(
         await cluster.client.request(name, "bench/update", requests[key]!);
       } catch (error) {
         if (!(error instanceof TransportError)) throw error;
-        left = left.filter((each) => each !== name); // asks the others from now on
+        left = left.filter((each) => each !== name); // use the other nodes from now on
         continue;
       }
       const nowMs = performance.now();

@@ -5,7 +5,7 @@ import { RaftCluster } from "../cluster/raft-cluster.ts";
 import { anywhere, byKey, fill, longestGapMs, reads, updates } from "./register-load.ts";
 
 const SECONDS = 3;
-/** Three processes on two cores take their time to have all of it compiled. */
+/** JIT compilation is slow when three processes share two cores. */
 const WARM_UP_SECONDS = 8;
 const PROGRAM = new URL("register-node-process.ts", import.meta.url);
 const RAFT = "@quorate/raft, commit";
@@ -17,7 +17,7 @@ export default defineBench(async (options) => {
   const register = await ProcessCluster.start(options, PROGRAM);
   const raft = await RaftCluster.start(options);
   try {
-    // So that code is compiled, files are allocated, and all keys are there with their promises.
+    // Warm up the JIT, allocate the files, and create every key with its Paxos promise.
     await fill(options, register);
     await closedLoop(1_000, loadSeconds(options, WARM_UP_SECONDS), updates(register, byKey));
     await closedLoop(1_000, loadSeconds(options, 1), propose(raft));
@@ -94,14 +94,14 @@ function linearizableReads(
   });
 }
 
-/** No leader, no election: nobody should notice but who had asked that very node. */
+/** There is no leader to elect, so a kill should affect only requests sent to the killed node. */
 function gap(options: BenchOptions): Promise<Row | undefined> {
   const victims = options.quick ? ["n1"] : ["n1", "n2", "n3"];
   return measured(options, {
     case: "register: longest time without an answer when a node is killed",
     unit: "ms",
     ours: () => longestGapOf(options, victims),
-    // What the machine and its disk do by themselves.
+    // Baseline: the pauses that the machine and its disk cause without a kill.
     peers: {
       [NOBODY]: () =>
         longestGapOf(

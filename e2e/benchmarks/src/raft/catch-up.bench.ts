@@ -5,10 +5,10 @@ import { RaftCluster } from "../cluster/raft-cluster.ts";
 const COMMAND = new Uint8Array(256).fill(120);
 const OUTSTANDING = 1_000;
 const LEAST_PER_SECOND = 200_000;
-/** No snapshot is taken before: the entries stay in the leader's log. */
+/** A snapshot threshold high enough that the missed entries stay in the leader's log. */
 const LARGE_LOG = { snapshotAfterBytes: 1024 ** 3 };
 
-/** A follower's process was killed, and starts again when much was committed without it. */
+/** Measures how fast a killed follower catches up on many missed entries after it restarts. */
 export default defineBench(async (options) => {
   const missed = options.quick ? 2_000 : 1_000_000;
   const row = await measured(options, {

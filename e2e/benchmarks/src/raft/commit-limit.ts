@@ -11,8 +11,9 @@ const FILE_BYTES = 1024 * 1024;
 const RECORD = new Uint8Array(320).fill(120);
 
 /**
- * What a commit cannot be below on one machine: two round trips (client and leader, leader and
- * follower) and a durable write, of three at once since three nodes share this disk. Milliseconds.
+ * Returns the lower bound of commit latency on one machine, in ms: two round trips (client to
+ * leader, leader to follower) and a durable write. Three writes run concurrently, because three
+ * nodes share the disk.
  */
 export async function commitLimitMs(
   options: BenchOptions,

@@ -3,12 +3,12 @@ import { EtcdCluster } from "../cluster/etcd-cluster.ts";
 import { findLeader, RaftCluster } from "../cluster/raft-cluster.ts";
 
 const COMMAND = new Uint8Array(256).fill(120);
-/** The default, here and of etcd. */
+/** The default in both Quorate and etcd. */
 const ELECTION_TIMEOUT_MS = 1_000;
 const KILLS = 5;
 const TRY_EVERY_MS = 10;
 
-/** What a cluster of either kind can do. */
+/** The operations that the Quorate and etcd clusters have in common. */
 interface Cluster {
   readonly names: readonly string[];
   findLeader(): Promise<string>;
@@ -18,7 +18,7 @@ interface Cluster {
   put(node: string): Promise<unknown>;
 }
 
-/** From the kill of the leader's process to the first commit by another. */
+/** Measures the time from killing the leader's process to the first commit by another node. */
 export default defineBench(async (options) => {
   const raft = await RaftCluster.start(options);
   const etcd = await EtcdCluster.start(options);
@@ -65,7 +65,7 @@ async function failover(cluster: Cluster): Promise<number> {
   const killedMs = performance.now();
   cluster.kill(leader);
   await new Promise<void>((resolve) => {
-    // A try may wait for the dead leader until it times out: the next does not wait for it.
+    // Attempts overlap, because one may wait for the dead leader until it times out.
     const timer = setInterval(() => {
       for (const node of others) void cluster.put(node).then(committed, () => {});
     }, TRY_EVERY_MS);

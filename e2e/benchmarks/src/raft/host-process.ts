@@ -4,7 +4,7 @@ import { createTcpTransport } from "@quorate/transport/tcp";
 import { Counter } from "../cluster/counter.ts";
 import type { NodeArguments } from "../cluster/process-cluster.ts";
 
-/** What a process with many groups takes while it runs. */
+/** The leadership and resource usage of a process that hosts many groups. */
 export interface Usage {
   /** Whether each group has a leader, as far as this process knows. */
   readonly haveLeaders: boolean;
@@ -14,8 +14,9 @@ export interface Usage {
 }
 
 /*
- * One process of the cluster that is measured, with a node of each group. Answers "bench/usage", and
- * "bench/propose" when a command is committed in one of the groups that it leads, each in its turn.
+ * One process of the benchmarked cluster, with a node of each group. Handles "bench/usage" and
+ * "bench/propose". Proposals go round-robin to the groups that this process leads, and get their
+ * response once committed.
  */
 
 const { nodeId, peers, directory, options } = JSON.parse(process.argv[2]!) as NodeArguments;

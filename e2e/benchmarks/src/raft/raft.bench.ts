@@ -15,7 +15,7 @@ export default defineBench(async (options) => {
   const leasing = await RaftCluster.start(options, undefined, { readLeases: true });
   const etcd = await EtcdCluster.start(options);
   try {
-    // So that code is compiled and files are allocated.
+    // Warm up the JIT and allocate the files.
     await closedLoop(MANY, loadSeconds(options, 1), () => raft.propose(COMMAND));
     await closedLoop(MANY, loadSeconds(options, 1), () => leasing.read());
     await etcd?.measure(MANY, loadSeconds(options, 1));

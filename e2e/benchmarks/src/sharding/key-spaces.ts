@@ -16,17 +16,20 @@ import {
 } from "@quorate/sharding";
 import { key, storesInMemory, VALUE, type Write } from "./workload.ts";
 
-/** Keys that are all in one of two places. */
+/** A set of keys that are all on one of two shards. */
 export interface KeySpace {
   readonly write: Write;
-  /** Brings them all to the other place. */
+  /** Moves all keys to the other shard. */
   readonly move: () => Promise<{ readonly frozenMs: number }>;
   stop(): Promise<void>;
 }
 
 const NODE = new URL("../cluster/kv-node-process.ts", import.meta.url);
 const MOVER = fileURLToPath(new URL("mover-process.ts", import.meta.url));
-/** As in a cluster of 1.6 million keys. Redis moves slot by slot, and so more slowly with fewer in each. */
+/**
+ * Matches a cluster of 1.6 million keys. Redis migrates one slot at a time, so fewer keys per slot
+ * would slow it down.
+ */
 const KEYS_A_SLOT = 100;
 
 /** Two stores, their callers and the mover, all in this process. */
@@ -37,7 +40,7 @@ export async function inMemory(): Promise<KeySpace> {
   return { ...space, stop: () => stores.stop() };
 }
 
-/** Two stores of one node each, with fdatasync, and the mover: each a process, over TCP. */
+/** Two single-node stores with fdatasync, and the mover, as separate processes over TCP. */
 export async function inProcesses(options: BenchOptions): Promise<KeySpace> {
   const start = (): Promise<ProcessCluster> => ProcessCluster.start(options, NODE, {}, ["n1"]);
   const clusters = await Promise.all([start(), start()]);
@@ -76,7 +79,10 @@ async function sharded(
   };
 }
 
-/** Nodes that sync before they answer, and `redis-cli --cluster reshard`, which takes a node's lowest slots. */
+/**
+ * Starts Redis nodes that fsync before they respond. Keys are moved with `redis-cli --cluster
+ * reshard`, which takes a node's lowest slots.
+ */
 export async function inRedisCluster(keys: number): Promise<KeySpace> {
   const cluster = await RedisCluster.start();
   const db = new Cluster([{ host: "127.0.0.1", port: cluster.ports[0]! }]);

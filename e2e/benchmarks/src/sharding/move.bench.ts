@@ -11,7 +11,7 @@ import { hasProgram } from "@quorate/servers";
 import { inMemory, inProcesses, inRedisCluster, type KeySpace } from "./key-spaces.ts";
 import { writing } from "./workload.ts";
 
-/** One move of all keys under writes, and as long a time of writes without one. */
+/** Compares writes during a move of all keys with an equally long period without a move. */
 interface Trial {
   readonly rateRatio: number;
   readonly p99Ratio: number;
@@ -26,7 +26,7 @@ const FIGURES = [
   { figure: "keysPerSecond", name: "keys moved meanwhile", unit: "keys/s", least: 5_500 },
 ] as const;
 
-/** What a move costs those who write the keys that move, as fast as they can. */
+/** Measures the effect of a move on clients that write the moving keys as fast as they can. */
 const bench: Bench = defineBench(async (options) => {
   const keys = options.quick ? 200 : 20_000;
   await using memory = new Trials(inMemory, keys);
@@ -62,7 +62,7 @@ async function rows(
     });
     all.push(row);
   }
-  // Redis freezes no range: it sends its callers after each key.
+  // Redis does not freeze a range: it redirects clients key by key.
   const frozen = await measured(
     { ...options, runs: 1 },
     {
@@ -80,7 +80,7 @@ async function rows(
   return [...all, frozen];
 }
 
-/** Made as they are needed, once for all figures. */
+/** Runs trials on demand, and reuses their results for all figures. */
 class Trials {
   readonly #start: (keys: number) => Promise<KeySpace>;
   readonly #keys: number;

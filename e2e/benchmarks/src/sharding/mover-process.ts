@@ -4,7 +4,10 @@ import type { NodeArguments } from "../cluster/process-cluster.ts";
 import { createShardAdmin, type GroupKv } from "@quorate/sharding";
 import { key } from "./workload.ts";
 
-/** Is given the nodes of each group. Moves all keys to the group that it is told, and answers how that ended. */
+/**
+ * The mover process. Its argument lists the nodes of each group. For each message, it moves all
+ * keys to the named group and replies with the outcome.
+ */
 const nodes = JSON.parse(process.argv[2]!) as Record<string, NodeArguments["peers"]>;
 const groups: Record<string, GroupKv> = {};
 for (const [name, peers] of Object.entries(nodes)) {

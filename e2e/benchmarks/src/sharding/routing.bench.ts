@@ -6,7 +6,7 @@ import { CLIENTS, key, storesInMemory, VALUE, type Write, writing } from "./work
 const OWN_CLIENT = "the store's own client";
 const ONE_STORE = "the same keys in one store";
 
-/** What the way to the stores costs. */
+/** Measures the overhead of routing requests to sharded stores. */
 const bench: Bench = defineBench(async (options) => {
   const keys = options.quick ? 200 : 20_000;
   const [sharded, plain] = await Promise.all([storesInMemory(4), storesInMemory(1)]);

@@ -7,7 +7,7 @@ export const VALUE: Buffer = Buffer.alloc(256, "x");
 
 export const key = (at: number): string => `order/${String(at).padStart(7, "0")}`;
 
-/** Writes the key of this number. */
+/** Writes the key with index `at`. */
 export type Write = (at: number) => Promise<unknown>;
 
 export interface Written {
@@ -21,7 +21,7 @@ export interface Stores {
   stop(): Promise<void>;
 }
 
-/** In this process, over a network in memory that takes a millisecond each way. */
+/** Starts stores in this process, on an in-memory network with 1 ms of latency each way. */
 export async function storesInMemory(count: number): Promise<Stores> {
   const stores = await Promise.all(Array.from({ length: count }, () => startLocalKv()));
   const clients = await Promise.all(stores.map((store) => store.client()));
@@ -35,7 +35,7 @@ export async function storesInMemory(count: number): Promise<Stores> {
 
 let written = 0;
 
-/** Has all clients write these keys again and again, each the next as soon as its last is answered. */
+/** Writes the keys in a closed loop until `isOver`. Each client has one write in flight. */
 export async function writing(
   write: Write,
   keys: number,

@@ -5,7 +5,7 @@ import { createRaftNode, type RaftNode, WalStorage } from "@quorate/raft";
 const VOTERS = ["n1", "n2", "n3", "n4", "n5"];
 const CLIENTS = 20;
 
-/** What a simulated cluster under load did. */
+/** The result of simulating a cluster under load. */
 export interface LoadedRun {
   readonly simulatedMs: number;
   readonly committed: number;

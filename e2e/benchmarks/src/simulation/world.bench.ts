@@ -3,7 +3,7 @@ import { runLoadedCluster } from "./loaded-cluster.ts";
 
 const GOAL_MINUTES = 20;
 
-/** Simulated minutes in one minute of this machine, one core. */
+/** Returns the simulated minutes per wall-clock minute, on one core. */
 async function minutesPerMinute(opsPerSecond: number, seconds: number): Promise<number> {
   const startedAt = performance.now();
   const { simulatedMs } = await runLoadedCluster(1, 1_000 * seconds, opsPerSecond);

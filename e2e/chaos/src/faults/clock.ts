@@ -10,8 +10,9 @@ const RATES = [0.5, 1, 2];
 const RIGHT = "+0";
 
 /**
- * A node's wall clock jumps up to a day either way and may run at another rate, by libfaketime; its
- * monotonic clock goes on, as the kernel's does when somebody sets the time. Healed by a jump back.
+ * Uses libfaketime to shift a node's wall clock by up to a day either way, and possibly change its
+ * rate. The monotonic clock is unaffected, as when the system time is set. Healing shifts the wall
+ * clock back.
  */
 export const clock: Fault = {
   unavailable: () => whyNot(libraryPath),
@@ -31,7 +32,7 @@ export const clock: Fault = {
     return () => setClock(victim, RIGHT);
   },
   release: ({ killed }) => {
-    // What libfaketime leaves behind of a process that was killed.
+    // Remove the shared memory and semaphore that libfaketime leaks when a process is killed.
     for (const pid of killed) {
       rmSync(`/dev/shm/faketime_shm_${pid}`, { force: true });
       rmSync(`/dev/shm/sem.faketime_sem_${pid}`, { force: true });
@@ -53,7 +54,7 @@ async function setClock(node: NodeProcess, to: string): Promise<void> {
   await writeFile(clockFile(node), `${to}\n`);
 }
 
-/** What `faketime` itself would preload. */
+/** Returns the path of the library that the `faketime` command preloads. */
 async function libraryPath(): Promise<string> {
   const printed = await runCommand("faketime", "-m", "-f", RIGHT, "printenv", "LD_PRELOAD");
   return printed.trim();

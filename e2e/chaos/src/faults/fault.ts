@@ -2,7 +2,7 @@ import type { Random } from "@quorate/runtime";
 import type { ChaosCluster } from "../chaos-cluster.ts";
 import type { NodeProcess } from "../node-process.ts";
 
-/** What a fault may touch. */
+/** The dependencies passed to a fault. */
 export interface FaultContext {
   readonly cluster: ChaosCluster;
   readonly random: Random;
@@ -21,7 +21,7 @@ export interface Fault {
   prepare?(node: NodeProcess): Promise<void>;
   /** Begins the fault; it lasts until it is healed. */
   inject(context: FaultContext): Promise<Heal>;
-  /** After the node has ended for good. Done at once: this process may be about to exit. */
+  /** Cleans up after the node's final stop. Synchronous, as this process may be about to exit. */
   release?(node: NodeProcess): void;
 }
 
@@ -29,7 +29,7 @@ const LEADER_PREFERENCE = 2 / 3;
 
 /** The leader, two times out of three, as its loss hurts most; else any that votes: others have nothing to do. */
 export async function drawVictim({ cluster, random }: FaultContext): Promise<NodeProcess> {
-  // Drawn always, so that the seed gives the same draws whoever leads.
+  // Always generate both numbers, so that the random sequence does not depend on the leader.
   const leaderPreferred = random.next() < LEADER_PREFERENCE;
   const voters = cluster.nodes.filter(({ id }) => cluster.voters.includes(id));
   const any = voters[Math.floor(random.next() * voters.length)]!;

@@ -7,7 +7,7 @@ import { drawVictim, type Fault } from "./fault.ts";
 
 /** All by which a node makes bytes durable: the log writes through a file opened with O_DSYNC. */
 const CALLS = "fsync,fdatasync,pwrite64,pwritev";
-/** Of each thread, so many calls succeed at most before the first that fails. */
+/** Maximum number of calls per thread that succeed before the first failure. */
 const MAX_GOOD_CALLS = 20;
 /** It may have been started just before, and on a busy machine it takes a while until it writes. */
 const DEATH_TIMEOUT_MS = 30_000;

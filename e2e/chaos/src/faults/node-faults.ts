@@ -72,13 +72,13 @@ export const diskFull: Fault = {
   },
 };
 
-/** So many always vote: one of them may die meanwhile. */
+/** Minimum number of voters, so that one of them can die during a membership change. */
 const LEAST_VOTERS = 3;
 const DEATH_SHARE = 0.5;
 
 /**
- * Other nodes vote: one more, one less, or one in the place of another; those that do not vote run, and keep
- * what they had. Half of the time a node is killed while that goes on.
+ * Adds, removes or replaces a voter. Non-voters keep running and retain their data. Half of the
+ * time, a node is killed during the change.
  */
 export const members: Fault = {
   unavailable: async () => undefined,

@@ -10,7 +10,7 @@ import { type AskedWrite, checkWatched } from "./check-watched.ts";
 import { GUARDED_PREFIX, parsedWrite } from "./fenced-write.ts";
 import type { ToldPut } from "./prefix-watcher.ts";
 
-/** What is known of locks in the end. */
+/** The lock operations and writes that were recorded during a run. */
 export interface LockEvidence {
   readonly operations: readonly Operation<MutexInput, MutexOutput>[];
   /** Writes under locks, all but those that were refused. */
@@ -25,8 +25,8 @@ export interface LockCheck {
 }
 
 /**
- * Whether nobody held a lock beside another, tokens grew, and no write was accepted under an older token than
- * one before it: by what clients saw, and by what is written.
+ * Checks the clients' history and the stored writes: no lock had two holders at the same time,
+ * tokens increased, and no write was accepted with an older token than an earlier write.
  */
 export function checkLocks({ operations, asked, told }: LockEvidence): LockCheck {
   const check = checkLinearizability(operations, mutexModel());

@@ -16,9 +16,9 @@ export interface ToldWrite {
 const MAX_LISTED = 20;
 
 /**
- * What a watch of all these writes got wrong, if anything: each that was acknowledged must be told once, one of
- * unknown outcome at most once, no other at all, in the order of revisions; and never one after another
- * that was asked for only when it was acknowledged already.
+ * Returns the violations of a watch on these writes. It must deliver acknowledged writes exactly
+ * once, writes with an unknown outcome at most once, and no others, in revision order. A write that
+ * was acknowledged before another was sent must be delivered first.
  */
 export function checkWatched(
   asked: readonly AskedWrite[],

@@ -4,7 +4,7 @@ import { pause } from "../pause.ts";
 
 const CUT = { forth: "blocked", back: "blocked", delayMs: 0 } as const;
 
-/** What one client reaches the nodes by: so it can be cut off from all of them. */
+/** One client's links to the nodes, which allow it to be partitioned from all of them. */
 export class ClientLinks {
   readonly addresses: Readonly<Record<string, TcpAddress>>;
   readonly #links: readonly Link[];
@@ -25,7 +25,7 @@ export class ClientLinks {
     return new ClientLinks(addresses, links);
   }
 
-  /** What is sent meanwhile arrives when the time is over, or `signal` aborts. */
+  /** Blocks all links for `forMs` or until `signal` aborts, then delivers the buffered data. */
   async cut(forMs: number, signal: AbortSignal): Promise<void> {
     for (const link of this.#links) link.state = CUT;
     await pause(forMs, signal);

@@ -1,6 +1,6 @@
 import { type KvClient, put, value, type WriteOutcome } from "@quorate/kv";
 
-/** What locks protect is below it: a key for each, which holds the last write that was accepted. */
+/** The prefix of the protected keys. Each lock has one, which holds the last accepted write. */
 export const GUARDED_PREFIX = "guarded/";
 
 const TOKEN_DIGITS = 16;

@@ -25,7 +25,7 @@ const PAUSE_MS = 25;
 const KEYS = 5;
 const MAX_UNKNOWN_PER_KEY = 6;
 
-/** What a watch of the keys that are written once was told. */
+/** The result of watching the write-once keys. */
 export interface WatchResult {
   readonly told: number;
   readonly resumed: number;
@@ -35,9 +35,9 @@ export interface WatchResult {
 export interface KvResult {
   readonly history: readonly Operation<KeyValueInput, KeyValueOutput>[];
   readonly check: CheckResult<KeyValueInput, KeyValueOutput>;
-  /** Undefined: the healed cluster did not serve again, so nobody knows. */
+  /** Undefined if the cluster did not recover after healing, so the result is unknown. */
   readonly effects: EffectsReport<string> | undefined;
-  /** As `effects`. */
+  /** Undefined in the same case as `effects`. */
   readonly watch: WatchResult | undefined;
   readonly leases: LeasesResult;
 }

@@ -11,9 +11,9 @@ const RETRY_MS = 200;
 /** How leases fared. */
 export interface LeasesResult {
   readonly granted: number;
-  /** Those that their client could not renew in time: it knows that, and nobody broke a promise. */
+  /** Leases that were not renewed in time. The client knows, so this is not a violation. */
   readonly unrenewed: number;
-  /** Of the promise that a lease, and its keys, are there for as long as its client was told. */
+  /** Cases in which a lease or its keys disappeared before the time promised to the client. */
   readonly violations: readonly string[];
 }
 

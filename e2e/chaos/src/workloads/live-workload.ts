@@ -36,7 +36,7 @@ const RING = foundRing(1);
 export interface LiveResult extends Disturbances {
   readonly acknowledged: number;
   readonly unknown: number;
-  /** Undefined: the healed cluster does not serve, so nobody knows. */
+  /** Undefined if the cluster did not recover after healing, so the result is unknown. */
   readonly verdict: KilledStreamer | undefined;
 }
 

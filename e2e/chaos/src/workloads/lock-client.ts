@@ -20,7 +20,7 @@ const WAIT_MS = 6_000;
 const WRITE_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
 
-/** What the clients of locks share. */
+/** The state and dependencies that all lock clients share. */
 export interface LockWorld {
   readonly clusterId: string;
   readonly locks: KeyRing;
@@ -151,7 +151,8 @@ export class LockClient {
   async #release(held: HeldLock): Promise<void> {
     const { history } = this.#world;
     const release = history.releases(this.#client, held);
-    // Of an open end it is not known when it is over, and a check is exponential in those.
+    // The lock is already lost, and its end time is unknown. The cost of checking a history is
+    // exponential in the number of such open-ended operations.
     if (release === undefined) return this.#goOnAsAnother(held.name);
     try {
       await held.release();
@@ -166,7 +167,10 @@ export class LockClient {
     return `${this.#name}#${this.#incarnation}`;
   }
 
-  /** What is unknown may still take effect, beside what this client does next. */
+  /**
+   * Switches to a new client identity, because an operation with an unknown outcome may still take
+   * effect concurrently with this client's next ones.
+   */
   #goOnAsAnother(lock: string): void {
     this.#incarnation++;
     this.#world.locks.noteUnknown(lock);

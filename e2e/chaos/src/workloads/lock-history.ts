@@ -11,9 +11,10 @@ import {
 type Held = Pick<HeldLock, "name" | "token" | "isValid" | "validUntil" | "signal">;
 
 /**
- * What clients did with locks, as the model of a mutex with tokens takes it. All of them count their locks'
- * time on one clock; so a lock counts as held until its holder should know that it is lost, and not only
- * until another has it: `expire` is recorded when that time has come, and before what happens after.
+ * Records lock operations for the model of a mutex with fencing tokens. All clients time their
+ * locks on one clock. A lock therefore counts as held until its holder should know that it is lost,
+ * not just until another client acquires it. `expire` is recorded at that time, before later
+ * events.
  */
 export class LockHistory {
   readonly losses: Record<LossCause, number> = { unreachable: 0, expired: 0, revoked: 0 };
@@ -42,7 +43,7 @@ export class LockHistory {
     this.#held.set(held, held.validUntil);
   }
 
-  /** It gave up, and surely never held the lock. */
+  /** Records that the client stopped waiting and definitely never held the lock. */
   notGranted(asked: OperationHandle): void {
     this.#history.fail(asked);
   }
@@ -71,7 +72,7 @@ export class LockHistory {
     });
   }
 
-  /** From now on nobody else's session keeps it: it is released, or was lost meanwhile. */
+  /** Records that a release has completed: the lock was released, or had already been lost. */
   released(release: OperationHandle): void {
     this.#history.complete(release);
   }

@@ -1,11 +1,11 @@
 import { integerBetween, type Random } from "@quorate/runtime";
 
-/** What a client does with a lock once. */
+/** A client's plan for one acquisition of a lock. */
 export interface Turn {
   readonly holdMs: number;
-  /** Goes on to write although the lock may be lost: as a process does that was paused. */
+  /** Whether the client keeps writing when the lock may be lost, as a paused process would. */
   readonly isCareless: boolean;
-  /** It is cut off from all nodes, for so long. */
+  /** When and for how long the client is partitioned from all nodes. */
   readonly cut: { readonly while: "asking" | "holding"; readonly forMs: number } | undefined;
 }
 
@@ -14,7 +14,7 @@ const CUT_SHARE = 0.15;
 const CUT_ASKING_SHARE = 0.3;
 /** Beyond the time to live of a session, mostly. */
 const CUT_MS = { min: 1_500, max: 4_500 };
-/** Whoever held the lock in the cut holds it, or thinks so, for so long after it. */
+/** How long after a partition the holder keeps the lock, or believes that it does. */
 const AFTER_CUT_MS = 300;
 
 export function drawTurn(random: Random): Turn {

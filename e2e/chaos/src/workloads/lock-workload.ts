@@ -74,7 +74,7 @@ export class LockWorkload implements Workload<LockResult> {
     if (end) await this.#watcher.catchUp(end.revision);
     const { operations } = history;
     const { puts: told, failure } = this.#watcher;
-    // What it was not told it cannot have told wrongly: only what clients saw is checked then.
+    // If the watch is incomplete, check only the history that the clients saw.
     const isTold = end && failure === undefined;
     const evidence = isTold ? { asked: writes.writes, told } : { asked: [], told: [] };
     const { check, violations } = checkLocks({ operations, ...evidence });
@@ -93,7 +93,7 @@ export class LockWorkload implements Workload<LockResult> {
     await this.#watcher.stop();
   }
 
-  /** Every lock that there ever was: nobody holds any of them any more. */
+  /** Acquires every lock that the run used, to check that none is still held. */
   async #takeAll(kv: KvClient): Promise<{
     readonly revision: number;
     readonly freeAgainMs: number;

@@ -10,7 +10,7 @@ import { systemClock } from "@quorate/runtime";
 import type { ChaosCluster } from "../chaos-cluster.ts";
 import { withClient } from "../with-client.ts";
 
-/** After so many batches it is left, and goes on in another watch: so that is tried without faults too. */
+/** The watch is reopened after this many batches, to test resuming even without faults. */
 const BATCHES_A_WATCH = 200;
 const PROGRESS_MS = 1_000;
 /** How long it may take to be told the rest, once the cluster serves again. */
@@ -34,7 +34,7 @@ export class PrefixWatcher {
   /** Everything up to this revision was told. */
   #covered = 0;
   #until = Infinity;
-  /** Of the revision after it, of which more will come. */
+  /** The events received so far of the next revision, which is still incomplete. */
   #fragment: WatchBatch["events"] = [];
   #running: Promise<void> = Promise.resolve();
 
@@ -48,7 +48,7 @@ export class PrefixWatcher {
     this.#client = (use) => withClient(cluster, name, use, options);
   }
 
-  /** How often one watch went on where another had ended. */
+  /** The number of times that a new watch resumed from the previous one. */
   get resumed(): number {
     return Math.max(0, this.#watches - 1);
   }

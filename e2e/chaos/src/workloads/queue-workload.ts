@@ -8,11 +8,11 @@ import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 import { pause } from "../pause.ts";
 import type { Workload, WorkloadWorld } from "./workload.ts";
 
-/** What became of the messages of a queue. */
+/** The outcomes of the messages published to the queue. */
 export interface QueueResult {
   readonly acknowledged: number;
   readonly unknown: number;
-  /** To a member of a group, while the faults went on. */
+  /** Messages delivered to a consumer group member while faults were being injected. */
   readonly delivered: number;
   /** The first few: lost, doubled, out of order, taken back, or there though rejected. */
   readonly violations: readonly string[];

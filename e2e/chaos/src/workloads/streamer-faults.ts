@@ -2,7 +2,7 @@ import type { SupervisedProcess } from "@quorate/cluster";
 import { integerBetween, type Random } from "@quorate/runtime";
 import { pause } from "../pause.ts";
 
-/** What was done to the streaming process. */
+/** The numbers of faults injected into the streaming process. */
 export interface Disturbances {
   killed: number;
   paused: number;
@@ -14,7 +14,7 @@ const QUIET_MS = { min: 1_000, max: 5_000 };
 const PAUSED_MS = { min: 200, max: 8_000 };
 const KILL_SHARE = 0.5;
 
-/** Kills and pauses it in turn, as they are drawn, until `signal` aborts; then it goes on. */
+/** Kills or pauses the streaming process at random until `signal` aborts, then lets it run. */
 export async function disturb(
   streamer: Pick<SupervisedProcess, "isUp" | "kill" | "pause" | "resume">,
   counts: Disturbances,

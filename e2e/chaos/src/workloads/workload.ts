@@ -1,13 +1,13 @@
 import type { Random } from "@quorate/runtime";
 import type { ChaosCluster } from "../chaos-cluster.ts";
 
-/** What clients do while faults are injected, and how it is found out whether they were served well. */
+/** A client load that runs while faults are injected, and the check of its results. */
 export interface Workload<R> {
   /** Resolves when all that was begun before `signal` aborted has ended. */
   run(signal: AbortSignal): Promise<void>;
   /** After `run`, once all is healed: what came of it. Waits a limited time for the cluster. */
   finish(): Promise<R>;
-  /** Ends what is under way still, also without `finish`. */
+  /** Stops any work still in progress. May be called without `finish`. */
   stop(): Promise<void>;
 }
 
@@ -18,6 +18,6 @@ export interface WorkloadWorld {
   readonly random: Random;
   /** Numbers calls and returns, of all workloads in one sequence. */
   readonly now: () => number;
-  /** Told when an operation begins. */
+  /** Called when an operation starts. */
   readonly onOperation: () => void;
 }

@@ -73,7 +73,7 @@ export async function firstRevisionOf(
   }
 }
 
-/** Whether `objects` returns a part as ciphertext, which means that it does not encrypt either. */
+/** Whether `objects` returns a part as ciphertext. If so, it would not encrypt new parts. */
 export async function isEncrypted(objects: ObjectStore, part: ArchivedPart): Promise<boolean> {
   let head = "";
   try {
@@ -82,8 +82,8 @@ export async function isEncrypted(objects: ObjectStore, part: ArchivedPart): Pro
       if (head.length >= ENCRYPTED_MAGIC.length) break;
     }
   } catch (error) {
-    // A writer need not be able to decrypt or read the archive, but a transient error hides the
-    // result.
+    // Ignore permanent errors, because a writer need not be able to decrypt or read the archive.
+    // Rethrow transient ones, which could hide that the part is encrypted.
     if (error instanceof KvError && error.code === "unavailable") throw error;
   }
   return head.startsWith(ENCRYPTED_MAGIC);

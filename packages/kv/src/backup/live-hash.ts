@@ -112,7 +112,8 @@ class LiveHash {
       if (!(await this.moveTo(store.revision))) return false;
     }
     for (;;) {
-      // Apply the writes of the last pause without another, so that a busy store cannot outrun this.
+      // Apply the writes made during the last pause without pausing again, so that a busy store
+      // cannot outrun this loop.
       while (this.#revision !== store.revision) if (!this.#step(store.revision)) return false;
       if (this.#cursor === undefined) break;
       this.#scan(this.#cursor);

@@ -157,7 +157,7 @@ export class ProbePool {
   }
 }
 
-/** Puts `answer` between `next` and the one before it. */
+/** Puts `entry` between `next` and the one before it. */
 function insert(entry: Entry, next: Entry): void {
   const { older } = next;
   entry.older = older;

@@ -1,21 +1,21 @@
 import { parentPort, workerData } from "node:worker_threads";
 import type { SimulationTarget } from "@quorate/simulation";
 
-/** What the worker is told. */
+/** The range of seeds that is passed to the worker. */
 export interface Hunt {
-  /** As of `pnpm sim <target> --seed`. */
+  /** Same as `--seed` in `pnpm sim <target>`. */
   readonly firstSeed: number;
-  /** How many are tried. */
+  /** Maximum number of seeds to try. */
   readonly maxSeeds: number;
 }
 
-/** What the worker tells: which seed it is at, and at last how it ended. */
+/** A message from the worker: the seed that it is starting, or the final outcome. */
 export type HuntNews =
   | { readonly kind: "seed"; readonly seed: number }
   | { readonly kind: "found"; readonly seed: number; readonly reason: string }
   | { readonly kind: "escaped" };
 
-/** Runs seed after seed, in both modes by turns, until one fails. */
+/** Runs consecutive seeds, alternating between safety and liveness mode, until one fails. */
 export async function huntInWorker(target: SimulationTarget): Promise<void> {
   const port = parentPort!;
   const tell = (news: HuntNews): void => port.postMessage(news);

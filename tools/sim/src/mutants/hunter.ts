@@ -44,7 +44,7 @@ async function hunt(program: string, workerData: Hunt, maxSeedMs: number): Promi
         watchdog = setTimeout(() => found("the run does not end"), maxSeedMs);
       });
       worker.on("error", (error) => {
-        if (seeds === 0) reject(error); // the hunt itself, not what is hunted
+        if (seeds === 0) reject(error); // no seed has run, so the harness failed
         else found(`the run dies: ${String(error)}`);
       });
     });

@@ -1,18 +1,18 @@
 /**
- * A bug planted on purpose: a piece of a source file is read as another. `pnpm sim mutants` alone
- * plants it, in memory; no switch for it is in the program.
+ * A deliberate bug, made by replacing a piece of a source file. Only `pnpm sim mutants` applies it,
+ * in memory; the production code has no switch for it.
  */
 export interface Mutant {
-  /** What the program does with it, in a few words. */
+  /** A short description of the faulty behavior. */
   readonly bug: string;
-  /** From the root of the repository. */
+  /** The path of the source file, relative to the repository root. */
   readonly file: string;
-  /** Stands in the file exactly once. */
+  /** The text to replace. It must appear in the file exactly once. */
   readonly original: string;
   readonly planted: string;
   /**
-   * The first seed that is tried. For a bug that few seeds show, near one of them, so that nobody
-   * waits; `--seeds` tries from 1 on and so tells how rare it is.
+   * The first seed to try. If few seeds expose the bug, set it close to one of them to save time.
+   * `--seeds` starts at 1 instead, which shows how rare the bug is.
    *
    * @default 1
    */
@@ -24,9 +24,9 @@ export interface Mutant {
 /** The mutants of a file `packages/<any>/sim/<target>.mutants.ts`, to be found by that target. */
 export interface MutantsOfTarget {
   readonly target: string;
-  /** Each must be found by one of so many seeds. */
+  /** Each mutant must be detected within this many seeds. */
   readonly maxSeeds: number;
-  /** Why this machine can't hunt for them, as an addition to the target's name. @default "" */
+  /** Why this machine cannot run these mutants. Printed after the target's name. @default "" */
   readonly missing?: string;
   readonly mutants: readonly Mutant[];
 }

@@ -2,10 +2,10 @@ import { parsed, UsageError } from "@quorate/command-line";
 
 export const MUTANTS_USAGE = "usage: pnpm sim mutants [--seeds N] [--only TEXT] [--json]";
 
-/** The command line of `pnpm sim mutants`, understood. */
+/** The parsed command line of `pnpm sim mutants`. */
 export interface MutantsCommand {
   readonly json: boolean;
-  /** Seeds that are tried before a bug counts as escaped. @default as its target says */
+  /** Number of seeds to try before a bug counts as escaped. @default the target's `maxSeeds` */
   readonly maxSeeds: number | undefined;
   /** Only bugs whose target or name contain this. */
   readonly only: string;

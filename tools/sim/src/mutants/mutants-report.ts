@@ -1,6 +1,6 @@
 import type { MutantResult } from "./run-mutants.ts";
 
-/** What `pnpm sim mutants --json` prints. */
+/** Builds the output of `pnpm sim mutants --json`. */
 export function mutantsJson(results: readonly MutantResult[]): Record<string, unknown> {
   return {
     mutants: results.map(({ target, mutant: { bug, file }, firstSeed, hunted }) => ({
@@ -17,7 +17,7 @@ export function mutantsJson(results: readonly MutantResult[]): Record<string, un
   };
 }
 
-/** A line for each: after how many seeds it was found, and what gave it away. */
+/** Formats one result: the number of seeds needed, and the failure that exposed the mutant. */
 export function mutantLine({ target, mutant, firstSeed, hunted }: MutantResult): string {
   const seeds = hunted.found ? `${String(hunted.seeds).padStart(4)} seeds` : "   ESCAPED";
   const reason = hunted.found

@@ -4,16 +4,16 @@ import { build, type Loader, type Plugin } from "esbuild";
 import type { Mutant } from "./mutant.ts";
 
 const REPOSITORY = join(import.meta.dirname, "../../../..");
-/** For what is CommonJS among the dependencies. */
+/** Defines `require` in the bundle, for CommonJS dependencies. */
 const REQUIRE =
   'import { createRequire as requireFrom } from "node:module"; const require = requireFrom(import.meta.url);';
 const HUNT = join(import.meta.dirname, "hunt.ts");
 
 /**
- * Bundles a target, and all that it tests, with the bug in it: a worker's program that hunts for it.
- * One bundle, so that nothing of it is shared with this process or with another mutant.
+ * Bundles a target and the code under test, with the mutant applied, into a worker program that
+ * searches for the bug. The bundle shares no modules with this process or with another mutant.
  *
- * @throws {Error} The source has changed and the mutant has not.
+ * @throws {Error} The mutant no longer matches the source.
  */
 export async function plant(targetFile: string, mutant: Mutant, outputFile: string): Promise<void> {
   await build({
@@ -37,7 +37,7 @@ export async function plant(targetFile: string, mutant: Mutant, outputFile: stri
   });
 }
 
-/** @throws {Error} `original` does not stand in `source` exactly once. */
+/** @throws {Error} `original` does not appear in `source` exactly once. */
 export function mutated(source: string, { bug, file, original, planted }: Mutant): string {
   const parts = source.split(original);
   if (parts.length === 2) return parts.join(planted);

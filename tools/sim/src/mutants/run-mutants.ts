@@ -14,15 +14,15 @@ export interface MutantResult {
   readonly hunted: Hunted;
 }
 
-/** What happens while mutants are hunted. */
+/** Progress callbacks for `runMutants`. */
 export interface MutantsProgress {
-  /** Nobody hunts for the mutants of a target here. */
+  /** Called when a target's mutants are skipped because this machine cannot run them. */
   readonly leftOut: (target: string, missing: string) => void;
   readonly begins: (mutants: number) => void;
   readonly ended: (result: MutantResult) => void;
 }
 
-/** Where it is known which seeds show a bug, they are tried; where a number is asked for, all. */
+/** Starts at the mutant's `firstSeed`, or at 1 if `--seeds` is given. */
 function seedsFor(
   { firstSeed = 1 }: Mutant,
   maxSeeds: number,
@@ -32,7 +32,7 @@ function seedsFor(
   return { firstSeed, maxSeeds };
 }
 
-/** Hunts for all mutants, as many at a time as there are processors. In the order of their files. */
+/** Runs all mutants, one per processor at a time. Returns the results in file order. */
 export async function runMutants(
   packagesFolder: string,
   command: Pick<MutantsCommand, "maxSeeds" | "only">,
