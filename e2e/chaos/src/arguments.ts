@@ -2,7 +2,7 @@ import { parsed, UsageError } from "@quorate/command-line";
 
 const DEFAULT_WORKLOAD: WorkloadName = "kv";
 
-/** In the order in which they are listed; what each does is in docs/chaos.md. */
+/** The fault names, in display order. docs/chaos.md describes each fault. */
 export const FAULTS = [
   "kill",
   "pause",
@@ -28,9 +28,9 @@ export const USAGE =
   `                  [--workload ${WORKLOADS.join(",")}]   (default: ${DEFAULT_WORKLOAD})\n` +
   `                  [--faults ${FAULTS.join(",")}]`;
 
-/** The command line, understood. */
+/** The parsed command line. */
 export interface Command {
-  /** How long faults are injected; starting, healing and checking come on top. */
+  /** How long faults are injected, excluding startup, healing and checking. */
   readonly minutes: number;
   readonly nodes: number;
   readonly consensus: "raft" | "paxos";
@@ -51,7 +51,7 @@ const DEFAULT_NODES = "3";
  * @throws {UsageError}
  */
 export function parseCommand(args: readonly string[], freshSeed: number): Command {
-  // pnpm hands the "--" of `pnpm chaos -- --json` on.
+  // pnpm forwards the "--" in `pnpm chaos -- --json` as an argument.
   const own = args[0] === "--" ? args.slice(1) : [...args];
   const { values } = parsed({ args: own, options: OPTIONS });
   const minutes = Number(values.minutes);
@@ -78,7 +78,7 @@ export function parseCommand(args: readonly string[], freshSeed: number): Comman
   return { minutes, ...cluster, workloads, faults, seed, history, json };
 }
 
-/** The names in a list with commas, each once. */
+/** Parses and validates a comma-separated list of names, and removes duplicates. */
 function listed<N extends string>(option: string, list: string, names: readonly N[]): N[] {
   return [...new Set(list.split(","))].map((name) => {
     const known = names.find((each) => each === name);

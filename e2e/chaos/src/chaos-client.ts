@@ -9,10 +9,10 @@ import { pause } from "./pause.ts";
 
 const TIMEOUT_MS = 2_000;
 const ATTEMPT_TIMEOUT_MS = 500;
-/** Every key below it is written once, and must be there in the end. */
+/** Prefix of the write-once keys. Each acknowledged one must exist in the final state. */
 export const ONCE_PREFIX = "once/";
 
-/** Names of the keys that were written once, by what their client was told. */
+/** The write-once keys, grouped by the outcome that their client received. */
 export interface Inserted {
   readonly acknowledged: Set<string>;
   readonly rejected: Set<string>;
@@ -23,7 +23,7 @@ export interface ChaosClientOptions {
   readonly name: string;
   readonly clusterId: string;
   readonly addresses: Readonly<Record<string, TcpAddress>>;
-  /** The one that is tried first comes first. */
+  /** Node IDs. The client starts with the first one. */
   readonly nodes: readonly string[];
   /** Mean of the pause between two operations. */
   readonly pauseMs: number;
@@ -38,7 +38,7 @@ export interface ChaosClientDependencies {
   readonly onOperation: () => void;
 }
 
-/** A client with a connection of its own that does one operation at a time, and notes each. */
+/** A client with its own connection that runs one operation at a time and records each. */
 export class ChaosClient {
   readonly #name: string;
   readonly #pauseMs: number;
@@ -95,7 +95,7 @@ export class ChaosClient {
     const handle = history.invoke(`${this.#name}#${this.#incarnation}`, input);
     const told = await perform(kv, this.#kv, input);
     if (told.kind === "done") history.complete(handle, told.output);
-    // A read that failed changed nothing, and told nothing.
+    // A failed read has no effect and no result, so its outcome never counts as unknown.
     else if (told.kind === "failed" || input.op === "get") history.fail(handle);
     else this.#goOnAsAnother(keys, input.key);
     if (input.key.startsWith(ONCE_PREFIX)) {
@@ -104,7 +104,10 @@ export class ChaosClient {
     } else learn(this.#seen, input, told);
   }
 
-  /** The unknown operation may still take effect, beside those that this client does next. */
+  /**
+   * Switches to a new client identity, because an operation with an unknown outcome may still take
+   * effect concurrently with this client's next ones.
+   */
   #goOnAsAnother(keys: KeyRing, key: string): void {
     this.#incarnation++;
     keys.noteUnknown(key);

@@ -11,11 +11,11 @@ import { NodeProcess, STORE } from "./node-process.ts";
 import { pause } from "./pause.ts";
 
 const HOST = "127.0.0.1";
-/** For a change of voters; far above what an election and a restart take. */
+/** Timeout for a membership change. Much longer than an election plus a restart. */
 const CHANGE_TIMEOUT_MS = 60_000;
 const RETRY_MS = 100;
 
-/** A node that died though no fault asked for it, or lived though it had to die. */
+/** A node that died unexpectedly, or kept running when a fault should have stopped it. */
 export interface Crash {
   readonly node: string;
   readonly reason: string;
@@ -26,22 +26,22 @@ export interface ChaosClusterOptions {
   readonly consensus: "raft" | "paxos";
   /** Whether the nodes have a message queue, too. */
   readonly queue: boolean;
-  /** How many vote at first. */
+  /** Number of initial voters. */
   readonly nodes: number;
-  /** How many more there are, to vote later. */
+  /** Number of additional nodes, which may become voters later. */
   readonly spares: number;
-  /** Where the folders of the nodes are. */
+  /** Parent of the nodes' directories. */
   readonly folder: string;
 }
 
-/** The nodes of a reference cluster, and a link of our own from each to each. */
+/** The nodes of a reference cluster, with a proxy (`Link`) from each node to every other. */
 export class ChaosCluster {
   readonly clusterId: string;
-  /** Where clients dial the nodes, past the links. */
+  /** The nodes' direct addresses, which clients use to bypass the links. */
   readonly addresses: Readonly<Record<string, TcpAddress>>;
   readonly nodes: readonly NodeProcess[];
   readonly crashes: Crash[] = [];
-  /** Who votes, or shall. */
+  /** The current voters, or the target voters during a membership change. */
   voters: readonly string[];
   readonly #parts: readonly string[];
   readonly #links: ReadonlyMap<string, Link>;
@@ -76,7 +76,7 @@ export class ChaosCluster {
     this.#transport = createTcpTransport({ nodeId: "nemesis", clusterId, peers: addresses });
     this.#killAtExit = () => {
       for (const node of this.nodes) {
-        node.kill(); // a paused one would not see that its parent is gone
+        node.kill(); // a paused node would not notice that its parent has exited
         node.volume.unmountNow();
       }
       rmSync(folder, { recursive: true, force: true });
@@ -84,7 +84,7 @@ export class ChaosCluster {
     process.on("exit", this.#killAtExit);
   }
 
-  /** Makes the links; no node runs yet. Nodes are called n1 and so on. */
+  /** Creates the links without starting any node. Nodes are named n1, n2 and so on. */
   static async create(options: ChaosClusterOptions): Promise<ChaosCluster> {
     const ports = await freePorts(options.nodes + options.spares);
     const addresses = Object.fromEntries(
@@ -110,7 +110,10 @@ export class ChaosCluster {
     return this.nodes.find(({ id }) => id === store?.leader);
   }
 
-  /** Has exactly these nodes vote, of all logs and the register; a cluster that cannot has crashed. */
+  /**
+   * Sets the voters of all replicated logs and the configuration register to exactly these nodes.
+   * Records a crash if the change times out.
+   */
   async haveVote(voters: readonly string[], signal: AbortSignal): Promise<void> {
     this.voters = voters;
     const deadlineMs = systemClock.now() + CHANGE_TIMEOUT_MS;
@@ -131,7 +134,7 @@ export class ChaosCluster {
     }
   }
 
-  /** Sets what becomes of bytes on the connections that `from` dialled to `to`. */
+  /** Sets the blocking and delay of the connections that `from` opens to `to`. */
   setLink(from: string, to: string, state: LinkState): void {
     this.#links.get(`${from}>${to}`)!.state = state;
   }

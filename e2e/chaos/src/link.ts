@@ -3,7 +3,7 @@ import { createServer, type Server, Socket } from "node:net";
 import { Pipe } from "./pipe.ts";
 
 const HOST = "127.0.0.1";
-/** Connections of one link that were not closed on both sides yet; one more is refused. */
+/** Maximum connections per link, including half-closed ones. Further ones are rejected. */
 const MAX_CONNECTIONS = 64;
 
 /** The state of each direction of a link: `forth` to the dialed node, and `back` from it. */
@@ -17,17 +17,18 @@ export interface LinkState {
 export const HEALTHY: LinkState = { forth: "open", back: "open", delayMs: 0 };
 
 /**
- * A TCP proxy between one node and a peer that it dials. A blocked direction keeps its bytes, as TCP
- * retransmits across a partition: when it is opened they arrive, late, unless the connection was given
- * up. Bytes are never reordered or dropped within a connection: TCP does not either. A new connection
- * reaches the peer once both directions are open, for its handshake needs both.
+ * A TCP proxy between one node and a peer that it dials. A blocked direction buffers its bytes,
+ * which models TCP retransmission across a partition: they arrive once it is unblocked, unless the
+ * connection was abandoned. As in TCP, bytes are never reordered or dropped within a connection. A
+ * new connection reaches the peer only when both directions are open, because the handshake needs
+ * both.
  */
 export class Link {
   readonly #server: Server;
   readonly #target: number;
   readonly #sockets = new Set<Socket>();
   readonly #pipes = new Set<Pipe>();
-  /** Dial the peer for connections that were accepted while a direction was blocked. */
+  /** Callbacks that dial the peer, one per connection accepted while a direction was blocked. */
   readonly #undialled = new Set<() => void>();
   #state = HEALTHY;
 
@@ -38,7 +39,7 @@ export class Link {
     server.on("connection", (near: Socket) => this.#accept(near));
   }
 
-  /** Listens on a free port of 127.0.0.1; dials `target` there for each connection. */
+  /** Listens on a free port of 127.0.0.1 and forwards each connection to local port `target`. */
   static async listen(target: number): Promise<Link> {
     const server = createServer();
     await once(server.listen(0, HOST), "listening");
@@ -81,7 +82,7 @@ export class Link {
     this.#undialled.add(dial);
     this.#pipes.add(forth).add(back);
     this.#keep(near, () => {
-      if (this.#undialled.delete(dial)) far.destroy(); // given up before the peer heard of it
+      if (this.#undialled.delete(dial)) far.destroy(); // closed before the peer was dialed
     });
     this.#keep(far, () => {});
     const part = (): void => {

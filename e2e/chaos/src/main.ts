@@ -41,14 +41,21 @@ async function main(): Promise<void> {
   await keepEvidence(`chaos-${seed}`, result);
 }
 
-/** Before the run, not after it. @throws {UsageError} */
+/**
+ * Checks that the history file is writable, so that a bad path fails before the run.
+ *
+ * @throws {UsageError}
+ */
 async function tryToWrite(history: string): Promise<void> {
   await writeFile(history, "").catch((cause: Error) => {
     throw new UsageError(`--history: ${cause.message}`, { cause });
   });
 }
 
-/** The first Ctrl-C ends the run early and cleans up, the second ends it at once. */
+/**
+ * Returns a signal that aborts on the first Ctrl-C, so that the run stops early and cleans up. A
+ * second Ctrl-C exits immediately.
+ */
 function interruption(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -65,7 +72,7 @@ function historyOf({ kv, lock }: ChaosResult): string {
   return formatHistory(kv?.history ?? []) + formatHistory(lock?.history ?? []);
 }
 
-/** Into the working directory: what a person needs to see what was wrong. */
+/** Saves a failed run's histories and violation diagrams in the working directory. */
 async function keepEvidence(name: string, { kv, lock }: ChaosResult): Promise<void> {
   if (kv) await keep(name, kv, keyValueModel());
   if (lock) await keep(`${name}-lock`, lock, mutexModel());

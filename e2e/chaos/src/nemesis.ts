@@ -10,7 +10,7 @@ const FAULT_MS = { min: 500, max: 4_000 };
 
 export interface NemesisOptions {
   readonly cluster: ChaosCluster;
-  /** Those that this machine can do. */
+  /** The faults to inject, limited to those that this machine supports. */
   readonly faults: Readonly<Partial<Record<FaultName, Fault>>>;
   readonly random: Random;
   /** Called when a fault starts. */
@@ -18,9 +18,9 @@ export interface NemesisOptions {
 }
 
 /**
- * Injects one fault after the other, with quiet times between, until `signal` aborts; then heals.
- * Each kind comes once in a round, in an order drawn for the round. What is drawn depends on the seed
- * alone; what it hits, and what comes of it, on the machine too.
+ * Injects one fault at a time, with quiet periods in between, until `signal` aborts, and heals the
+ * last fault before returning. Each round injects every kind once, in random order. The random
+ * choices depend only on the seed; the affected node and the outcome also depend on the machine.
  */
 export async function runNemesis(options: NemesisOptions, signal: AbortSignal): Promise<void> {
   const { cluster, random, onFault } = options;

@@ -8,20 +8,20 @@ import { Volume } from "./volume.ts";
 
 const MANIFEST = createRequire(import.meta.url).resolve("@quorate/reference-cluster/package.json");
 const PROGRAM = join(dirname(MANIFEST), "bin/process.js");
-/** From source: a run tests what is in the tree, not what was built last. */
+/** Flags that run a process from source, to test the working tree instead of the last build. */
 export const NODE_FLAGS: readonly string[] = [
   "--conditions=@quorate/source",
   "--import",
   "@oxc-node/core/register",
 ];
 
-/** The one shard that the nodes have, which is the name of its store. */
+/** The name of the cluster's only shard, and of that shard's store. */
 export const STORE = "shard-1";
 
 /** One node of the reference cluster as a process, with a disk of its own. */
 export class NodeProcess extends SupervisedProcess {
   readonly volume: Volume;
-  /** Set for its processes from the next start on, besides what this process has. */
+  /** Environment variables added to the inherited ones. Changes apply from the next start. */
   readonly environment: Record<string, string>;
   /** The PIDs of this node's killed processes. */
   readonly killed: number[] = [];
@@ -57,7 +57,7 @@ export class NodeProcess extends SupervisedProcess {
     });
   }
 
-  /** From now on the node may die: that is what the fault is about. Until `goOn`. */
+  /** Stops reporting exits to `onDeath` until `goOn`, for faults that may kill the node. */
   expectDeath(): void {
     this.#isExpectedToDie = true;
   }
@@ -75,7 +75,7 @@ export class NodeProcess extends SupervisedProcess {
   /** Restarts a node that was taken down. Does not wait for it to rejoin the cluster. */
   goOn(): void {
     this.#isExpectedToDie = false;
-    this.startAgain().catch(() => {}); // `onDeath` is told
+    this.startAgain().catch(() => {}); // failures are reported through `onDeath`
   }
 
   override stop(): Promise<void> {

@@ -1,10 +1,10 @@
 import type { Socket } from "node:net";
 import { systemClock } from "@quorate/runtime";
 
-/** Held back in one direction of a connection; then its sender is no longer read from. */
+/** Buffer limit for one direction of a connection. Reading from the sender pauses at the limit. */
 const MAX_HELD_BYTES = 1_024 * 1_024;
 
-/** The last that one side of a connection sends, however it ended. */
+/** End-of-stream marker, queued when the sending socket closes for any reason. */
 const END = Symbol("end");
 
 interface Held {
@@ -23,7 +23,10 @@ export class Pipe {
   readonly #held: Held[] = [];
   #heldBytes = 0;
 
-  /** `lag`: how long bytes wait, in milliseconds; undefined: until a flush after it has changed. */
+  /**
+   * @param lag Returns the current delay in ms, or undefined if this direction is blocked. Call
+   *   `flush` after unblocking it to deliver the buffered data.
+   */
   constructor(from: Socket, to: Socket, lag: () => number | undefined) {
     this.#from = from;
     this.#to = to;
@@ -33,13 +36,13 @@ export class Pipe {
     to.on("drain", () => this.flush());
   }
 
-  /** Passes on what is due. */
+  /** Forwards the buffered data whose delay has elapsed. */
   flush(): void {
     const lagMs = this.#lag();
     if (lagMs === undefined) return;
     const dueMs = systemClock.now() - lagMs;
     while (this.#held.length > 0 && this.#held[0]!.arrivedMs <= dueMs) {
-      if (this.#to.writableNeedDrain) return; // its receiver does not read
+      if (this.#to.writableNeedDrain) return; // backpressure: the receiver is not reading
       this.#pass(this.#held.shift()!.what);
     }
     const [first] = this.#held;
@@ -49,7 +52,7 @@ export class Pipe {
 
   #pass(what: Held["what"]): void {
     if (what === END) {
-      this.#to.destroySoon(); // after what was written to it
+      this.#to.destroySoon(); // flushes pending writes first
       return;
     }
     this.#heldBytes -= what.length;
@@ -60,7 +63,7 @@ export class Pipe {
     this.#held.push({ what, arrivedMs: systemClock.now() });
     if (what !== END) this.#heldBytes += what.length;
     if (this.#heldBytes >= MAX_HELD_BYTES) this.#from.pause();
-    // A timer waits for the first of several already.
+    // If earlier data is still queued, the flush that forwards it handles this entry too.
     if (this.#held.length === 1) this.flush();
   }
 }

@@ -3,7 +3,7 @@ import type { KvReport, LiveCountsReport, LockReport, Report } from "./report.ts
 
 type Row = [string, string];
 
-/** A report for people. */
+/** Formats a report as a human-readable table. */
 export function tableOf(report: Report): string {
   const table = new Table({ style: { head: [], border: [] } });
   const { crashes, faults, skipped, lock, live, queue } = report;

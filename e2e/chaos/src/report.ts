@@ -13,7 +13,7 @@ export interface KvReport {
   readonly acknowledged: number;
   /** Operations that never returned: they may have taken effect. */
   readonly unknown: number;
-  /** `null`: the checker met a bound, and does not know. */
+  /** `null` if the checker reached a search limit before it could decide. */
   readonly linearizable: boolean | null;
   /** Acknowledged writes missing from the final state, or `null` if it could not be read. */
   readonly lost: number | null;
@@ -21,7 +21,7 @@ export interface KvReport {
   readonly duplicated: number | null;
   /** Keys that exist although their write was rejected. */
   readonly unexpected: number | null;
-  /** `null`: the healed cluster does not serve. */
+  /** `null` if the cluster did not recover after healing. */
   readonly watch: WatchResult | null;
   readonly leases: LeasesResult;
 }
@@ -29,17 +29,20 @@ export interface KvReport {
 /** The report of the `lock` workload. */
 export interface LockReport {
   readonly acquisitions: number;
-  /** Waits that were given up. */
+  /** Acquisition attempts that timed out. */
   readonly timeouts: number;
   readonly losses: Readonly<Record<LossCause, number>>;
-  /** Under a lock, and accepted. */
+  /** Accepted writes made under a lock. */
   readonly writes: number;
-  /** Of holders that had lost the lock to one who has written since. */
+  /** Writes rejected because the writer had lost the lock and a newer holder had written. */
   readonly refusedLateWrites: number;
   readonly unknownWrites: number;
-  /** As of the workload `kv`, of a mutex with tokens. */
+  /** Same as `KvReport.linearizable`, but checked against a mutex with fencing tokens. */
   readonly linearizable: boolean | null;
-  /** Milliseconds until each lock was had again in the end; `null`: the healed cluster does not serve. */
+  /**
+   * Time to reacquire all locks at the end of the run, in ms. `null` if the cluster did not recover
+   * after healing.
+   */
   readonly freeAgainMs: number | null;
   readonly violations: readonly string[];
 }
@@ -49,14 +52,17 @@ export interface LiveCountsReport {
   /** The number of acknowledged orders. `unknown` counts those with an unknown outcome. */
   readonly acknowledged: number;
   readonly unknown: number;
-  /** The process that counts them: how often it was killed, paused, and started again. */
+  /** How often the streaming process that counts orders was killed, paused and restarted. */
   readonly killed: number;
   readonly paused: number;
   readonly restarts: number;
   /** The final order count. `late` is how many of them missed their one-minute window. */
   readonly counted: number;
   readonly late: number;
-  /** As in the acceptance run; `null`: the healed cluster does not serve. */
+  /**
+   * Whether the live counts match the acknowledged and stored orders, by the same check as in the
+   * acceptance run. `null` if the cluster did not recover after healing.
+   */
   readonly isSame: boolean | null;
   readonly violations: readonly string[];
 }
@@ -86,7 +92,7 @@ export function reportOf(seed: number, result: ChaosResult): Report {
   };
 }
 
-/** Whether the run shows nothing wrong. What could not be decided is not shown to be right. */
+/** Whether the run passed every check. An undecided check counts as a failure. */
 export function isGood(result: ChaosResult): boolean {
   const { kv, lock, live, queue, crashes } = result;
   const isFine = [

@@ -17,7 +17,7 @@ import { type QueueResult, QueueWorkload } from "./workloads/queue-workload.ts";
 import type { Workload, WorkloadWorld } from "./workloads/workload.ts";
 
 const START_TIMEOUT_MS = 60_000;
-/** Nodes that do not vote at first, where members change. */
+/** Number of extra, initially non-voting nodes when the `members` fault is enabled. */
 const SPARES = 2;
 
 export interface ChaosResult {
@@ -26,7 +26,7 @@ export interface ChaosResult {
   /** Faults that were asked for and not injected, and why. */
   readonly skipped: Readonly<Partial<Record<FaultName, string>>>;
   readonly crashes: readonly Crash[];
-  /** Undefined where this workload was not asked for. */
+  /** Undefined if this workload was not selected. */
   readonly kv: KvResult | undefined;
   /** Undefined if this workload was not selected. */
   readonly lock: LockResult | undefined;
@@ -37,18 +37,23 @@ export interface ChaosResult {
 
 export interface ChaosDependencies {
   readonly watcher: Watcher;
-  /** When it aborts, the rest of the time is not waited for; what was seen until then is checked. */
+  /** Stops the run early. The operations recorded so far are still checked. */
   readonly signal: AbortSignal;
   /** @default ALL_FAULTS */
   readonly faults?: Readonly<Record<FaultName, Fault>>;
-  /** Where the folder of the nodes is made; it is removed afterwards. @default tmpdir() */
+  /**
+   * Parent of the nodes' temporary directory, which is removed after the run.
+   *
+   * @default tmpdir()
+   */
   readonly directory?: string;
 }
 
 /**
  * Runs a cluster with clients under faults, and checks what they saw.
  *
- * @throws {KvError} `unavailable`: the cluster did not come up. @throws the signal's reason, before.
+ * @throws {KvError} `unavailable` if the cluster does not start.
+ * @throws The signal's reason, if it aborts before the cluster has started.
  */
 export async function runChaos(
   command: Omit<Command, "history" | "json">,
@@ -124,7 +129,10 @@ function workloadsOf(
   };
 }
 
-/** Workloads and the nemesis at once, until the time is up; returns how often each fault was. */
+/**
+ * Runs the workloads and the nemesis concurrently until the time is up. Returns how often each
+ * fault was injected.
+ */
 async function injectFaults(
   faults: Partial<Record<FaultName, Fault>>,
   { cluster, random, watcher, workloads }: World & { workloads: readonly Workload<unknown>[] },
@@ -136,9 +144,9 @@ async function injectFaults(
     counts[name] = (counts[name] ?? 0) + 1;
     watcher.onFault(name);
   };
-  // Not AbortSignal.timeout in AbortSignal.any: Node 20 may collect that as garbage before it fires.
+  // Avoid AbortSignal.timeout in AbortSignal.any: Node 20 may garbage-collect it before it fires.
   const over = new AbortController();
-  setMaxListeners(0, over.signal); // each client waits for it
+  setMaxListeners(0, over.signal); // every client listens to this signal
   const end = (): void => over.abort();
   const timer = systemClock.setTimer(minutes * 60_000, end);
   signal.addEventListener("abort", end);
@@ -150,7 +158,7 @@ async function injectFaults(
   try {
     await Promise.all(running);
   } finally {
-    end(); // for the others, when one has failed
+    end(); // if one task failed, stop the others
     timer.cancel();
     signal.removeEventListener("abort", end);
     await Promise.allSettled(running);

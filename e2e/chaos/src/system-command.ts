@@ -10,13 +10,14 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "mkfs.ext4": "e2fsprogs",
   mount: "mount",
 };
-/** Where the commands of administrators are, which not every PATH names. */
+/** The search path plus the `sbin` directories, which some users' PATH omits. */
 const PATH = `${process.env["PATH"]}:/usr/sbin:/sbin`;
 
 /**
- * Runs a command of the system; resolves to what it wrote.
+ * Runs a system command and resolves to its stdout.
  *
- * @throws {Error} in a few words: that it is not installed, or the first line that it said.
+ * @throws {Error} With an installation hint if the command is missing, or else the first line of
+ *   its stderr.
  */
 export async function runCommand(command: string, ...args: readonly string[]): Promise<string> {
   try {
@@ -31,7 +32,7 @@ export async function runCommand(command: string, ...args: readonly string[]): P
   }
 }
 
-/** Why `attempt` fails, in a few words; undefined: it does not. */
+/** Runs `attempt` and returns its error message, or undefined if it succeeds. */
 export async function whyNot(attempt: () => Promise<unknown>): Promise<string | undefined> {
   try {
     await attempt();

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runCommand } from "./system-command.ts";
 
-/** Room for the log and the snapshots of an hour; what is not written takes no place. */
+/** Large enough for an hour of log and snapshots. Unwritten blocks use no space on the host. */
 const SIZE_BYTES = 256 * 1_024 * 1_024;
 /**
  * Seconds until the kernel persists metadata without a sync. Longer than copying the image takes,
@@ -14,7 +14,7 @@ const COMMIT_SECONDS = 600;
 const BALLAST = "ballast";
 const BALLAST_BLOCK = Buffer.alloc(4_096);
 
-/** The file system that a node's data lies on: a folder, or one of its own mounted there. */
+/** A node's storage: a plain directory, or a dedicated file system mounted on it. */
 export class Volume {
   /** The data directory. Unless a file system is mounted there, the writer creates it. */
   readonly directory: string;
@@ -25,9 +25,10 @@ export class Volume {
   }
 
   /**
-   * An ext4 of its own in a file beside the directory. Has no effect when something is mounted.
+   * Creates an ext4 image file next to the directory and mounts it. Does nothing if the volume is
+   * already mounted.
    *
-   * @throws {Error} why it cannot be.
+   * @throws {Error} If the image cannot be created or mounted.
    */
   async mountImage(): Promise<void> {
     if (this.#isMounted) return;
@@ -48,7 +49,7 @@ export class Volume {
     await this.mountImage().catch(() => this.#mountTmpfs());
   }
 
-  /** Leaves no block free, until `free`. */
+  /** Fills all free blocks with a ballast file, until `free` is called. */
   async fill(): Promise<void> {
     const path = join(this.directory, BALLAST);
     const { bavail, bsize } = await statfs(this.directory);
@@ -59,7 +60,7 @@ export class Volume {
       for (;;) await ballast.write(BALLAST_BLOCK);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
-      await ballast.sync(); // a power cut leaves it there
+      await ballast.sync(); // so that the file survives a power cut
     } finally {
       await ballast.close();
     }
@@ -72,13 +73,13 @@ export class Volume {
   }
 
   /**
-   * Goes back to what the image holds at this moment, as a machine finds its disk when the power
-   * returns: what its kernel had not written yet is gone. Nothing may have a file open.
+   * Simulates a power cut by remounting a copy of the image as it is now. Data that the kernel has
+   * not yet written to the image is lost. No file on the volume may be open.
    */
   async cutPower(): Promise<void> {
     const found = `${this.#image}.found`;
     await runCommand("cp", "--sparse=always", this.#image, found);
-    await this.unmount(); // writes the rest, to the image that nobody reads again
+    await this.unmount(); // flushes pending writes to the old image, which is discarded
     await rename(found, this.#image);
     await this.#mountImage();
   }
@@ -114,7 +115,11 @@ export class Volume {
   }
 }
 
-/** Mounts as a volume would, somewhere else; it is unmounted at once. @throws {Error} why not. */
+/**
+ * Checks that `mount` works by mounting a temporary volume and unmounting it immediately.
+ *
+ * @throws {Error} If this machine cannot mount the volume.
+ */
 export async function tryVolume(mount: (volume: Volume) => Promise<void>): Promise<void> {
   if (process.platform !== "linux") throw new Error(`it needs Linux, not ${process.platform}`);
   const folder = await mkdtemp(join(tmpdir(), "quorate-chaos-volume-"));

@@ -3,7 +3,7 @@ import { createTcpTransport } from "@quorate/transport/tcp";
 import type { ChaosCluster } from "./chaos-cluster.ts";
 import { STORE } from "./node-process.ts";
 
-/** A client of its own, past the links, for as long as `use` takes. */
+/** Calls `use` with a new client that bypasses the links, and stops the client afterwards. */
 export async function withClient<T>(
   { clusterId, addresses }: Pick<ChaosCluster, "clusterId" | "addresses">,
   name: string,

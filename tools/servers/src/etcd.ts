@@ -2,13 +2,13 @@ import { join } from "node:path";
 import { freePort } from "./free-port.ts";
 import { type StartedServer, startServer } from "./start-server.ts";
 
-/** Three members, the leader or not: any of them takes requests. */
+/** Starts a three-member etcd cluster. Any member accepts requests, not only the leader. */
 export async function startEtcdCluster(): Promise<readonly StartedServer[]> {
   const peers = [await freePort(), await freePort(), await freePort()];
   return Promise.all(peers.map((_, at) => startEtcd(peers, at)));
 }
 
-/** The member `at` of a cluster whose members reach each other at `peerPorts`. */
+/** Starts the member with index `at` of a cluster whose members communicate on `peerPorts`. */
 export function startEtcd(peerPorts: readonly number[], at: number): Promise<StartedServer> {
   const peers = peerPorts.map((port) => `http://127.0.0.1:${port}`);
   return startServer("etcd", (folder, port) => {

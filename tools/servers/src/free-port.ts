@@ -3,17 +3,17 @@ import { createServer } from "node:net";
 import { integerBetween, systemRandom } from "@quorate/runtime";
 
 /**
- * Below the ports that systems give to outgoing connections (Linux: from 32,768): one of those could be
- * taken while a server is away, even by a client that dials it.
+ * This range is below the ephemeral ports (from 32,768 on Linux). While a server is down, an
+ * outgoing connection could take an ephemeral port, even a connection to that same server.
  */
 const [FIRST_PORT, LAST_PORT] = [20_000, 31_999];
 
-/** Ports are tried in sequence, so that two servers that do not listen yet never get the same one. */
+/** Ports are tried in sequence, so two servers that are not yet listening never share one. */
 let nextPort = integerBetween(systemRandom, FIRST_PORT, LAST_PORT);
 
 /**
- * A port of 127.0.0.1 that is free at this moment, for servers that cannot choose one themselves (port
- * 0) or keep theirs through restarts; another program may take it meanwhile.
+ * Returns a currently free port on 127.0.0.1, for servers that cannot pick their own (port 0) or
+ * that need the same port after a restart. Another program may take it before the server binds it.
  */
 export async function freePort(): Promise<number> {
   for (;;) {
@@ -23,7 +23,7 @@ export async function freePort(): Promise<number> {
     try {
       await once(server.listen(port, "127.0.0.1"), "listening");
     } catch {
-      continue; // taken: another
+      continue; // port in use: try the next one
     }
     await once(server.close(), "close");
     return port;

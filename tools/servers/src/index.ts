@@ -1,6 +1,6 @@
 /**
- * Real servers for tests and benches: each is a process of this machine, with a folder of its own, that
- * may be killed, paused and started again.
+ * Real servers for tests and benchmarks. Each is a local process with its own directory, and can be
+ * killed, paused and restarted.
  *
  * @packageDocumentation
  */

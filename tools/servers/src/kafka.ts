@@ -8,15 +8,15 @@ import { hasProgram } from "./has-program.ts";
 import type { Ready } from "./server-process.ts";
 import { type StartedServer, startServer } from "./start-server.ts";
 
-/** Where the scripts `test/peers/fetch` of packages put what they bring. */
+/** Download directory of the packages' `test/peers/fetch` scripts. */
 export const PEERS: string =
   process.env["QUORATE_CACHE"] ??
   join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "quorate");
 const JARS = join(PEERS, "kafka-4.1.2");
-/** Any 16 bytes; as text they must not begin with a dash. */
+/** Any 16 bytes whose base64url encoding does not start with a dash. */
 const CLUSTER_ID = Buffer.from("a cluster by now").toString("base64url");
 
-/** A part of a test's title: why Apache Kafka cannot run here; empty when it can. */
+/** A test title suffix that explains why Apache Kafka cannot run here. Empty if it can. */
 export const noKafka: string = !existsSync(join(JARS, "kafka-tools-4.1.2.jar"))
   ? " (left out: Kafka's jars are not there; run packages/stream/test/peers/fetch)"
   : hasProgram("java")
@@ -24,7 +24,7 @@ export const noKafka: string = !existsSync(join(JARS, "kafka-tools-4.1.2.jar"))
     : " (left out: there is no java; apt-get install openjdk-17-jre-headless)";
 
 interface JavaOptions {
-  /** Whether a quick start counts for more than speed. */
+  /** Whether to tune the JVM for fast startup instead of peak performance. */
   readonly isShort?: boolean;
 }
 
@@ -37,7 +37,7 @@ function java({ isShort }: JavaOptions): string[] {
   ];
 }
 
-/** The command of one of Kafka's tools, by the name of its class. */
+/** Returns the command line that runs the Kafka tool with this class name. */
 export function kafkaTool(name: string, options: JavaOptions = {}): string[] {
   return ["java", ...java(options), `org.apache.kafka.tools.${name}`];
 }
@@ -49,7 +49,7 @@ export interface KafkaOptions extends JavaOptions {
   readonly ready: (port: number) => Ready;
 }
 
-/** Brokers that are their own controllers (KRaft). */
+/** Starts Kafka nodes that each act as both broker and controller (KRaft). */
 export async function startKafka({
   nodes = 1,
   settings = [],

@@ -3,24 +3,25 @@ import { join } from "node:path";
 import { hasProgram } from "./has-program.ts";
 import { type StartedServer, startServer } from "./start-server.ts";
 
-/** Why there is no MariaDB here; undefined when there is. */
+/** The reason to skip tests that need MariaDB, or `undefined` if it is installed. */
 export const noMariadb: string | undefined = ["mariadbd", "mariadb-install-db"].every(hasProgram)
   ? undefined
   : "no MariaDB (apt-get install mariadb-server)";
 
 /**
- * Its user is `root`, without a password; its database `test` is empty.
+ * Starts a MariaDB server with the passwordless user `root` and an empty database `test`.
  *
- * @param settings as of `my.cnf`
+ * @param settings Server options, named as in `my.cnf`.
  */
 export function startMariadb(
   settings: Readonly<Record<string, string | number>> = {},
 ): Promise<StartedServer> {
   return startServer("mariadb", (folder, port) => {
-    // It does not run as root, so as Debian's user then, whom it becomes by itself.
+    // MariaDB does not run as root. With `--user`, it switches to Debian's `mysql` user itself.
     const asUser = process.getuid?.() === 0 ? ["--user=mysql"] : [];
     if (asUser.length > 0) execFileSync("chown", ["mysql:mysql", folder]);
-    // At its start, a server removes the temporary tables of all that have the same folder for them.
+    // Use a separate tmpdir: on startup, a server deletes all temporary tables in that directory,
+    // including those of other servers.
     const folders = [`--datadir=${join(folder, "data")}`, `--tmpdir=${folder}`];
     const passwordless = "--auth-root-authentication-method=normal";
     execFileSync("mariadb-install-db", ["--no-defaults", ...folders, passwordless, ...asUser], {

@@ -7,15 +7,15 @@ import { type StartedServer, startServer } from "./start-server.ts";
 const DEBIAN = "/usr/lib/postgresql";
 const binaries = findBinaries();
 
-/** Why there is no PostgreSQL here; undefined when there is. */
+/** The reason to skip tests that need PostgreSQL, or `undefined` if it is installed. */
 export const noPostgres: string | undefined = binaries
   ? undefined
   : "no PostgreSQL (apt-get install postgresql)";
 
 /**
- * Its user and its database are `postgres`, without a password.
+ * Starts a PostgreSQL server with the passwordless user `postgres` and the database `postgres`.
  *
- * @param settings as of `postgresql.conf`
+ * @param settings Server options, named as in `postgresql.conf`.
  */
 export function startPostgres(
   settings: Readonly<Record<string, string | number>> = {},
@@ -34,7 +34,7 @@ export function startPostgres(
   return start("initdb", options, settings);
 }
 
-/** A hot standby of the server at `port`, which streams from it. */
+/** Starts a hot standby that uses streaming replication from the server at `port`. */
 export function startStandbyOf(port: number): Promise<StartedServer> {
   return start("pg_basebackup", [
     "--host",
@@ -50,14 +50,14 @@ export function startStandbyOf(port: number): Promise<StartedServer> {
   ]);
 }
 
-/** On the data that `maker` makes. */
+/** Creates a data directory with the program `maker`, and starts a server on it. */
 function start(
   maker: "initdb" | "pg_basebackup",
   options: readonly string[],
   settings: Readonly<Record<string, string | number>> = {},
 ): Promise<StartedServer> {
   return startServer("postgres", async (folder, port) => {
-    // It does not run as root, so as Debian's user then.
+    // PostgreSQL does not run as root, so root runs it as Debian's `postgres` user.
     const isRoot = process.getuid?.() === 0;
     if (isRoot) execFileSync("chown", ["postgres:postgres", folder]);
     await chmod(folder, 0o700);
@@ -86,12 +86,12 @@ function start(
       "unix_socket_directories=",
       ...Object.entries(settings).flatMap(([name, value]) => ["-c", `${name}=${value}`]),
     ];
-    // A standby says that it is for reading only.
+    // This prefix also matches a standby's "ready to accept read-only connections".
     return { command, ready: { says: "ready to accept" } };
   });
 }
 
-/** The newest that Debian has installed. */
+/** Returns the `bin` directory of the newest PostgreSQL installed from Debian packages. */
 function findBinaries(): string | undefined {
   if (!existsSync(DEBIAN)) return undefined;
   const versions = readdirSync(DEBIAN).toSorted((a, b) => Number(b) - Number(a));

@@ -1,6 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 
-/** To a process and its own ones: PostgreSQL's are in no group that a signal could reach. */
+/**
+ * Sends a signal to a process and all its descendants. Signaling a process group would not work,
+ * because PostgreSQL's processes do not share one.
+ */
 export function signalTree(pid: number, signal: NodeJS.Signals): void {
   const children = childrenOf(pid);
   process.kill(pid, signal);
@@ -8,12 +11,12 @@ export function signalTree(pid: number, signal: NodeJS.Signals): void {
     try {
       signalTree(child, signal);
     } catch {
-      // It has ended by itself.
+      // The child has already exited.
     }
   }
 }
 
-/** With all its processes; one that has ended counts. */
+/** Whether a process and all its descendants are stopped. An exited process counts as stopped. */
 export function isStopped(pid: number): boolean {
   const state = statOf(String(pid))?.[0] ?? "T";
   return "TtZX".includes(state) && childrenOf(pid).every(isStopped);
@@ -31,7 +34,10 @@ function parentOf(pid: string): number | undefined {
   return parent === undefined ? undefined : Number(parent);
 }
 
-/** State, parent and so on: what follows the name, which is in parentheses. */
+/**
+ * Returns the fields of `/proc/<pid>/stat` after the parenthesized name: state, parent PID and so
+ * on.
+ */
 function statOf(pid: string): readonly string[] | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");

@@ -45,8 +45,8 @@ export class RedisCluster {
   }
 
   /**
-   * Moves the slot of `key` to the next node, as `redis-cli --cluster reshard` does, but key by key, in
-   * the order that `sorted` gives: `between` runs after each.
+   * Moves the slot of `key` to the next node, like `redis-cli --cluster reshard`, but one key at a
+   * time in the order that `sorted` returns. Calls `between` after each key.
    */
   async moveSlotOf(
     key: string,

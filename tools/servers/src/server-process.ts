@@ -2,14 +2,14 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { isStopped, signalTree } from "./process-tree.ts";
 
-/** How a server tells that it is ready: by a line of its log, or, if it has none, by answering. */
+/** A readiness check: a log line to wait for or, if the server logs none, a probe to poll. */
 export type Ready = { readonly says: string } | { readonly answers: () => Promise<boolean> };
 
 /** Characters of output retained for error messages. The readiness line must be shorter. */
 const KEPT_CHARACTERS = 4_000;
-/** Below the minute that tests' hooks have, so that none leaves a server behind. */
+/** Startup timeout. Shorter than the one-minute test hook timeout, so no hook leaks a server. */
 const START_WITHIN_MS = 45_000;
-/** Between two questions to a server that has no line to say. */
+/** Interval between readiness probes, for a server that logs no readiness line. */
 const ASK_EACH_MS = 20;
 
 /** A server on this machine that a test started, and may kill, pause and start again. */
@@ -23,7 +23,7 @@ export class ServerProcess {
   /**
    * `command` must run the server itself, in the foreground.
    *
-   * @param withinMs After which `start` gives up.
+   * @param withinMs Timeout for `start`.
    */
   constructor(
     command: readonly string[],
@@ -37,7 +37,10 @@ export class ServerProcess {
     this.#withinMs = withinMs;
   }
 
-  /** Resolves when the server is ready; rejects, with what it said last, if it ends or takes too long. */
+  /**
+   * Starts the server and resolves when it is ready. Rejects with its most recent output if it
+   * exits or times out.
+   */
   async start(): Promise<void> {
     const [file, ...args] = this.#command as [string, ...string[]];
     const child = spawn(file, args, { cwd: this.#cwd, stdio: ["ignore", "pipe", "pipe"] });
@@ -60,7 +63,10 @@ export class ServerProcess {
     return this.#child?.pid;
   }
 
-  /** SIGKILL, to its own processes too: as when the power fails, but for what the system keeps. */
+  /**
+   * Sends SIGKILL to the server and its descendants. Like a power failure, except that the
+   * operating system's caches survive.
+   */
   async kill(): Promise<void> {
     const child = this.#child;
     this.#child = undefined;
@@ -70,11 +76,11 @@ export class ServerProcess {
     await exit;
   }
 
-  /** As a machine that hangs: its connections stay, nothing answers. */
+  /** Simulates a hung machine with SIGSTOP: connections stay open, but nothing responds. */
   pause(): void {
     if (!this.#child) return;
     signalTree(this.#child.pid!, "SIGSTOP");
-    // The signal is on its way yet: what is sent now could be answered.
+    // Signals are asynchronous: until the server has stopped, it could still handle a request.
     while (!isStopped(this.#child.pid!));
   }
 
@@ -104,7 +110,7 @@ class Log {
     child.once("exit", end);
   }
 
-  /** Rejects when `signal` aborts, or the process ends without having said it. */
+  /** Waits for `line` in the output. Rejects if `signal` aborts or the process exits first. */
   async says(line: string, signal: AbortSignal): Promise<void> {
     while (!this.text.includes(line)) {
       if (this.isOver) throw new Error(`it ended without "${line}"`);

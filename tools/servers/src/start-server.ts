@@ -7,9 +7,9 @@ import { type Ready, ServerProcess } from "./server-process.ts";
 /** A server on 127.0.0.1 with a folder of its own. */
 export interface StartedServer {
   readonly port: number;
-  /** To be killed, paused and started again. */
+  /** The server's process, which a test can kill, pause and restart. */
   readonly process: ServerProcess;
-  /** Kills it and removes its folder. */
+  /** Kills the server and removes its directory. */
   stop(): Promise<void>;
 }
 
@@ -18,13 +18,13 @@ export interface Launch {
   /** Runs the server itself, in the foreground. */
   readonly command: readonly string[];
   readonly ready: Ready;
-  /** Where it runs. @default its folder */
+  /** Working directory. @default the server's temporary directory */
   readonly cwd?: string;
 }
 
 /**
- * Makes a temporary folder, finds a free port, and resolves when the server that `prepare` describes is
- * ready. When anything fails, nothing is left of it.
+ * Creates a temporary directory, finds a free port, starts the server that `prepare` describes and
+ * resolves when it is ready. On failure, kills the server and removes the directory.
  */
 export async function startServer(
   name: string,

@@ -6,18 +6,18 @@ import type { NodeProcess } from "../node-process.ts";
 export interface FaultContext {
   readonly cluster: ChaosCluster;
   readonly random: Random;
-  /** Aborts when the run ends: then nothing need be waited for. */
+  /** Aborts when the run ends, so that the fault can stop waiting. */
   readonly signal: AbortSignal;
 }
 
-/** Ends the fault; afterwards every node runs, or starts. */
+/** Removes the fault. Afterwards every node is running or starting. */
 export type Heal = () => Promise<void>;
 
 /** A kind of fault. */
 export interface Fault {
-  /** Why this machine cannot do it, in a few words; undefined: it can. */
+  /** Returns a short reason why this machine cannot inject the fault, or undefined if it can. */
   unavailable(): Promise<string | undefined>;
-  /** Before a node starts for the first time: what it must run with so that the fault can be. */
+  /** Sets up a node to support this fault. Called before the node's first start. */
   prepare?(node: NodeProcess): Promise<void>;
   /** Begins the fault; it lasts until it is healed. */
   inject(context: FaultContext): Promise<Heal>;
@@ -27,7 +27,10 @@ export interface Fault {
 
 const LEADER_PREFERENCE = 2 / 3;
 
-/** The leader, two times out of three, as its loss hurts most; else any that votes: others have nothing to do. */
+/**
+ * Picks the node to disrupt. Two times out of three this is the leader, whose loss has the most
+ * impact. Otherwise it is a random voter, since non-voters are idle.
+ */
 export async function drawVictim({ cluster, random }: FaultContext): Promise<NodeProcess> {
   // Always generate both numbers, so that the random sequence does not depend on the leader.
   const leaderPreferred = random.next() < LEADER_PREFERENCE;

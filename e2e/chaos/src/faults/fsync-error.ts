@@ -5,18 +5,21 @@ import { pause } from "../pause.ts";
 import { runCommand, whyNot } from "../system-command.ts";
 import { drawVictim, type Fault } from "./fault.ts";
 
-/** All by which a node makes bytes durable: the log writes through a file opened with O_DSYNC. */
+/** All system calls that make data durable. Includes writes, because the log uses O_DSYNC. */
 const CALLS = "fsync,fdatasync,pwrite64,pwritev";
 /** Maximum number of calls per thread that succeed before the first failure. */
 const MAX_GOOD_CALLS = 20;
-/** It may have been started just before, and on a busy machine it takes a while until it writes. */
+/**
+ * Timeout for the node to exit. It may have just started, and on a busy machine its first write can
+ * take a while.
+ */
 const DEATH_TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
 
 /**
- * From some moment on, each durable write of one node fails with EIO, by strace. It must stop: what
- * a failed sync leaves is unknown, and the next one may claim success (Rebello et al., USENIX ATC
- * 2020). Healed by a start from what is on disk.
+ * Uses strace to fail all of one node's durable writes with EIO, from a random call onward. The
+ * node must stop, because the state on disk is unknown after a failed sync and the next sync may
+ * falsely report success (Rebello et al., USENIX ATC 2020). Healing restarts the node from disk.
  */
 export const fsyncError: Fault = {
   unavailable: () => whyNot(tryToAttach),
@@ -24,7 +27,8 @@ export const fsyncError: Fault = {
     const { cluster, random, signal } = context;
     const when = integerBetween(random, 1, MAX_GOOD_CALLS);
     const victim = await drawVictim(context);
-    while (!victim.isUp && !signal.aborted) await pause(POLL_MS, signal); // it may just have died by itself
+    // The node may have just crashed for another reason, so wait for it to restart.
+    while (!victim.isUp && !signal.aborted) await pause(POLL_MS, signal);
     if (!victim.isUp) return async () => {};
     victim.expectDeath();
     let isDead = false;
@@ -36,19 +40,19 @@ export const fsyncError: Fault = {
     });
     const strace = await attach(victim.pid, `inject=${CALLS}:error=EIO:when=${when}+`);
     return async () => {
-      // Without clients, who leave when the run ends, it may have nothing to write.
+      // Clients stop when the run ends, so the node may then have no write left to fail on.
       await Promise.race([died, pause(DEATH_TIMEOUT_MS, signal)]);
       if (!isDead && !signal.aborted) {
         cluster.crashes.push({ node: victim.id, reason: "goes on though no write is durable" });
       }
-      await victim.takeDown(); // strace ends with it
+      await victim.takeDown(); // strace exits with the traced process
       await strace.ended;
       victim.goOn();
     };
   },
 };
 
-/** @throws {Error} why strace cannot trace a process that runs already. */
+/** @throws {Error} If strace cannot attach to a running process. */
 async function tryToAttach(): Promise<void> {
   await runCommand("strace", "-V");
   const idle = spawn("sleep", ["10"], { stdio: "ignore" });
@@ -59,7 +63,11 @@ async function tryToAttach(): Promise<void> {
   }
 }
 
-/** Resolves once each thread of the process is traced. @throws {Error} what strace said instead. */
+/**
+ * Attaches strace, and resolves once every thread of the process is traced.
+ *
+ * @throws {Error} With strace's error message, if it cannot attach.
+ */
 async function attach(
   pid: number | undefined,
   inject: string,

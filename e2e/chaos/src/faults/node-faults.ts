@@ -7,8 +7,8 @@ import { drawVictim, type Fault } from "./fault.ts";
 const KILL_ALL_SHARE = 0.2;
 
 /**
- * SIGKILL of one node, or of all at once: then the cluster has what is on disk and nothing else. The
- * page cache survives; what a power cut leaves is another fault.
+ * Sends SIGKILL to one node, or to all nodes simultaneously so that the cluster must recover from
+ * disk alone. The page cache survives; `powerCut` tests losing it.
  */
 export const kill: Fault = {
   unavailable: async () => undefined,
@@ -20,7 +20,7 @@ export const kill: Fault = {
   },
 };
 
-/** SIGSTOP, later SIGCONT: a leader that wakes up has been replaced, and does not know it. */
+/** Sends SIGSTOP, then SIGCONT. A paused leader resumes unaware that it has been replaced. */
 export const pauseNode: Fault = {
   unavailable: async () => (process.platform === "win32" ? "Windows has no SIGSTOP" : undefined),
   inject: async (context) => {
@@ -33,9 +33,9 @@ export const pauseNode: Fault = {
 const CUT_ALL_SHARE = 0.5;
 
 /**
- * The power of one node fails, or of all at once: each finds on its disk what it had made durable,
- * and of the rest only what its kernel happened to have written. All at once is the sharper test: a
- * majority that kept its power hides what one node lost.
+ * Simulates a power failure on one node or on all nodes simultaneously. Synced data survives; other
+ * data survives only if the kernel happened to flush it. Failing all nodes is the stricter test,
+ * because an unaffected majority hides one node's data loss.
  */
 export const powerCut: Fault = {
   unavailable: () => whyNot(() => tryVolume((volume) => volume.mountImage())),
@@ -54,8 +54,8 @@ export const powerCut: Fault = {
 };
 
 /**
- * No block is left on a node's disk. It may die of that, and must not acknowledge what it cannot
- * keep. Healed by room, and a start from what is on disk.
+ * Fills a node's disk. The node may crash, but must not acknowledge writes that it cannot persist.
+ * Healing frees the space and restarts the node from disk.
  */
 export const diskFull: Fault = {
   unavailable: () => whyNot(() => tryVolume((volume) => volume.mountAny())),

@@ -3,8 +3,8 @@ import { type DirectedLink, generatePartition, PARTITION_SHAPES } from "@quorate
 import { drawVictim, type Fault, type FaultContext } from "./fault.ts";
 
 /**
- * Some links between nodes carry nothing, in one direction or both. Clients still reach every node:
- * so does one that asks a leader that has been replaced, behind the partition.
+ * Blocks some links between nodes, in one or both directions. Clients can still reach every node,
+ * including a deposed leader that the partition has isolated.
  */
 export const partition: Fault = {
   unavailable: async () => undefined,

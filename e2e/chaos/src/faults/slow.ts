@@ -2,11 +2,14 @@ import { integerBetween } from "@quorate/runtime";
 import { pause } from "../pause.ts";
 import { drawVictim, type Fault, type FaultContext, type Heal } from "./fault.ts";
 
-/** About an election timeout of the reference cluster at most: elections come, and do not always. */
+/**
+ * Added link delay. The maximum is about the reference cluster's election timeout, so the delay
+ * triggers elections only some of the time.
+ */
 const DELAY_MS = { min: 10, max: 200 };
 const PULSE_MS = { min: 20, max: 120 };
 
-/** A node that gets the processor in pulses, or whose links are slow in both directions. */
+/** Slows a node by repeatedly pausing it, or by delaying its links in both directions. */
 export const slow: Fault = {
   unavailable: async () => undefined,
   inject: async (context) => {

@@ -1,6 +1,6 @@
 import type { AskedWrite } from "./check-watched.ts";
 
-/** Writes that were asked for, and when, as `checkWatched` takes them. */
+/** Records requested writes with their call and return times, as input for `checkWatched`. */
 export class AskedWrites {
   readonly #now: () => number;
   readonly #writes: AskedWrite[] = [];
@@ -10,12 +10,12 @@ export class AskedWrites {
     this.#now = now;
   }
 
-  /** All but those that were refused. */
+  /** All recorded writes except the rejected ones. */
   get writes(): readonly AskedWrite[] {
     return this.#writes.filter((_, at) => !this.#refused.has(at));
   }
 
-  /** Its outcome is unknown for as long as it is not settled. */
+  /** Records the start of a write and returns its index. The outcome is unknown until `settle`. */
   asks(name: string): number {
     return this.#writes.push({ name, call: this.#now(), return: null }) - 1;
   }

@@ -13,9 +13,9 @@ import type { ToldPut } from "./prefix-watcher.ts";
 /** The lock operations and writes that were recorded during a run. */
 export interface LockEvidence {
   readonly operations: readonly Operation<MutexInput, MutexOutput>[];
-  /** Writes under locks, all but those that were refused. */
+  /** The writes requested under locks, except the rejected ones. */
   readonly asked: readonly AskedWrite[];
-  /** Those that were accepted, as the store has them. */
+  /** The accepted writes, as delivered by a watch on the store. */
   readonly told: readonly ToldPut[];
 }
 
@@ -41,7 +41,7 @@ export function checkLocks({ operations, asked, told }: LockEvidence): LockCheck
   return { check, violations };
 }
 
-/** In the order in which they were accepted. */
+/** Checks that each lock's tokens never decrease. `told` must be in commit order. */
 function checkTokens(told: readonly ToldPut[]): string[] {
   const newest = new Map<string, bigint>();
   const violations: string[] = [];

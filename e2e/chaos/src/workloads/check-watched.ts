@@ -1,18 +1,18 @@
-/** A write that a client asked for, and was not refused. Its name is its own. */
+/** A write that a client requested and that was not rejected. Its name is unique. */
 export interface AskedWrite {
   readonly name: string;
   readonly call: number;
-  /** `null`: no answer came; it may have been done. */
+  /** `null` if no response arrived, in which case the write may have been applied. */
   readonly return: number | null;
 }
 
-/** A write that a watch told of. */
+/** A write delivered by a watch. */
 export interface ToldWrite {
   readonly name: string;
   readonly revision: number;
 }
 
-/** More of them say nothing new. */
+/** Maximum number of violations to list. More would add no information. */
 const MAX_LISTED = 20;
 
 /**
@@ -51,7 +51,7 @@ export function checkWatched(
   return shortened(violations);
 }
 
-/** The first of them, and how many there are. */
+/** Truncates the list to `MAX_LISTED` violations, and appends the number omitted. */
 export function shortened(violations: readonly string[]): readonly string[] {
   const more = violations.length - MAX_LISTED;
   return more <= 0 ? violations : [...violations.slice(0, MAX_LISTED), `and ${more} more`];

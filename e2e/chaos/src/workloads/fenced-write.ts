@@ -6,8 +6,9 @@ export const GUARDED_PREFIX = "guarded/";
 const TOKEN_DIGITS = 16;
 
 /**
- * Writes `text` to what the lock protects, unless a newer token has written there. The largest token is kept
- * in the same store and looked at in the same transaction, so that it does not matter when this arrives.
+ * Writes `text` to the key that the lock protects, unless it has been written with a newer token.
+ * The highest token is in the same store and is compared in the same transaction, so the write is
+ * safe however late it arrives.
  */
 export async function fencedWrite(
   kv: Pick<KvClient, "transaction">,
@@ -18,7 +19,7 @@ export async function fencedWrite(
   const fence = `fence/${name}`;
   const padded = String(token).padStart(TOKEN_DIGITS, "0"); // compared as bytes
   const change = {
-    // Asked this way round it also holds for the first write: of a missing key no value is larger.
+    // The condition is inverted so that the first write passes: ">" is false for a missing key.
     compares: [value(fence, ">", padded)],
     success: [],
     failure: [put(fence, padded), put(`${GUARDED_PREFIX}${name}`, `${token} ${text}`)],

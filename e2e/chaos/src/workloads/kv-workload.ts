@@ -20,7 +20,7 @@ import { PrefixWatcher } from "./prefix-watcher.ts";
 import type { Workload, WorkloadWorld } from "./workload.ts";
 
 const CLIENTS = 6;
-/** With the clients above, some two hundred operations a second. */
+/** Mean pause between a client's operations. Yields about 200 operations per second in total. */
 const PAUSE_MS = 25;
 const KEYS = 5;
 const MAX_UNKNOWN_PER_KEY = 6;
@@ -42,7 +42,7 @@ export interface KvResult {
   readonly leases: LeasesResult;
 }
 
-/** Clients that read and write keys which they share, one that watches, one that holds leases. */
+/** Runs clients that read and write shared keys, plus a watch client and a lease client. */
 export class KvWorkload implements Workload<KvResult> {
   readonly #world: WorkloadWorld;
   readonly #history: History<KeyValueInput, KeyValueOutput>;
@@ -100,7 +100,7 @@ export class KvWorkload implements Workload<KvResult> {
     return Array.from({ length: CLIENTS }, (_, at) => {
       const name = `c${at + 1}`;
       const first = at % ids.length;
-      // Each begins at another node, so that some ask one that is cut off.
+      // Each client starts with a different node, so that some requests go to a partitioned node.
       const nodes = [...ids.slice(first), ...ids.slice(0, first)];
       const options = { name, clusterId, addresses, nodes, pauseMs: PAUSE_MS };
       const dependencies = { keys, history, inserted, onOperation, random: random.fork(name) };

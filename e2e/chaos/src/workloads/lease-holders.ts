@@ -17,7 +17,7 @@ export interface LeasesResult {
   readonly violations: readonly string[];
 }
 
-/** Hold leases, with a key each, which their client renews by itself. */
+/** Holds leases that the client renews automatically, each with one attached key. */
 export class LeaseHolders {
   readonly #random: Random;
   #granted = 0;
@@ -76,7 +76,10 @@ export class LeaseHolders {
     if (code === "lease-not-found") this.#missing(lease, "it");
   }
 
-  /** An answer says that it is gone. What the client was told before must still hold. */
+  /**
+   * Called when a response shows that the lease or its key is gone. Records a violation if the
+   * validity period promised to the client has not yet expired.
+   */
   #missing({ id, validUntilMs }: KvLease, what: string): void {
     const leftMs = Math.round(validUntilMs - systemClock.now());
     if (leftMs > 0) this.#violations.push(`lease ${id}: ${what} is gone ${leftMs} ms too early`);
@@ -91,7 +94,7 @@ async function granted(kv: KvClient, signal: AbortSignal): Promise<KvLease | und
   }
 }
 
-/** @throws what no fault explains. */
+/** Ignores errors that an injected fault can cause, and rethrows all others. */
 function expected(error: unknown): undefined {
   const codes = ["unavailable", "unknown", "overloaded"];
   if (error instanceof KvError && codes.includes(error.code)) return undefined;

@@ -41,8 +41,9 @@ export interface LiveResult extends Disturbances {
 }
 
 /**
- * Callers that place orders, and the streaming process that counts them, which is killed and paused
- * beside whatever happens to the nodes. In the end it must have counted each once, to the cent.
+ * Runs callers that place orders and the streaming process that counts them. That process is killed
+ * and paused in addition to the node faults. By the end it must have counted every order exactly
+ * once, with revenue correct to the cent.
  */
 export class LiveWorkload implements Workload<LiveResult> {
   readonly #world: WorkloadWorld;
@@ -96,7 +97,7 @@ export class LiveWorkload implements Workload<LiveResult> {
   }
 
   async stop(): Promise<void> {
-    this.#streamer.resume(); // one that is paused does not hear that it is over
+    this.#streamer.resume(); // a paused process cannot handle the stop request
     await this.#streamer.stop();
     await Promise.all([this.#connected.stop(), this.#coordination.stop()]);
     await this.#transport.stop();
@@ -131,7 +132,10 @@ export class LiveWorkload implements Workload<LiveResult> {
 
 type Placement = Awaited<ReturnType<ConnectedOrders["orders"]["put"]>>;
 
-/** An id of its own each: that another order has it would be a fault of the store, and shows. */
+/**
+ * Converts a placement to the outcome to record. Order IDs are unique, so an ID conflict would be a
+ * bug in the store and is recorded as `failed`.
+ */
 function outcomeOf(placement: Placement, id: string): BookEntry["outcome"] {
   if ("order" in placement) return { kind: "acknowledged", id };
   if (placement.kind === "unknown" || placement.kind === "rejected") return placement;

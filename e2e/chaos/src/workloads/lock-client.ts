@@ -12,11 +12,11 @@ import { fencedWrite } from "./fenced-write.ts";
 import type { LockHistory } from "./lock-history.ts";
 import { drawTurn, type Turn } from "./lock-turn.ts";
 
-/** Of sessions: whole seconds, for the store counts leases in those. */
+/** Session TTL. Must be a multiple of one second, the store's unit for lease TTLs. */
 export const TTL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 1_000;
 const WAIT_MS = 6_000;
-/** Longer than any cut: so a late write arrives, and its answer tells what became of it. */
+/** Longer than any client partition, so that a delayed write arrives and its outcome is known. */
 const WRITE_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
 
@@ -39,7 +39,10 @@ export interface LockCounts {
   unknown: number;
 }
 
-/** A client with a session and connections of its own, that takes a lock, writes under it, gives it back. */
+/**
+ * A client that repeatedly acquires a lock, writes under it and releases it. Each client has its
+ * own session and connections.
+ */
 export class LockClient {
   readonly #name: string;
   readonly #random: Random;
@@ -48,7 +51,7 @@ export class LockClient {
   readonly #transport: TcpTransport;
   readonly #kv: KvClient;
   readonly #locks: Locks;
-  /** Whether it ends without a word, holding what it holds. */
+  /** Whether the client disconnects at the end of the run without releasing its locks. */
   readonly #endsAbruptly: boolean;
   #written = 0;
   #incarnation = 0;

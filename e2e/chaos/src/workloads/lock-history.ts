@@ -21,7 +21,7 @@ export class LockHistory {
   readonly violations: string[] = [];
   readonly #history: History<MutexInput, MutexOutput>;
   readonly #clock: Pick<Clock, "now">;
-  /** Those that are held, and until when they were promised to be at least. */
+  /** Maps each held lock to the latest time until which it was guaranteed to be valid. */
   readonly #held = new Map<Held, number>();
 
   constructor(now: () => number, clock: Pick<Clock, "now">) {
@@ -48,20 +48,23 @@ export class LockHistory {
     this.#history.fail(asked);
   }
 
-  /** A write under this lock's token goes to what it protects. */
+  /** Records the start of a write to the protected resource with this lock's token. */
   uses(client: string, { name, token }: Held): OperationHandle {
     this.look();
     return this.#history.invoke(client, { op: "use", key: name, value: Number(token) });
   }
 
-  /** Whether it was let through; `rejected`: it never reached what the lock protects. */
+  /**
+   * Records a write's outcome. `refused` means that it failed the fencing check, and `rejected`
+   * that it never reached the protected resource.
+   */
   used(use: OperationHandle, how: "accepted" | "refused" | "rejected"): void {
     this.look();
     if (how === "rejected") this.#history.fail(use);
     else this.#history.complete(use, how === "accepted");
   }
 
-  /** Gives it back; undefined where it is lost already. */
+  /** Records the start of a release. Returns undefined if the lock is already lost. */
   releases(client: string, held: Held): OperationHandle | undefined {
     this.look();
     if (!this.#held.delete(held)) return undefined;
@@ -77,12 +80,12 @@ export class LockHistory {
     this.#history.complete(release);
   }
 
-  /** Its holder is gone without a word. */
+  /** Records that the holder disconnected without releasing the lock. */
   abandons(held: Held): void {
     if (this.#held.delete(held)) this.#expires(held);
   }
 
-  /** Whose time is over by now. */
+  /** Records the loss of locks that are no longer valid, and updates the others' deadlines. */
   look(): void {
     for (const [held, promisedMs] of this.#held) {
       if (held.isValid) this.#held.set(held, Math.max(promisedMs, held.validUntil));

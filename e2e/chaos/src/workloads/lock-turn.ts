@@ -12,7 +12,7 @@ export interface Turn {
 const SHORT_HOLD_MS = { min: 0, max: 400 };
 const CUT_SHARE = 0.15;
 const CUT_ASKING_SHARE = 0.3;
-/** Beyond the time to live of a session, mostly. */
+/** Duration of a client partition. Usually longer than the session TTL. */
 const CUT_MS = { min: 1_500, max: 4_500 };
 /** How long after a partition the holder keeps the lock, or believes that it does. */
 const AFTER_CUT_MS = 300;

@@ -17,22 +17,28 @@ import type { Workload, WorkloadWorld } from "./workload.ts";
 
 const CLIENTS = 6;
 const LOCKS = 3;
-/** Losses and unknown outcomes of a lock after which clients take a fresh one. */
+/** Number of losses and unknown outcomes on one lock after which clients switch to a new lock. */
 const MAX_UNKNOWN_PER_LOCK = 6;
 const RECOVERY_TIMEOUT_MS = 60_000;
-/** Once the cluster serves, every lock must be free within that: the holder is gone or has released it. */
+/**
+ * Time limit for every lock to become free once the cluster has recovered. Each holder has either
+ * disconnected or released its lock by then.
+ */
 const FREE_WITHIN_MS = TTL_MS + 8_000;
 
 export interface LockResult extends Readonly<LockCounts> {
   readonly history: readonly Operation<MutexInput, MutexOutput>[];
   readonly losses: Readonly<Record<LossCause, number>>;
   readonly check: CheckResult<MutexInput, MutexOutput>;
-  /** How long the last lock took to be had again in the end. Undefined: the cluster does not serve. */
+  /** Time to reacquire all locks after the run. Undefined if the cluster did not recover. */
   readonly freeAgainMs: number | undefined;
   readonly violations: readonly string[];
 }
 
-/** Clients that contend for mutexes, and write to what these protect, also when they have lost them. */
+/**
+ * Runs clients that contend for mutexes and write to the protected keys, sometimes even after
+ * losing the mutex.
+ */
 export class LockWorkload implements Workload<LockResult> {
   readonly #world: WorkloadWorld;
   readonly #shared: LockWorld;

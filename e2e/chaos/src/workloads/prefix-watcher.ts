@@ -13,17 +13,17 @@ import { withClient } from "../with-client.ts";
 /** The watch is reopened after this many batches, to test resuming even without faults. */
 const BATCHES_A_WATCH = 200;
 const PROGRESS_MS = 1_000;
-/** How long it may take to be told the rest, once the cluster serves again. */
+/** Timeout for receiving the remaining events once the cluster has recovered. */
 const CATCH_UP_TIMEOUT_MS = 60_000;
 
-/** A put that a watch told of. */
+/** A put delivered by a watch. */
 export interface ToldPut {
   readonly key: string;
   readonly value: string;
   readonly revision: number;
 }
 
-/** Watches all that is put below a prefix, from the store's beginning on, across all faults. */
+/** Records every put under a prefix from the store's first revision, resuming after faults. */
 export class PrefixWatcher {
   readonly puts: ToldPut[] = [];
   readonly #prefix: string;
@@ -31,7 +31,7 @@ export class PrefixWatcher {
   readonly #stopping = new AbortController();
   #watches = 0;
   #failure: string | undefined;
-  /** Everything up to this revision was told. */
+  /** The revision up to which all events have been received. */
   #covered = 0;
   #until = Infinity;
   /** The events received so far of the next revision, which is still incomplete. */
@@ -53,7 +53,7 @@ export class PrefixWatcher {
     return Math.max(0, this.#watches - 1);
   }
 
-  /** Why it was not told everything, if it was not. */
+  /** The reason why the watch failed or did not catch up, if any. */
   get failure(): string | undefined {
     return this.#failure;
   }
@@ -64,7 +64,7 @@ export class PrefixWatcher {
     });
   }
 
-  /** Resolves when all up to a revision was told, or will not be. */
+  /** Resolves when all events up to `revision` have arrived, or the watch fails or times out. */
   async catchUp(revision: number): Promise<void> {
     this.#until = revision;
     if (this.#isOver) return this.stop();

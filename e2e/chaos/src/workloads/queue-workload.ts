@@ -14,27 +14,30 @@ export interface QueueResult {
   readonly unknown: number;
   /** Messages delivered to a consumer group member while faults were being injected. */
   readonly delivered: number;
-  /** The first few: lost, doubled, out of order, taken back, or there though rejected. */
+  /**
+   * The first few violations: messages that were lost, duplicated, reordered, rolled back after
+   * delivery, or stored despite being rejected.
+   */
   readonly violations: readonly string[];
 }
 
 const PUBLISHERS = 8;
 const PARTITIONS = 4;
 const PAUSE_MS = 20;
-/** Shorter than some faults last, so that outcomes are unknown, too. */
+/** Request timeout. Shorter than some faults, so that some publishes have an unknown outcome. */
 const TIMEOUT_MS = 3_000;
 const PATIENT_MS = 60_000;
-/** So that checkpoints are written every few seconds. */
+/** Pads each message so that the queue writes a checkpoint every few seconds. */
 const HEADERS = { padding: ".".repeat(4_000) };
 const MAX_VIOLATIONS = 10;
 
-/** Publishes rising numbers, and reads them in a group. */
+/** Publishes increasing numbers and reads them in a consumer group. */
 export class QueueWorkload implements Workload<QueueResult> {
   readonly #world: WorkloadWorld;
   readonly #transport: TcpTransport;
   readonly #hasty: QueueClient;
   readonly #patient: QueueClient;
-  /** By number. */
+  /** Publish outcomes, indexed by the published number. */
   readonly #outcomes: Promise<PublishOutcome>[] = [];
   readonly #delivered: (readonly [place: string, value: number])[] = [];
 

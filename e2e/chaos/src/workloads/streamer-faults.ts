@@ -8,9 +8,12 @@ export interface Disturbances {
   paused: number;
 }
 
-/** Enough for a checkpoint or two, and for the start after a kill. */
+/** Time between faults. Long enough for a checkpoint or two, and for a restart after a kill. */
 const QUIET_MS = { min: 1_000, max: 5_000 };
-/** Also beyond the checkpoint's interval, the store's patience, and what makes it count as silent. */
+/**
+ * Pause duration. Can exceed the checkpoint interval, the store's timeout, and the heartbeat
+ * timeout after which the process is reported as `silent`.
+ */
 const PAUSED_MS = { min: 200, max: 8_000 };
 const KILL_SHARE = 0.5;
 

@@ -3,9 +3,12 @@ import type { ChaosCluster } from "../chaos-cluster.ts";
 
 /** A client load that runs while faults are injected, and the check of its results. */
 export interface Workload<R> {
-  /** Resolves when all that was begun before `signal` aborted has ended. */
+  /** Runs until `signal` aborts, and resolves when all in-flight operations have finished. */
   run(signal: AbortSignal): Promise<void>;
-  /** After `run`, once all is healed: what came of it. Waits a limited time for the cluster. */
+  /**
+   * Checks and returns the results. Called after `run`, once all faults are healed. Waits a limited
+   * time for the cluster to recover.
+   */
   finish(): Promise<R>;
   /** Stops any work still in progress. May be called without `finish`. */
   stop(): Promise<void>;
@@ -13,10 +16,10 @@ export interface Workload<R> {
 
 export interface WorkloadWorld {
   readonly cluster: ChaosCluster;
-  /** For what a workload keeps on disk; removed at the end. */
+  /** Directory for the workloads' files. Removed at the end of the run. */
   readonly folder: string;
   readonly random: Random;
-  /** Numbers calls and returns, of all workloads in one sequence. */
+  /** Logical clock that numbers calls and returns in one sequence shared by all workloads. */
   readonly now: () => number;
   /** Called when an operation starts. */
   readonly onOperation: () => void;
