@@ -92,6 +92,7 @@ export default defineConfig({
           { text: "Shard a cache", link: "/shard-a-cache" },
           { text: "Raft or Paxos?", link: "/raft-or-paxos" },
           { text: "Test your own system", link: "/test-your-own-system" },
+          { text: "Performance", link: "/performance" },
           { text: "Troubleshooting", link: "/troubleshooting" },
           { text: "Glossary", link: "/glossary" },
         ],

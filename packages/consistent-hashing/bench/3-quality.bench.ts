@@ -1,7 +1,13 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Bench, defineBench, measured, type Row, type Sample } from "@quorate/bench";
-import { barCharts } from "./bar-charts.ts";
+import {
+  barCharts,
+  type Bench,
+  defineBench,
+  measured,
+  type Row,
+  type Sample,
+} from "@quorate/bench";
 import { type Make, nodeNames, OURS, PEERS } from "./contenders.ts";
 import { sixteenByteKeys } from "./timing.ts";
 

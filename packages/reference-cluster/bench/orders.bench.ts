@@ -33,9 +33,10 @@ const bench: Bench = defineBench(async (options) => {
   const warmMs = options.quick ? 0 : WARM_MS;
   const measuredMs = options.quick ? 200 : MEASURED_MS;
 
-  const ours = async (): Promise<Sample> => {
+  const ours = async (...flags: string[]): Promise<Sample> => {
     const data = await mkdtemp(join(options.dataDirectory, "orders-"));
-    const cluster = new Child([COMMAND, "up", "--no-workload", "--port", "0", "--data", data]);
+    const up = [COMMAND, "up", "--no-workload", "--port", "0", "--data", data];
+    const cluster = new Child([...up, ...flags]);
     try {
       return await load(await cluster.url(), warmMs, measuredMs);
     } finally {
@@ -84,6 +85,7 @@ const bench: Bench = defineBench(async (options) => {
   const hasEtcd = hasProgram("etcd");
   if (!hasEtcd) reportMissingPeer("etcd", "not installed (apt-get install etcd-server)");
   const peers: Record<string, () => Promise<Sample>> = {
+    "Quorate with one shard": () => ours("--shards", "1"),
     ...(!noPostgres && { [POSTGRES]: postgres }),
     ...(hasEtcd && { "etcd, three members": etcd }),
   };

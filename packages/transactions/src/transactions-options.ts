@@ -32,7 +32,7 @@ export interface TransactionsOptions<P extends Participants> {
    */
   readonly overdueMs?: number | undefined;
   /**
-   * Interval at which recovery polls for branches in doubt and abandoned sagas.
+   * Interval at which recovery polls for branches in doubt and sagas to resume.
    *
    * @default 5_000
    */

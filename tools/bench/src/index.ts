@@ -28,6 +28,7 @@
  * @packageDocumentation
  */
 export { alternating, closedLoop, type Work } from "./alternating.ts";
+export { barCharts } from "./bar-charts.ts";
 export { defineBench, type Bench, type BenchOptions } from "./define-bench.ts";
 export {
   measured,

@@ -1,0 +1,35 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { publishedCharts, reportChart } from "../src/report-charts.ts";
+
+const report = {
+  package: "sort",
+  machine: { cpu: "any", cores: 2, node: "v20", fdatasyncMs: 1, loopbackRttMs: 1 },
+  rows: [
+    { case: "rate", unit: "sorts/s", value: 10, peers: { "a <b> & c": 20 } },
+    { case: "latency", unit: "ms", value: 3, peers: {} },
+  ],
+};
+
+it("the published charts match the stored reports; `pnpm bench:charts` redraws them", () => {
+  const charts = publishedCharts(join(import.meta.dirname, "../../.."));
+  expect(charts.size).toBeGreaterThan(0);
+  for (const [path, svg] of charts) expect(readFileSync(path, "utf8")).toBe(svg);
+});
+
+it("bars are proportional to their values, and names stay text", () => {
+  const svg = reportChart(report, ["rate"]);
+  const [ours, peer] = [...svg.matchAll(/<rect x=.*? width="(.*?)"/g)].map(([, width]) => width);
+  expect(Number(peer) / Number(ours)).toBe(2);
+  expect(svg).toContain("a &lt;b> &amp; c");
+});
+
+it("a chart states which direction is better", () => {
+  expect(reportChart(report, ["rate"])).toContain("higher is better");
+  expect(reportChart(report, ["latency"])).toContain("lower is better");
+});
+
+it("a case that is missing from its report is an error", () => {
+  expect(() => reportChart(report, ["memory"])).toThrow('no case that starts with "memory"');
+});
