@@ -14,13 +14,13 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a wiped voter is admitted",
-      file: `${DRIVER}/admission.ts`,
+      file: `${DRIVER}/peer-ids.ts`,
       original: "if (!isReplaceable) return",
       planted: "if (!isReplaceable && storageId < 0) return",
     },
     {
       bug: "a removed voter cannot return with an empty directory",
-      file: `${DRIVER}/admission.ts`,
+      file: `${DRIVER}/peer-ids.ts`,
       original: " || isConfirmed || isRemoved || isSuccessor;",
       planted: " || voters().length === 0;",
     },

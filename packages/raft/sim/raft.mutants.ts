@@ -10,7 +10,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a voter that returns without its data votes again",
       firstSeed: 62,
-      file: `${REPLICATION}/driver/admission.ts`,
+      file: `${REPLICATION}/driver/peer-ids.ts`,
       original: "if (!isReplaceable) return",
       planted: "if (!isReplaceable && storageId < 0) return",
     },

@@ -14,45 +14,19 @@
  * new ID only while it is not a voter, so the addition must not overtake the ID.
  */
 import type { Random } from "@quorate/runtime";
-import { type Transport, TransportError, type Unsubscribe } from "@quorate/transport";
-import type { LogPosition } from "../core/entry.ts";
+import { TransportError, type Unsubscribe } from "@quorate/transport";
 import { isOfLaterEra, outlived } from "../core/era.ts";
-import { randomId } from "../core/random-id.ts";
 import { ReplicationError } from "../replication-error.ts";
 import {
-  type Announcement,
   decodeAnnouncement,
   decodeResponse,
   encodeAnnouncement,
   encodeResponse,
   type Response,
 } from "./admission-messages.ts";
-import {
-  clearJoinPosition,
-  JOIN_POSITION_KEYS,
-  joinIndexKey,
-  joinPositionIn,
-  recordJoinPosition,
-} from "./join-position.ts";
-
-/**
- * The storage IDs that a node has recorded: its own, and those of the other voters. A storage ID is
- * a random number that is generated with a node's data and lost with it.
- */
-export interface Births {
-  /**
-   * Storage IDs by node name, available after the storage is loaded. The empty name, which no node
-   * can have, maps to the cluster ID.
-   */
-  readonly known: ReadonlyMap<string, number>;
-  /** Records an ID. It is durable when the promise resolves. */
-  note(node: string, birth: number): Promise<void>;
-  /**
-   * Durably records that this node must not vote, because other nodes know it by another storage
-   * ID. Only for an algorithm in which such a node can continue without a vote.
-   */
-  disown?(): Promise<void>;
-}
+import { type Births, ensureStorageId, NO_STORAGE_ID } from "./births.ts";
+import { clearJoinPosition, joinPositionIn, recordJoinPosition } from "./join-position.ts";
+import { PeerIds, type PeerIdsParts } from "./peer-ids.ts";
 
 /** Describes how an algorithm distinguishes a first start from lost data. */
 export interface FirstStart<Recovered> {
@@ -73,22 +47,11 @@ export interface FirstStart<Recovered> {
   readonly bootstrap: boolean | undefined;
 }
 
-/** Recorded for a node that may return with any data, or none. */
-export const NO_STORAGE_ID = 0;
-/** The name under which `Births` stores the cluster ID. @internal */
-export const CLUSTER_ID_KEY = "";
-
 /** Maximum number of nodes that a joining node asks in addition to its `voters`. */
 const MAX_CONTACTS = 256;
 
-interface Parts {
-  readonly births: Births;
-  readonly transport: Transport;
+interface Parts extends PeerIdsParts {
   readonly protocol: string;
-  /** The current voters, as far as this node knows. */
-  readonly voters: () => readonly string[];
-  /** The position of the configuration that `voters` comes from, if the algorithm reports it. */
-  readonly configuredAt: () => LogPosition | undefined;
   readonly timeoutMs: number;
   /** Whether this node has promised anything yet. */
   readonly hasData: () => boolean;
@@ -96,8 +59,6 @@ interface Parts {
   readonly clusterId: () => number | undefined;
   /** Lets the node continue without a vote. If undefined, a node that lost its data stops. */
   readonly withoutVote: (() => void) | undefined;
-  /** Called when the node must stop. */
-  readonly failed: (error: unknown) => void;
 }
 
 /** The facts about this node's data at startup. */
@@ -114,6 +75,7 @@ interface OwnData {
 export class Admission {
   readonly #parts: Parts;
   readonly #own: OwnData;
+  readonly #peerIds: PeerIds;
   readonly #responses = new Map<string, Response>();
   readonly #inFlight = new Set<string>();
   /** Nodes that a joining node has heard from or of, because its `voters` may be outdated. */
@@ -121,20 +83,17 @@ export class Admission {
   /** The voters that each node reported while this node was joining. */
   readonly #reportedVoters = new Map<string, readonly string[]>();
   readonly #unsubscribe: Unsubscribe;
-  /** The latest write of a storage ID. A response must wait until it is durable. */
-  #recorded: Promise<void> = Promise.resolve();
   #isOpen = false;
   /** Whether enough voters with data have accepted this node's storage ID. */
   #isConfirmed = false;
   #isStopped = false;
   #isDisowned = false;
-  #wasVoter: boolean;
 
   constructor(parts: Parts, own: OwnData) {
     const { transport, protocol } = parts;
     this.#parts = parts;
     this.#own = own;
-    this.#wasVoter = parts.voters().includes(transport.nodeId);
+    this.#peerIds = new PeerIds(parts, (peer) => this.#responses.delete(peer));
     this.#unsubscribe = transport.onRequest(protocol, (from, bytes) => this.#respond(from, bytes));
     this.#evaluate();
     this.ask();
@@ -145,7 +104,7 @@ export class Admission {
    * Otherwise a node that once joined would appear to become a voter again at every restart.
    */
   configurationLoaded(): void {
-    this.#wasVoter = this.#parts.voters().includes(this.#parts.transport.nodeId);
+    this.#peerIds.configurationLoaded();
   }
 
   /** Whether this node may participate. */
@@ -162,7 +121,7 @@ export class Admission {
   /** Sends the storage ID to the voters that have not accepted it yet. Call it periodically. */
   ask(): void {
     if (this.#isDisowned || !this.#own.isAnnounced) return;
-    this.#dropOutdatedIds();
+    this.#peerIds.dropOutdated();
     for (const other of this.#isJoining ? [...this.#others, ...this.#contacts] : this.#others) {
       const response = this.#responses.get(other);
       // A blank voter may have received data since, which matters while this node is waiting.
@@ -216,25 +175,6 @@ export class Admission {
       // voter.
       return voters.length === 0 || recorded.length > voters.length / 2;
     });
-  }
-
-  /**
-   * A node that becomes a voter again may have missed the replacement of other voters, and would
-   * accuse them of having lost their data. It drops their IDs and join indexes, and requests them
-   * again.
-   */
-  #dropOutdatedIds(): void {
-    const { births, voters, transport } = this.#parts;
-    const isVoter = voters().includes(transport.nodeId);
-    const hasReturned = isVoter && !this.#wasVoter;
-    this.#wasVoter = isVoter;
-    if (!hasReturned) return;
-    const ownKeys = [transport.nodeId, CLUSTER_ID_KEY, ...JOIN_POSITION_KEYS];
-    for (const [node, storageId] of Array.from(births.known)) {
-      if (ownKeys.includes(node) || storageId === NO_STORAGE_ID) continue;
-      this.#responses.delete(node);
-      this.#record(node, NO_STORAGE_ID);
-    }
   }
 
   #contact(peers: readonly string[]): void {
@@ -350,45 +290,14 @@ export class Admission {
     if (this.#parts.term() > 0 && isOfLaterEra(currentTerm, this.#parts.term())) {
       throw outlived(transport.nodeId, from);
     }
-    this.#dropOutdatedIds();
+    this.#peerIds.dropOutdated();
     if (announcement.needsStorageId) this.#responses.delete(from);
-    if (!this.#accept(from, announcement)) return encodeResponse("knows-other");
-    await this.#recorded;
+    if (!this.#peerIds.accept(from, announcement)) return encodeResponse("knows-other");
+    await this.#peerIds.recorded;
     const response = hasData() ? "has-data" : "blank";
     if (announcement.isOldestFormat || voters().includes(from)) return encodeResponse(response);
     const position = this.#parts.configuredAt() ?? { term: 0, index: 0 };
     return encodeResponse(response, { position, voters: isJoining ? voters() : [] });
-  }
-
-  /** Starts recording a peer's storage ID. Returns false if the peer must have lost its data. */
-  #accept(from: string, { storageId, term, isConfirmed, joinIndex }: Announcement): boolean {
-    const { births, voters, configuredAt } = this.#parts;
-    const known = births.known.get(from) ?? NO_STORAGE_ID;
-    const knownIndex = births.known.get(joinIndexKey(from)) ?? 0;
-    if (known === storageId) {
-      if (joinIndex > knownIndex) this.#record(joinIndexKey(from), joinIndex);
-      return true;
-    }
-    // The promises of a node that was removed no longer count, so it may return with new data.
-    const isRemoved = !voters().includes(from);
-    // This node missed the removal, and the replacement has since received data and restarted.
-    const isSuccessor = term > 0 && joinIndex > knownIndex;
-    const isReplaceable = known === NO_STORAGE_ID || isConfirmed || isRemoved || isSuccessor;
-    if (!isReplaceable) return false;
-    // The peer's record of this node's ID was lost with its old data, so `ask` must send it again.
-    if (births.known.has(from)) this.#responses.delete(from);
-    this.#record(from, storageId);
-    // A blank peer learns its join index only from the response.
-    const reported = isRemoved && term === 0 ? (configuredAt()?.index ?? 0) : 0;
-    const index = Math.max(joinIndex, reported);
-    if (index !== knownIndex) this.#record(joinIndexKey(from), index);
-    return true;
-  }
-
-  #record(name: string, value: number): void {
-    const { births, failed } = this.#parts;
-    this.#recorded = births.note(name, value);
-    this.#recorded.catch(failed);
   }
 }
 
@@ -427,14 +336,6 @@ export async function prepareAdmission<Recovered>(
   };
   const hasData = (): boolean => hadData || term() > 0;
   return () => new Admission({ hasData, ...parts, births }, own);
-}
-
-async function ensureStorageId(births: Births, nodeId: string, random: Random): Promise<number> {
-  const known = births.known.get(nodeId);
-  if (known !== undefined) return known;
-  const storageId = randomId(random);
-  await births.note(nodeId, storageId);
-  return storageId;
 }
 
 function dataLost(nodeId: string, reason: string): ReplicationError {

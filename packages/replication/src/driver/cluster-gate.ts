@@ -15,7 +15,7 @@ import { ByteWriter } from "../core/byte-writer.ts";
 import { formatClusterId } from "../core/random-id.ts";
 import type { ReplicationStatus } from "../replicated-log.ts";
 import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
-import { type Births, CLUSTER_ID_KEY, NO_STORAGE_ID } from "./admission.ts";
+import { type Births, CLUSTER_ID_KEY, NO_STORAGE_ID } from "./births.ts";
 import type { MemberStatus } from "./member-status.ts";
 import type { Protocols } from "./protocols.ts";
 import { trySend } from "./try-send.ts";

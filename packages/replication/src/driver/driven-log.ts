@@ -14,7 +14,8 @@ import type {
 import { ReplicationError, validate } from "../replication-error.ts";
 import { SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { StateMachine } from "../state-machine.ts";
-import { type Admission, CLUSTER_ID_KEY, NO_STORAGE_ID, prepareAdmission } from "./admission.ts";
+import { type Admission, prepareAdmission } from "./admission.ts";
+import { CLUSTER_ID_KEY, NO_STORAGE_ID } from "./births.ts";
 import type { Algorithm, DriverDependencies } from "./algorithm.ts";
 import { readWhenFresh } from "./caller-read.ts";
 import { type Channels, channelsOf } from "./channels.ts";

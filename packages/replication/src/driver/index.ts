@@ -29,7 +29,8 @@ export { eraOf, isOfLaterEra, nextEra, outlived } from "../core/era.ts";
 export { Handover, type Heir, type Successor } from "../core/handover.ts";
 export { baseBehind, type CatchUpBytes, type FlowLimits, Progress } from "../core/progress.ts";
 export { ReadRounds } from "../core/read-rounds.ts";
-export { type Births, CLUSTER_ID_KEY, type FirstStart } from "./admission.ts";
+export type { FirstStart } from "./admission.ts";
+export { type Births, CLUSTER_ID_KEY } from "./births.ts";
 export type { Algorithm, DriverDependencies } from "./algorithm.ts";
 export type {
   ConfirmedRead,

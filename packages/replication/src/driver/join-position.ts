@@ -8,7 +8,7 @@
  * index than its predecessor. Voters record that index with each peer's storage ID.
  */
 import type { LogPosition } from "../core/entry.ts";
-import type { Births } from "./admission.ts";
+import type { Births } from "./births.ts";
 
 /** The names under which `Births` stores the position. */
 const TERM_KEY = "\0joined-term";

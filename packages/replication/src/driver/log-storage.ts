@@ -1,5 +1,5 @@
 import type { Entry, LogPosition } from "../core/entry.ts";
-import type { Births } from "./admission.ts";
+import type { Births } from "./births.ts";
 import type { NodeOptions } from "./node-options.ts";
 import type { SnapshotStore } from "./snapshot-store.ts";
 
