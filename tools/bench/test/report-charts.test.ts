@@ -7,7 +7,7 @@ const report = {
   package: "sort",
   machine: { cpu: "any", cores: 2, node: "v20", fdatasyncMs: 1, loopbackRttMs: 1 },
   rows: [
-    { case: "rate", unit: "sorts/s", value: 10, peers: { "a <b> & c": 20 } },
+    { case: "rate", unit: "sorts/s", value: 10, limit: 77, peers: { "a <b> & c": 20 } },
     { case: "latency", unit: "ms", value: 3, peers: {} },
   ],
 };
@@ -19,17 +19,24 @@ it("the published charts match the stored reports; `pnpm bench:charts` redraws t
 });
 
 it("bars are proportional to their values, and names stay text", () => {
-  const svg = reportChart(report, ["rate"]);
+  const svg = reportChart(report, [{ prefix: "rate" }]);
   const [ours, peer] = [...svg.matchAll(/<rect x=.*? width="(.*?)"/g)].map(([, width]) => width);
   expect(Number(peer) / Number(ours)).toBe(2);
   expect(svg).toContain("a &lt;b> &amp; c");
 });
 
 it("a chart states which direction is better", () => {
-  expect(reportChart(report, ["rate"])).toContain("higher is better");
-  expect(reportChart(report, ["latency"])).toContain("lower is better");
+  expect(reportChart(report, [{ prefix: "rate" }])).toContain("higher is better");
+  expect(reportChart(report, [{ prefix: "latency" }])).toContain("lower is better");
 });
 
 it("a case that is missing from its report is an error", () => {
-  expect(() => reportChart(report, ["memory"])).toThrow('no case that starts with "memory"');
+  expect(() => reportChart(report, [{ prefix: "memory" }])).toThrow(
+    'no case that starts with "memory"',
+  );
+});
+
+it("a case's limit is drawn only if it has a label", () => {
+  expect(reportChart(report, [{ prefix: "rate" }])).not.toContain(">77<");
+  expect(reportChart(report, [{ prefix: "rate", limitName: "loop" }])).toMatch(/>loop<.*>77</s);
 });
