@@ -13,6 +13,7 @@ import {
   type DeclarationReflection,
   ReflectionKind,
   TypeScript,
+  OptionDefaults,
 } from "typedoc";
 import {
   entryPointsOf,
@@ -29,6 +30,9 @@ const internalExports = new Map<DeclarationReflection, readonly string[]>();
 
 const typedoc = await Application.bootstrap({
   options: join(REPOSITORY, "docs/typedoc.json"),
+  // Knip reads `@alias`, which marks a second export of the same value as intended.
+  blockTags: [...OptionDefaults.blockTags, "@alias"],
+  excludeTags: [...OptionDefaults.excludeTags, "@alias"],
   entryPoints: entryPoints.map(({ source }) => source),
 });
 typedoc.converter.on(Converter.EVENT_CREATE_DECLARATION, (context, declaration) => {
