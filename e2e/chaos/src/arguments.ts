@@ -52,8 +52,8 @@ const DEFAULT_NODES = "3";
  */
 export function parseCommand(args: readonly string[], freshSeed: number): Command {
   // pnpm forwards the "--" in `pnpm chaos -- --json` as an argument.
-  const own = args[0] === "--" ? args.slice(1) : [...args];
-  const { values } = parsed({ args: own, options: OPTIONS });
+  const argv = args[0] === "--" ? args.slice(1) : [...args];
+  const { values } = parsed({ args: argv, options: OPTIONS });
   const minutes = Number(values.minutes);
   if (!(minutes > 0 && minutes <= MAX_MINUTES)) {
     throw new UsageError(
@@ -69,21 +69,23 @@ export function parseCommand(args: readonly string[], freshSeed: number): Comman
   }
   const seed = values.seed === undefined ? freshSeed : Number(values.seed);
   if (!(Number.isSafeInteger(seed) && seed >= 0)) {
-    throw new UsageError(`--seed must be a whole number from 0, not ${values.seed}`);
+    throw new UsageError(`--seed must be a non-negative integer, not ${values.seed}`);
   }
   const { nodes, history, json } = values;
   const cluster = { nodes: Number(nodes), consensus } as const;
-  const workloads = listed("--workload", values.workload, WORKLOADS);
-  const faults = listed("--faults", values.faults, FAULTS);
+  const workloads = parseNames("--workload", values.workload, WORKLOADS);
+  const faults = parseNames("--faults", values.faults, FAULTS);
   return { minutes, ...cluster, workloads, faults, seed, history, json };
 }
 
 /** Parses and validates a comma-separated list of names, and removes duplicates. */
-function listed<N extends string>(option: string, list: string, names: readonly N[]): N[] {
+function parseNames<N extends string>(option: string, list: string, names: readonly N[]): N[] {
   return [...new Set(list.split(","))].map((name) => {
     const known = names.find((each) => each === name);
     if (known) return known;
-    throw new UsageError(`${option}: there is no "${name}"; there are ${names.join(", ")}`);
+    throw new UsageError(
+      `${option}: unknown value "${name}"; valid values are ${names.join(", ")}`,
+    );
   });
 }
 

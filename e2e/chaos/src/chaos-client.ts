@@ -13,7 +13,7 @@ const ATTEMPT_TIMEOUT_MS = 500;
 export const ONCE_PREFIX = "once/";
 
 /** The write-once keys, grouped by the outcome that their client received. */
-export interface Inserted {
+export interface InsertOutcomes {
   readonly acknowledged: Set<string>;
   readonly rejected: Set<string>;
   readonly unknown: Set<string>;
@@ -25,7 +25,7 @@ export interface ChaosClientOptions {
   readonly addresses: Readonly<Record<string, TcpAddress>>;
   /** Node IDs. The client starts with the first one. */
   readonly nodes: readonly string[];
-  /** Mean of the pause between two operations. */
+  /** Mean pause between two operations. */
   readonly pauseMs: number;
 }
 
@@ -33,7 +33,7 @@ export interface ChaosClientDependencies {
   readonly random: Random;
   readonly keys: KeyRing;
   readonly history: History<KeyValueInput, KeyValueOutput>;
-  readonly inserted: Inserted;
+  readonly inserted: InsertOutcomes;
   /** Called when an operation starts. */
   readonly onOperation: () => void;
 }
@@ -42,7 +42,7 @@ export interface ChaosClientDependencies {
 export class ChaosClient {
   readonly #name: string;
   readonly #pauseMs: number;
-  readonly #world: ChaosClientDependencies;
+  readonly #dependencies: ChaosClientDependencies;
   readonly #transport: TcpTransport;
   readonly #kv: kv.KvClient;
   /** The last value that this client saw for each key, for its compare-and-sets. */
@@ -54,7 +54,7 @@ export class ChaosClient {
     const { name, clusterId, addresses, nodes, pauseMs } = options;
     this.#name = name;
     this.#pauseMs = pauseMs;
-    this.#world = dependencies;
+    this.#dependencies = dependencies;
     this.#transport = createTcpTransport({ nodeId: name, clusterId, peers: addresses });
     this.#kv = kv.createKvClient(
       { nodes, store: STORE, timeoutMs: TIMEOUT_MS, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS },
@@ -67,8 +67,8 @@ export class ChaosClient {
     await this.#transport.start();
     try {
       while (!signal.aborted) {
-        await this.#do(this.#draw());
-        await pause(2 * this.#pauseMs * this.#world.random.next(), signal);
+        await this.#execute(this.#generateOperation());
+        await pause(2 * this.#pauseMs * this.#dependencies.random.next(), signal);
       }
     } finally {
       await this.#kv.stop();
@@ -76,39 +76,39 @@ export class ChaosClient {
     }
   }
 
-  #draw(): KeyValueInput {
-    const { random, keys } = this.#world;
+  #generateOperation(): KeyValueInput {
+    const { random, keys } = this.#dependencies;
     const unique = `${this.#name}.${this.#written++}`;
-    const dice = random.next();
-    if (dice < 0.15) return { op: "put", key: ONCE_PREFIX + unique, value: unique };
+    const roll = random.next();
+    if (roll < 0.15) return { op: "put", key: ONCE_PREFIX + unique, value: unique };
     const key = pick(random, keys.names);
-    if (dice < 0.5) return { op: "get", key };
-    if (dice < 0.75) return { op: "put", key, value: unique };
-    if (dice < 0.8) return { op: "delete", key };
+    if (roll < 0.5) return { op: "get", key };
+    if (roll < 0.75) return { op: "put", key, value: unique };
+    if (roll < 0.8) return { op: "delete", key };
     const expected = this.#seen.get(key) ?? null;
     return { op: "compareAndSet", key, value: { expected, update: unique } };
   }
 
-  async #do(input: KeyValueInput): Promise<void> {
-    const { history, inserted, keys, onOperation } = this.#world;
+  async #execute(input: KeyValueInput): Promise<void> {
+    const { history, inserted, keys, onOperation } = this.#dependencies;
     onOperation();
     const handle = history.invoke(`${this.#name}#${this.#incarnation}`, input);
-    const told = await perform(kv, this.#kv, input);
-    if (told.kind === "done") history.complete(handle, told.output);
+    const outcome = await perform(kv, this.#kv, input);
+    if (outcome.kind === "done") history.complete(handle, outcome.output);
     // A failed read has no effect and no result, so its outcome never counts as unknown.
-    else if (told.kind === "failed" || input.op === "get") history.fail(handle);
-    else this.#goOnAsAnother(keys, input.key);
+    else if (outcome.kind === "failed" || input.op === "get") history.fail(handle);
+    else this.#switchIdentity(keys, input.key);
     if (input.key.startsWith(ONCE_PREFIX)) {
-      const as = { done: "acknowledged", failed: "rejected", unknown: "unknown" } as const;
-      inserted[as[told.kind]].add(input.key);
-    } else learn(this.#seen, input, told);
+      const categories = { done: "acknowledged", failed: "rejected", unknown: "unknown" } as const;
+      inserted[categories[outcome.kind]].add(input.key);
+    } else learn(this.#seen, input, outcome);
   }
 
   /**
    * Switches to a new client identity, because an operation with an unknown outcome may still take
    * effect concurrently with this client's next ones.
    */
-  #goOnAsAnother(keys: KeyRing, key: string): void {
+  #switchIdentity(keys: KeyRing, key: string): void {
     this.#incarnation++;
     keys.noteUnknown(key);
   }

@@ -31,7 +31,7 @@ export interface ChaosClusterOptions {
   /** Number of additional nodes, which may become voters later. */
   readonly spares: number;
   /** Parent of the nodes' directories. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 /** The nodes of a reference cluster, with a proxy (`Link`) from each node to every other. */
@@ -49,7 +49,7 @@ export class ChaosCluster {
   readonly #killAtExit: () => void;
 
   private constructor(
-    { clusterId, consensus, folder, queue, nodes: voting }: ChaosClusterOptions,
+    { clusterId, consensus, directory, queue, nodes: voterCount }: ChaosClusterOptions,
     addresses: Readonly<Record<string, TcpAddress>>,
     links: ReadonlyMap<string, Link>,
   ) {
@@ -57,10 +57,10 @@ export class ChaosCluster {
     this.addresses = addresses;
     this.#parts = [STORE, COORDINATION, CONFIG, ...(queue ? [QUEUE] : [])];
     this.#links = links;
-    const onDeath = ({ id: node }: NodeProcess, reason: string): void =>
+    const onCrash = ({ id: node }: NodeProcess, reason: string): void =>
       void this.crashes.push({ node, reason });
     const ids = Object.keys(addresses);
-    const voters = ids.slice(0, voting);
+    const voters = ids.slice(0, voterCount);
     this.voters = voters;
     this.nodes = ids.map((id) => {
       const peers = Object.fromEntries(
@@ -71,15 +71,15 @@ export class ChaosCluster {
       );
       const bootstrap = voters.includes(id);
       const start = { nodeId: id, clusterId, nodes: peers, voters, bootstrap, queue };
-      return new NodeProcess(join(folder, id), start, consensus, onDeath);
+      return new NodeProcess(join(directory, id), start, consensus, onCrash);
     });
     this.#transport = createTcpTransport({ nodeId: "nemesis", clusterId, peers: addresses });
     this.#killAtExit = () => {
       for (const node of this.nodes) {
         node.kill(); // a paused node would not notice that its parent has exited
-        node.volume.unmountNow();
+        node.volume.unmountSync();
       }
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(directory, { recursive: true, force: true });
     };
     process.on("exit", this.#killAtExit);
   }
@@ -88,7 +88,7 @@ export class ChaosCluster {
   static async create(options: ChaosClusterOptions): Promise<ChaosCluster> {
     const ports = await freePorts(options.nodes + options.spares);
     const addresses = Object.fromEntries(
-      ports.map((port, at) => [`n${at + 1}`, { host: HOST, port }]),
+      ports.map((port, index) => [`n${index + 1}`, { host: HOST, port }]),
     );
     const links = new Map<string, Link>();
     for (const from of Object.keys(addresses)) {
@@ -114,19 +114,19 @@ export class ChaosCluster {
    * Sets the voters of all replicated logs and the configuration register to exactly these nodes.
    * Records a crash if the change times out.
    */
-  async haveVote(voters: readonly string[], signal: AbortSignal): Promise<void> {
+  async setVoters(voters: readonly string[], signal: AbortSignal): Promise<void> {
     this.voters = voters;
     const deadlineMs = systemClock.now() + CHANGE_TIMEOUT_MS;
     for (const part of this.#parts) {
       const reasons = new Map<string, string>();
-      for (let at = 0; ; at++) {
-        const { id } = this.nodes[at % this.nodes.length]!;
+      for (let index = 0; ; index++) {
+        const { id } = this.nodes[index % this.nodes.length]!;
         const admission = await askMembers(this.#transport, id, part, voters, signal);
         if (admission.votes || signal.aborted) break;
         reasons.set(id, admission.reason);
         if (systemClock.now() > deadlineMs) {
-          const reason = [...reasons].map(([node, why]) => `${node}: ${why}`).join(", ");
-          this.crashes.push({ node: part, reason: `it did not take other voters: ${reason}` });
+          const reason = [...reasons].map(([node, message]) => `${node}: ${message}`).join(", ");
+          this.crashes.push({ node: part, reason: `the membership change timed out: ${reason}` });
           return;
         }
         await pause(RETRY_MS, signal);
@@ -148,9 +148,9 @@ export class ChaosCluster {
    *
    * @throws The error itself, unless it is a `KvError`.
    */
-  noteUnavailable(error: unknown): undefined {
+  recordUnavailable(error: unknown): undefined {
     if (!(error instanceof KvError)) throw error;
-    const reason = `the healed cluster does not serve: ${error.message}`;
+    const reason = `the cluster is unavailable after healing: ${error.message}`;
     this.crashes.push({ node: "all", reason });
   }
 

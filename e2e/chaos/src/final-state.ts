@@ -20,7 +20,7 @@ export async function readFinalState(
   const keys = new Set(history.operations.map(({ input: { key } }) => key));
   const gets = [...keys]
     .filter((key) => !key.startsWith(ONCE_PREFIX))
-    .map((key, at) => ({ key, handle: history.invoke(`final.${at}`, { op: "get", key }) }));
+    .map((key, index) => ({ key, handle: history.invoke(`final.${index}`, { op: "get", key }) }));
   const found = await readAll(kv);
   for (const { key, handle } of gets) {
     const pair = found.get(key);

@@ -6,15 +6,15 @@ const HOST = "127.0.0.1";
 /** Maximum connections per link, including half-closed ones. Further ones are rejected. */
 const MAX_CONNECTIONS = 64;
 
-/** The state of each direction of a link: `forth` to the dialed node, and `back` from it. */
+/** The state of each direction of a link: `forward` to the dialed node, `backward` from it. */
 export interface LinkState {
-  readonly forth: "open" | "blocked";
-  readonly back: "open" | "blocked";
+  readonly forward: "open" | "blocked";
+  readonly backward: "open" | "blocked";
   /** Added to each direction. */
   readonly delayMs: number;
 }
 
-export const HEALTHY: LinkState = { forth: "open", back: "open", delayMs: 0 };
+export const HEALTHY: LinkState = { forward: "open", backward: "open", delayMs: 0 };
 
 /**
  * A TCP proxy between one node and a peer that it dials. A blocked direction buffers its bytes,
@@ -29,14 +29,14 @@ export class Link {
   readonly #sockets = new Set<Socket>();
   readonly #pipes = new Set<Pipe>();
   /** Callbacks that dial the peer, one per connection accepted while a direction was blocked. */
-  readonly #undialled = new Set<() => void>();
+  readonly #pendingDials = new Set<() => void>();
   #state = HEALTHY;
 
   private constructor(server: Server, target: number) {
     this.#server = server;
     this.#target = target;
     server.maxConnections = MAX_CONNECTIONS;
-    server.on("connection", (near: Socket) => this.#accept(near));
+    server.on("connection", (inbound: Socket) => this.#accept(inbound));
   }
 
   /** Listens on a free port of 127.0.0.1 and forwards each connection to local port `target`. */
@@ -53,7 +53,7 @@ export class Link {
   set state(state: LinkState) {
     this.#state = state;
     for (const pipe of this.#pipes) pipe.flush();
-    if (this.#isOpen) for (const dial of this.#undialled) dial();
+    if (this.#isOpen) for (const dial of this.#pendingDials) dial();
   }
 
   async close(): Promise<void> {
@@ -63,39 +63,39 @@ export class Link {
   }
 
   get #isOpen(): boolean {
-    return this.#state.forth === "open" && this.#state.back === "open";
+    return this.#state.forward === "open" && this.#state.backward === "open";
   }
 
-  #accept(near: Socket): void {
-    const far = new Socket();
+  #accept(inbound: Socket): void {
+    const outbound = new Socket();
     let isDialled = false;
-    const lag = (way: "forth" | "back") => () =>
-      isDialled && this.#state[way] === "open" ? this.#state.delayMs : undefined;
-    const forth = new Pipe(near, far, lag("forth"));
-    const back = new Pipe(far, near, lag("back"));
+    const delayFor = (direction: "forward" | "backward") => () =>
+      isDialled && this.#state[direction] === "open" ? this.#state.delayMs : undefined;
+    const forward = new Pipe(inbound, outbound, delayFor("forward"));
+    const backward = new Pipe(outbound, inbound, delayFor("backward"));
     const dial = (): void => {
       isDialled = true;
-      this.#undialled.delete(dial);
-      far.connect(this.#target, HOST);
-      forth.flush();
+      this.#pendingDials.delete(dial);
+      outbound.connect(this.#target, HOST);
+      forward.flush();
     };
-    this.#undialled.add(dial);
-    this.#pipes.add(forth).add(back);
-    this.#keep(near, () => {
-      if (this.#undialled.delete(dial)) far.destroy(); // closed before the peer was dialed
+    this.#pendingDials.add(dial);
+    this.#pipes.add(forward).add(backward);
+    this.#track(inbound, () => {
+      if (this.#pendingDials.delete(dial)) outbound.destroy(); // closed before the peer was dialed
     });
-    this.#keep(far, () => {});
-    const part = (): void => {
-      if (!near.destroyed || !far.destroyed) return;
-      this.#pipes.delete(forth);
-      this.#pipes.delete(back);
+    this.#track(outbound, () => {});
+    const removePipes = (): void => {
+      if (!inbound.destroyed || !outbound.destroyed) return;
+      this.#pipes.delete(forward);
+      this.#pipes.delete(backward);
     };
-    near.on("close", part);
-    far.on("close", part);
+    inbound.on("close", removePipes);
+    outbound.on("close", removePipes);
     if (this.#isOpen) dial();
   }
 
-  #keep(socket: Socket, onClose: () => void): void {
+  #track(socket: Socket, onClose: () => void): void {
     socket.setNoDelay(true);
     socket.on("error", () => {}); // "close" follows
     this.#sockets.add(socket);

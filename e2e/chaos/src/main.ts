@@ -12,33 +12,33 @@ import {
 } from "@quorate/simulation/checker";
 import { parseCommand, USAGE } from "./arguments.ts";
 import { Progress } from "./progress.ts";
-import { tableOf } from "./report-table.ts";
-import { isGood, reportOf } from "./report.ts";
+import { formatTable } from "./report-table.ts";
+import { isValid, buildReport } from "./report.ts";
 import { type ChaosResult, runChaos } from "./run-chaos.ts";
 
 const EXIT_INTERRUPTED = 130;
 
-/** `pnpm chaos`: stdout gets the result and nothing else; exit code 1 when something is wrong. */
+/** `pnpm chaos`: prints only the report to stdout, and exits with code 1 if a check fails. */
 async function main(): Promise<void> {
-  const interrupted = interruption();
+  const interrupted = interruptSignal();
   const startedAt = Math.floor(Date.now() / 1_000);
   const command = parseCommand(process.argv.slice(2), startedAt);
   const { minutes, seed, json, history } = command;
-  if (history !== undefined) await tryToWrite(history);
+  if (history !== undefined) await checkWritable(history);
   const progress = new Progress(process.stderr, minutes * 60, () => performance.now());
   progress.onPhase(`${minutes} minutes, seed ${seed}`);
-  const result = await runChaos(command, { watcher: progress, signal: interrupted }).catch(
+  const result = await runChaos(command, { listener: progress, signal: interrupted }).catch(
     (error: unknown) => {
       if (!interrupted.aborted) throw error;
       process.exit(EXIT_INTERRUPTED); // before there was anything to check
     },
   );
-  const report = reportOf(seed, result);
-  if (history !== undefined) await writeFile(history, historyOf(result));
-  process.stdout.write(json ? `${JSON.stringify(report)}\n` : tableOf(report));
-  if (isGood(result)) return;
+  const report = buildReport(seed, result);
+  if (history !== undefined) await writeFile(history, formatHistories(result));
+  process.stdout.write(json ? `${JSON.stringify(report)}\n` : formatTable(report));
+  if (isValid(result)) return;
   process.exitCode = 1;
-  await keepEvidence(`chaos-${seed}`, result);
+  await saveArtifacts(`chaos-${seed}`, result);
 }
 
 /**
@@ -46,7 +46,7 @@ async function main(): Promise<void> {
  *
  * @throws {UsageError}
  */
-async function tryToWrite(history: string): Promise<void> {
+async function checkWritable(history: string): Promise<void> {
   await writeFile(history, "").catch((cause: Error) => {
     throw new UsageError(`--history: ${cause.message}`, { cause });
   });
@@ -56,7 +56,7 @@ async function tryToWrite(history: string): Promise<void> {
  * Returns a signal that aborts on the first Ctrl-C, so that the run stops early and cleans up. A
  * second Ctrl-C exits immediately.
  */
-function interruption(): AbortSignal {
+function interruptSignal(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     process.on(signal, () => {
@@ -68,19 +68,19 @@ function interruption(): AbortSignal {
 }
 
 /** Concatenates the workloads' histories. Their operation names and keys do not overlap. */
-function historyOf({ kv, lock }: ChaosResult): string {
+function formatHistories({ kv, lock }: ChaosResult): string {
   return formatHistory(kv?.history ?? []) + formatHistory(lock?.history ?? []);
 }
 
 /** Saves a failed run's histories and violation diagrams in the working directory. */
-async function keepEvidence(name: string, { kv, lock }: ChaosResult): Promise<void> {
-  if (kv) await keep(name, kv, keyValueModel());
-  if (lock) await keep(`${name}-lock`, lock, mutexModel());
+async function saveArtifacts(name: string, { kv, lock }: ChaosResult): Promise<void> {
+  if (kv) await saveHistory(name, kv, keyValueModel());
+  if (lock) await saveHistory(`${name}-lock`, lock, mutexModel());
   const lost = kv?.effects?.lost ?? [];
   if (lost.length > 0) process.stderr.write(`lost: ${lost.join(", ")}\n`);
 }
 
-async function keep<State, Input extends Invocation, Output>(
+async function saveHistory<State, Input extends Invocation, Output>(
   name: string,
   workload: {
     readonly history: readonly Operation<Input, Output>[];
@@ -93,7 +93,7 @@ async function keep<State, Input extends Invocation, Output>(
   process.stderr.write(`chaos: the history is in ${name}.jsonl\n`);
   if (check.kind !== "violation") return;
   await writeFile(`${name}.html`, violationPage(check, model));
-  process.stderr.write(`chaos: a picture of the violation is in ${name}.html\n`);
+  process.stderr.write(`chaos: a diagram of the violation is in ${name}.html\n`);
 }
 
 await runMain(main, USAGE);

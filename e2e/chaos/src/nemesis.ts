@@ -4,7 +4,7 @@ import type { ChaosCluster } from "./chaos-cluster.ts";
 import type { Fault } from "./faults/fault.ts";
 import { pause } from "./pause.ts";
 
-/** How long the cluster is left alone, and how long a fault lasts. */
+/** Durations of a quiet period and of a fault. */
 const QUIET_MS = { min: 1_000, max: 3_000 };
 const FAULT_MS = { min: 500, max: 4_000 };
 
@@ -27,13 +27,13 @@ export async function runNemesis(options: NemesisOptions, signal: AbortSignal): 
   const faults = Object.entries(options.faults) as [FaultName, Fault][];
   if (faults.length === 0) return;
   for (let round = 0; ; round++) {
-    const inRound = random.fork(`round ${round}`);
-    for (const [name, fault] of shuffled(inRound, faults)) {
-      await pause(integerBetween(inRound, QUIET_MS.min, QUIET_MS.max), signal);
+    const roundRandom = random.fork(`round ${round}`);
+    for (const [name, fault] of shuffled(roundRandom, faults)) {
+      await pause(integerBetween(roundRandom, QUIET_MS.min, QUIET_MS.max), signal);
       if (signal.aborted) return;
       onFault(name);
-      const heal = await fault.inject({ cluster, random: inRound.fork(name), signal });
-      await pause(integerBetween(inRound, FAULT_MS.min, FAULT_MS.max), signal);
+      const heal = await fault.inject({ cluster, random: roundRandom.fork(name), signal });
+      await pause(integerBetween(roundRandom, FAULT_MS.min, FAULT_MS.max), signal);
       await heal();
     }
   }

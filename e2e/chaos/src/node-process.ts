@@ -25,7 +25,7 @@ export class NodeProcess extends SupervisedProcess {
   readonly environment: Record<string, string>;
   /** The PIDs of this node's killed processes. */
   readonly killed: number[] = [];
-  #isExpectedToDie = false;
+  #isExitExpected = false;
 
   /**
    * @param directory The location of the node's volume.
@@ -36,7 +36,7 @@ export class NodeProcess extends SupervisedProcess {
     directory: string,
     node: Omit<NodeStart, "directory"> & { readonly queue: boolean },
     consensus: "raft" | "paxos",
-    onDeath: (node: NodeProcess, why: string) => void,
+    onCrash: (node: NodeProcess, reason: string) => void,
   ) {
     const start: OrderNodeStart = {
       ...node,
@@ -53,13 +53,13 @@ export class NodeProcess extends SupervisedProcess {
       if (event.kind !== "ended" && event.kind !== "halted") return;
       // A Ctrl-C reaches all processes of a terminal, also one that is just starting.
       const isInterrupted = event.reason.endsWith("SIGINT");
-      if (!this.#isExpectedToDie && !isInterrupted) onDeath(this, event.reason);
+      if (!this.#isExitExpected && !isInterrupted) onCrash(this, event.reason);
     });
   }
 
-  /** Stops reporting exits to `onDeath` until `goOn`, for faults that may kill the node. */
-  expectDeath(): void {
-    this.#isExpectedToDie = true;
+  /** Stops reporting exits to `onCrash` until `bringUp`, for faults that may kill the node. */
+  expectExit(): void {
+    this.#isExitExpected = true;
   }
 
   override kill(): void {
@@ -68,18 +68,18 @@ export class NodeProcess extends SupervisedProcess {
   }
 
   override takeDown(): Promise<void> {
-    this.expectDeath();
+    this.expectExit();
     return super.takeDown();
   }
 
   /** Restarts a node that was taken down. Does not wait for it to rejoin the cluster. */
-  goOn(): void {
-    this.#isExpectedToDie = false;
-    this.startAgain().catch(() => {}); // failures are reported through `onDeath`
+  bringUp(): void {
+    this.#isExitExpected = false;
+    this.startAgain().catch(() => {}); // failures are reported through `onCrash`
   }
 
   override stop(): Promise<void> {
-    this.expectDeath();
+    this.expectExit();
     return super.stop();
   }
 }

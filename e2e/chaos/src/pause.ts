@@ -1,6 +1,6 @@
-import { pause as pauseBy, systemClock } from "@quorate/runtime";
+import { pause as pauseOnClock, systemClock } from "@quorate/runtime";
 
-/** Resolves after `ms` milliseconds, or at once when `signal` aborts. */
+/** Resolves after `ms` milliseconds, or immediately when `signal` aborts. */
 export function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return pauseBy(systemClock, ms, [signal]);
+  return pauseOnClock(systemClock, ms, [signal]);
 }

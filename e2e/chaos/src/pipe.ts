@@ -2,13 +2,13 @@ import type { Socket } from "node:net";
 import { systemClock } from "@quorate/runtime";
 
 /** Buffer limit for one direction of a connection. Reading from the sender pauses at the limit. */
-const MAX_HELD_BYTES = 1_024 * 1_024;
+const MAX_BUFFERED_BYTES = 1_024 * 1_024;
 
 /** End-of-stream marker, queued when the sending socket closes for any reason. */
 const END = Symbol("end");
 
-interface Held {
-  readonly what: Buffer | typeof END;
+interface QueueEntry {
+  readonly chunk: Buffer | typeof END;
   readonly arrivedMs: number;
 }
 
@@ -19,51 +19,51 @@ interface Held {
 export class Pipe {
   readonly #from: Socket;
   readonly #to: Socket;
-  readonly #lag: () => number | undefined;
-  readonly #held: Held[] = [];
-  #heldBytes = 0;
+  readonly #delay: () => number | undefined;
+  readonly #queue: QueueEntry[] = [];
+  #bufferedBytes = 0;
 
   /**
-   * @param lag Returns the current delay in ms, or undefined if this direction is blocked. Call
+   * @param delay Returns the current delay in ms, or undefined if this direction is blocked. Call
    *   `flush` after unblocking it to deliver the buffered data.
    */
-  constructor(from: Socket, to: Socket, lag: () => number | undefined) {
+  constructor(from: Socket, to: Socket, delay: () => number | undefined) {
     this.#from = from;
     this.#to = to;
-    this.#lag = lag;
-    from.on("data", (bytes: Buffer) => this.#hold(bytes));
-    from.on("close", () => this.#hold(END));
+    this.#delay = delay;
+    from.on("data", (bytes: Buffer) => this.#enqueue(bytes));
+    from.on("close", () => this.#enqueue(END));
     to.on("drain", () => this.flush());
   }
 
   /** Forwards the buffered data whose delay has elapsed. */
   flush(): void {
-    const lagMs = this.#lag();
-    if (lagMs === undefined) return;
-    const dueMs = systemClock.now() - lagMs;
-    while (this.#held.length > 0 && this.#held[0]!.arrivedMs <= dueMs) {
+    const delayMs = this.#delay();
+    if (delayMs === undefined) return;
+    const dueMs = systemClock.now() - delayMs;
+    while (this.#queue.length > 0 && this.#queue[0]!.arrivedMs <= dueMs) {
       if (this.#to.writableNeedDrain) return; // backpressure: the receiver is not reading
-      this.#pass(this.#held.shift()!.what);
+      this.#forward(this.#queue.shift()!.chunk);
     }
-    const [first] = this.#held;
+    const [first] = this.#queue;
     if (first) systemClock.setTimer(Math.max(1, first.arrivedMs - dueMs), () => this.flush());
-    if (this.#heldBytes < MAX_HELD_BYTES) this.#from.resume();
+    if (this.#bufferedBytes < MAX_BUFFERED_BYTES) this.#from.resume();
   }
 
-  #pass(what: Held["what"]): void {
-    if (what === END) {
+  #forward(chunk: QueueEntry["chunk"]): void {
+    if (chunk === END) {
       this.#to.destroySoon(); // flushes pending writes first
       return;
     }
-    this.#heldBytes -= what.length;
-    if (this.#to.writable) this.#to.write(what);
+    this.#bufferedBytes -= chunk.length;
+    if (this.#to.writable) this.#to.write(chunk);
   }
 
-  #hold(what: Held["what"]): void {
-    this.#held.push({ what, arrivedMs: systemClock.now() });
-    if (what !== END) this.#heldBytes += what.length;
-    if (this.#heldBytes >= MAX_HELD_BYTES) this.#from.pause();
+  #enqueue(chunk: QueueEntry["chunk"]): void {
+    this.#queue.push({ chunk, arrivedMs: systemClock.now() });
+    if (chunk !== END) this.#bufferedBytes += chunk.length;
+    if (this.#bufferedBytes >= MAX_BUFFERED_BYTES) this.#from.pause();
     // If earlier data is still queued, the flush that forwards it handles this entry too.
-    if (this.#held.length === 1) this.flush();
+    if (this.#queue.length === 1) this.flush();
   }
 }

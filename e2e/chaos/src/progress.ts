@@ -2,19 +2,19 @@ import cliProgress from "cli-progress";
 import type { FaultName } from "./arguments.ts";
 
 /** Progress callbacks of a run. */
-export interface Watcher {
+export interface ProgressListener {
   /** Called with a human-readable description of the current phase. */
   onPhase(text: string): void;
-  /** An operation began. */
+  /** Called when an operation starts. */
   onOperation(): void;
-  /** A fault was injected. */
+  /** Called when a fault is injected. */
   onFault(name: FaultName): void;
 }
 
 const TICKS_PER_SECOND = 5;
 
 /** Shows a progress bar on a terminal, and otherwise prints a line for each phase and fault. */
-export class Progress implements Watcher {
+export class Progress implements ProgressListener {
   readonly #stream: NodeJS.WriteStream;
   readonly #seconds: number;
   readonly #now: () => number;
@@ -45,14 +45,14 @@ export class Progress implements Watcher {
     this.#operations++;
     if (this.#startedMs === undefined) {
       this.#startedMs = this.#now();
-      this.#bar.start(this.#seconds, 0, this.#figures);
-    } else this.#bar.update(this.#elapsedSeconds, this.#figures);
+      this.#bar.start(this.#seconds, 0, this.#stats);
+    } else this.#bar.update(this.#elapsedSeconds, this.#stats);
   }
 
   onFault(name: FaultName): void {
     this.#faults++;
     if (this.#stream.isTTY) return;
-    const { operations, left } = this.#figures;
+    const { operations, left } = this.#stats;
     this.#stream.write(`chaos: ${name} (${operations} operations, ${left} s left)\n`);
   }
 
@@ -61,7 +61,7 @@ export class Progress implements Watcher {
     return Math.min(this.#seconds, elapsedMs / 1_000);
   }
 
-  get #figures(): { readonly operations: number; readonly faults: number; readonly left: number } {
+  get #stats(): { readonly operations: number; readonly faults: number; readonly left: number } {
     const left = Math.ceil(this.#seconds - this.#elapsedSeconds);
     return { operations: this.#operations, faults: this.#faults, left };
   }

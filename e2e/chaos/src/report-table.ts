@@ -4,64 +4,69 @@ import type { KvReport, LiveCountsReport, LockReport, Report } from "./report.ts
 type Row = [string, string];
 
 /** Formats a report as a human-readable table. */
-export function tableOf(report: Report): string {
+export function formatTable(report: Report): string {
   const table = new Table({ style: { head: [], border: [] } });
   const { crashes, faults, skipped, lock, live, queue } = report;
   table.push(
     ...Object.entries(faults).map(([name, count]): Row => [`fault: ${name}`, String(count)]),
     ...Object.entries(skipped).map(([name, reason]): Row => [`skipped: ${name}`, reason]),
     ...crashes.map(({ node, reason }): Row => [`crashed: ${node}`, reason]),
-    ...(report.watch === undefined ? [] : rowsOfKv(report as Report & KvReport)),
-    ...(lock ? rowsOfLock(lock) : []),
-    ...(live ? rowsOfLive(live) : []),
-    ...(queue ? rowsOfQueue(queue) : []),
+    ...(report.watch === undefined ? [] : kvRows(report as Report & KvReport)),
+    ...(lock ? lockRows(lock) : []),
+    ...(live ? liveRows(live) : []),
+    ...(queue ? queueRows(queue) : []),
     ["seed", String(report.seed)],
   );
   return `${table.toString()}\n`;
 }
 
-function rowsOfKv(report: KvReport): Row[] {
+function kvRows(report: KvReport): Row[] {
   const { watch, leases } = report;
-  const told = watch ? `${watch.told} writes, resumed ${watch.resumed} times` : countOf(null);
+  const watched = watch
+    ? `${watch.told} writes, resumed ${watch.resumed} times`
+    : formatCount(null);
   return [
     ["operations", String(report.operations)],
     ["acknowledged", String(report.acknowledged)],
     ["unknown", String(report.unknown)],
-    ["linearizable", verdictOf(report.linearizable)],
-    ["lost", countOf(report.lost)],
-    ["duplicated", countOf(report.duplicated)],
-    ["unexpected", countOf(report.unexpected)],
-    ["watched", told],
+    ["linearizable", formatVerdict(report.linearizable)],
+    ["lost", formatCount(report.lost)],
+    ["duplicated", formatCount(report.duplicated)],
+    ["unexpected", formatCount(report.unexpected)],
+    ["watched", watched],
     ["leases", `${leases.granted}, of which ${leases.unrenewed} could not be renewed`],
-    ...[...(watch?.violations ?? []), ...leases.violations].map((text): Row => ["WRONG", text]),
+    ...[...(watch?.violations ?? []), ...leases.violations].map((text): Row => ["VIOLATION", text]),
   ];
 }
 
-function rowsOfLock(lock: LockReport): Row[] {
+function lockRows(lock: LockReport): Row[] {
   const { unreachable, expired, revoked } = lock.losses;
   return [
-    ["lock: acquisitions", `${lock.acquisitions}, and ${lock.timeouts} waits given up`],
+    ["lock: acquisitions", `${lock.acquisitions}, and ${lock.timeouts} timeouts`],
     ["lock: losses", `${unreachable} unreachable, ${expired} expired, ${revoked} revoked`],
     ["lock: writes", `${lock.writes}, and ${lock.unknownWrites} unknown`],
-    ["lock: late writes refused", String(lock.refusedLateWrites)],
-    ["lock: linearizable", verdictOf(lock.linearizable)],
-    ["lock: free again", lock.freeAgainMs === null ? countOf(null) : `${lock.freeAgainMs} ms`],
-    ...lock.violations.map((text): Row => ["lock: WRONG", text]),
+    ["lock: stale writes fenced", String(lock.refusedLateWrites)],
+    ["lock: linearizable", formatVerdict(lock.linearizable)],
+    [
+      "lock: time to reacquire",
+      lock.freeAgainMs === null ? formatCount(null) : `${lock.freeAgainMs} ms`,
+    ],
+    ...lock.violations.map((text): Row => ["lock: VIOLATION", text]),
   ];
 }
 
-function rowsOfLive(live: LiveCountsReport): Row[] {
+function liveRows(live: LiveCountsReport): Row[] {
   const { killed, paused, restarts, isSame } = live;
   return [
     ["live: orders", `${live.acknowledged} acknowledged, ${live.unknown} unknown`],
-    ["live: counting", `killed ${killed} times, paused ${paused}, started again ${restarts}`],
+    ["live: stream processor", `killed ${killed} times, paused ${paused}, restarted ${restarts}`],
     ["live: counted", `${live.counted}, of which ${live.late} late`],
-    ["live: as acknowledged", isSame === null ? countOf(null) : String(isSame)],
-    ...live.violations.map((text): Row => ["live: WRONG", text]),
+    ["live: counts match", isSame === null ? formatCount(null) : String(isSame)],
+    ...live.violations.map((text): Row => ["live: VIOLATION", text]),
   ];
 }
 
-function rowsOfQueue({
+function queueRows({
   acknowledged,
   unknown,
   delivered,
@@ -69,14 +74,16 @@ function rowsOfQueue({
 }: NonNullable<Report["queue"]>): Row[] {
   return [
     ["queue: messages", `${acknowledged} acknowledged, ${unknown} unknown, ${delivered} delivered`],
-    ...violations.map((text): Row => ["queue: WRONG", text]),
+    ...violations.map((text): Row => ["queue: VIOLATION", text]),
   ];
 }
 
-function verdictOf(linearizable: boolean | null): string {
-  return linearizable === null ? "undecided: a bound was met" : String(linearizable);
+function formatVerdict(linearizable: boolean | null): string {
+  return linearizable === null
+    ? "unknown: the checker reached a search limit"
+    : String(linearizable);
 }
 
-function countOf(count: number | null): string {
-  return count === null ? "not known: it could not be read" : String(count);
+function formatCount(count: number | null): string {
+  return count === null ? "unknown: the final read failed" : String(count);
 }

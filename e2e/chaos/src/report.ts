@@ -78,13 +78,13 @@ export interface Report extends Partial<KvReport> {
   readonly skipped: ChaosResult["skipped"];
 }
 
-export function reportOf(seed: number, result: ChaosResult): Report {
+export function buildReport(seed: number, result: ChaosResult): Report {
   const { faults, kv, lock, live, queue, crashes, skipped } = result;
   return {
     seed,
-    ...(kv && ofKv(kv)),
-    ...(lock && { lock: ofLock(lock) }),
-    ...(live && { live: ofLive(live) }),
+    ...(kv && kvReport(kv)),
+    ...(lock && { lock: lockReport(lock) }),
+    ...(live && { live: liveReport(live) }),
     ...(queue && { queue }),
     faults,
     crashes,
@@ -93,18 +93,18 @@ export function reportOf(seed: number, result: ChaosResult): Report {
 }
 
 /** Whether the run passed every check. An undecided check counts as a failure. */
-export function isGood(result: ChaosResult): boolean {
+export function isValid(result: ChaosResult): boolean {
   const { kv, lock, live, queue, crashes } = result;
-  const isFine = [
-    kv && isGoodKv(ofKv(kv)),
-    lock && isGoodLock(ofLock(lock)),
-    live && ofLive(live).isSame === true,
+  const verdicts = [
+    kv && isValidKv(kvReport(kv)),
+    lock && isValidLock(lockReport(lock)),
+    live && liveReport(live).isSame === true,
     queue && queue.violations.length === 0,
   ];
-  return crashes.length === 0 && isFine.every((each) => each !== false);
+  return crashes.length === 0 && verdicts.every((each) => each !== false);
 }
 
-function ofKv({ history, check, effects, watch, leases }: KvResult): KvReport {
+function kvReport({ history, check, effects, watch, leases }: KvResult): KvReport {
   const unknown = history.filter((operation) => operation.return === null).length;
   return {
     operations: history.length,
@@ -119,7 +119,7 @@ function ofKv({ history, check, effects, watch, leases }: KvResult): KvReport {
   };
 }
 
-function ofLock(result: LockResult): LockReport {
+function lockReport(result: LockResult): LockReport {
   const { acquisitions, timeouts, losses, accepted, refused, unknown, violations } = result;
   return {
     acquisitions,
@@ -134,20 +134,20 @@ function ofLock(result: LockResult): LockReport {
   };
 }
 
-function ofLive({ verdict, ...callers }: LiveResult): LiveCountsReport {
+function liveReport({ verdict, ...counts }: LiveResult): LiveCountsReport {
   const { restarts = 0, orders: counted = 0, late = 0, differences = [] } = verdict ?? {};
   const isSame = verdict?.isSame ?? null;
-  return { ...callers, restarts, counted, late, isSame, violations: differences };
+  return { ...counts, restarts, counted, late, isSame, violations: differences };
 }
 
-function isGoodKv(report: KvReport): boolean {
+function isValidKv(report: KvReport): boolean {
   const { linearizable, lost, duplicated, unexpected, watch, leases } = report;
-  const isWatched = watch !== null && watch.violations.length === 0;
-  const isNothing = [lost, duplicated, unexpected].every((count) => count === 0);
-  return linearizable === true && isNothing && isWatched && leases.violations.length === 0;
+  const isWatchValid = watch !== null && watch.violations.length === 0;
+  const hasNoAnomalies = [lost, duplicated, unexpected].every((count) => count === 0);
+  return linearizable === true && hasNoAnomalies && isWatchValid && leases.violations.length === 0;
 }
 
-function isGoodLock({ linearizable, freeAgainMs, violations }: LockReport): boolean {
+function isValidLock({ linearizable, freeAgainMs, violations }: LockReport): boolean {
   return linearizable === true && freeAgainMs !== null && violations.length === 0;
 }
 

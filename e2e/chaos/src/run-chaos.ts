@@ -8,13 +8,13 @@ import { ChaosCluster, type Crash } from "./chaos-cluster.ts";
 import { ALL_FAULTS } from "./faults/all-faults.ts";
 import type { Fault } from "./faults/fault.ts";
 import { runNemesis } from "./nemesis.ts";
-import type { Watcher } from "./progress.ts";
+import type { ProgressListener } from "./progress.ts";
 import { withClient } from "./with-client.ts";
 import { type KvResult, KvWorkload } from "./workloads/kv-workload.ts";
 import { type LiveResult, LiveWorkload } from "./workloads/live-workload.ts";
 import { type LockResult, LockWorkload } from "./workloads/lock-workload.ts";
 import { type QueueResult, QueueWorkload } from "./workloads/queue-workload.ts";
-import type { Workload, WorkloadWorld } from "./workloads/workload.ts";
+import type { Workload, WorkloadContext } from "./workloads/workload.ts";
 
 const START_TIMEOUT_MS = 60_000;
 /** Number of extra, initially non-voting nodes when the `members` fault is enabled. */
@@ -23,7 +23,7 @@ const SPARES = 2;
 export interface ChaosResult {
   /** How often each fault was injected. */
   readonly faults: Readonly<Partial<Record<FaultName, number>>>;
-  /** Faults that were asked for and not injected, and why. */
+  /** Requested faults that this machine cannot inject, with the reason. */
   readonly skipped: Readonly<Partial<Record<FaultName, string>>>;
   readonly crashes: readonly Crash[];
   /** Undefined if this workload was not selected. */
@@ -36,7 +36,7 @@ export interface ChaosResult {
 }
 
 export interface ChaosDependencies {
-  readonly watcher: Watcher;
+  readonly listener: ProgressListener;
   /** Stops the run early. The operations recorded so far are still checked. */
   readonly signal: AbortSignal;
   /** @default ALL_FAULTS */
@@ -50,45 +50,46 @@ export interface ChaosDependencies {
 }
 
 /**
- * Runs a cluster with clients under faults, and checks what they saw.
+ * Runs a cluster with clients under faults, and checks their histories.
  *
  * @throws {KvError} `unavailable` if the cluster does not start.
  * @throws The signal's reason, if it aborts before the cluster has started.
  */
 export async function runChaos(
   command: Omit<Command, "history" | "json">,
-  { watcher, signal, faults: known = ALL_FAULTS, directory = tmpdir() }: ChaosDependencies,
+  { listener, signal, faults: known = ALL_FAULTS, directory: parent = tmpdir() }: ChaosDependencies,
 ): Promise<ChaosResult> {
-  const { able, skipped } = await sorted(command.faults, known);
-  const folder = await mkdtemp(join(directory, "quorate-chaos-"));
-  const clusterId = `chaos-${folder.slice(-6)}`;
+  const { supported, skipped } = await selectSupportedFaults(command.faults, known);
+  const directory = await mkdtemp(join(parent, "quorate-chaos-"));
+  const clusterId = `chaos-${directory.slice(-6)}`;
   const { nodes, consensus, seed } = command;
-  const spares = able.members ? SPARES : 0;
+  const spares = supported.members ? SPARES : 0;
   const cluster = await ChaosCluster.create({
     clusterId,
     consensus,
     nodes,
     spares,
-    folder,
+    directory,
     queue: command.workloads.includes("queue"),
   });
   const release = (): void => {
-    for (const fault of Object.values(able)) cluster.nodes.forEach((node) => fault.release?.(node));
+    for (const fault of Object.values(supported))
+      cluster.nodes.forEach((node) => fault.release?.(node));
   };
   process.on("exit", release);
   const random = seededRandom(seed);
-  const workloads = workloadsOf(command.workloads, { cluster, folder, random, watcher });
+  const workloads = createWorkloads(command.workloads, { cluster, directory, random, listener });
   try {
-    watcher.onPhase(`${nodes} nodes start`);
-    for (const fault of Object.values(able)) {
+    listener.onPhase(`starting ${nodes} nodes`);
+    for (const fault of Object.values(supported)) {
       await Promise.all(cluster.nodes.map(async (node) => fault.prepare?.(node)));
     }
     await cluster.start();
     const timeoutMs = START_TIMEOUT_MS;
     await withClient(cluster, "starter", (kv) => kv.get("a leader", { timeoutMs, signal }));
-    const world = { cluster, folder, random, watcher, workloads: Object.values(workloads) };
-    const faults = await injectFaults(able, world, command.minutes, signal);
-    watcher.onPhase("all is healed; what is there is read, and checked");
+    const context = { cluster, directory, random, listener, workloads: Object.values(workloads) };
+    const faults = await injectFaults(supported, context, command.minutes, signal);
+    listener.onPhase("all faults healed; running final reads and checkers");
     const [kv, lock] = [await workloads.kv?.finish(), await workloads.lock?.finish()];
     const live = await workloads.live?.finish();
     const queue = await workloads.queue?.finish();
@@ -98,20 +99,20 @@ export async function runChaos(
     await cluster.stop();
     release();
     process.off("exit", release);
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 
-interface World {
+interface RunContext {
   readonly cluster: ChaosCluster;
-  readonly folder: string;
+  readonly directory: string;
   readonly random: Random;
-  readonly watcher: Watcher;
+  readonly listener: ProgressListener;
 }
 
-function workloadsOf(
+function createWorkloads(
   names: Command["workloads"],
-  { cluster, folder, random, watcher }: World,
+  { cluster, directory, random, listener }: RunContext,
 ): {
   readonly kv?: KvWorkload;
   readonly lock?: LockWorkload;
@@ -119,13 +120,19 @@ function workloadsOf(
   readonly queue?: QueueWorkload;
 } {
   let sequence = 0;
-  const onOperation = (): void => watcher.onOperation();
-  const world: WorkloadWorld = { cluster, folder, random, now: () => sequence++, onOperation };
+  const onOperation = (): void => listener.onOperation();
+  const context: WorkloadContext = {
+    cluster,
+    directory,
+    random,
+    now: () => sequence++,
+    onOperation,
+  };
   return {
-    ...(names.includes("kv") && { kv: new KvWorkload(world) }),
-    ...(names.includes("lock") && { lock: new LockWorkload(world) }),
-    ...(names.includes("live") && { live: new LiveWorkload(world) }),
-    ...(names.includes("queue") && { queue: new QueueWorkload(world) }),
+    ...(names.includes("kv") && { kv: new KvWorkload(context) }),
+    ...(names.includes("lock") && { lock: new LockWorkload(context) }),
+    ...(names.includes("live") && { live: new LiveWorkload(context) }),
+    ...(names.includes("queue") && { queue: new QueueWorkload(context) }),
   };
 }
 
@@ -135,51 +142,56 @@ function workloadsOf(
  */
 async function injectFaults(
   faults: Partial<Record<FaultName, Fault>>,
-  { cluster, random, watcher, workloads }: World & { workloads: readonly Workload<unknown>[] },
+  {
+    cluster,
+    random,
+    listener,
+    workloads,
+  }: RunContext & { workloads: readonly Workload<unknown>[] },
   minutes: number,
   signal: AbortSignal,
 ): Promise<ChaosResult["faults"]> {
   const counts: Partial<Record<FaultName, number>> = {};
   const onFault = (name: FaultName): void => {
     counts[name] = (counts[name] ?? 0) + 1;
-    watcher.onFault(name);
+    listener.onFault(name);
   };
   // Avoid AbortSignal.timeout in AbortSignal.any: Node 20 may garbage-collect it before it fires.
-  const over = new AbortController();
-  setMaxListeners(0, over.signal); // every client listens to this signal
-  const end = (): void => over.abort();
-  const timer = systemClock.setTimer(minutes * 60_000, end);
-  signal.addEventListener("abort", end);
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal); // every client listens to this signal
+  const stop = (): void => controller.abort();
+  const timer = systemClock.setTimer(minutes * 60_000, stop);
+  signal.addEventListener("abort", stop);
   const nemesis = { cluster, faults, random: random.fork("nemesis"), onFault };
   const running = [
-    runNemesis(nemesis, over.signal),
-    ...workloads.map((workload) => workload.run(over.signal)),
+    runNemesis(nemesis, controller.signal),
+    ...workloads.map((workload) => workload.run(controller.signal)),
   ];
   try {
     await Promise.all(running);
   } finally {
-    end(); // if one task failed, stop the others
+    stop(); // if one task failed, stop the others
     timer.cancel();
-    signal.removeEventListener("abort", end);
+    signal.removeEventListener("abort", stop);
     await Promise.allSettled(running);
   }
   return counts;
 }
 
-async function sorted(
+async function selectSupportedFaults(
   names: readonly FaultName[],
   known: Readonly<Record<FaultName, Fault>>,
 ): Promise<{
-  readonly able: Partial<Record<FaultName, Fault>>;
+  readonly supported: Partial<Record<FaultName, Fault>>;
   readonly skipped: Partial<Record<FaultName, string>>;
 }> {
-  const able: Partial<Record<FaultName, Fault>> = {};
+  const supported: Partial<Record<FaultName, Fault>> = {};
   const skipped: Partial<Record<FaultName, string>> = {};
   for (const name of names) {
     const fault = known[name];
     const reason = await fault.unavailable();
-    if (reason === undefined) able[name] = fault;
+    if (reason === undefined) supported[name] = fault;
     else skipped[name] = reason;
   }
-  return { able, skipped };
+  return { supported, skipped };
 }

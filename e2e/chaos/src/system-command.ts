@@ -25,15 +25,15 @@ export async function runCommand(command: string, ...args: readonly string[]): P
   } catch (error) {
     const { code, stderr = "" } = error as NodeJS.ErrnoException & { readonly stderr?: string };
     const install = `: apt-get install ${PACKAGES[command] ?? command}`;
-    const said = stderr.trim().split("\n")[0] || (error as Error).message;
-    throw new Error(code === "ENOENT" ? `${command} is not installed${install}` : said, {
+    const message = stderr.trim().split("\n")[0] || (error as Error).message;
+    throw new Error(code === "ENOENT" ? `${command} is not installed${install}` : message, {
       cause: error,
     });
   }
 }
 
 /** Runs `attempt` and returns its error message, or undefined if it succeeds. */
-export async function whyNot(attempt: () => Promise<unknown>): Promise<string | undefined> {
+export async function failureReason(attempt: () => Promise<unknown>): Promise<string | undefined> {
   try {
     await attempt();
     return undefined;

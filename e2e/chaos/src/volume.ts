@@ -77,10 +77,10 @@ export class Volume {
    * not yet written to the image is lost. No file on the volume may be open.
    */
   async cutPower(): Promise<void> {
-    const found = `${this.#image}.found`;
-    await runCommand("cp", "--sparse=always", this.#image, found);
+    const snapshot = `${this.#image}.found`;
+    await runCommand("cp", "--sparse=always", this.#image, snapshot);
     await this.unmount(); // flushes pending writes to the old image, which is discarded
-    await rename(found, this.#image);
+    await rename(snapshot, this.#image);
     await this.#mountImage();
   }
 
@@ -92,7 +92,7 @@ export class Volume {
   }
 
   /** Unmounts the volume even if files are still open. For use just before this process exits. */
-  unmountNow(): void {
+  unmountSync(): void {
     if (this.#isMounted) execFileSync("umount", ["--lazy", this.directory]);
     this.#isMounted = false;
   }
@@ -120,14 +120,15 @@ export class Volume {
  *
  * @throws {Error} If this machine cannot mount the volume.
  */
-export async function tryVolume(mount: (volume: Volume) => Promise<void>): Promise<void> {
-  if (process.platform !== "linux") throw new Error(`it needs Linux, not ${process.platform}`);
-  const folder = await mkdtemp(join(tmpdir(), "quorate-chaos-volume-"));
-  const volume = new Volume(join(folder, "volume"));
+export async function probeVolume(mount: (volume: Volume) => Promise<void>): Promise<void> {
+  if (process.platform !== "linux")
+    throw new Error(`mounting a volume requires Linux, not ${process.platform}`);
+  const directory = await mkdtemp(join(tmpdir(), "quorate-chaos-volume-"));
+  const volume = new Volume(join(directory, "volume"));
   try {
     await mount(volume);
   } finally {
     await volume.unmount();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }

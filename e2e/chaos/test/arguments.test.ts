@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { FAULTS, parseCommand } from "../src/arguments.ts";
 
 describe("the command line of pnpm chaos", () => {
-  it("by default: one minute of all faults on three nodes, with a fresh seed", () => {
+  it("defaults to one minute of all faults on three nodes, with a fresh seed", () => {
     expect(parseCommand([], 900)).toEqual({
       minutes: 1,
       nodes: 3,
@@ -16,7 +16,7 @@ describe("the command line of pnpm chaos", () => {
     });
   });
 
-  it("understands every option, also after the -- that pnpm hands on", () => {
+  it("parses every option, ignoring the -- that pnpm forwards", () => {
     const line = ["--", "--minutes", "0.5", "--faults", "kill,pause,kill", "--seed", "7"];
     const more = ["--history", "h.jsonl", "--json", "--nodes", "5", "--consensus", "paxos"];
     const last = ["--workload", "lock,kv,live,lock"];
@@ -38,15 +38,18 @@ describe("the command line of pnpm chaos", () => {
     [["--minutes", "61"], "at most 60"],
     [["--nodes", "4"], "--nodes must be 3 or 5, not 4"],
     [["--consensus", "zab"], "--consensus must be raft or paxos, not zab"],
-    [["--faults", "kill,gremlins"], 'there is no "gremlins"; there are kill, pause'],
-    [["--workload", "kv,mail"], '--workload: there is no "mail"; there are kv, lock, live'],
-    [["--faults", ""], 'there is no ""'],
+    [["--faults", "kill,gremlins"], 'unknown value "gremlins"; valid values are kill, pause'],
+    [
+      ["--workload", "kv,mail"],
+      '--workload: unknown value "mail"; valid values are kv, lock, live',
+    ],
+    [["--faults", ""], 'unknown value ""'],
     [["--seed", "-1"], "--seed"],
-    [["--seed", "0.5"], "--seed must be a whole number from 0"],
+    [["--seed", "0.5"], "--seed must be a non-negative integer"],
     [["--seed"], "--seed"],
     [["--nonsense"], "nonsense"],
     [["kill"], "kill"],
-  ])("refuses %j by name", (args, message) => {
+  ])("rejects %j and names the invalid argument", (args, message) => {
     expect(() => parseCommand(args, 900)).toThrow(UsageError);
     expect(() => parseCommand(args, 900)).toThrow(message);
   });

@@ -1,12 +1,12 @@
 import { LockLost, type LossCause } from "@quorate/distributed-lock";
 import { describe, expect, it } from "vitest";
-import { AskedWrites } from "../src/workloads/asked-writes.ts";
+import { WriteHistory } from "../src/workloads/write-history.ts";
 import { checkLocks } from "../src/workloads/check-locks.ts";
 import { LockHistory } from "../src/workloads/lock-history.ts";
-import type { ToldPut } from "../src/workloads/prefix-watcher.ts";
+import type { WatchedPut } from "../src/workloads/prefix-watcher.ts";
 
-/** A lock `m` as a client has it, valid until it is lost. */
-class Held {
+/** A client's handle on lock `m`, valid until `lose` is called. */
+class FakeLock {
   readonly name = "m";
   readonly token: bigint;
   validUntil = 100;
@@ -25,7 +25,7 @@ class Held {
   }
 
   lose(cause: LossCause): void {
-    this.#lost.abort(new LockLost(cause, "made up"));
+    this.#lost.abort(new LockLost(cause, "simulated loss"));
   }
 }
 
@@ -33,134 +33,138 @@ class Held {
 class Run {
   nowMs = 0;
   #sequence = 0;
-  readonly #told: ToldPut[] = [];
+  readonly #watched: WatchedPut[] = [];
   readonly #now = (): number => this.#sequence++;
   readonly history = new LockHistory(this.#now, { now: () => this.nowMs });
-  readonly #writes = new AskedWrites(this.#now);
+  readonly #writes = new WriteHistory(this.#now);
 
-  get(client: string, token: number): Held {
-    const held = new Held(token);
-    this.history.granted(this.history.asks(client, "m"), held);
+  acquire(client: string, token: number): FakeLock {
+    const held = new FakeLock(token);
+    this.history.completeAcquire(this.history.invokeAcquire(client, "m"), held);
     return held;
   }
 
-  release(client: string, held: Held): void {
-    const release = this.history.releases(client, held);
-    if (release !== undefined) this.history.released(release);
+  release(client: string, held: FakeLock): void {
+    const release = this.history.invokeRelease(client, held);
+    if (release !== undefined) this.history.completeRelease(release);
   }
 
-  write(client: string, held: Held, told: "accepted" | "refused"): void {
+  write(client: string, held: FakeLock, outcome: "accepted" | "refused"): void {
     const text = `${client}.${this.#sequence}`;
-    const asked = this.#writes.asks(text);
-    this.history.used(this.history.uses(client, held), told);
-    this.#writes.settle(asked, told === "accepted");
-    if (told === "accepted") this.store(held, text);
+    const handle = this.#writes.invoke(text);
+    this.history.completeUse(this.history.invokeUse(client, held), outcome);
+    this.#writes.settle(handle, outcome === "accepted");
+    if (outcome === "accepted") this.store(held, text);
   }
 
   /** Records a write as stored. */
-  store({ token }: Held, text: string): void {
-    const revision = this.#told.length + 1;
-    this.#told.push({ key: "guarded/m", value: `${token} ${text}`, revision });
+  store({ token }: FakeLock, text: string): void {
+    const revision = this.#watched.length + 1;
+    this.#watched.push({ key: "guarded/m", value: `${token} ${text}`, revision });
   }
 
   get violations(): readonly string[] {
     const { operations } = this.history;
-    const { violations } = checkLocks({ operations, asked: this.#writes.writes, told: this.#told });
+    const { violations } = checkLocks({
+      operations,
+      invoked: this.#writes.writes,
+      watched: this.#watched,
+    });
     return [...this.history.violations, ...violations];
   }
 }
 
 describe("checkLocks", () => {
-  it("one after the other, and late writes of one that lost it refused: fine", () => {
+  it("accepts sequential holders whose stale writes are fenced", () => {
     const run = new Run();
-    const first = run.get("a", 3);
+    const first = run.acquire("a", 3);
     run.write("a", first, "accepted");
     run.release("a", first);
-    const second = run.get("b", 5);
+    const second = run.acquire("b", 5);
     run.write("b", second, "accepted");
     second.lose("unreachable");
-    const third = run.get("c", 9);
-    run.write("b", second, "accepted"); // late, and nobody has written since
+    const third = run.acquire("c", 9);
+    run.write("b", second, "accepted"); // stale, but no newer holder has written yet
     run.write("c", third, "accepted");
     run.write("b", second, "refused");
-    run.history.abandons(third);
-    run.release("d", run.get("d", 10));
+    run.history.abandon(third);
+    run.release("d", run.acquire("d", 10));
     expect(run.violations).toEqual([]);
     expect(run.history.losses).toEqual({ unreachable: 1, expired: 0, revoked: 0 });
   });
 
-  it("outcomes that are not known may be either", () => {
+  it("allows indeterminate operations to succeed or fail", () => {
     const run = new Run();
-    const first = run.get("a", 3);
-    run.history.uses("a", first); // no answer
-    run.history.releases("a#1", first); // no answer
-    const second = run.get("b", 4);
-    run.history.notGranted(run.history.asks("c", "m"));
+    const first = run.acquire("a", 3);
+    run.history.invokeUse("a", first); // no response
+    run.history.invokeRelease("a#1", first); // no response
+    const second = run.acquire("b", 4);
+    run.history.failAcquire(run.history.invokeAcquire("c", "m"));
     run.write("b", second, "accepted");
     expect(run.violations).toEqual([]);
   });
 
-  it("a mutant: the fence is not compared, so an older token's write comes after a newer one's", () => {
+  it("detects a write accepted with a stale fencing token", () => {
     const run = new Run();
-    const first = run.get("a", 3);
+    const first = run.acquire("a", 3);
     first.lose("unreachable");
-    run.write("b", run.get("b", 4), "accepted");
+    run.write("b", run.acquire("b", 4), "accepted");
     run.write("a", first, "accepted");
     expect(run.violations).toEqual([
-      'm: nothing explains {"op":"use","key":"m","value":3}',
-      expect.stringMatching(/^m: a\.\d+ of token 3 came after 4$/),
+      'm: cannot linearize {"op":"use","key":"m","value":3}',
+      expect.stringMatching(/^m: a\.\d+ with token 3 was accepted after token 4$/),
     ]);
   });
 
-  it("the same, when its writer was never told what became of it", () => {
+  it("detects a stale write whose outcome is unknown to its client", () => {
     const run = new Run();
-    const first = run.get("a", 3);
+    const first = run.acquire("a", 3);
     first.lose("unreachable");
-    run.write("b", run.get("b", 4), "accepted");
-    run.history.uses("a", first);
+    run.write("b", run.acquire("b", 4), "accepted");
+    run.history.invokeUse("a", first);
     run.store(first, "late");
-    expect(run.violations).toContain("m: late of token 3 came after 4");
+    expect(run.violations).toContain("m: late with token 3 was accepted after token 4");
   });
 
-  it("a mutant: tokens come from elsewhere, and one is not above those before it", () => {
+  it("detects non-monotonic fencing tokens", () => {
     const run = new Run();
-    run.release("a", run.get("a", 7));
-    run.release("b", run.get("b", 6));
+    run.release("a", run.acquire("a", 7));
+    run.release("b", run.acquire("b", 6));
     expect(run.violations).toHaveLength(1);
   });
 
-  it("a mutant: the lock is given to another while its holder may count on it", () => {
+  it("detects a lock granted while another client still holds it", () => {
     const run = new Run();
-    run.get("a", 3);
-    run.get("b", 4);
+    run.acquire("a", 3);
+    run.acquire("b", 4);
     expect(run.violations).toHaveLength(1);
   });
 
-  it("a mutant: the holder's write is refused although nobody holds a newer token", () => {
+  it("detects a write that is fenced although no newer token exists", () => {
     const run = new Run();
-    run.write("a", run.get("a", 3), "refused");
+    run.write("a", run.acquire("a", 3), "refused");
     expect(run.violations).toHaveLength(1);
   });
 
-  it("a mutant: an accepted write is not there", () => {
+  it("detects a lost write", () => {
     const run = new Run();
-    const held = run.get("a", 3);
+    const held = run.acquire("a", 3);
     run.write("a", held, "accepted");
     const { operations } = run.history;
-    const asked = [{ name: "a.1", call: 0, return: 1 }];
-    const { violations } = checkLocks({ operations, asked, told: [] });
-    expect(violations).toEqual(["a.1 was never told"]);
+    const invoked = [{ name: "a.1", call: 0, return: 1 }];
+    const { violations } = checkLocks({ operations, invoked, watched: [] });
+    expect(violations).toEqual(["a.1 was acknowledged but never delivered"]);
   });
 
-  it("a mutant: the store ends a session before the time that its holder was promised", () => {
+  it("detects a session that expires before its holder's deadline", () => {
     const run = new Run();
-    const early = run.get("a", 3);
+    const early = run.acquire("a", 3);
     run.nowMs = 60;
     early.validUntil = 150;
-    run.history.look();
+    run.history.pollLocks();
     early.lose("expired");
     run.nowMs = 120;
-    run.history.look();
-    expect(run.violations).toEqual(["m, token 3: the store ended its session 30 ms too early"]);
+    run.history.pollLocks();
+    expect(run.violations).toEqual(["m, token 3: the store expired its session 30 ms too early"]);
   });
 });

@@ -1,62 +1,70 @@
 import { describe, expect, it } from "vitest";
-import { AskedWrites } from "../src/workloads/asked-writes.ts";
-import { checkWatched, type ToldWrite } from "../src/workloads/check-watched.ts";
+import { WriteHistory } from "../src/workloads/write-history.ts";
+import { checkWatched, type WatchedWrite } from "../src/workloads/check-watched.ts";
 
-/** `a`, then `b` beside `c`, acknowledged; `u` of unknown outcome; `r` refused. */
-function asked(): AskedWrites["writes"] {
+/** Acknowledged: `a`, then `b` and `c` concurrently. Indeterminate: `u`. Rejected: `r`. */
+function invoked(): WriteHistory["writes"] {
   let sequence = 0;
-  const writes = new AskedWrites(() => sequence++);
-  writes.settle(writes.asks("a"), true);
-  const [b, c] = [writes.asks("b"), writes.asks("c")];
+  const writes = new WriteHistory(() => sequence++);
+  writes.settle(writes.invoke("a"), true);
+  const [b, c] = [writes.invoke("b"), writes.invoke("c")];
   writes.settle(c, true);
   writes.settle(b, true);
-  writes.asks("u");
-  writes.settle(writes.asks("r"), false);
+  writes.invoke("u");
+  writes.settle(writes.invoke("r"), false);
   return writes.writes;
 }
 
-function told(...names: readonly string[]): ToldWrite[] {
-  return names.map((name, at) => ({ name, revision: at + 1 }));
+function watched(...names: readonly string[]): WatchedWrite[] {
+  return names.map((name, index) => ({ name, revision: index + 1 }));
 }
 
 describe("checkWatched", () => {
-  it.each([[told("a", "b", "c")], [told("a", "c", "b")], [told("a", "c", "b", "u")]])(
-    "each that was acknowledged once, one of unknown outcome or not: fine (%j)",
+  it.each([[watched("a", "b", "c")], [watched("a", "c", "b")], [watched("a", "c", "b", "u")]])(
+    "accepts acknowledged writes exactly once and indeterminate writes at most once (%j)",
     (events) => {
-      expect(checkWatched(asked(), events)).toEqual([]);
+      expect(checkWatched(invoked(), events)).toEqual([]);
     },
   );
 
   it.each([
-    ["reliable: a gap", told("a", "c"), ["b was never told"]],
-    ["unique: a repeat", told("a", "b", "c", "b"), ["b was told twice"]],
+    ["a missing event", watched("a", "c"), ["b was acknowledged but never delivered"]],
+    ["a duplicate event", watched("a", "b", "c", "b"), ["b was delivered twice"]],
     [
-      "ordered by revision",
-      [...told("a", "b"), { name: "c", revision: 1 }],
-      ["c of revision 1 was told after b of a later one"],
+      "a revision order violation",
+      [...watched("a", "b"), { name: "c", revision: 1 }],
+      ["c at revision 1 was delivered after b at a later revision"],
     ],
-    ["ordered by time", told("b", "a", "c"), ["a was told after b, which was asked for later"]],
     [
-      "ordered by time, also past others",
-      told("u", "b", "c", "a"),
+      "a real-time order violation",
+      watched("b", "a", "c"),
+      ["a was delivered after b, which was invoked later"],
+    ],
+    [
+      "real-time order violations between non-adjacent events",
+      watched("u", "b", "c", "a"),
       [
-        "b was told after u, which was asked for later",
-        "c was told after u, which was asked for later",
-        "a was told after u, which was asked for later",
+        "b was delivered after u, which was invoked later",
+        "c was delivered after u, which was invoked later",
+        "a was delivered after u, which was invoked later",
       ],
     ],
     [
-      "a write that was refused",
-      told("a", "b", "c", "r"),
-      ["r was told, and nobody was to write it"],
+      "an event for a rejected write",
+      watched("a", "b", "c", "r"),
+      ["r was delivered, but its write was rejected or never invoked"],
     ],
-  ])("%s is found", (_, events, violations) => {
-    expect(checkWatched(asked(), events)).toEqual(violations);
+  ])("detects %s", (_, events, violations) => {
+    expect(checkWatched(invoked(), events)).toEqual(violations);
   });
 
-  it("lists so many, and counts the rest", () => {
-    const none = Array.from({ length: 25 }, (_, at) => ({ name: `${at}`, call: at, return: at }));
-    const violations = checkWatched(none, []);
+  it("lists the first 20 violations and counts the rest", () => {
+    const undelivered = Array.from({ length: 25 }, (_, index) => ({
+      name: `${index}`,
+      call: index,
+      return: index,
+    }));
+    const violations = checkWatched(undelivered, []);
     expect(violations).toHaveLength(21);
     expect(violations.at(-1)).toBe("and 5 more");
   });

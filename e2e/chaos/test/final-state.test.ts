@@ -3,8 +3,8 @@ import { History, type KeyValueInput, type KeyValueOutput } from "@quorate/simul
 import { describe, expect, it } from "vitest";
 import { readFinalState } from "../src/final-state.ts";
 
-/** A store whose pages have two keys, whatever is asked for. */
-function storeOf(pairs: Readonly<Record<string, { value: string; version: number }>>): {
+/** A store that returns two keys per page, regardless of the requested limit. */
+function fakeStore(pairs: Readonly<Record<string, { value: string; version: number }>>): {
   range: KvClient["range"];
 } {
   const kvs = Object.entries(pairs).map(([key, { value, version }]): KeyValue => ({
@@ -31,23 +31,23 @@ function storeOf(pairs: Readonly<Record<string, { value: string; version: number
 }
 
 describe("readFinalState", () => {
-  it("finds what was written once on all pages, each as often as it was written", async () => {
+  it("returns the write-once keys from all pages, once per applied write", async () => {
     const pairs = Object.fromEntries(
       ["once/a", "once/b", "once/c", "once/d", "once/e", "other"].map((key) => [
         key,
         { value: "x", version: key === "once/d" ? 2 : 1 },
       ]),
     );
-    const found = await readFinalState(storeOf(pairs), new History());
+    const found = await readFinalState(fakeStore(pairs), new History());
     expect(found).toEqual(["once/a", "once/b", "once/c", "once/d", "once/d", "once/e"]);
   });
 
-  it("adds a read of each shared key to the history: also of one that is not there", async () => {
+  it("adds a read of each shared key to the history, including missing keys", async () => {
     const history = new History<KeyValueInput, KeyValueOutput>();
     history.complete(history.invoke("c1", { op: "put", key: "k1", value: "1" }));
     history.complete(history.invoke("c1", { op: "put", key: "k2", value: "2" }));
     history.complete(history.invoke("c1", { op: "put", key: "once/1", value: "3" }));
-    await readFinalState(storeOf({ k2: { value: "9", version: 4 } }), history);
+    await readFinalState(fakeStore({ k2: { value: "9", version: 4 } }), history);
     const reads = history.operations.filter(({ input }) => input.op === "get");
     expect(reads.map(({ input, output }) => [input.key, output])).toEqual([
       ["k1", null],

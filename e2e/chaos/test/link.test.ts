@@ -4,24 +4,24 @@ import { systemClock } from "@quorate/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { HEALTHY, Link } from "../src/link.ts";
 
-const FORTH_BLOCKED = { ...HEALTHY, forth: "blocked" } as const;
-const BACK_BLOCKED = { ...HEALTHY, back: "blocked" } as const;
-const BLOCKED = { forth: "blocked", back: "blocked", delayMs: 0 } as const;
+const FORWARD_BLOCKED = { ...HEALTHY, forward: "blocked" } as const;
+const BACKWARD_BLOCKED = { ...HEALTHY, backward: "blocked" } as const;
+const BLOCKED = { forward: "blocked", backward: "blocked", delayMs: 0 } as const;
 
-/** A socket that keeps what it got. */
-class End {
+/** A socket that records the data it receives. */
+class Endpoint {
   readonly socket: Socket;
-  got = "";
+  received = "";
 
   constructor(socket: Socket) {
     this.socket = socket;
     socket.on("error", () => {});
-    socket.on("data", (bytes) => (this.got += String(bytes)));
+    socket.on("data", (bytes) => (this.received += String(bytes)));
   }
 
-  /** Resolves when all that it got ends in `text`. */
-  async has(text: string): Promise<void> {
-    while (!this.got.endsWith(text)) await once(this.socket, "data");
+  /** Resolves when the received data ends with `text`. */
+  async waitFor(text: string): Promise<void> {
+    while (!this.received.endsWith(text)) await once(this.socket, "data");
   }
 
   async closed(): Promise<void> {
@@ -32,15 +32,15 @@ class End {
 describe("Link", () => {
   let server: Server;
   let link: Link;
-  let arrivals: Socket[];
-  let ends: End[];
+  let accepted: Socket[];
+  let endpoints: Endpoint[];
 
   beforeEach(async () => {
-    arrivals = [];
-    ends = [];
+    accepted = [];
+    endpoints = [];
     server = createServer((socket) => {
       socket.on("error", () => {});
-      arrivals.push(socket);
+      accepted.push(socket);
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
     link = await Link.listen(portOf(server));
@@ -48,145 +48,146 @@ describe("Link", () => {
 
   afterEach(async () => {
     await link.close();
-    for (const socket of [...arrivals, ...ends.map((end) => end.socket)]) socket.destroy();
+    for (const socket of [...accepted, ...endpoints.map((endpoint) => endpoint.socket)])
+      socket.destroy();
     server.close();
     await once(server, "close");
   });
 
-  async function dial(port: number): Promise<End> {
+  async function dial(port: number): Promise<Endpoint> {
     const socket = connect(port, "127.0.0.1");
     await once(socket, "connect");
-    const end = new End(socket);
-    ends.push(end);
-    return end;
+    const endpoint = new Endpoint(socket);
+    endpoints.push(endpoint);
+    return endpoint;
   }
 
-  async function arrival(): Promise<End> {
-    if (arrivals.length === 0) await once(server, "connection");
-    return new End(arrivals.shift()!);
+  async function accept(): Promise<Endpoint> {
+    if (accepted.length === 0) await once(server, "connection");
+    return new Endpoint(accepted.shift()!);
   }
 
   /** Both ends of a connection through the link. */
-  async function joined(): Promise<{ readonly near: End; readonly far: End }> {
-    const near = await dial(link.port);
-    return { near, far: await arrival() };
+  async function connectPair(): Promise<{ readonly client: Endpoint; readonly peer: Endpoint }> {
+    const client = await dial(link.port);
+    return { client, peer: await accept() };
   }
 
-  /** So long that what is not held back would have come: some round trips past the link. */
-  async function aWhile(): Promise<void> {
-    const near = await dial(portOf(server));
-    const far = await arrival();
+  /** Makes round trips that bypass the link, giving unblocked data time to arrive. */
+  async function waitRoundTrips(): Promise<void> {
+    const client = await dial(portOf(server));
+    const peer = await accept();
     for (let round = 1; round <= 50; round++) {
-      near.socket.write("x");
-      await far.has("x".repeat(round));
-      far.socket.write("y");
-      await near.has("y".repeat(round));
+      client.socket.write("x");
+      await peer.waitFor("x".repeat(round));
+      peer.socket.write("y");
+      await client.waitFor("y".repeat(round));
     }
   }
 
-  it("healthy, it carries bytes both ways, and the end of a connection", async () => {
-    const { near, far } = await joined();
-    near.socket.write("to you");
-    await far.has("to you");
-    far.socket.write("and back");
-    await near.has("and back");
-    near.socket.destroy();
-    await far.closed();
-    expect(far.socket.closed).toBe(true);
+  it("forwards data in both directions and propagates a close when healthy", async () => {
+    const { client, peer } = await connectPair();
+    client.socket.write("to you");
+    await peer.waitFor("to you");
+    peer.socket.write("and back");
+    await client.waitFor("and back");
+    client.socket.destroy();
+    await peer.closed();
+    expect(peer.socket.closed).toBe(true);
   });
 
-  it("a blocked direction keeps its bytes while the other goes on; opened, they arrive", async () => {
-    const { near, far } = await joined();
-    link.state = FORTH_BLOCKED;
-    near.socket.write("late");
-    far.socket.write("in time");
-    await near.has("in time");
-    await aWhile();
-    expect(far.got).toBe("");
-    link.state = BACK_BLOCKED;
-    await far.has("late");
-    far.socket.write("!");
-    await aWhile();
-    expect(near.got).toBe("in time");
+  it("buffers a blocked direction until it reopens, without affecting the other", async () => {
+    const { client, peer } = await connectPair();
+    link.state = FORWARD_BLOCKED;
+    client.socket.write("late");
+    peer.socket.write("in time");
+    await client.waitFor("in time");
+    await waitRoundTrips();
+    expect(peer.received).toBe("");
+    link.state = BACKWARD_BLOCKED;
+    await peer.waitFor("late");
+    peer.socket.write("!");
+    await waitRoundTrips();
+    expect(client.received).toBe("in time");
     link.state = HEALTHY;
-    await near.has("in time!");
-    expect(near.got).toBe("in time!");
+    await client.waitFor("in time!");
+    expect(client.received).toBe("in time!");
   });
 
-  it("across a partition nobody learns that the other side is gone", async () => {
-    const { near, far } = await joined();
-    link.state = FORTH_BLOCKED;
-    near.socket.write("last words");
-    near.socket.destroy();
-    await aWhile();
-    expect([far.got, far.socket.closed]).toEqual(["", false]);
+  it("does not propagate a close across a partition", async () => {
+    const { client, peer } = await connectPair();
+    link.state = FORWARD_BLOCKED;
+    client.socket.write("final data");
+    client.socket.destroy();
+    await waitRoundTrips();
+    expect([peer.received, peer.socket.closed]).toEqual(["", false]);
     link.state = HEALTHY;
-    await far.closed();
-    expect(far.got).toBe("last words");
+    await peer.closed();
+    expect(peer.received).toBe("final data");
   });
 
-  it.each([FORTH_BLOCKED, BACK_BLOCKED, BLOCKED])(
+  it.each([FORWARD_BLOCKED, BACKWARD_BLOCKED, BLOCKED])(
     "%j: a new connection reaches the peer once both directions are open",
     async (state) => {
       link.state = state;
-      const near = await dial(link.port);
-      near.socket.write("hello");
-      await aWhile();
-      expect(arrivals).toEqual([]);
+      const client = await dial(link.port);
+      client.socket.write("hello");
+      await waitRoundTrips();
+      expect(accepted).toEqual([]);
       link.state = HEALTHY;
-      const far = await arrival();
-      await far.has("hello");
-      expect(far.got).toBe("hello");
+      const peer = await accept();
+      await peer.waitFor("hello");
+      expect(peer.received).toBe("hello");
     },
   );
 
-  it("a new connection that is given up while blocked never reaches the peer", async () => {
+  it("a new connection that is closed while blocked never reaches the peer", async () => {
     link.state = BLOCKED;
-    const near = await dial(link.port);
-    near.socket.destroy();
-    await aWhile();
+    const client = await dial(link.port);
+    client.socket.destroy();
+    await waitRoundTrips();
     link.state = HEALTHY;
-    const { far } = await joined();
-    far.socket.write("the only one");
-    await ends.at(-1)!.has("the only one");
-    expect(arrivals).toEqual([]);
+    const { peer } = await connectPair();
+    peer.socket.write("the only one");
+    await endpoints.at(-1)!.waitFor("the only one");
+    expect(accepted).toEqual([]);
   });
 
-  it("delayed bytes take the delay at least, each way", async () => {
-    const { near, far } = await joined();
+  it("applies the delay in each direction", async () => {
+    const { client, peer } = await connectPair();
     link.state = { ...HEALTHY, delayMs: 40 };
     const sentMs = systemClock.now();
-    near.socket.write("ping");
-    await far.has("ping");
+    client.socket.write("ping");
+    await peer.waitFor("ping");
     expect(systemClock.now() - sentMs).toBeGreaterThanOrEqual(40);
-    far.socket.write("pong");
-    await near.has("pong");
+    peer.socket.write("pong");
+    await client.waitFor("pong");
     expect(systemClock.now() - sentMs).toBeGreaterThanOrEqual(80);
   });
 
   it("bytes are never reordered, however the delay changes", async () => {
-    const { near, far } = await joined();
-    const lines = Array.from({ length: 200 }, (_, at) => `line ${at}\n`);
-    for (const [at, line] of lines.entries()) {
-      link.state = { ...HEALTHY, delayMs: (at * 7) % 20 };
-      near.socket.write(line);
+    const { client, peer } = await connectPair();
+    const lines = Array.from({ length: 200 }, (_, index) => `line ${index}\n`);
+    for (const [index, line] of lines.entries()) {
+      link.state = { ...HEALTHY, delayMs: (index * 7) % 20 };
+      client.socket.write(line);
       await new Promise(setImmediate);
     }
-    await far.has(lines.at(-1)!);
-    expect(far.got).toBe(lines.join(""));
+    await peer.waitFor(lines.at(-1)!);
+    expect(peer.received).toBe(lines.join(""));
   });
 
-  it("more than it holds back is not read from the sender, and none of it is lost", async () => {
-    const { near, far } = await joined();
-    link.state = FORTH_BLOCKED;
+  it("loses no data when the sender exceeds the buffer limit", async () => {
+    const { client, peer } = await connectPair();
+    link.state = FORWARD_BLOCKED;
     const bytes = "0123456789abcdef".repeat(192 * 1_024); // 3 MiB
-    near.socket.write(bytes);
-    near.socket.write("$");
-    await aWhile();
+    client.socket.write(bytes);
+    client.socket.write("$");
+    await waitRoundTrips();
     link.state = HEALTHY;
-    await far.has("$");
-    expect(far.got.length).toBe(bytes.length + 1);
-    expect(far.got === `${bytes}$`).toBe(true);
+    await peer.waitFor("$");
+    expect(peer.received.length).toBe(bytes.length + 1);
+    expect(peer.received === `${bytes}$`).toBe(true);
   });
 });
 

@@ -7,8 +7,8 @@ import {
   type KeyValueOutput,
 } from "@quorate/simulation/checker";
 import { describe, expect, it } from "vitest";
-import { tableOf } from "../src/report-table.ts";
-import { isGood, reportOf } from "../src/report.ts";
+import { formatTable } from "../src/report-table.ts";
+import { isValid, buildReport } from "../src/report.ts";
 import type { ChaosResult } from "../src/run-chaos.ts";
 import type { KvResult } from "../src/workloads/kv-workload.ts";
 import type { LiveResult } from "../src/workloads/live-workload.ts";
@@ -44,9 +44,9 @@ const LIVE: LiveResult = {
     differences: [],
   },
 };
-const WRONG = { ...LIVE.verdict!, isSame: false, differences: ["Altona: 2 orders, not 1"] };
+const MISMATCH = { ...LIVE.verdict!, isSame: false, differences: ["Altona: 2 orders, not 1"] };
 
-/** A run in which `once/a` and `once/b` were acknowledged, `once/c` perhaps done, `once/d` not. */
+/** A run with `once/a` and `once/b` acknowledged, `once/c` indeterminate and `once/d` rejected. */
 function resultWith(
   found: readonly string[],
   changes: Partial<Omit<ChaosResult, "kv">> & { readonly kv?: Partial<KvResult> } = {},
@@ -81,10 +81,10 @@ function resultWith(
 }
 
 describe("the report of a chaos run", () => {
-  it("a run is good when every acknowledged write is there, and reads are as they must be", () => {
+  it("a run is valid when no acknowledged write is lost and the history is linearizable", () => {
     const result = resultWith(["once/a", "once/b", "once/c"]);
-    expect(isGood(result)).toBe(true);
-    expect(reportOf(7, result)).toEqual({
+    expect(isValid(result)).toBe(true);
+    expect(buildReport(7, result)).toEqual({
       seed: 7,
       operations: 3,
       acknowledged: 2,
@@ -102,7 +102,7 @@ describe("the report of a chaos run", () => {
   });
 
   it.each<[string, ChaosResult, object]>([
-    ["an acknowledged write is not there", resultWith(["once/a"]), { lost: 1 }],
+    ["an acknowledged write is lost", resultWith(["once/a"]), { lost: 1 }],
     [
       "a write took effect twice",
       resultWith(["once/a", "once/b", "once/b"]),
@@ -119,7 +119,7 @@ describe("the report of a chaos run", () => {
       { lost: 0, linearizable: false },
     ],
     [
-      "a node died by itself",
+      "a node crashed unexpectedly",
       resultWith(["once/a", "once/b"], { crashes: [{ node: "n1", reason: "exit 1: oops" }] }),
       { lost: 0, linearizable: true },
     ],
@@ -129,19 +129,21 @@ describe("the report of a chaos run", () => {
       { lost: null, duplicated: null, unexpected: null },
     ],
     [
-      "the checker met a bound",
+      "the checker reached a search limit",
       resultWith(["once/a", "once/b"], {
         kv: { check: { kind: "undecided" } as KvResult["check"] },
       }),
       { linearizable: null },
     ],
     [
-      "the watch was told wrongly",
-      resultWith(["once/a", "once/b"], { kv: { watch: { ...WATCH, violations: ["told twice"] } } }),
-      { watch: { violations: ["told twice"] } },
+      "the watch delivered a duplicate",
+      resultWith(["once/a", "once/b"], {
+        kv: { watch: { ...WATCH, violations: ["delivered twice"] } },
+      }),
+      { watch: { violations: ["delivered twice"] } },
     ],
     [
-      "a lease ended too early",
+      "a lease expired too early",
       resultWith(["once/a", "once/b"], { kv: { leases: { ...LEASES, violations: ["gone"] } } }),
       { leases: { violations: ["gone"] } },
     ],
@@ -151,8 +153,8 @@ describe("the report of a chaos run", () => {
       { lock: { violations: ["m"] } },
     ],
     [
-      "orders are counted otherwise than they were acknowledged",
-      resultWith(["once/a", "once/b"], { live: { ...LIVE, verdict: WRONG } }),
+      "the counts do not match the acknowledged orders",
+      resultWith(["once/a", "once/b"], { live: { ...LIVE, verdict: MISMATCH } }),
       { live: { isSame: false, violations: ["Altona: 2 orders, not 1"] } },
     ],
     [
@@ -161,19 +163,19 @@ describe("the report of a chaos run", () => {
       { live: { isSame: null, counted: 0 } },
     ],
     [
-      "locks were not to be had again",
+      "locks could not be reacquired",
       resultWith(["once/a", "once/b"], { lock: { ...LOCK, freeAgainMs: undefined } }),
       { lock: { freeAgainMs: null } },
     ],
-  ])("a run is not good when %s", (_, result, figures) => {
-    expect(reportOf(7, result)).toMatchObject(figures);
-    expect(isGood(result)).toBe(false);
+  ])("a run is invalid when %s", (_, result, expected) => {
+    expect(buildReport(7, result)).toMatchObject(expected);
+    expect(isValid(result)).toBe(false);
   });
 
-  it("says nothing of a workload that was not asked for", () => {
+  it("omits workloads that were not selected", () => {
     const result: ChaosResult = { ...resultWith([]), kv: undefined, lock: LOCK, live: LIVE };
-    expect(isGood(result)).toBe(true);
-    expect(reportOf(7, result)).toEqual({
+    expect(isValid(result)).toBe(true);
+    expect(buildReport(7, result)).toEqual({
       seed: 7,
       lock: {
         acquisitions: 9,
@@ -203,16 +205,16 @@ describe("the report of a chaos run", () => {
     });
   });
 
-  it("the table names each fault, what was skipped and why, what is wrong, and the seed", () => {
+  it("the table lists faults, skipped faults with reasons, violations and the seed", () => {
     const result = resultWith(["once/a", "once/b"], {
       lock: { ...LOCK, violations: ["m: two"] },
-      live: { ...LIVE, verdict: WRONG },
+      live: { ...LIVE, verdict: MISMATCH },
     });
-    const table = tableOf(reportOf(1_234, result));
+    const table = formatTable(buildReport(1_234, result));
     for (const text of [
       "m: two",
       "Altona: 2 orders, not 1",
-      "killed 2 times, paused 3, started again 2",
+      "killed 2 times, paused 3, restarted 2",
       "fault: kill",
       "skipped: clock",
       "apt-get install faketime",

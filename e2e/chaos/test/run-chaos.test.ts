@@ -7,11 +7,11 @@ import { WORKLOADS } from "../src/arguments.ts";
 import { ALL_FAULTS } from "../src/faults/all-faults.ts";
 import type { Fault } from "../src/faults/fault.ts";
 import { pause } from "../src/pause.ts";
-import type { Watcher } from "../src/progress.ts";
-import { isGood, reportOf } from "../src/report.ts";
+import type { ProgressListener } from "../src/progress.ts";
+import { isValid, buildReport } from "../src/report.ts";
 import { runChaos } from "../src/run-chaos.ts";
 
-/** At most, on a busy machine: runs end when enough was done. */
+/** Upper limit for a busy machine. Runs normally stop after enough operations. */
 const MINUTES = 1;
 const TIMEOUT_MS = 180_000;
 const CLUSTER = { nodes: 3, consensus: "raft" } as const;
@@ -23,57 +23,57 @@ const COMMAND = {
   seed: 1,
 } as const;
 
-/** Counts client operations. `has(n)` resolves when `n` more have started. */
-class Operations implements Watcher {
-  readonly #awaited: { left: number; readonly resolve: () => void }[] = [];
+/** Counts client operations. `waitFor(n)` resolves when `n` more have started. */
+class OperationCounter implements ProgressListener {
+  readonly #waiters: { left: number; readonly resolve: () => void }[] = [];
 
-  has(count: number): Promise<void> {
-    return new Promise((resolve) => this.#awaited.push({ left: count, resolve }));
+  waitFor(count: number): Promise<void> {
+    return new Promise((resolve) => this.#waiters.push({ left: count, resolve }));
   }
 
   onOperation(): void {
-    for (const each of this.#awaited) if (--each.left === 0) each.resolve();
+    for (const each of this.#waiters) if (--each.left === 0) each.resolve();
   }
 
   onPhase(): void {}
   onFault(): void {}
 }
 
-/** Planted: all nodes at once lose what they promised to keep. */
+/** Deliberately violates durability by deleting the data of all nodes. */
 const wipe: Fault = {
   unavailable: async () => undefined,
   inject: async ({ cluster: { nodes } }) => {
     await Promise.all(nodes.map((node) => node.takeDown()));
     await Promise.all(nodes.map(({ volume }) => rm(volume.directory, { recursive: true })));
-    return async () => nodes.forEach((node) => node.goOn());
+    return async () => nodes.forEach((node) => node.bringUp());
   },
 };
 const noClock: Fault = { ...wipe, unavailable: async () => "no clock here" };
 
 describe("runChaos, with real processes", () => {
   let directory: string;
-  let operations: Operations;
-  let over: AbortController;
+  let operations: OperationCounter;
+  let controller: AbortController;
 
-  /** Ends the run when the clients have done so much after the fault. */
-  const last = (fault: Fault, count: number): Fault => ({
+  /** Injects the fault after `count` operations, and stops the run `count` after healing. */
+  const stopAfter = (fault: Fault, count: number): Fault => ({
     ...fault,
     inject: async (context) => {
-      // Whichever comes first: another round may have begun when the run ends.
-      await Promise.race([operations.has(count), pause(TIMEOUT_MS, context.signal)]);
+      // Also stop waiting on abort: another round may have started when the run ends.
+      await Promise.race([operations.waitFor(count), pause(TIMEOUT_MS, context.signal)]);
       if (context.signal.aborted) return async () => {};
       const heal = await fault.inject(context);
       return async () => {
         await heal();
-        void operations.has(count).then(() => over.abort());
+        void operations.waitFor(count).then(() => controller.abort());
       };
     },
   });
 
   beforeEach(async () => {
     directory = await mkdtemp(join(tmpdir(), "quorate-chaos-test-"));
-    operations = new Operations();
-    over = new AbortController();
+    operations = new OperationCounter();
+    controller = new AbortController();
   });
 
   afterEach(async () => {
@@ -81,16 +81,16 @@ describe("runChaos, with real processes", () => {
   });
 
   it(
-    "killed nodes lose nothing that was acknowledged, nor who holds a lock, and each order is counted once; what cannot be done is named",
+    "preserves acknowledged writes, locks and exactly-once counts across kills, and reports skipped faults",
     async () => {
       const command = { ...COMMAND, workloads: WORKLOADS };
       const result = await runChaos(command, {
-        watcher: operations,
-        signal: over.signal,
+        listener: operations,
+        signal: controller.signal,
         directory,
-        faults: { ...ALL_FAULTS, kill: last(ALL_FAULTS.kill, 500), clock: noClock },
+        faults: { ...ALL_FAULTS, kill: stopAfter(ALL_FAULTS.kill, 500), clock: noClock },
       });
-      const report = reportOf(1, result);
+      const report = buildReport(1, result);
       expect(report).toMatchObject({
         linearizable: true,
         lost: 0,
@@ -110,37 +110,38 @@ describe("runChaos, with real processes", () => {
       expect(report.lock?.writes).toBeGreaterThan(0);
       expect(report.live?.acknowledged).toBeGreaterThan(0);
       expect(report.live?.counted).toBeGreaterThanOrEqual(report.live!.acknowledged);
-      expect(isGood(result)).toBe(true);
+      expect(isValid(result)).toBe(true);
       expect(await readdir(directory)).toEqual([]);
     },
     TIMEOUT_MS,
   );
 
   it(
-    "finds what a planted fault destroys: all nodes' data",
+    "detects lost writes when the data of all nodes is wiped",
     async () => {
-      // The clients end with it: an empty log gives the numbers of their sessions to others, whose answers they would get.
+      // Stop the clients too: an empty log reuses their session IDs, so they would receive other
+      // clients' responses.
       const inject: Fault["inject"] = (context) => {
-        over.abort();
+        controller.abort();
         return wipe.inject(context);
       };
       const result = await runChaos(COMMAND, {
-        watcher: operations,
-        signal: over.signal,
+        listener: operations,
+        signal: controller.signal,
         directory,
-        faults: { ...ALL_FAULTS, kill: last({ ...wipe, inject }, 200), clock: noClock },
+        faults: { ...ALL_FAULTS, kill: stopAfter({ ...wipe, inject }, 200), clock: noClock },
       });
-      const report = reportOf(1, result);
+      const report = buildReport(1, result);
       expect(report.lost).toBeGreaterThan(0);
-      expect(isGood(result)).toBe(false);
+      expect(isValid(result)).toBe(false);
     },
     TIMEOUT_MS,
   );
 
-  it("stopped before the cluster serves, it leaves nothing behind", async () => {
+  it("cleans up when aborted before the cluster is ready", async () => {
     const signal = AbortSignal.abort(new Error("Ctrl-C"));
     await expect(
-      runChaos({ ...COMMAND, faults: ["kill"] }, { watcher: operations, directory, signal }),
+      runChaos({ ...COMMAND, faults: ["kill"] }, { listener: operations, directory, signal }),
     ).rejects.toThrow("Ctrl-C");
     expect(await readdir(directory)).toEqual([]);
   });

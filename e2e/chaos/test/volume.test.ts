@@ -2,29 +2,29 @@ import { mkdtemp, open, readdir, readFile, rm, writeFile } from "node:fs/promise
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { whyNot } from "../src/system-command.ts";
-import { tryVolume, Volume } from "../src/volume.ts";
+import { failureReason } from "../src/system-command.ts";
+import { probeVolume, Volume } from "../src/volume.ts";
 
-const noImages = await whyNot(() => tryVolume((volume) => volume.mountImage()));
-const noVolumes = await whyNot(() => tryVolume((volume) => volume.mountAny()));
-const because = (reason: string | undefined): string => (reason ? ` (skipped: ${reason})` : "");
+const noImages = await failureReason(() => probeVolume((volume) => volume.mountImage()));
+const noVolumes = await failureReason(() => probeVolume((volume) => volume.mountAny()));
+const skipSuffix = (reason: string | undefined): string => (reason ? ` (skipped: ${reason})` : "");
 
 describe("Volume", () => {
-  let folder: string;
+  let directory: string;
   let volume: Volume;
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "quorate-volume-test-"));
-    volume = new Volume(join(folder, "volume"));
+    directory = await mkdtemp(join(tmpdir(), "quorate-volume-test-"));
+    volume = new Volume(join(directory, "volume"));
   });
 
   afterEach(async () => {
     await volume.unmount();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   });
 
   it.skipIf(noImages)(
-    `a power cut leaves what was synced, and takes what was not${because(noImages)}`,
+    `a power cut preserves synced data and discards unsynced data${skipSuffix(noImages)}`,
     async () => {
       await volume.mountImage();
       const kept = join(volume.directory, "kept");
@@ -41,7 +41,7 @@ describe("Volume", () => {
   );
 
   it.skipIf(noVolumes)(
-    `a full one takes no byte more, and takes them again when it was freed${because(noVolumes)}`,
+    `a full volume rejects writes until space is freed${skipSuffix(noVolumes)}`,
     async () => {
       await volume.mountAny();
       const path = join(volume.directory, "file");
@@ -54,7 +54,7 @@ describe("Volume", () => {
   );
 
   it.skipIf(noImages)(
-    `what was freed stays free after a power cut${because(noImages)}`,
+    `freed space stays free after a power cut${skipSuffix(noImages)}`,
     async () => {
       await volume.mountImage();
       await volume.fill();
@@ -66,10 +66,10 @@ describe("Volume", () => {
     },
   );
 
-  it("without a mount it is a folder that nobody has made, and ends as one", async () => {
+  it("unmounting a volume that was never mounted does nothing", async () => {
     await volume.unmount();
-    volume.unmountNow();
-    expect(await readdir(folder)).toEqual([]);
+    volume.unmountSync();
+    expect(await readdir(directory)).toEqual([]);
   });
 });
 

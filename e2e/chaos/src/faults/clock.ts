@@ -2,12 +2,12 @@ import { rmSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import type { NodeProcess } from "../node-process.ts";
-import { runCommand, whyNot } from "../system-command.ts";
-import { drawVictim, type Fault } from "./fault.ts";
+import { runCommand, failureReason } from "../system-command.ts";
+import { pickVictim, type Fault } from "./fault.ts";
 
 const MAX_JUMP_SECONDS = 86_400;
 const RATES = [0.5, 1, 2];
-const RIGHT = "+0";
+const NO_SKEW = "+0";
 
 /**
  * Uses libfaketime to shift a node's wall clock by up to a day either way, and possibly change its
@@ -15,9 +15,9 @@ const RIGHT = "+0";
  * clock back.
  */
 export const clock: Fault = {
-  unavailable: () => whyNot(libraryPath),
+  unavailable: () => failureReason(libraryPath),
   prepare: async (node) => {
-    await setClock(node, RIGHT);
+    await setClock(node, NO_SKEW);
     Object.assign(node.environment, {
       LD_PRELOAD: await libraryPath(),
       FAKETIME_TIMESTAMP_FILE: clockFile(node),
@@ -27,9 +27,9 @@ export const clock: Fault = {
     });
   },
   inject: async (context) => {
-    const victim = await drawVictim(context);
-    await setClock(victim, drawClock(context.random));
-    return () => setClock(victim, RIGHT);
+    const victim = await pickVictim(context);
+    await setClock(victim, randomSkew(context.random));
+    return () => setClock(victim, NO_SKEW);
   },
   release: ({ killed }) => {
     // Remove the shared memory and semaphore that libfaketime leaks when a process is killed.
@@ -40,7 +40,7 @@ export const clock: Fault = {
   },
 };
 
-function drawClock(random: Random): string {
+function randomSkew(random: Random): string {
   const seconds = integerBetween(random, -MAX_JUMP_SECONDS, MAX_JUMP_SECONDS);
   const rate = pick(random, RATES);
   return `${seconds < 0 ? "" : "+"}${seconds} x${rate}`;
@@ -56,6 +56,6 @@ async function setClock(node: NodeProcess, to: string): Promise<void> {
 
 /** Returns the path of the library that the `faketime` command preloads. */
 async function libraryPath(): Promise<string> {
-  const printed = await runCommand("faketime", "-m", "-f", RIGHT, "printenv", "LD_PRELOAD");
+  const printed = await runCommand("faketime", "-m", "-f", NO_SKEW, "printenv", "LD_PRELOAD");
   return printed.trim();
 }

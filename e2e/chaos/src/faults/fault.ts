@@ -19,7 +19,7 @@ export interface Fault {
   unavailable(): Promise<string | undefined>;
   /** Sets up a node to support this fault. Called before the node's first start. */
   prepare?(node: NodeProcess): Promise<void>;
-  /** Begins the fault; it lasts until it is healed. */
+  /** Injects the fault; it lasts until it is healed. */
   inject(context: FaultContext): Promise<Heal>;
   /** Cleans up after the node's final stop. Synchronous, as this process may be about to exit. */
   release?(node: NodeProcess): void;
@@ -31,10 +31,10 @@ const LEADER_PREFERENCE = 2 / 3;
  * Picks the node to disrupt. Two times out of three this is the leader, whose loss has the most
  * impact. Otherwise it is a random voter, since non-voters are idle.
  */
-export async function drawVictim({ cluster, random }: FaultContext): Promise<NodeProcess> {
+export async function pickVictim({ cluster, random }: FaultContext): Promise<NodeProcess> {
   // Always generate both numbers, so that the random sequence does not depend on the leader.
   const leaderPreferred = random.next() < LEADER_PREFERENCE;
   const voters = cluster.nodes.filter(({ id }) => cluster.voters.includes(id));
-  const any = voters[Math.floor(random.next() * voters.length)]!;
-  return (leaderPreferred && (await cluster.leader())) || any;
+  const randomVoter = voters[Math.floor(random.next() * voters.length)]!;
+  return (leaderPreferred && (await cluster.leader())) || randomVoter;
 }

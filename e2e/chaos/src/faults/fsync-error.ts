@@ -2,18 +2,18 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { integerBetween } from "@quorate/runtime";
 import { pause } from "../pause.ts";
-import { runCommand, whyNot } from "../system-command.ts";
-import { drawVictim, type Fault } from "./fault.ts";
+import { runCommand, failureReason } from "../system-command.ts";
+import { pickVictim, type Fault } from "./fault.ts";
 
 /** All system calls that make data durable. Includes writes, because the log uses O_DSYNC. */
 const CALLS = "fsync,fdatasync,pwrite64,pwritev";
 /** Maximum number of calls per thread that succeed before the first failure. */
-const MAX_GOOD_CALLS = 20;
+const MAX_SUCCESSFUL_CALLS = 20;
 /**
  * Timeout for the node to exit. It may have just started, and on a busy machine its first write can
  * take a while.
  */
-const DEATH_TIMEOUT_MS = 30_000;
+const EXIT_TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
 
 /**
@@ -22,38 +22,41 @@ const POLL_MS = 100;
  * falsely report success (Rebello et al., USENIX ATC 2020). Healing restarts the node from disk.
  */
 export const fsyncError: Fault = {
-  unavailable: () => whyNot(tryToAttach),
+  unavailable: () => failureReason(probeStrace),
   inject: async (context) => {
     const { cluster, random, signal } = context;
-    const when = integerBetween(random, 1, MAX_GOOD_CALLS);
-    const victim = await drawVictim(context);
+    const when = integerBetween(random, 1, MAX_SUCCESSFUL_CALLS);
+    const victim = await pickVictim(context);
     // The node may have just crashed for another reason, so wait for it to restart.
     while (!victim.isUp && !signal.aborted) await pause(POLL_MS, signal);
     if (!victim.isUp) return async () => {};
-    victim.expectDeath();
-    let isDead = false;
-    const died = new Promise<void>((resolve) => {
+    victim.expectExit();
+    let hasExited = false;
+    const exited = new Promise<void>((resolve) => {
       victim.onEvent(({ kind }) => {
-        isDead ||= kind === "ended" || kind === "halted";
-        if (isDead) resolve();
+        hasExited ||= kind === "ended" || kind === "halted";
+        if (hasExited) resolve();
       });
     });
     const strace = await attach(victim.pid, `inject=${CALLS}:error=EIO:when=${when}+`);
     return async () => {
       // Clients stop when the run ends, so the node may then have no write left to fail on.
-      await Promise.race([died, pause(DEATH_TIMEOUT_MS, signal)]);
-      if (!isDead && !signal.aborted) {
-        cluster.crashes.push({ node: victim.id, reason: "goes on though no write is durable" });
+      await Promise.race([exited, pause(EXIT_TIMEOUT_MS, signal)]);
+      if (!hasExited && !signal.aborted) {
+        cluster.crashes.push({
+          node: victim.id,
+          reason: "the node kept running after its durable writes failed",
+        });
       }
       await victim.takeDown(); // strace exits with the traced process
-      await strace.ended;
-      victim.goOn();
+      await strace.closed;
+      victim.bringUp();
     };
   },
 };
 
 /** @throws {Error} If strace cannot attach to a running process. */
-async function tryToAttach(): Promise<void> {
+async function probeStrace(): Promise<void> {
   await runCommand("strace", "-V");
   const idle = spawn("sleep", ["10"], { stdio: "ignore" });
   try {
@@ -71,13 +74,13 @@ async function tryToAttach(): Promise<void> {
 async function attach(
   pid: number | undefined,
   inject: string,
-): Promise<{ readonly ended: Promise<unknown> }> {
+): Promise<{ readonly closed: Promise<unknown> }> {
   const options = ["-f", "-o", "/dev/null", "-e", `trace=${CALLS}`, "-e", inject];
   const strace: ChildProcess = spawn("strace", [...options, "-p", String(pid)], {
     stdio: ["ignore", "ignore", "pipe"],
   });
-  const ended = once(strace, "close");
-  const [said] = await Promise.race([once(strace.stderr!, "data"), ended]);
-  if (!/attached/.test(String(said))) throw new Error(String(said).trim().split("\n")[0]);
-  return { ended };
+  const closed = once(strace, "close");
+  const [output] = await Promise.race([once(strace.stderr!, "data"), closed]);
+  if (!/attached/.test(String(output))) throw new Error(String(output).trim().split("\n")[0]);
+  return { closed };
 }

@@ -1,10 +1,10 @@
 import { shuffled, type Random } from "@quorate/runtime";
 import type { ChaosCluster } from "../chaos-cluster.ts";
-import { whyNot } from "../system-command.ts";
-import { tryVolume } from "../volume.ts";
-import { drawVictim, type Fault } from "./fault.ts";
+import { failureReason } from "../system-command.ts";
+import { probeVolume } from "../volume.ts";
+import { pickVictim, type Fault } from "./fault.ts";
 
-const KILL_ALL_SHARE = 0.2;
+const KILL_ALL_PROBABILITY = 0.2;
 
 /**
  * Sends SIGKILL to one node, or to all nodes simultaneously so that the cluster must recover from
@@ -13,10 +13,10 @@ const KILL_ALL_SHARE = 0.2;
 export const kill: Fault = {
   unavailable: async () => undefined,
   inject: async (context) => {
-    const isAll = context.random.next() < KILL_ALL_SHARE;
-    const victims = isAll ? context.cluster.nodes : [await drawVictim(context)];
+    const targetsAll = context.random.next() < KILL_ALL_PROBABILITY;
+    const victims = targetsAll ? context.cluster.nodes : [await pickVictim(context)];
     await Promise.all(victims.map((node) => node.takeDown()));
-    return async () => victims.forEach((node) => node.goOn());
+    return async () => victims.forEach((node) => node.bringUp());
   },
 };
 
@@ -24,13 +24,13 @@ export const kill: Fault = {
 export const pauseNode: Fault = {
   unavailable: async () => (process.platform === "win32" ? "Windows has no SIGSTOP" : undefined),
   inject: async (context) => {
-    const victim = await drawVictim(context);
+    const victim = await pickVictim(context);
     victim.pause();
     return async () => victim.resume();
   },
 };
 
-const CUT_ALL_SHARE = 0.5;
+const CUT_ALL_PROBABILITY = 0.5;
 
 /**
  * Simulates a power failure on one node or on all nodes simultaneously. Synced data survives; other
@@ -38,18 +38,18 @@ const CUT_ALL_SHARE = 0.5;
  * because an unaffected majority hides one node's data loss.
  */
 export const powerCut: Fault = {
-  unavailable: () => whyNot(() => tryVolume((volume) => volume.mountImage())),
+  unavailable: () => failureReason(() => probeVolume((volume) => volume.mountImage())),
   prepare: ({ volume }) => volume.mountImage(),
   inject: async (context) => {
-    const isAll = context.random.next() < CUT_ALL_SHARE;
-    const victims = isAll ? context.cluster.nodes : [await drawVictim(context)];
+    const targetsAll = context.random.next() < CUT_ALL_PROBABILITY;
+    const victims = targetsAll ? context.cluster.nodes : [await pickVictim(context)];
     await Promise.all(
       victims.map(async (node) => {
         await node.takeDown();
         await node.volume.cutPower();
       }),
     );
-    return async () => victims.forEach((node) => node.goOn());
+    return async () => victims.forEach((node) => node.bringUp());
   },
 };
 
@@ -58,23 +58,23 @@ export const powerCut: Fault = {
  * Healing frees the space and restarts the node from disk.
  */
 export const diskFull: Fault = {
-  unavailable: () => whyNot(() => tryVolume((volume) => volume.mountAny())),
+  unavailable: () => failureReason(() => probeVolume((volume) => volume.mountAny())),
   prepare: ({ volume }) => volume.mountAny(),
   inject: async (context) => {
-    const victim = await drawVictim(context);
-    victim.expectDeath();
+    const victim = await pickVictim(context);
+    victim.expectExit();
     await victim.volume.fill();
     return async () => {
       await victim.takeDown();
       await victim.volume.free();
-      victim.goOn();
+      victim.bringUp();
     };
   },
 };
 
 /** Minimum number of voters, so that one of them can die during a membership change. */
-const LEAST_VOTERS = 3;
-const DEATH_SHARE = 0.5;
+const MIN_VOTERS = 3;
+const KILL_PROBABILITY = 0.5;
 
 /**
  * Adds, removes or replaces a voter. Non-voters keep running and retain their data. Half of the
@@ -84,23 +84,23 @@ export const members: Fault = {
   unavailable: async () => undefined,
   inject: async (context) => {
     const { cluster, random, signal } = context;
-    const isDeadly = random.next() < DEATH_SHARE;
-    const changed = cluster.haveVote(drawVoters(cluster, random), signal);
-    const victim = isDeadly ? await drawVictim(context) : undefined;
+    const killsNode = random.next() < KILL_PROBABILITY;
+    const changed = cluster.setVoters(pickVoters(cluster, random), signal);
+    const victim = killsNode ? await pickVictim(context) : undefined;
     await victim?.takeDown();
     return async () => {
-      victim?.goOn();
+      victim?.bringUp();
       await changed;
     };
   },
 };
 
-function drawVoters({ nodes, voters }: ChaosCluster, random: Random): readonly string[] {
+function pickVoters({ nodes, voters }: ChaosCluster, random: Random): readonly string[] {
   const others = nodes.map(({ id }) => id).filter((id) => !voters.includes(id));
-  const [joins] = shuffled(random, others);
-  const [leaves] = shuffled(random, voters);
-  const staying = voters.filter((id) => id !== leaves);
-  const dice = random.next();
-  if (joins === undefined || (dice < 1 / 3 && staying.length >= LEAST_VOTERS)) return staying;
-  return dice < 2 / 3 ? [...voters, joins] : [...staying, joins];
+  const [added] = shuffled(random, others);
+  const [removed] = shuffled(random, voters);
+  const remaining = voters.filter((id) => id !== removed);
+  const roll = random.next();
+  if (added === undefined || (roll < 1 / 3 && remaining.length >= MIN_VOTERS)) return remaining;
+  return roll < 2 / 3 ? [...voters, added] : [...remaining, added];
 }

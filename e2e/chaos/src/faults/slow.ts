@@ -1,6 +1,6 @@
 import { integerBetween } from "@quorate/runtime";
 import { pause } from "../pause.ts";
-import { drawVictim, type Fault, type FaultContext, type Heal } from "./fault.ts";
+import { pickVictim, type Fault, type FaultContext, type Heal } from "./fault.ts";
 
 /**
  * Added link delay. The maximum is about the reference cluster's election timeout, so the delay
@@ -13,13 +13,13 @@ const PULSE_MS = { min: 20, max: 120 };
 export const slow: Fault = {
   unavailable: async () => undefined,
   inject: async (context) => {
-    const isProcessor = process.platform !== "win32" && context.random.next() < 0.5;
-    return isProcessor ? slowProcessor(context) : slowLinks(context);
+    const slowsCpu = process.platform !== "win32" && context.random.next() < 0.5;
+    return slowsCpu ? slowCpu(context) : slowLinks(context);
   },
 };
 
-async function slowProcessor(context: FaultContext): Promise<Heal> {
-  const victim = await drawVictim(context);
+async function slowCpu(context: FaultContext): Promise<Heal> {
+  const victim = await pickVictim(context);
   const { random } = context;
   const healed = new AbortController();
   const pulses = async (): Promise<void> => {
@@ -39,9 +39,9 @@ async function slowProcessor(context: FaultContext): Promise<Heal> {
 
 async function slowLinks(context: FaultContext): Promise<Heal> {
   const { cluster, random } = context;
-  const victim = await drawVictim(context);
+  const victim = await pickVictim(context);
   const delayMs = integerBetween(random, DELAY_MS.min, DELAY_MS.max);
-  const state = { forth: "open", back: "open", delayMs } as const;
+  const state = { forward: "open", backward: "open", delayMs } as const;
   for (const { id } of cluster.nodes) {
     if (id === victim.id) continue;
     cluster.setLink(victim.id, id, state);

@@ -6,17 +6,17 @@ import {
   type MutexOutput,
   type Operation,
 } from "@quorate/simulation/checker";
-import { type AskedWrite, checkWatched } from "./check-watched.ts";
-import { GUARDED_PREFIX, parsedWrite } from "./fenced-write.ts";
-import type { ToldPut } from "./prefix-watcher.ts";
+import { type InvokedWrite, checkWatched } from "./check-watched.ts";
+import { GUARDED_PREFIX, parseWrite } from "./fenced-write.ts";
+import type { WatchedPut } from "./prefix-watcher.ts";
 
 /** The lock operations and writes that were recorded during a run. */
 export interface LockEvidence {
   readonly operations: readonly Operation<MutexInput, MutexOutput>[];
   /** The writes requested under locks, except the rejected ones. */
-  readonly asked: readonly AskedWrite[];
+  readonly invoked: readonly InvokedWrite[];
   /** The accepted writes, as delivered by a watch on the store. */
-  readonly told: readonly ToldPut[];
+  readonly watched: readonly WatchedPut[];
 }
 
 export interface LockCheck {
@@ -28,29 +28,30 @@ export interface LockCheck {
  * Checks the clients' history and the stored writes: no lock had two holders at the same time,
  * tokens increased, and no write was accepted with an older token than an earlier write.
  */
-export function checkLocks({ operations, asked, told }: LockEvidence): LockCheck {
+export function checkLocks({ operations, invoked, watched }: LockEvidence): LockCheck {
   const check = checkLinearizability(operations, mutexModel());
   const violations: string[] = [];
   if (check.kind === "violation") {
     const { input } = check.unplaced;
-    violations.push(`${check.partition}: nothing explains ${JSON.stringify(input)}`);
+    violations.push(`${check.partition}: cannot linearize ${JSON.stringify(input)}`);
   }
-  violations.push(...checkTokens(told));
-  const named = told.map(({ value, revision }) => ({ name: parsedWrite(value).text, revision }));
-  violations.push(...checkWatched(asked, named));
+  violations.push(...checkTokens(watched));
+  const named = watched.map(({ value, revision }) => ({ name: parseWrite(value).text, revision }));
+  violations.push(...checkWatched(invoked, named));
   return { check, violations };
 }
 
-/** Checks that each lock's tokens never decrease. `told` must be in commit order. */
-function checkTokens(told: readonly ToldPut[]): string[] {
-  const newest = new Map<string, bigint>();
+/** Checks that each lock's tokens never decrease. `watched` must be in commit order. */
+function checkTokens(watched: readonly WatchedPut[]): string[] {
+  const highestTokens = new Map<string, bigint>();
   const violations: string[] = [];
-  for (const { key, value } of told) {
+  for (const { key, value } of watched) {
     const lock = key.slice(GUARDED_PREFIX.length);
-    const { token, text } = parsedWrite(value);
-    const before = newest.get(lock) ?? 0n;
-    if (token < before) violations.push(`${lock}: ${text} of token ${token} came after ${before}`);
-    else newest.set(lock, token);
+    const { token, text } = parseWrite(value);
+    const highest = highestTokens.get(lock) ?? 0n;
+    if (token < highest)
+      violations.push(`${lock}: ${text} with token ${token} was accepted after token ${highest}`);
+    else highestTokens.set(lock, token);
   }
   return violations;
 }

@@ -1,5 +1,5 @@
 /** A write that a client requested and that was not rejected. Its name is unique. */
-export interface AskedWrite {
+export interface InvokedWrite {
   readonly name: string;
   readonly call: number;
   /** `null` if no response arrived, in which case the write may have been applied. */
@@ -7,7 +7,7 @@ export interface AskedWrite {
 }
 
 /** A write delivered by a watch. */
-export interface ToldWrite {
+export interface WatchedWrite {
   readonly name: string;
   readonly revision: number;
 }
@@ -21,38 +21,40 @@ const MAX_LISTED = 20;
  * was acknowledged before another was sent must be delivered first.
  */
 export function checkWatched(
-  asked: readonly AskedWrite[],
-  told: readonly ToldWrite[],
+  invoked: readonly InvokedWrite[],
+  watched: readonly WatchedWrite[],
 ): readonly string[] {
-  const byName = new Map(asked.map((write) => [write.name, write]));
+  const byName = new Map(invoked.map((write) => [write.name, write]));
   const seen = new Set<string>();
   const violations: string[] = [];
-  let before: ToldWrite = { name: "", revision: 0 };
-  let latest: AskedWrite = { name: "", call: -1, return: null };
-  for (const { name, revision } of told) {
+  let previous: WatchedWrite = { name: "", revision: 0 };
+  let latest: InvokedWrite = { name: "", call: -1, return: null };
+  for (const { name, revision } of watched) {
     const write = byName.get(name);
-    if (seen.has(name)) violations.push(`${name} was told twice`);
-    if (revision < before.revision) {
+    if (seen.has(name)) violations.push(`${name} was delivered twice`);
+    if (revision < previous.revision) {
       violations.push(
-        `${name} of revision ${revision} was told after ${before.name} of a later one`,
+        `${name} at revision ${revision} was delivered after ${previous.name} at a later revision`,
       );
     }
-    if (!write) violations.push(`${name} was told, and nobody was to write it`);
+    if (!write)
+      violations.push(`${name} was delivered, but its write was rejected or never invoked`);
     else if (write.return !== null && write.return < latest.call) {
-      violations.push(`${name} was told after ${latest.name}, which was asked for later`);
+      violations.push(`${name} was delivered after ${latest.name}, which was invoked later`);
     }
     if (write && write.call > latest.call) latest = write;
-    before = { name, revision };
+    previous = { name, revision };
     seen.add(name);
   }
-  for (const { name, return: returned } of asked) {
-    if (returned !== null && !seen.has(name)) violations.push(`${name} was never told`);
+  for (const { name, return: returned } of invoked) {
+    if (returned !== null && !seen.has(name))
+      violations.push(`${name} was acknowledged but never delivered`);
   }
-  return shortened(violations);
+  return truncateViolations(violations);
 }
 
 /** Truncates the list to `MAX_LISTED` violations, and appends the number omitted. */
-export function shortened(violations: readonly string[]): readonly string[] {
-  const more = violations.length - MAX_LISTED;
-  return more <= 0 ? violations : [...violations.slice(0, MAX_LISTED), `and ${more} more`];
+export function truncateViolations(violations: readonly string[]): readonly string[] {
+  const omitted = violations.length - MAX_LISTED;
+  return omitted <= 0 ? violations : [...violations.slice(0, MAX_LISTED), `and ${omitted} more`];
 }

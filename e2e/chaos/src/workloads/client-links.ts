@@ -2,7 +2,7 @@ import type { TcpAddress } from "@quorate/transport/tcp";
 import { HEALTHY, Link } from "../link.ts";
 import { pause } from "../pause.ts";
 
-const CUT = { forth: "blocked", back: "blocked", delayMs: 0 } as const;
+const BLOCKED = { forward: "blocked", backward: "blocked", delayMs: 0 } as const;
 
 /** One client's links to the nodes, which allow it to be partitioned from all of them. */
 export class ClientLinks {
@@ -26,9 +26,9 @@ export class ClientLinks {
   }
 
   /** Blocks all links for `forMs` or until `signal` aborts, then delivers the buffered data. */
-  async cut(forMs: number, signal: AbortSignal): Promise<void> {
-    for (const link of this.#links) link.state = CUT;
-    await pause(forMs, signal);
+  async partition(durationMs: number, signal: AbortSignal): Promise<void> {
+    for (const link of this.#links) link.state = BLOCKED;
+    await pause(durationMs, signal);
     for (const link of this.#links) link.state = HEALTHY;
   }
 

@@ -24,17 +24,17 @@ export async function fencedWrite(
     success: [],
     failure: [put(fence, padded), put(`${GUARDED_PREFIX}${name}`, `${token} ${text}`)],
   };
-  return told(await kv.transaction(change, { timeoutMs }));
+  return classifyOutcome(await kv.transaction(change, { timeoutMs }));
 }
 
-/** The token, and the text, of an accepted write. */
-export function parsedWrite(written: string): { readonly token: bigint; readonly text: string } {
-  const at = written.indexOf(" ");
-  return { token: BigInt(written.slice(0, at)), text: written.slice(at + 1) };
+/** Parses an accepted write into its token and text. */
+export function parseWrite(written: string): { readonly token: bigint; readonly text: string } {
+  const index = written.indexOf(" ");
+  return { token: BigInt(written.slice(0, index)), text: written.slice(index + 1) };
 }
 
 /** @throws on a rejection that no fault explains. */
-function told(
+function classifyOutcome(
   outcome: WriteOutcome<{ readonly succeeded: boolean }>,
 ): "accepted" | "refused" | "rejected" | "unknown" {
   if (outcome.kind === "unknown") return "unknown";

@@ -11,13 +11,13 @@ import {
   type Operation,
 } from "@quorate/simulation/checker";
 import { KeyRing } from "@quorate/test-kit/key-ring";
-import { ChaosClient, type Inserted, ONCE_PREFIX } from "../chaos-client.ts";
+import { ChaosClient, type InsertOutcomes, ONCE_PREFIX } from "../chaos-client.ts";
 import { readFinalState } from "../final-state.ts";
 import { withClient } from "../with-client.ts";
-import { type AskedWrite, checkWatched } from "./check-watched.ts";
+import { type InvokedWrite, checkWatched } from "./check-watched.ts";
 import { LeaseHolders, type LeasesResult } from "./lease-holders.ts";
 import { PrefixWatcher } from "./prefix-watcher.ts";
-import type { Workload, WorkloadWorld } from "./workload.ts";
+import type { Workload, WorkloadContext } from "./workload.ts";
 
 const CLIENTS = 6;
 /** Mean pause between a client's operations. Yields about 200 operations per second in total. */
@@ -44,9 +44,9 @@ export interface KvResult {
 
 /** Runs clients that read and write shared keys, plus a watch client and a lease client. */
 export class KvWorkload implements Workload<KvResult> {
-  readonly #world: WorkloadWorld;
+  readonly #context: WorkloadContext;
   readonly #history: History<KeyValueInput, KeyValueOutput>;
-  readonly #inserted: Inserted = {
+  readonly #inserted: InsertOutcomes = {
     acknowledged: new Set(),
     rejected: new Set(),
     unknown: new Set(),
@@ -54,15 +54,15 @@ export class KvWorkload implements Workload<KvResult> {
   readonly #watcher: PrefixWatcher;
   readonly #leases: LeaseHolders;
 
-  constructor(world: WorkloadWorld) {
-    this.#world = world;
-    this.#history = new History({}, { now: world.now });
-    this.#watcher = new PrefixWatcher(world.cluster, "watcher", ONCE_PREFIX);
-    this.#leases = new LeaseHolders(world.random.fork("leases"));
+  constructor(context: WorkloadContext) {
+    this.#context = context;
+    this.#history = new History({}, { now: context.now });
+    this.#watcher = new PrefixWatcher(context.cluster, "watcher", ONCE_PREFIX);
+    this.#leases = new LeaseHolders(context.random.fork("leases"));
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { cluster } = this.#world;
+    const { cluster } = this.#context;
     this.#watcher.start();
     const clients = this.#clients().map((client) => client.run(signal));
     const leases = withClient(cluster, "leases", (kv) => this.#leases.run(kv, signal));
@@ -70,12 +70,12 @@ export class KvWorkload implements Workload<KvResult> {
   }
 
   async finish(): Promise<KvResult> {
-    const { cluster } = this.#world;
+    const { cluster } = this.#context;
     const found = await withClient(cluster, "final", async (kv) => {
       const names = await readFinalState(kv, this.#history);
       const { revision } = await kv.range(ALL_KEYS, { countOnly: true });
       return { names, revision };
-    }).catch((error: unknown) => cluster.noteUnavailable(error));
+    }).catch((error: unknown) => cluster.recordUnavailable(error));
     if (found) await this.#watcher.catchUp(found.revision);
     const history = this.#history.operations;
     return {
@@ -92,14 +92,14 @@ export class KvWorkload implements Workload<KvResult> {
   }
 
   #clients(): ChaosClient[] {
-    const { cluster, random, onOperation } = this.#world;
+    const { cluster, random, onOperation } = this.#context;
     const { clusterId, addresses } = cluster;
     const ids = Object.keys(addresses);
     const keys = new KeyRing(KEYS, MAX_UNKNOWN_PER_KEY);
     const [history, inserted] = [this.#history, this.#inserted];
-    return Array.from({ length: CLIENTS }, (_, at) => {
-      const name = `c${at + 1}`;
-      const first = at % ids.length;
+    return Array.from({ length: CLIENTS }, (_, index) => {
+      const name = `c${index + 1}`;
+      const first = index % ids.length;
       // Each client starts with a different node, so that some requests go to a partitioned node.
       const nodes = [...ids.slice(first), ...ids.slice(0, first)];
       const options = { name, clusterId, addresses, nodes, pauseMs: PAUSE_MS };
@@ -110,13 +110,13 @@ export class KvWorkload implements Workload<KvResult> {
 
   #watchResult(history: KvResult["history"]): WatchResult {
     const { puts, resumed, failure } = this.#watcher;
-    const asked = history
+    const invoked = history
       .filter(({ input }) => input.op === "put" && input.key.startsWith(ONCE_PREFIX))
-      .map(({ input, call, return: returned }): AskedWrite => {
+      .map(({ input, call, return: returned }): InvokedWrite => {
         return { name: input.key, call, return: returned };
       });
-    const told = puts.map(({ key, revision }) => ({ name: key, revision }));
-    const violations = failure ? [failure] : checkWatched(asked, told);
-    return { told: told.length, resumed, violations };
+    const watched = puts.map(({ key, revision }) => ({ name: key, revision }));
+    const violations = failure ? [failure] : checkWatched(invoked, watched);
+    return { told: watched.length, resumed, violations };
   }
 }

@@ -5,10 +5,10 @@ import { pause } from "../pause.ts";
 const HOLDERS = 3;
 const TTL_SECONDS = 3;
 const HELD_MS = { min: 1_000, max: 15_000 };
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 const RETRY_MS = 200;
 
-/** How leases fared. */
+/** The result of the lease check. */
 export interface LeasesResult {
   readonly granted: number;
   /** Leases that were not renewed in time. The client knows, so this is not a violation. */
@@ -34,12 +34,12 @@ export class LeaseHolders {
   }
 
   async run(kv: KvClient, signal: AbortSignal): Promise<void> {
-    await Promise.all(Array.from({ length: HOLDERS }, () => this.#holdOnes(kv, signal)));
+    await Promise.all(Array.from({ length: HOLDERS }, () => this.#runHolder(kv, signal)));
   }
 
-  async #holdOnes(kv: KvClient, signal: AbortSignal): Promise<void> {
+  async #runHolder(kv: KvClient, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const lease = await granted(kv, signal);
+      const lease = await tryGrantLease(kv, signal);
       if (lease) await this.#hold(kv, lease, signal);
       else await pause(RETRY_MS, signal);
     }
@@ -47,55 +47,56 @@ export class LeaseHolders {
 
   async #hold(kv: KvClient, lease: KvLease, signal: AbortSignal): Promise<void> {
     this.#granted++;
-    lease.lost.addEventListener("abort", () => this.#lost(lease));
+    lease.lost.addEventListener("abort", () => this.#onLost(lease));
     const key = `leased/${lease.id}`;
     const outcome = await kv.put(key, "held", { lease: lease.id });
     if (outcome.kind === "rejected" && outcome.reason === "lease-not-found") {
-      this.#missing(lease, "it");
+      this.#onMissing(lease, "the lease");
     }
     const heldMs = integerBetween(this.#random, HELD_MS.min, HELD_MS.max);
     const untilMs = systemClock.now() + heldMs;
     while (!signal.aborted && !lease.lost.aborted && systemClock.now() < untilMs) {
-      await pause(LOOK_EVERY_MS, signal);
-      if (outcome.kind === "committed") await this.#look(kv, lease, key);
+      await pause(POLL_INTERVAL_MS, signal);
+      if (outcome.kind === "committed") await this.#checkKey(kv, lease, key);
     }
     await lease.revoke();
   }
 
-  async #look(kv: KvClient, lease: KvLease, key: string): Promise<void> {
+  async #checkKey(kv: KvClient, lease: KvLease, key: string): Promise<void> {
     try {
-      if (!(await kv.get(key))) this.#missing(lease, "its key");
+      if (!(await kv.get(key))) this.#onMissing(lease, "its key");
     } catch (error) {
-      expected(error);
+      ignoreExpectedError(error);
     }
   }
 
-  #lost(lease: KvLease): void {
+  #onLost(lease: KvLease): void {
     const { code } = lease.lost.reason as KvError;
     if (code === "lease-expired") this.#unrenewed++;
-    if (code === "lease-not-found") this.#missing(lease, "it");
+    if (code === "lease-not-found") this.#onMissing(lease, "the lease");
   }
 
   /**
    * Called when a response shows that the lease or its key is gone. Records a violation if the
    * validity period promised to the client has not yet expired.
    */
-  #missing({ id, validUntilMs }: KvLease, what: string): void {
+  #onMissing({ id, validUntilMs }: KvLease, subject: string): void {
     const leftMs = Math.round(validUntilMs - systemClock.now());
-    if (leftMs > 0) this.#violations.push(`lease ${id}: ${what} is gone ${leftMs} ms too early`);
+    if (leftMs > 0)
+      this.#violations.push(`lease ${id}: ${subject} disappeared ${leftMs} ms too early`);
   }
 }
 
-async function granted(kv: KvClient, signal: AbortSignal): Promise<KvLease | undefined> {
+async function tryGrantLease(kv: KvClient, signal: AbortSignal): Promise<KvLease | undefined> {
   try {
     return await kv.grantLease({ ttlSeconds: TTL_SECONDS, signal });
   } catch (error) {
-    return signal.aborted ? undefined : expected(error);
+    return signal.aborted ? undefined : ignoreExpectedError(error);
   }
 }
 
 /** Ignores errors that an injected fault can cause, and rethrows all others. */
-function expected(error: unknown): undefined {
+function ignoreExpectedError(error: unknown): undefined {
   const codes = ["unavailable", "unknown", "overloaded"];
   if (error instanceof KvError && codes.includes(error.code)) return undefined;
   throw error;

@@ -23,17 +23,17 @@ import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 import { join } from "node:path";
 import { NODE_FLAGS } from "../node-process.ts";
 import { pause } from "../pause.ts";
-import { disturb, type Disturbances } from "./streamer-faults.ts";
-import type { Workload, WorkloadWorld } from "./workload.ts";
+import { runStreamerNemesis, type StreamerFaultCounts } from "./streamer-faults.ts";
+import type { Workload, WorkloadContext } from "./workload.ts";
 
-const CALLERS = 4;
-/** Mean of the pause between two orders of a caller. */
+const CLIENTS = 4;
+/** Mean pause between a client's orders. */
 const PAUSE_MS = 50;
 const RECOVERY_TIMEOUT_MS = 60_000;
 /** The nodes of a chaos run have one shard. */
 const RING = foundRing(1);
 
-export interface LiveResult extends Disturbances {
+export interface LiveResult extends StreamerFaultCounts {
   readonly acknowledged: number;
   readonly unknown: number;
   /** Undefined if the cluster did not recover after healing, so the result is unknown. */
@@ -41,33 +41,38 @@ export interface LiveResult extends Disturbances {
 }
 
 /**
- * Runs callers that place orders and the streaming process that counts them. That process is killed
+ * Runs clients that place orders and the streaming process that counts them. That process is killed
  * and paused in addition to the node faults. By the end it must have counted every order exactly
  * once, with revenue correct to the cent.
  */
 export class LiveWorkload implements Workload<LiveResult> {
-  readonly #world: WorkloadWorld;
+  readonly #context: WorkloadContext;
   readonly #random: Random;
   readonly #transport: TcpTransport;
   readonly #connected: ConnectedOrders;
   readonly #coordination: KvClient;
   readonly #streamer: SupervisedProcess;
   readonly #book: BookEntry[] = [];
-  readonly #disturbances: Disturbances = { killed: 0, paused: 0 };
+  readonly #faultCounts: StreamerFaultCounts = { killed: 0, paused: 0 };
 
-  constructor(world: WorkloadWorld) {
-    const { clusterId, addresses } = world.cluster;
+  constructor(context: WorkloadContext) {
+    const { clusterId, addresses } = context.cluster;
     const nodes = Object.keys(addresses);
-    this.#world = world;
-    this.#random = world.random.fork("live");
+    this.#context = context;
+    this.#random = context.random.fork("live");
     this.#transport = createTcpTransport({ nodeId: "orders", clusterId, peers: addresses });
     this.#connected = connectOrders(RING, nodes, this.#transport);
     this.#coordination = connectCoordination(nodes, this.#transport);
-    const own = { id: "live", folder: join(world.folder, "live") };
-    const start: PartStart = { ...own, clusterId, nodes: addresses, settings: foundSettings(1) };
+    const identity = { id: "live", folder: join(context.directory, "live") };
+    const start: PartStart = {
+      ...identity,
+      clusterId,
+      nodes: addresses,
+      settings: foundSettings(1),
+    };
     const args = ["streamer", JSON.stringify(start)];
     this.#streamer = new SupervisedProcess({
-      id: own.id,
+      id: identity.id,
       program: PROGRAM,
       args,
       nodeFlags: NODE_FLAGS,
@@ -76,24 +81,26 @@ export class LiveWorkload implements Workload<LiveResult> {
 
   async run(signal: AbortSignal): Promise<void> {
     await this.#transport.start();
-    const callers = Array.from({ length: CALLERS }, (_, at) => this.#place(`o${at + 1}`, signal));
+    const clients = Array.from({ length: CLIENTS }, (_, index) =>
+      this.#placeOrders(`o${index + 1}`, signal),
+    );
     const random = this.#random.fork("disturb");
-    const counting = async (): Promise<void> => {
+    const runStreamer = async (): Promise<void> => {
       await this.#streamer.start();
-      await disturb(this.#streamer, this.#disturbances, random, signal);
+      await runStreamerNemesis(this.#streamer, this.#faultCounts, random, signal);
     };
-    await Promise.all([...callers, counting()]);
+    await Promise.all([...clients, runStreamer()]);
   }
 
   async finish(): Promise<LiveResult> {
     const verdict = await this.#verdict().catch((error: unknown) =>
-      this.#world.cluster.noteUnavailable(error),
+      this.#context.cluster.recordUnavailable(error),
     );
     const [acknowledged, unknown] = [
       count(this.#book, "acknowledged"),
       count(this.#book, "unknown"),
     ];
-    return { acknowledged, unknown, ...this.#disturbances, verdict };
+    return { acknowledged, unknown, ...this.#faultCounts, verdict };
   }
 
   async stop(): Promise<void> {
@@ -103,12 +110,12 @@ export class LiveWorkload implements Workload<LiveResult> {
     await this.#transport.stop();
   }
 
-  async #place(name: string, signal: AbortSignal): Promise<void> {
+  async #placeOrders(name: string, signal: AbortSignal): Promise<void> {
     const random = this.#random.fork(name);
     const requests = generateOrders(name);
-    for (let at = 0; !signal.aborted; at++) {
-      this.#world.onOperation();
-      const id = `${name}-${at}`;
+    for (let index = 0; !signal.aborted; index++) {
+      this.#context.onOperation();
+      const id = `${name}-${index}`;
       const request = { ...requests.next().value, reference: id };
       const placement = await this.#connected.orders.put(id, request);
       this.#book.push({ request, isIdempotent: true, outcome: outcomeOf(placement, id) });
@@ -126,7 +133,7 @@ export class LiveWorkload implements Workload<LiveResult> {
       return { process, ...(await liveReport(this.#coordination, lastMinutes)) };
     };
     const stored = await collected(orders.all());
-    return checkCounts({ live, orders }, this.#book, this.#disturbances.killed, stored);
+    return checkCounts({ live, orders }, this.#book, this.#faultCounts.killed, stored);
   }
 }
 

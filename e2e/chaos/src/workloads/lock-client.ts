@@ -6,11 +6,11 @@ import type { KeyRing } from "@quorate/test-kit/key-ring";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 import { STORE } from "../node-process.ts";
 import { pause } from "../pause.ts";
-import type { AskedWrites } from "./asked-writes.ts";
+import type { WriteHistory } from "./write-history.ts";
 import type { ClientLinks } from "./client-links.ts";
 import { fencedWrite } from "./fenced-write.ts";
 import type { LockHistory } from "./lock-history.ts";
-import { drawTurn, type Turn } from "./lock-turn.ts";
+import { generateTurn, type Turn } from "./lock-turn.ts";
 
 /** Session TTL. Must be a multiple of one second, the store's unit for lease TTLs. */
 export const TTL_MS = 2_000;
@@ -21,11 +21,11 @@ const WRITE_TIMEOUT_MS = 10_000;
 const PAUSE_MS = 100;
 
 /** The state and dependencies that all lock clients share. */
-export interface LockWorld {
+export interface LockContext {
   readonly clusterId: string;
   readonly locks: KeyRing;
   readonly history: LockHistory;
-  readonly writes: AskedWrites;
+  readonly writes: WriteHistory;
   readonly counts: LockCounts;
   readonly clock: Clock;
   readonly onOperation: () => void;
@@ -46,34 +46,37 @@ export interface LockCounts {
 export class LockClient {
   readonly #name: string;
   readonly #random: Random;
-  readonly #world: LockWorld;
+  readonly #context: LockContext;
   readonly #links: ClientLinks;
   readonly #transport: TcpTransport;
   readonly #kv: KvClient;
   readonly #locks: Locks;
   /** Whether the client disconnects at the end of the run without releasing its locks. */
-  readonly #endsAbruptly: boolean;
+  readonly #crashesAtEnd: boolean;
   #written = 0;
   #incarnation = 0;
 
   constructor(
-    options: { readonly name: string; readonly endsAbruptly: boolean; readonly random: Random },
+    options: { readonly name: string; readonly crashesAtEnd: boolean; readonly random: Random },
     links: ClientLinks,
-    world: LockWorld,
+    context: LockContext,
   ) {
-    const { name, endsAbruptly, random } = options;
+    const { name, crashesAtEnd, random } = options;
     this.#name = name;
-    this.#endsAbruptly = endsAbruptly;
+    this.#crashesAtEnd = crashesAtEnd;
     this.#random = random;
-    this.#world = world;
+    this.#context = context;
     this.#links = links;
     const { addresses } = links;
-    const { clusterId } = world;
+    const { clusterId } = context;
     this.#transport = createTcpTransport({ nodeId: name, clusterId, peers: addresses });
     const nodes = Object.keys(addresses);
     this.#kv = createKvClient({ nodes, store: STORE }, { transport: this.#transport });
-    const times = { requestTimeoutMs: REQUEST_TIMEOUT_MS };
-    this.#locks = createLocks(createQuorateStore(this.#kv, times), { ttlMs: TTL_MS, ...times });
+    const timeouts = { requestTimeoutMs: REQUEST_TIMEOUT_MS };
+    this.#locks = createLocks(createQuorateStore(this.#kv, timeouts), {
+      ttlMs: TTL_MS,
+      ...timeouts,
+    });
   }
 
   /** Resolves after the turn during which `signal` aborted. */
@@ -81,10 +84,10 @@ export class LockClient {
     await this.#transport.start();
     try {
       while (!signal.aborted) {
-        await this.#turn(drawTurn(this.#random), signal);
+        await this.#runTurn(generateTurn(this.#random), signal);
         await pause(2 * PAUSE_MS * this.#random.next(), signal);
       }
-      if (!this.#endsAbruptly) await this.#locks.stop();
+      if (!this.#crashesAtEnd) await this.#locks.stop();
     } finally {
       await this.#kv.stop();
       await this.#transport.stop();
@@ -93,76 +96,86 @@ export class LockClient {
     }
   }
 
-  async #turn(turn: Turn, signal: AbortSignal): Promise<void> {
-    const { locks, history } = this.#world;
-    let over: Promise<unknown> = this.#cut(turn, "asking", signal);
-    const held = await this.#acquired(pick(this.#random, locks.names), signal);
+  async #runTurn(turn: Turn, signal: AbortSignal): Promise<void> {
+    const { locks, history } = this.#context;
+    let healed: Promise<unknown> = this.#partition(turn, "acquiring", signal);
+    const held = await this.#tryAcquire(pick(this.#random, locks.names), signal);
     if (held) {
-      over = Promise.all([over, this.#cut(turn, "holding", signal)]);
+      healed = Promise.all([healed, this.#partition(turn, "holding", signal)]);
       await this.#hold(held, turn, signal);
-      if (signal.aborted && this.#endsAbruptly) history.abandons(held);
+      if (signal.aborted && this.#crashesAtEnd) history.abandon(held);
       else await this.#release(held);
     }
-    await over;
+    await healed;
   }
 
-  async #cut({ cut }: Turn, now: "asking" | "holding", signal: AbortSignal): Promise<unknown> {
-    return cut?.while === now ? this.#links.cut(cut.forMs, signal) : undefined;
+  async #partition(
+    { partition }: Turn,
+    phase: "acquiring" | "holding",
+    signal: AbortSignal,
+  ): Promise<unknown> {
+    return partition?.phase === phase
+      ? this.#links.partition(partition.durationMs, signal)
+      : undefined;
   }
 
-  async #acquired(lock: string, signal: AbortSignal): Promise<HeldLock | undefined> {
-    const { history, counts, onOperation } = this.#world;
+  async #tryAcquire(lock: string, signal: AbortSignal): Promise<HeldLock | undefined> {
+    const { history, counts, onOperation } = this.#context;
     onOperation();
-    const asked = history.asks(this.#client, lock);
+    const handle = history.invokeAcquire(this.#client, lock);
     try {
       const held = await this.#locks.mutex(lock).acquire({ waitMs: WAIT_MS, signal });
-      history.granted(asked, held);
+      history.completeAcquire(handle, held);
       counts.acquisitions++;
       return held;
     } catch (error) {
-      const isOfFaults = error instanceof LockError;
-      if (!isOfFaults || !["acquire-timeout", "aborted"].includes(error.code)) throw error;
-      history.notGranted(asked);
+      const isExpected = error instanceof LockError;
+      if (!isExpected || !["acquire-timeout", "aborted"].includes(error.code)) throw error;
+      history.failAcquire(handle);
       if (error.code === "acquire-timeout") counts.timeouts++;
       return undefined;
     }
   }
 
-  async #hold(held: HeldLock, { holdMs, isCareless }: Turn, signal: AbortSignal): Promise<void> {
-    const { clock } = this.#world;
+  async #hold(
+    held: HeldLock,
+    { holdMs, ignoresLockLoss }: Turn,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock } = this.#context;
     const untilMs = clock.now() + holdMs;
     do {
-      if (!isCareless && !held.isValid) return;
+      if (!ignoresLockLoss && !held.isValid) return;
       await this.#write(held);
       await pause(2 * PAUSE_MS * this.#random.next(), signal);
     } while (clock.now() < untilMs && !signal.aborted);
   }
 
   async #write(held: HeldLock): Promise<void> {
-    const { history, writes, counts, onOperation } = this.#world;
+    const { history, writes, counts, onOperation } = this.#context;
     onOperation();
     const text = `${this.#name}.${this.#written++}`;
-    const asked = writes.asks(text);
-    const use = history.uses(this.#client, held);
-    const told = await fencedWrite(this.#kv, held, text, WRITE_TIMEOUT_MS);
-    if (told !== "rejected") counts[told]++;
-    if (told === "unknown") return this.#goOnAsAnother(held.name);
-    history.used(use, told);
-    writes.settle(asked, told === "accepted");
+    const handle = writes.invoke(text);
+    const use = history.invokeUse(this.#client, held);
+    const outcome = await fencedWrite(this.#kv, held, text, WRITE_TIMEOUT_MS);
+    if (outcome !== "rejected") counts[outcome]++;
+    if (outcome === "unknown") return this.#switchIdentity(held.name);
+    history.completeUse(use, outcome);
+    writes.settle(handle, outcome === "accepted");
   }
 
   async #release(held: HeldLock): Promise<void> {
-    const { history } = this.#world;
-    const release = history.releases(this.#client, held);
+    const { history } = this.#context;
+    const release = history.invokeRelease(this.#client, held);
     // The lock is already lost, and its end time is unknown. The cost of checking a history is
     // exponential in the number of such open-ended operations.
-    if (release === undefined) return this.#goOnAsAnother(held.name);
+    if (release === undefined) return this.#switchIdentity(held.name);
     try {
       await held.release();
-      history.released(release);
+      history.completeRelease(release);
     } catch (error) {
       if (!(error instanceof LockError && error.code === "unreachable")) throw error;
-      this.#goOnAsAnother(held.name);
+      this.#switchIdentity(held.name);
     }
   }
 
@@ -174,8 +187,8 @@ export class LockClient {
    * Switches to a new client identity, because an operation with an unknown outcome may still take
    * effect concurrently with this client's next ones.
    */
-  #goOnAsAnother(lock: string): void {
+  #switchIdentity(lock: string): void {
     this.#incarnation++;
-    this.#world.locks.noteUnknown(lock);
+    this.#context.locks.noteUnknown(lock);
   }
 }

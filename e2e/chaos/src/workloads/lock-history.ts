@@ -33,24 +33,24 @@ export class LockHistory {
     return this.#history.operations;
   }
 
-  asks(client: string, lock: string): OperationHandle {
+  invokeAcquire(client: string, lock: string): OperationHandle {
     return this.#history.invoke(client, { op: "acquire", key: lock });
   }
 
-  granted(asked: OperationHandle, held: Held): void {
-    this.look();
-    this.#history.complete(asked, Number(held.token));
+  completeAcquire(handle: OperationHandle, held: Held): void {
+    this.pollLocks();
+    this.#history.complete(handle, Number(held.token));
     this.#held.set(held, held.validUntil);
   }
 
   /** Records that the client stopped waiting and definitely never held the lock. */
-  notGranted(asked: OperationHandle): void {
-    this.#history.fail(asked);
+  failAcquire(handle: OperationHandle): void {
+    this.#history.fail(handle);
   }
 
   /** Records the start of a write to the protected resource with this lock's token. */
-  uses(client: string, { name, token }: Held): OperationHandle {
-    this.look();
+  invokeUse(client: string, { name, token }: Held): OperationHandle {
+    this.pollLocks();
     return this.#history.invoke(client, { op: "use", key: name, value: Number(token) });
   }
 
@@ -58,15 +58,15 @@ export class LockHistory {
    * Records a write's outcome. `refused` means that it failed the fencing check, and `rejected`
    * that it never reached the protected resource.
    */
-  used(use: OperationHandle, how: "accepted" | "refused" | "rejected"): void {
-    this.look();
-    if (how === "rejected") this.#history.fail(use);
-    else this.#history.complete(use, how === "accepted");
+  completeUse(use: OperationHandle, outcome: "accepted" | "refused" | "rejected"): void {
+    this.pollLocks();
+    if (outcome === "rejected") this.#history.fail(use);
+    else this.#history.complete(use, outcome === "accepted");
   }
 
   /** Records the start of a release. Returns undefined if the lock is already lost. */
-  releases(client: string, held: Held): OperationHandle | undefined {
-    this.look();
+  invokeRelease(client: string, held: Held): OperationHandle | undefined {
+    this.pollLocks();
     if (!this.#held.delete(held)) return undefined;
     return this.#history.invoke(client, {
       op: "release",
@@ -76,36 +76,36 @@ export class LockHistory {
   }
 
   /** Records that a release has completed: the lock was released, or had already been lost. */
-  released(release: OperationHandle): void {
+  completeRelease(release: OperationHandle): void {
     this.#history.complete(release);
   }
 
   /** Records that the holder disconnected without releasing the lock. */
-  abandons(held: Held): void {
-    if (this.#held.delete(held)) this.#expires(held);
+  abandon(held: Held): void {
+    if (this.#held.delete(held)) this.#invokeExpire(held);
   }
 
   /** Records the loss of locks that are no longer valid, and updates the others' deadlines. */
-  look(): void {
-    for (const [held, promisedMs] of this.#held) {
-      if (held.isValid) this.#held.set(held, Math.max(promisedMs, held.validUntil));
-      else this.#lost(held, promisedMs);
+  pollLocks(): void {
+    for (const [held, validUntilMs] of this.#held) {
+      if (held.isValid) this.#held.set(held, Math.max(validUntilMs, held.validUntil));
+      else this.#recordLoss(held, validUntilMs);
     }
   }
 
-  #lost(held: Held, promisedMs: number): void {
+  #recordLoss(held: Held, validUntilMs: number): void {
     this.#held.delete(held);
     const { cause } = held.signal.reason as LockLost;
     this.losses[cause]++;
-    const leftMs = Math.round(promisedMs - this.#clock.now());
+    const leftMs = Math.round(validUntilMs - this.#clock.now());
     if (cause === "expired" && leftMs > 0) {
-      const whose = `${held.name}, token ${held.token}`;
-      this.violations.push(`${whose}: the store ended its session ${leftMs} ms too early`);
+      const label = `${held.name}, token ${held.token}`;
+      this.violations.push(`${label}: the store expired its session ${leftMs} ms too early`);
     }
-    this.#expires(held);
+    this.#invokeExpire(held);
   }
 
-  #expires({ name, token }: Held): void {
+  #invokeExpire({ name, token }: Held): void {
     const value = Number(token);
     this.#history.invoke(`session of ${token}`, { op: "expire", key: name, value });
   }

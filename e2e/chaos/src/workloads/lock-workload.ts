@@ -5,15 +5,15 @@ import { systemClock } from "@quorate/runtime";
 import type { CheckResult, MutexInput, MutexOutput, Operation } from "@quorate/simulation/checker";
 import { KeyRing } from "@quorate/test-kit/key-ring";
 import { withClient } from "../with-client.ts";
-import { AskedWrites } from "./asked-writes.ts";
+import { WriteHistory } from "./write-history.ts";
 import { checkLocks } from "./check-locks.ts";
-import { shortened } from "./check-watched.ts";
+import { truncateViolations } from "./check-watched.ts";
 import { ClientLinks } from "./client-links.ts";
 import { GUARDED_PREFIX } from "./fenced-write.ts";
-import { LockClient, type LockCounts, type LockWorld, TTL_MS } from "./lock-client.ts";
+import { LockClient, type LockCounts, type LockContext, TTL_MS } from "./lock-client.ts";
 import { LockHistory } from "./lock-history.ts";
 import { PrefixWatcher } from "./prefix-watcher.ts";
-import type { Workload, WorkloadWorld } from "./workload.ts";
+import type { Workload, WorkloadContext } from "./workload.ts";
 
 const CLIENTS = 6;
 const LOCKS = 3;
@@ -40,18 +40,18 @@ export interface LockResult extends Readonly<LockCounts> {
  * losing the mutex.
  */
 export class LockWorkload implements Workload<LockResult> {
-  readonly #world: WorkloadWorld;
-  readonly #shared: LockWorld;
+  readonly #context: WorkloadContext;
+  readonly #shared: LockContext;
   readonly #watcher: PrefixWatcher;
 
-  constructor(world: WorkloadWorld) {
-    const { cluster, now, onOperation } = world;
-    this.#world = world;
+  constructor(context: WorkloadContext) {
+    const { cluster, now, onOperation } = context;
+    this.#context = context;
     this.#shared = {
       clusterId: cluster.clusterId,
       locks: new KeyRing(LOCKS, MAX_UNKNOWN_PER_LOCK),
       history: new LockHistory(now, systemClock),
-      writes: new AskedWrites(now),
+      writes: new WriteHistory(now),
       counts: { acquisitions: 0, timeouts: 0, accepted: 0, refused: 0, unknown: 0 },
       clock: systemClock,
       onOperation,
@@ -61,37 +61,43 @@ export class LockWorkload implements Workload<LockResult> {
 
   async run(signal: AbortSignal): Promise<void> {
     this.#watcher.start();
-    const { cluster, random } = this.#world;
-    const running = Array.from({ length: CLIENTS }, async (_, at) => {
-      const name = `l${at + 1}`;
+    const { cluster, random } = this.#context;
+    const running = Array.from({ length: CLIENTS }, async (_, index) => {
+      const name = `l${index + 1}`;
       const links = await ClientLinks.listen(cluster.addresses);
-      const options = { name, endsAbruptly: at % 2 === 0, random: random.fork(name) };
+      const options = { name, crashesAtEnd: index % 2 === 0, random: random.fork(name) };
       await new LockClient(options, links, this.#shared).run(signal);
     });
     await Promise.all(running);
   }
 
   async finish(): Promise<LockResult> {
-    const { cluster } = this.#world;
+    const { cluster } = this.#context;
     const { history, writes, counts } = this.#shared;
-    const end = await withClient(cluster, "final-locks", (kv) => this.#takeAll(kv)).catch(
-      (error: unknown) => cluster.noteUnavailable(error),
+    const final = await withClient(cluster, "final-locks", (kv) => this.#acquireAll(kv)).catch(
+      (error: unknown) => cluster.recordUnavailable(error),
     );
-    if (end) await this.#watcher.catchUp(end.revision);
+    if (final) await this.#watcher.catchUp(final.revision);
     const { operations } = history;
-    const { puts: told, failure } = this.#watcher;
+    const { puts: watched, failure } = this.#watcher;
     // If the watch is incomplete, check only the history that the clients saw.
-    const isTold = end && failure === undefined;
-    const evidence = isTold ? { asked: writes.writes, told } : { asked: [], told: [] };
+    const isWatchComplete = final && failure === undefined;
+    const evidence = isWatchComplete
+      ? { invoked: writes.writes, watched }
+      : { invoked: [], watched: [] };
     const { check, violations } = checkLocks({ operations, ...evidence });
-    const more = [...history.violations, ...(end?.violations ?? []), ...(failure ? [failure] : [])];
+    const otherViolations = [
+      ...history.violations,
+      ...(final?.violations ?? []),
+      ...(failure ? [failure] : []),
+    ];
     return {
       ...counts,
       history: operations,
       losses: history.losses,
       check,
-      freeAgainMs: end?.freeAgainMs,
-      violations: shortened([...violations, ...more]),
+      freeAgainMs: final?.freeAgainMs,
+      violations: truncateViolations([...violations, ...otherViolations]),
     };
   }
 
@@ -100,7 +106,7 @@ export class LockWorkload implements Workload<LockResult> {
   }
 
   /** Acquires every lock that the run used, to check that none is still held. */
-  async #takeAll(kv: KvClient): Promise<{
+  async #acquireAll(kv: KvClient): Promise<{
     readonly revision: number;
     readonly freeAgainMs: number;
     readonly violations: readonly string[];
@@ -108,28 +114,28 @@ export class LockWorkload implements Workload<LockResult> {
     await kv.get("a leader", { timeoutMs: RECOVERY_TIMEOUT_MS });
     const names = new Set(this.#shared.history.operations.map(({ input }) => input.key));
     const locks = createLocks(createQuorateStore(kv), { ttlMs: TTL_MS });
-    const beganAtMs = systemClock.now();
-    const taken = await Promise.all([...names].map((name) => this.#take(locks, name)));
-    const freeAgainMs = Math.round(systemClock.now() - beganAtMs);
+    const startedMs = systemClock.now();
+    const results = await Promise.all([...names].map((name) => this.#checkFree(locks, name)));
+    const freeAgainMs = Math.round(systemClock.now() - startedMs);
     await locks.stop();
     const { revision } = await kv.range(ALL_KEYS, { countOnly: true });
-    return { revision, freeAgainMs, violations: taken.filter((each) => each !== undefined) };
+    return { revision, freeAgainMs, violations: results.filter((each) => each !== undefined) };
   }
 
-  async #take(locks: Locks, name: string): Promise<string | undefined> {
+  async #checkFree(locks: Locks, name: string): Promise<string | undefined> {
     const { history } = this.#shared;
-    const asked = history.asks(`final ${name}`, name);
+    const handle = history.invokeAcquire(`final ${name}`, name);
     try {
       const held = await locks.mutex(name).acquire({ waitMs: FREE_WITHIN_MS });
-      history.granted(asked, held);
-      const release = history.releases(`final ${name}`, held);
+      history.completeAcquire(handle, held);
+      const release = history.invokeRelease(`final ${name}`, held);
       await held.release();
-      if (release !== undefined) history.released(release);
+      if (release !== undefined) history.completeRelease(release);
       return undefined;
     } catch (error) {
       if (!(error instanceof AcquireTimeout)) throw error;
-      history.notGranted(asked);
-      return `${name}: not free within ${FREE_WITHIN_MS} ms of the end`;
+      history.failAcquire(handle);
+      return `${name}: the final acquire timed out after ${FREE_WITHIN_MS} ms`;
     }
   }
 }

@@ -11,13 +11,13 @@ import type { ChaosCluster } from "../chaos-cluster.ts";
 import { withClient } from "../with-client.ts";
 
 /** The watch is reopened after this many batches, to test resuming even without faults. */
-const BATCHES_A_WATCH = 200;
+const BATCHES_PER_WATCH = 200;
 const PROGRESS_MS = 1_000;
 /** Timeout for receiving the remaining events once the cluster has recovered. */
 const CATCH_UP_TIMEOUT_MS = 60_000;
 
 /** A put delivered by a watch. */
-export interface ToldPut {
+export interface WatchedPut {
   readonly key: string;
   readonly value: string;
   readonly revision: number;
@@ -25,15 +25,15 @@ export interface ToldPut {
 
 /** Records every put under a prefix from the store's first revision, resuming after faults. */
 export class PrefixWatcher {
-  readonly puts: ToldPut[] = [];
+  readonly puts: WatchedPut[] = [];
   readonly #prefix: string;
   readonly #client: (use: (kv: KvClient) => Promise<void>) => Promise<void>;
   readonly #stopping = new AbortController();
   #watches = 0;
   #failure: string | undefined;
   /** The revision up to which all events have been received. */
-  #covered = 0;
-  #until = Infinity;
+  #receivedRevision = 0;
+  #targetRevision = Infinity;
   /** The events received so far of the next revision, which is still incomplete. */
   #fragment: WatchBatch["events"] = [];
   #running: Promise<void> = Promise.resolve();
@@ -60,16 +60,16 @@ export class PrefixWatcher {
 
   start(): void {
     this.#running = this.#client((kv) => this.#run(kv)).catch((error: unknown) => {
-      this.#failure = `the watch of ${this.#prefix} ended: ${String(error)}`;
+      this.#failure = `the watch on ${this.#prefix} failed: ${String(error)}`;
     });
   }
 
   /** Resolves when all events up to `revision` have arrived, or the watch fails or times out. */
   async catchUp(revision: number): Promise<void> {
-    this.#until = revision;
-    if (this.#isOver) return this.stop();
+    this.#targetRevision = revision;
+    if (this.#isDone) return this.stop();
     const timer = systemClock.setTimer(CATCH_UP_TIMEOUT_MS, () => {
-      this.#failure = `the watch of ${this.#prefix} is at ${this.#covered}, not at ${revision}`;
+      this.#failure = `the watch on ${this.#prefix} timed out at revision ${this.#receivedRevision} of ${revision}`;
       this.#stopping.abort();
     });
     await this.#running;
@@ -81,34 +81,34 @@ export class PrefixWatcher {
     await this.#running;
   }
 
-  get #isOver(): boolean {
-    return this.#stopping.signal.aborted || this.#covered >= this.#until;
+  get #isDone(): boolean {
+    return this.#stopping.signal.aborted || this.#receivedRevision >= this.#targetRevision;
   }
 
   async #run(kv: KvClient): Promise<void> {
     const { signal } = this.#stopping;
-    while (!this.#isOver) {
+    while (!this.#isDone) {
       this.#watches++;
       this.#fragment = [];
-      const options = { startRevision: this.#covered + 1, progress: true, signal };
+      const options = { startRevision: this.#receivedRevision + 1, progress: true, signal };
       try {
-        await this.#follow(kv.watch(withPrefix(this.#prefix), options));
+        await this.#consume(kv.watch(withPrefix(this.#prefix), options));
       } catch (error) {
-        const isOfFaults = error instanceof KvError && error.code === "unavailable";
-        if (!isOfFaults && !signal.aborted) throw error;
+        const isExpected = error instanceof KvError && error.code === "unavailable";
+        if (!isExpected && !signal.aborted) throw error;
       }
     }
   }
 
-  async #follow(watch: KvWatch): Promise<void> {
-    let left = BATCHES_A_WATCH;
+  async #consume(watch: KvWatch): Promise<void> {
+    let left = BATCHES_PER_WATCH;
     for await (const batch of watch) {
-      this.#take(batch);
-      if (this.#isOver || (--left <= 0 && !batch.isFragment)) return;
+      this.#record(batch);
+      if (this.#isDone || (--left <= 0 && !batch.isFragment)) return;
     }
   }
 
-  #take({ events, revision, isFragment }: WatchBatch): void {
+  #record({ events, revision, isFragment }: WatchBatch): void {
     this.#fragment = [...this.#fragment, ...events];
     if (isFragment) return;
     for (const { kv, kind } of this.#fragment) {
@@ -116,6 +116,6 @@ export class PrefixWatcher {
       this.puts.push({ key: utf8(kv.key), value: utf8(kv.value), revision: kv.modRevision });
     }
     this.#fragment = [];
-    this.#covered = Math.max(this.#covered, revision);
+    this.#receivedRevision = Math.max(this.#receivedRevision, revision);
   }
 }

@@ -6,7 +6,7 @@ import {
 } from "@quorate/message-queue";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 import { pause } from "../pause.ts";
-import type { Workload, WorkloadWorld } from "./workload.ts";
+import type { Workload, WorkloadContext } from "./workload.ts";
 
 /** The outcomes of the messages published to the queue. */
 export interface QueueResult {
@@ -26,41 +26,41 @@ const PARTITIONS = 4;
 const PAUSE_MS = 20;
 /** Request timeout. Shorter than some faults, so that some publishes have an unknown outcome. */
 const TIMEOUT_MS = 3_000;
-const PATIENT_MS = 60_000;
+const ADMIN_TIMEOUT_MS = 60_000;
 /** Pads each message so that the queue writes a checkpoint every few seconds. */
 const HEADERS = { padding: ".".repeat(4_000) };
 const MAX_VIOLATIONS = 10;
 
 /** Publishes increasing numbers and reads them in a consumer group. */
 export class QueueWorkload implements Workload<QueueResult> {
-  readonly #world: WorkloadWorld;
+  readonly #context: WorkloadContext;
   readonly #transport: TcpTransport;
-  readonly #hasty: QueueClient;
-  readonly #patient: QueueClient;
+  readonly #client: QueueClient;
+  readonly #adminClient: QueueClient;
   /** Publish outcomes, indexed by the published number. */
   readonly #outcomes: Promise<PublishOutcome>[] = [];
-  readonly #delivered: (readonly [place: string, value: number])[] = [];
+  readonly #delivered: (readonly [position: string, value: number])[] = [];
 
-  constructor(world: WorkloadWorld) {
-    const { clusterId, addresses: peers } = world.cluster;
+  constructor(context: WorkloadContext) {
+    const { clusterId, addresses: peers } = context.cluster;
     const transport = createTcpTransport({ nodeId: "publisher", clusterId, peers });
     const connect = (timeoutMs: number) =>
       connectMessageQueue({ nodes: Object.keys(peers), timeoutMs }, { transport });
-    this.#world = world;
+    this.#context = context;
     this.#transport = transport;
-    this.#hasty = connect(TIMEOUT_MS);
-    this.#patient = connect(PATIENT_MS);
+    this.#client = connect(TIMEOUT_MS);
+    this.#adminClient = connect(ADMIN_TIMEOUT_MS);
   }
 
   async run(signal: AbortSignal): Promise<void> {
     await this.#transport.start();
-    await this.#patient.createTopic("numbers", { partitions: PARTITIONS });
-    const topic = this.#hasty.topic<number>("numbers");
+    await this.#adminClient.createTopic("numbers", { partitions: PARTITIONS });
+    const topic = this.#client.topic<number>("numbers");
     const publish = async (): Promise<void> => {
       while (!signal.aborted) {
         this.#outcomes.push(topic.publish({ value: this.#outcomes.length, headers: HEADERS }));
         await this.#outcomes.at(-1);
-        this.#world.onOperation();
+        this.#context.onOperation();
         await pause(PAUSE_MS, signal);
       }
     };
@@ -74,20 +74,21 @@ export class QueueWorkload implements Workload<QueueResult> {
     const outcomes = await Promise.all(this.#outcomes);
     const violations: string[] = [];
     const stored = new Map<string, number>();
-    for await (const { partition, offset, value } of this.#patient
+    for await (const { partition, offset, value } of this.#adminClient
       .topic<number>("numbers")
       .read()) {
       if (value <= (stored.get(`${partition}/${offset - 1}`) ?? -1))
-        violations.push(`${value} is doubled or out of order`);
+        violations.push(`${value} is duplicated or out of order`);
       if (outcomes[value]?.kind === "rejected")
-        violations.push(`${value} was rejected, and is there`);
+        violations.push(`${value} was rejected but is stored`);
       stored.set(`${partition}/${offset}`, value);
     }
     const acknowledged = outcomes.flatMap((each, value) =>
       each.kind === "committed" ? [[`${each.partition}/${each.offset}`, value] as const] : [],
     );
-    for (const [place, value] of [...acknowledged, ...this.#delivered]) {
-      if (stored.get(place) !== value) violations.push(`${value} was at ${place}, and is lost`);
+    for (const [position, value] of [...acknowledged, ...this.#delivered]) {
+      if (stored.get(position) !== value)
+        violations.push(`${value} was lost from partition/offset ${position}`);
     }
     return {
       acknowledged: acknowledged.length,
@@ -98,7 +99,7 @@ export class QueueWorkload implements Workload<QueueResult> {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.#hasty.close(), this.#patient.close()]);
+    await Promise.all([this.#client.close(), this.#adminClient.close()]);
     await this.#transport.stop();
   }
 

@@ -3,7 +3,7 @@ import { integerBetween, type Random } from "@quorate/runtime";
 import { pause } from "../pause.ts";
 
 /** The numbers of faults injected into the streaming process. */
-export interface Disturbances {
+export interface StreamerFaultCounts {
   killed: number;
   paused: number;
 }
@@ -15,21 +15,21 @@ const QUIET_MS = { min: 1_000, max: 5_000 };
  * timeout after which the process is reported as `silent`.
  */
 const PAUSED_MS = { min: 200, max: 8_000 };
-const KILL_SHARE = 0.5;
+const KILL_PROBABILITY = 0.5;
 
 /** Kills or pauses the streaming process at random until `signal` aborts, then lets it run. */
-export async function disturb(
+export async function runStreamerNemesis(
   streamer: Pick<SupervisedProcess, "isUp" | "kill" | "pause" | "resume">,
-  counts: Disturbances,
+  counts: StreamerFaultCounts,
   random: Random,
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
     await pause(integerBetween(random, QUIET_MS.min, QUIET_MS.max), signal);
     if (signal.aborted) return;
-    const isKill = random.next() < KILL_SHARE;
+    const isKill = random.next() < KILL_PROBABILITY;
     const pausedMs = integerBetween(random, PAUSED_MS.min, PAUSED_MS.max);
-    if (!streamer.isUp) continue; // there is nothing to disturb while it starts
+    if (!streamer.isUp) continue; // the process is still starting
     if (isKill) {
       counts.killed++;
       streamer.kill();

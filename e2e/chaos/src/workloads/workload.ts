@@ -14,10 +14,10 @@ export interface Workload<R> {
   stop(): Promise<void>;
 }
 
-export interface WorkloadWorld {
+export interface WorkloadContext {
   readonly cluster: ChaosCluster;
   /** Directory for the workloads' files. Removed at the end of the run. */
-  readonly folder: string;
+  readonly directory: string;
   readonly random: Random;
   /** Logical clock that numbers calls and returns in one sequence shared by all workloads. */
   readonly now: () => number;
