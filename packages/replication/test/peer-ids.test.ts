@@ -11,7 +11,7 @@ it("an ID counts as recorded only when it is durable, even if a later write fini
     failed: () => {},
   };
   const ids = new PeerIds(parts, () => {});
-  const recorded = vi.fn();
+  const recorded = vi.fn<() => void>();
   ids.accept("b", { storageId: 7, term: 1, joinIndex: 3 });
   void ids.recorded.then(recorded);
 
