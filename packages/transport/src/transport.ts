@@ -19,8 +19,9 @@ export type Unsubscribe = () => void;
  * **Loss.** A message arrives at most once. After a connection breaks, the sender does not know
  * which of its recent messages arrived.
  *
- * **Ownership.** Do not modify bytes after passing them to a transport. Received bytes may be
- * retained but not modified. They can be a view of a larger buffer, which they then keep alive.
+ * **Ownership.** The TCP and memory transports copy the bytes that they send. Other transports need
+ * not, so code that accepts any transport must not modify bytes after passing them. Received bytes
+ * may be retained but not modified. They can be a view of a larger buffer, which they keep alive.
  */
 export interface Transport {
   /** This node's ID. */

@@ -66,7 +66,7 @@ export class FaultyLink implements Link {
     const checksum = crc32(payload);
     trace.record(from, SENT[kind] ?? "send", to, payload.length, checksum);
     const arrivesAtMs = this.#direction.arrivalMs(this.#clock.now(), payload.length);
-    const frame = { kind, number, id, payload, checksum, arrivesAtMs };
+    const frame = { kind, number, id, payload: new Uint8Array(payload), checksum, arrivesAtMs };
     if (kind === FRAME.MESSAGE) this.#pushMessage(frame);
     else this.#pushReliable(frame);
   }

@@ -46,7 +46,7 @@ export class MemoryLink implements Link {
     const arrivesAtMs = Math.max(this.#lastArrivesAtMs, this.#clock.now() + this.#delayMs());
     this.#lastArrivesAtMs = arrivesAtMs;
     this.#queuedBytes += payload.length + FRAME_OVERHEAD_BYTES;
-    this.#queue.push({ kind, number, id, payload, arrivesAtMs });
+    this.#queue.push({ kind, number, id, payload: new Uint8Array(payload), arrivesAtMs });
     if (this.#queue.length === 1) this.#arm(arrivesAtMs);
   }
 

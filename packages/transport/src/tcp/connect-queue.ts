@@ -26,7 +26,7 @@ export class ConnectQueue {
     return this.#bytes;
   }
 
-  /** Queues a message. Returns false if the queue is full. */
+  /** Queues a copy of a message. Returns false if the queue is full. */
   send(protocol: string, message: Uint8Array): boolean {
     const { counters } = this.#context;
     const bytes = message.length + OVERHEAD_BYTES;
@@ -34,9 +34,10 @@ export class ConnectQueue {
       counters.messagesDropped++;
       return false;
     }
+    const copy = new Uint8Array(message);
     const dispatch = (session: Session): void => {
       try {
-        session.send(protocol, message);
+        session.send(protocol, copy);
       } catch {
         counters.messagesDropped++; // The message exceeds the peer's `maxMessageBytes`.
       }

@@ -5,9 +5,6 @@ import { HEADER_BYTES, writeHeader } from "./frame-header.ts";
 /** Size of the buffer in which frames are batched. A full buffer is written immediately. */
 const SLAB_BYTES = 64 * 1_024;
 
-/** A payload of at least this size is not copied, because another `writev` entry is cheaper. */
-const BY_REFERENCE_BYTES = 8 * 1_024;
-
 /** Bit set of the frame kinds whose loss the sender would not notice. */
 const UNACKNOWLEDGED_KINDS =
   (1 << FRAME.MESSAGE) | (1 << FRAME.RESPONSE) | (1 << FRAME.DATA) | (1 << FRAME.END);
@@ -51,16 +48,12 @@ export class Outbox implements Link {
 
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void {
     if (this.#closed) return;
-    const copied = payload.length < BY_REFERENCE_BYTES;
-    const needed = copied ? HEADER_BYTES + payload.length : HEADER_BYTES;
-    if (this.#filled + needed > SLAB_BYTES) this.#renew();
-    const at = this.#filled;
-    this.#filled += needed;
+    if (this.#filled + HEADER_BYTES > SLAB_BYTES) this.#renew();
+    writeHeader(this.#view, this.#filled, payload.length, kind, number, id);
+    this.#filled += HEADER_BYTES;
+    this.#append(payload);
     this.#kindsSent |= 1 << kind;
     this.#bytesSent += HEADER_BYTES + payload.length;
-    writeHeader(this.#view, at, payload.length, kind, number, id);
-    if (!copied) this.#writeThrough(payload);
-    else if (payload.length > 0) this.#slab.set(payload, at + HEADER_BYTES);
     if (this.#scheduled) return;
     this.#scheduled = true;
     setImmediate(this.#flushLater);
@@ -94,10 +87,17 @@ export class Outbox implements Link {
     this.#written = this.#filled = 0;
   }
 
-  #writeThrough(payload: Uint8Array): void {
-    this.#socket.cork();
-    this.flush();
-    this.#socket.write(payload);
-    this.#socket.uncork();
+  /** Copies even a large payload: the socket may send it after the caller has reused its buffer. */
+  #append(payload: Uint8Array): void {
+    let rest = payload;
+    while (this.#filled + rest.length > SLAB_BYTES) {
+      const room = SLAB_BYTES - this.#filled;
+      this.#slab.set(rest.subarray(0, room), this.#filled);
+      this.#filled = SLAB_BYTES;
+      this.#renew();
+      rest = rest.subarray(room);
+    }
+    this.#slab.set(rest, this.#filled);
+    this.#filled += rest.length;
   }
 }

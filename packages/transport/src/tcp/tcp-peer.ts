@@ -111,9 +111,10 @@ export class TcpPeer implements Route {
     }
     const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
     const waitMs = Math.min(timeoutMs, this.#identity.options.connectTimeoutMs);
-    return this.#queue.call(message.length, waitMs, signal, (session, waitedMs) => {
+    const copy = new Uint8Array(message);
+    return this.#queue.call(copy.length, waitMs, signal, (session, waitedMs) => {
       const leftMs = Math.max(1, timeoutMs - waitedMs);
-      return session.request(protocol, message, { ...options, timeoutMs: leftMs });
+      return session.request(protocol, copy, { ...options, timeoutMs: leftMs });
     });
   }
 
