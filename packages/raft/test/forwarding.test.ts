@@ -43,6 +43,21 @@ describe("a proposal with `forward`", () => {
     await cluster.stop();
   });
 
+  it("commits the values at the time of the call, if the caller reuses its buffer and session", async () => {
+    const { cluster, follower } = await led();
+    const opened = await cluster.settled(follower.log.openSession({ forward: true }));
+    const session = { sessionId: opened.result, sequence: 0, answeredBelow: 1 };
+    const buffer = Buffer.alloc(1);
+    const outcomes = ["a", "b", "c"].map((text) => {
+      session.sequence++;
+      return follower.log.propose(buffer.fill(text), { forward: true, session });
+    });
+    await cluster.settled(Promise.all(outcomes));
+    await cluster.pass(200);
+    expect(follower.machine.lines).toEqual(["a", "b", "c"]);
+    await cluster.stop();
+  });
+
   it("waits for a leader until its timeout", async () => {
     const cluster = await new VirtualRaftCluster(3, () => new Ledger()).start();
     const [any] = cluster.members;

@@ -7,6 +7,7 @@ import type { LogClock } from "../log-clock.ts";
 import { encodeLogCommand, type LogCommand, writeLogCommand } from "../log-command.ts";
 import type { Outcome } from "../outcome.ts";
 import type { OpenSessionOptions, ProposeOptions, WaitOptions } from "../replicated-log.ts";
+import type { SessionCommand } from "../session.ts";
 import type { SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { Applier } from "./applier.ts";
 import type { ClusterUpgrade } from "./cluster-upgrade.ts";
@@ -65,15 +66,18 @@ export class Proposer {
     if (command.length > this.#parts.options.maxCommandBytes) {
       return Promise.resolve(rejected("too-large"));
     }
-    const { session, signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const { signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const session = options.session && copySession(options.session);
     // A retry of an applied command gets its result immediately, without another log entry.
     const result = session && machine.resultOf(session);
     const applier = result && running()?.applier;
     if (applier) return Promise.resolve({ kind: "committed", index: applier.last.index, result });
-    const entry: LogCommand = session
-      ? { kind: "session", timeMs: logClock.now(), session, command }
-      : { kind: "plain", command };
     const forwarding = options.forward && running()?.forwarding;
+    // A forwarded command is encoded later, when the caller may have reused its buffer.
+    const bytes = forwarding ? new Uint8Array(command) : command;
+    const entry: LogCommand = session
+      ? { kind: "session", timeMs: logClock.now(), session, command: bytes }
+      : { kind: "plain", command: bytes };
     if (!forwarding) return this.#append(entry, session, options, resultOf);
     return forwarding.propose(entry, timeoutMs, signal, (leftMs) => {
       // This node may have become the leader, and resumed log time, since the last attempt.
@@ -162,4 +166,9 @@ export class Proposer {
     writeLogCommand(this.#scratch, entry);
     return this.#scratch.since(0);
   }
+}
+
+/** The caller may advance its sequence number in place while the proposal is pending. */
+function copySession({ sessionId, sequence, answeredBelow }: SessionCommand): SessionCommand {
+  return { sessionId, sequence, answeredBelow };
 }
