@@ -200,10 +200,11 @@ export class LeaderlessClient {
     options?: CallOptions & { readonly context?: string },
   ): Promise<Written> {
     validate.argument("value", value, VALUE);
+    // A failover encodes the value again, when the caller may have reused its buffer.
     const bytes =
       typeof value === "string"
         ? Buffer.from(value)
-        : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+        : Buffer.from(new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
     return this.#write(key, bytes, validate.options("put", options, CALL_RULES));
   }
 

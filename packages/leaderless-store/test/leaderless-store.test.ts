@@ -86,6 +86,15 @@ async function logRecords(name) {
 }
 
 describe("reads and writes", () => {
+  it("a write that fails over stores the bytes at the time of the call", async () => {
+    await store.stop("n2");
+    const buffer = Buffer.from("soup");
+    const written = store.clientAt("n1", { nodes: ["n2", "n1", "n3"] }).put("cart", buffer);
+    buffer.write("rice");
+    await store.run(written);
+    expect(await heldBy("n1", "cart")).toEqual(["soup"]);
+  });
+
   it("a write at any node replaces the values that its writer has read", async () => {
     expect(await put("n1", "cart", "soup")).toMatchObject({ kind: "written" });
     const { texts, context } = await get("n2", "cart");

@@ -27,7 +27,7 @@ import {
 } from "./groups.ts";
 import { BYTES_LIKE, keyOf, userKeys } from "./keys.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
-import { confine, extentOf, rejectOptions } from "./user-operations.ts";
+import { confine, extentOf, rejectOptions, withCopiedBytes } from "./user-operations.ts";
 import { appliesToWholeBatch, type SentWrite, WriteBatcher } from "./write-batcher.ts";
 
 /** Options for `createShardedKv`. */
@@ -112,7 +112,9 @@ export class ShardedKv {
    */
   async get(key: BytesLike, ...unsupported: []): Promise<Uint8Array | undefined> {
     rejectOptions("get", unsupported);
-    const { result } = await this.#read(extentOf({ key }).start, () => range(key));
+    const { start } = extentOf({ key });
+    const read = withCopiedBytes(range(key));
+    const { result } = await this.#read(start, () => read);
     return entriesOf(result)[0]?.value;
   }
 

@@ -68,7 +68,7 @@ export function extentOf({ key, rangeEnd = "" }: Keys): Extent {
  * @throws {ShardingError} `invalid-option`.
  */
 export function confine(operation: Operation, extents: Extent[]): Operation {
-  if (operation.kind !== "transaction") return confineKeys(operation, extents);
+  if (operation.kind !== "transaction") return confineKeys(withCopiedBytes(operation), extents);
   const { compares, success, failure } = operation;
   validate.argument("compares", compares, COMPARES);
   validate.argument("success", success, OPERATIONS);
@@ -76,10 +76,20 @@ export function confine(operation: Operation, extents: Extent[]): Operation {
   for (const compare of compares) requireStable(compare);
   return {
     kind: "transaction",
-    compares: compares.map((compare) => confineKeys(compare, extents)),
+    compares: compares.map((compare) => confineKeys(withCopiedBytes(compare), extents)),
     success: success.map((each) => confine(each, extents)),
     failure: failure.map((each) => confine(each, extents)),
   };
+}
+
+/** An operation is encoded after it is routed, when the caller may have reused its buffers. */
+export function withCopiedBytes<Part extends Keys>(part: Part): Part {
+  let copy = part;
+  for (const name in part) {
+    const field = part[name];
+    if (field instanceof Uint8Array) copy = { ...copy, [name]: Buffer.from(field) };
+  }
+  return copy;
 }
 
 function confineKeys<Part extends Keys>(part: Part, extents: Extent[]): Part {

@@ -47,6 +47,24 @@ describe("a key space over several groups", () => {
     ]);
   });
 
+  it("uses the bytes at the time of each call, if the caller reuses its buffer", async () => {
+    await admin.initialize("g1");
+    const buffer = Buffer.alloc(1);
+    const forEach = (call) => Promise.all(["a", "b"].map((text) => call(buffer.fill(text))));
+    await forEach((bytes) => db.put(bytes, bytes));
+    expect(await all()).toEqual([
+      ["a", "a"],
+      ["b", "b"],
+    ]);
+    expect(await forEach(async (bytes) => utf8(await db.get(bytes)))).toEqual(["a", "b"]);
+    const compared = await forEach((bytes) =>
+      db.transaction({ compares: [value("a", "=", bytes)], success: [], failure: [] }),
+    );
+    expect(compared.map(({ result }) => result.succeeded)).toEqual([true, false]);
+    await forEach((bytes) => db.delete(bytes));
+    expect(await all()).toEqual([]);
+  });
+
   it("batches concurrent writes into one transaction, and gives each its own result", async () => {
     await admin.initialize("g1");
     await db.put("soup", "2");
