@@ -56,8 +56,9 @@ export interface KvMachineDependencies {
   readonly engine?: StoreEngine | undefined;
 }
 
+const ENGINE_RULE = is.object("a StoreEngine", ["batch", "write", "view"]);
 export const MACHINE_DEPENDENCY_RULES: OptionRules<KvMachineDependencies> = {
-  engine: critical(is.object("a StoreEngine", ["batch", "write", "view"])),
+  engine: critical(ENGINE_RULE),
 };
 const LISTENER_RULE = is.object("a StoreListener, such as { committed() {} }");
 
@@ -78,6 +79,12 @@ export class KvStateMachine implements StateMachine {
 
   /** @throws {KvError} `invalid-option`. */
   constructor(options?: KvMachineOptions, dependencies?: KvMachineDependencies) {
+    // Ignoring a misplaced engine would keep the state in memory.
+    if (Object(options).engine || [options, dependencies].some(ENGINE_RULE.accepts)) {
+      const message =
+        "the engine is in the wrong argument; use new KvStateMachine(options, { engine })";
+      throw new KvError("invalid-option", message);
+    }
     const { engine } = validate.options("KvStateMachine", dependencies, MACHINE_DEPENDENCY_RULES);
     this.#options = validatedMachineOptions(options);
     this.#store = Store.of(engine ?? new MemoryEngine());

@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { MemoryEngine } from "../src/engine/memory-engine.ts";
 import { KeyHistory } from "../src/history/key-history.ts";
+import { KvStateMachine } from "../src/kv-state-machine.ts";
 
 describe("the memory engine", () => {
   it("copies the history of a frequently written key once per sweep", () => {
@@ -19,4 +20,11 @@ describe("the memory engine", () => {
     expect(removed).toHaveLength(499);
     expect(engine.rangeAt(500, "k", "")).toMatchObject([{ value: "500" }]);
   });
+});
+
+it("a state machine rejects an engine in the wrong argument instead of ignoring it", () => {
+  const engine = new MemoryEngine();
+  for (const args of [[engine], [{ engine }], [{}, engine]]) {
+    expect(() => new KvStateMachine(...args)).toThrow("the engine is in the wrong argument");
+  }
 });

@@ -24,6 +24,7 @@ export interface ReplicatedLog<S extends StateMachine = StateMachine> {
   readonly machine: S;
   /**
    * Proposes a command. Cluster failures are reported in the outcome, not as a rejected promise.
+   * You can reuse the buffer as soon as the call returns.
    *
    * @throws {ReplicationError} `invalid-option` if `command` is not bytes or an option is invalid.
    */

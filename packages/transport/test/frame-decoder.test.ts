@@ -101,3 +101,12 @@ describe("FrameDecoder", () => {
     expect(decoded([chunk])[0]?.payload.buffer).toBe(chunk.buffer);
   });
 });
+
+it("reports a listener that transfers the buffer of later frames, instead of skipping them", () => {
+  const frame = encoded({ kind: FRAME.MESSAGE, number: 1, id: 1, payload: Uint8Array.of(7) });
+  const decoder = new FrameDecoder(10, (_kind, _number, _id, payload) => {
+    structuredClone(payload, { transfer: [payload.buffer] });
+  });
+  decoder.push(Uint8Array.of(...frame));
+  expect(() => decoder.push(Uint8Array.of(...frame, ...frame))).toThrow("transfer a copy");
+});

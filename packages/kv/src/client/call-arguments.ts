@@ -15,7 +15,7 @@ const KEYS: Rule = {
   accepts: is.object().accepts,
 };
 const RANGE: Rule = {
-  expected: "a range such as withPrefix(prefix)",
+  expected: 'a range such as withPrefix(prefix), or { key, rangeEnd: "" } for one key',
   accepts: (value) => KEYS.accepts(value) && !is.bytes.accepts(value),
 };
 

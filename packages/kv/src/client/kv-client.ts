@@ -36,8 +36,7 @@ export type RangeOptions = ReadCallOptions & Omit<Range, "kind" | "key" | "range
 
 /**
  * A client of a replicated store. Strings passed as keys and values are encoded as UTF-8. Keys and
- * values in results are views of the reply message, so retaining one retains up to 1 MiB plus one
- * result.
+ * values in results are copies, which you can modify or retain.
  *
  * A write is retried within a session until its deadline, and is applied at most once. Cluster
  * failures are reported in its `WriteOutcome`; the promise rejects with `invalid-option` for an

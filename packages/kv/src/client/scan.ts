@@ -53,10 +53,10 @@ export async function* scan(
   };
   for (let rest = keys; ;) {
     const { kvs, more } = await page(rest);
-    yield* kvs;
     const last = kvs.at(-1);
-    if (!more || !last) return;
+    if (!more || !last) return yield* kvs;
     // Appending a zero byte gives the smallest key after the last one.
     rest = { ...rest, key: Buffer.concat([last.key, Buffer.of(0)]) };
+    yield* kvs;
   }
 }

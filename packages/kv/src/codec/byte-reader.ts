@@ -64,6 +64,14 @@ export class ByteReader {
     return this.#buffer.subarray(start, this.#at);
   }
 
+  /** Reads length-prefixed bytes into a new buffer, which the application may modify or retain. */
+  copiedBytes(): Uint8Array {
+    const view = this.bytes();
+    const copy = Buffer.allocUnsafe(view.length);
+    copy.set(view);
+    return copy;
+  }
+
   utf8(): string {
     const start = this.#skip(this.varint());
     return this.#buffer.toString("utf8", start, this.#at);

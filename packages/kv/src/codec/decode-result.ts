@@ -7,7 +7,7 @@ import { type ByteReader, malformed, versionedReader } from "./byte-reader.ts";
 import { type Kind, KINDS } from "./wire-numbers.ts";
 
 /**
- * Decodes the result of a command. Its keys and values share memory with `bytes`.
+ * Decodes the result of a command. Its keys and values are copies.
  *
  * @throws {KvError} `malformed`, `unsupported-version`.
  */
@@ -81,15 +81,15 @@ function readMany<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
 
 /** Reads a version whose key and value share memory with the input. */
 export function readKeyValue(reader: ByteReader): KeyValue {
-  const key = reader.bytes();
+  const key = reader.copiedBytes();
   const createRevision = reader.varint();
   const modRevision = reader.varint();
   const version = reader.varint();
   const lease = reader.varint();
-  return { key, createRevision, modRevision, version, lease, value: reader.bytes() };
+  return { key, createRevision, modRevision, version, lease, value: reader.copiedBytes() };
 }
 
-/** Same as `readKeyValue`, but copies the key and value. */
+/** Same as `readKeyValue`, but returns the key and value as byte strings. */
 export function readEntry(reader: ByteReader): KeyValue<ByteString> {
   const key = reader.byteString();
   const createRevision = reader.varint();

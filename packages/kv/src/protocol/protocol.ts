@@ -87,10 +87,7 @@ export interface TimeToLive {
 /** Maximum requests per message. Small enough that early replies overlap with later work. */
 export const MAX_REQUESTS = 256;
 
-/**
- * Approximate maximum size of a reply message, not counting its last reply. Values are views of the
- * message, so retaining one value retains all of it.
- */
+/** Approximate maximum size of a reply message, not counting its last reply. */
 export const MAX_REPLY_BYTES = 1_048_576;
 
 /** Maximum leases per keep-alive request. A client with more sends several requests. */

@@ -141,7 +141,7 @@ function readReply(reader: ByteReader): Reply {
       const id = reader.varint();
       const ttlSeconds = reader.varint();
       const remainingMs = reader.varint();
-      const keys = readMany(reader, () => reader.bytes());
+      const keys = readMany(reader, () => reader.copiedBytes());
       return { kind, lease: { id, ttlSeconds, remainingMs, keys } };
     }
     case "leases": {

@@ -82,7 +82,7 @@ export class EventBatch {
 }
 
 /**
- * Decodes the output of `EventBatch.encode`. Keys and values are views of `bytes`.
+ * Decodes the output of `EventBatch.encode`.
  *
  * @throws {KvError} `malformed`.
  */

@@ -26,6 +26,7 @@ export class FrameDecoder {
    * @throws {TransportError} `protocol-violation`. The decoder cannot be used after that.
    */
   push(chunk: Uint8Array): void {
+    const size = chunk.length;
     let at = this.#headerBytes > 0 ? this.#resume(chunk) : 0;
     while (chunk.length - at >= HEADER_BYTES) {
       const start = at + HEADER_BYTES;
@@ -36,7 +37,12 @@ export class FrameDecoder {
       this.#emit(chunk, at, payload);
       at = start + length;
     }
-    if (at < chunk.length) this.#collect(chunk, at);
+    if (at === size) return;
+    if (chunk.length === 0) {
+      const message = "a handler transferred a buffer that holds other messages; transfer a copy";
+      throw new TransportError("protocol-violation", message);
+    }
+    this.#collect(chunk, at);
   }
 
   /** Continues the frame that earlier chunks started. Returns the offset of the next frame. */

@@ -7,7 +7,7 @@ import type { WatchBatch } from "../watch/kv-watch.ts";
 /** Bytes counted for each key in addition to its name and value. */
 const ENTRY_BYTES = 64;
 
-/** Entries are copied into strings, because a view of a message would retain the whole message. */
+/** Entries are copied into strings, because a small `Buffer` retains a whole pool buffer. */
 type Cached = KeyValue<ByteString>;
 
 /** The entries of a key range at one revision. It has no I/O and no clock. */

@@ -1,5 +1,5 @@
 import { is, type OptionRules } from "@quorate/runtime/options";
-import { type BytesLike, toBytes } from "../../byte-string.ts";
+import type { BytesLike } from "../../byte-string.ts";
 import type { KeyRange } from "../../prefix.ts";
 import { targetOf } from "../../watch/watch-request.ts";
 import { checkKeys, checkOptions, RANGE_AS_OPTION, REVISION } from "../call-arguments.ts";
@@ -45,8 +45,8 @@ export class ClientWatches {
     const { signal, progress = false, startRevision = 0 } = options;
     const { timeoutMs = this.#options.timeoutMs } = options;
     const { prevKv = false, noPuts = false, noDeletes = false } = options;
-    const key = toBytes(range.key);
-    const rangeEnd = toBytes(range.rangeEnd ?? "");
+    const key = Buffer.from(range.key);
+    const rangeEnd = Buffer.from(range.rangeEnd ?? "");
     const request = { key, rangeEnd, startRevision, prevKv, noPuts, noDeletes };
     targetOf(request); // Throws if a node would reject the request.
     const starting = startRevision > 0 ? Promise.resolve(startRevision) : this.#afterCurrent();

@@ -214,14 +214,15 @@ export class WatchLink implements WatchSource {
 
   #dispatch(update: WatchUpdate, bytes: number): void {
     switch (update.kind) {
-      case "events": {
-        const events = decodeWatchEvents(update.events);
+      case "events":
         for (const id of update.watchIds) {
           const watch = this.#watches.get(id);
-          if (watch && !watch.receive(events, update.isFragment, bytes)) this.detach(watch);
+          if (!watch) continue;
+          // Each watch gets its own events, because its reader may modify them.
+          const events = decodeWatchEvents(update.events);
+          if (!watch.receive(events, update.isFragment, bytes)) this.detach(watch);
         }
         return;
-      }
       case "progress":
         for (const id of update.watchIds) this.#watches.get(id)?.progress(update.revision);
         return;
