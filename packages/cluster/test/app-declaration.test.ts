@@ -47,6 +47,16 @@ describe("a declaration", () => {
     });
   });
 
+  it("rejects the data directory of another application", async () => {
+    const dataDirectory = await mkdtemp(join(tmpdir(), "quorate-app-"));
+    onTestFinished(() => rm(dataDirectory, { recursive: true }));
+    const other = { stores: () => ({ shards: ["a"] }), settings: { create: () => ({ ring: 1 }) } };
+    await new ClusterApp({ ...HOTEL, ...other }).openDataDirectory({ dataDirectory });
+    await expect(new ClusterApp(HOTEL).openDataDirectory({ dataDirectory })).rejects.toThrow(
+      "belongs to another application",
+    );
+  });
+
   it("cannot change the stores of an existing cluster", () => {
     const settings = new ClusterPlan(HOTEL).createSettings({});
     const edited = new ClusterPlan({ ...HOTEL, stores: ["guests"] });

@@ -135,10 +135,25 @@ describe("a service behind the gateway", () => {
     expect(received[0]?.headers).toEqual(KEY);
   });
 
-  it("that returns an invalid header gets a logged 500 with a problem document", async () => {
-    const { send, logged } = setUp({ handle: async () => answered(200, {}, { "x-city": "東京" }) });
+  it.each([
+    ["an invalid header value", "x-city", () => answered(200, {}, { "x-city": "東京" })],
+    ["an invalid header name", "x city", () => answered(200, {}, { "x city": "a" })],
+    ["a Headers object", "plain object", () => answered(200, {}, new Headers({ a: "b" }))],
+    ["a promise as the body", "await it", () => answered(200, Promise.reject(new Error("late")))],
+    ["an invalid status", "not 999", () => answered(999, {})],
+  ])("that returns %s gets a logged 500 with a problem document", async (_what, cause, respond) => {
+    const { send, logged } = setUp({ handle: async () => respond() });
     expect((await send("POST")).json()).toMatchObject({ status: 500 });
-    expect(String(logged[0]?.error)).toContain("x-city");
+    expect(String(logged[0]?.error)).toContain(cause);
+  });
+
+  it("names the content type that it needs", async () => {
+    const headers = { "content-type": "application/x-www-form-urlencoded" };
+    const response = await setUp().send("POST", { headers, payload: "{}" });
+    expect(response.json()).toMatchObject({
+      status: 415,
+      detail: expect.stringContaining("application/json"),
+    });
   });
 
   it("never receives the gateway's token", async () => {

@@ -81,6 +81,13 @@ describe("the status tables", () => {
     expect(shown.filter(([first]) => first === "service")).toEqual([]);
   });
 
+  it("show no zeros for a shard that no node has reported", () => {
+    const shards = [{ name: "shard-1", term: 0, commitIndex: 0, orders: 0 }, SHARDS[1]];
+    const shown = cells({ shards, nodes: [DOWN] }, "orders").map((row) => row.slice(0, 5));
+    expect(shown).toContainEqual(["shard-1", "none", "?", "?", "?"]);
+    expect(shown).toContainEqual(["all", "", "", "", "?"]);
+  });
+
   it("fit 80 columns with ten million orders", () => {
     const shards = SHARDS.map((each) => ({ ...each, commitIndex: 9_999_999, orders: 9_999_999 }));
     const nodes = ["n1", "n2", "n3"].map(node);

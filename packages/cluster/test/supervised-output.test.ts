@@ -40,6 +40,12 @@ describe("a supervised process", { tags: "long" }, () => {
     expect(lines).toContainEqual(expect.stringMatching(/^\s+at /));
   });
 
+  it("reports its exit code, and does not present an earlier log line as the cause", async () => {
+    await expect(supervise({ args: ["w1", "exits"], onOutput: () => {} }).start()).rejects.toThrow(
+      "exit code 7; its last line on stderr was: an earlier warning",
+    );
+  });
+
   it("knows that it is supervised, even if its supervisor runs under node --watch", async () => {
     vi.stubEnv("WATCH_REPORT_DEPENDENCIES", "1");
     await using worker = supervise();

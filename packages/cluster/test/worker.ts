@@ -9,6 +9,10 @@ await runSupervised(async (supervisor) => {
   if (mood === "broken") throw new Error("no soup", { cause: new Error("the disk is full") });
   if (mood === "misconfigured") throw new ClusterError("invalid-option", "bad port");
   if (mood === "damaged") await supervisor.halt([DAMAGE], new Error("a file is damaged"));
+  if (mood === "exits") {
+    console.error("an earlier warning");
+    process.exit(7);
+  }
   supervisor.report({ name });
   const told: unknown[] = [];
   return {

@@ -1,3 +1,4 @@
+import { remove } from "@quorate/kv";
 import { pick, seededRandom } from "@quorate/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { firstOrders } from "../src/load/order-generator.ts";
@@ -74,6 +75,21 @@ describe("purchases", () => {
     const request = { params: { id: "soup" }, query: {}, headers: {}, body: soupFor("ada") };
     const answer = await purchaseApi(services[1])["PUT /purchases/:id"].handle(request);
     expect(answer).toMatchObject({ status: 409, body: expect.stringContaining("has 0 left") });
+  });
+
+  it("do not report an identical order without payment as paid", async () => {
+    await shards.orders.put("soup", soupFor("ada"));
+    expect(await services[0].buy("soup", soupFor("ada"))).toEqual({ kind: "id-taken" });
+  });
+
+  it("are recognized by their marker alone, or by their commit decision alone", async () => {
+    await supply();
+    await services[0].buy("soup", soupFor("ada"));
+    services.push(new Purchases(shards, new MemoryKv()));
+    expect((await services[2].buy("soup", soupFor("ada"))).kind).toBe("repeated");
+    const shard = shards.stores.get(shards.orders.shardOf("soup"));
+    await shard.transaction({ compares: [], success: [remove("paid/soup")], failure: [] });
+    expect((await services[1].buy("soup", soupFor("ada"))).kind).toBe("repeated");
   });
 
   it("are idempotent per ID, and never replace another order", async () => {

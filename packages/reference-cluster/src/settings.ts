@@ -119,7 +119,7 @@ function checkDirectory(
     if (!REPLICATIONS.includes(consensus)) throw new Error(`unknown consensus ${consensus}`);
     ring = loadRing(settings.ring);
   } catch (cause) {
-    const message = `${path} was not created by this version: ${(cause as Error).message}`;
+    const message = `${path} was created by another application or version: ${(cause as Error).message}`;
     throw new ClusterError("wrong-folder", message, { cause });
   }
   return { shards: ring.size, consensus: consensus === "multi-raft" ? "raft" : consensus };

@@ -12,6 +12,7 @@ import {
 } from "@quorate/runtime/options";
 import { ClusterError } from "../cluster-error.ts";
 import type { Restore } from "../nodes/backup/index.ts";
+import type { ClusterFolder } from "../nodes/cluster-folder.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
 import type { FileFormat, ReachedBy } from "../nodes/machines/cluster-file.ts";
 import type {
@@ -141,6 +142,20 @@ export class ClusterPlan {
     validate.argument("the result of settings.create", created, is.object());
     for (const key of Object.keys(created)) requireUnreserved("a setting", key, MANIFEST_FIELDS);
     return typeof stores === "function" ? created : { ...created, storeNames: stores };
+  }
+
+  /** @throws {ClusterError} `wrong-folder` if another application created the directory. */
+  requireOwn({ path, settings: stored }: ClusterFolder): void {
+    const { name, stores, settings } = this.declaration;
+    // In these cases, `settings.check` or `stores` decides.
+    if (settings || typeof stores === "function" || "storeNames" in stored) return;
+    const [foreign] = Object.keys(stored);
+    if (foreign === undefined) return;
+    throw new ClusterError(
+      "wrong-folder",
+      `${path} belongs to another application: it has the setting ${describeValue(foreign)}, ` +
+        `but ${name} declares no settings; choose another directory`,
+    );
   }
 
   /** @throws {ClusterError} `wrong-folder` if the cluster was created with other stores. */

@@ -144,6 +144,7 @@ export async function openDataDirectory(
       `${path} holds an unfinished restore: delete it, and start again with --restore`,
     );
   }
+  plan.requireOwn(directory);
   const stored = plan.declaration.settings?.check?.(directory, options) ?? {};
   requireOptions(directory, stored, { ...(requested as Record<string, string | number>), nodes });
   return directory;

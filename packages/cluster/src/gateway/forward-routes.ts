@@ -111,7 +111,7 @@ export function forwardRoutes(
           const { kind, reason } = outcome;
           if (isRead) return sendAnswer(reply, problem(503, `no service responded: ${reason}`));
           if (kind === "unknown") return sendAnswer(reply, unknown(route, reason, sent));
-          const detail = `no service received the request, so nothing was written and will not be: ${reason}`;
+          const detail = `no service received the request, so it was not applied and will not be: ${reason}`;
           return sendAnswer(reply, problem(503, detail));
         },
       });

@@ -37,18 +37,20 @@ export function forkChild({ program, args, nodeFlags, env, onOutput }: ChildOpti
     stdio: ["ignore", "pipe", "pipe", "ipc"],
   });
   let lastErrorLine: string | undefined;
+  let isReason = false;
   const onErrorLine = (line: string): void => {
     if (line.trim() === "") return;
-    const isReason = line.startsWith(EXIT_REASON_PREFIX);
+    isReason = line.startsWith(EXIT_REASON_PREFIX);
     lastErrorLine = line.slice(isReason ? EXIT_REASON_PREFIX.length : 0).trim();
     if (!isReason) onOutput(line, "stderr");
   };
   if (child.stdout) readLines(child.stdout, (line) => onOutput(line, "stdout"));
   if (child.stderr) readLines(child.stderr, onErrorLine);
-  // After a signal or a clean exit, the last line is an unrelated log line.
-  const exited = describeExit(child).then((how) =>
-    child.signalCode === null && child.exitCode !== 0 ? (lastErrorLine ?? how) : how,
-  );
+  const exited = describeExit(child).then((how) => {
+    // After a signal or a clean exit, the last line is an unrelated log line.
+    if (child.signalCode !== null || child.exitCode === 0 || !lastErrorLine) return how;
+    return isReason ? lastErrorLine : `${how}; its last line on stderr was: ${lastErrorLine}`;
+  });
   return { process: child, lastErrorLine: () => lastErrorLine, exited };
 }
 

@@ -148,10 +148,12 @@ function send(message: ProgramMessage): Promise<void> {
 function exitWithError(error: unknown, isUp: boolean): never {
   const reason = describeWithCauses(error);
   // An expected startup failure, such as a port in use, is reported once, by the supervisor.
-  if (isSupervised() && !isUp && error instanceof QuorateError) {
-    process.stderr.write(`\n${EXIT_REASON_PREFIX}${reason.replaceAll(/\s*\n\s*/g, " ")}\n`);
-  } else {
+  const isExpected = isSupervised() && !isUp && error instanceof QuorateError;
+  if (!isExpected) {
     process.stderr.write(`${error instanceof Error ? `${error.stack}\n` : ""}${reason}\n`);
+  }
+  if (isSupervised()) {
+    process.stderr.write(`\n${EXIT_REASON_PREFIX}${reason.replaceAll(/\s*\n\s*/g, " ")}\n`);
   }
   process.exit(EXIT_FAILED);
 }

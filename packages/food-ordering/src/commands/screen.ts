@@ -136,7 +136,7 @@ export function plainLine({ status, traffic }: ViewState): string {
   const committed = shards.reduce((sum, { commitIndex }) => sum + commitIndex, 0);
   const { perSecond, p50Ms, p99Ms } = traffic;
   return (
-    `${up} of ${nodes.length} nodes up, of ${shards.length} shards ${describeLeaders(shards)}, ` +
+    `${up} of ${nodes.length} nodes up, ${shards.length} shards (${describeLeaders(shards)}), ` +
     `${healthy} of ${services.length} services healthy, committed ${committed}; ` +
     `${perSecond.toFixed(0)} requests/s, p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms`
   );

@@ -1,6 +1,7 @@
 import { answered, type ApiRoutes, problem } from "@quorate/cluster/http";
 import { scan, utf8, withPrefix } from "@quorate/kv";
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import {
   createTransactions,
   kv,
@@ -34,6 +35,8 @@ type Shards = Readonly<Record<string, KvHandle>>;
 
 /** Key prefix of supplies. Each is stored in the shard that owns its name. */
 const SUPPLIES = "supplies/";
+/** Key prefix of the markers for paid orders: `paid/ID`, in the order's shard. */
+const PAID = "paid/";
 /**
  * A purchase that is undecided for this long is presumed abandoned, and another service resolves
  * it.
@@ -99,7 +102,7 @@ export class Purchases {
         // An earlier attempt may have found that this ID is already committed.
         return isFirst ? rejection : { ...rejection, kind: "unknown", id };
       }
-      if (earlier) return earlier;
+      if (earlier) return earlier.kind === "repeated" ? this.#ifPaid(id, earlier) : earlier;
       const work = (shards: Shards): Promise<void> => this.#take(order, shards);
       const outcome = await this.#transactions.run(work, { id, timeoutMs: ATTEMPT_TIMEOUT_MS });
       if (outcome.kind === "committed") return { kind: "placed", order };
@@ -145,6 +148,19 @@ export class Purchases {
     return Object.fromEntries(found);
   }
 
+  /** An identical order that was placed without payment must not pass as a completed purchase. */
+  async #ifPaid(id: string, repeated: Placement): Promise<Placement> {
+    try {
+      if (await this.#stores.get(this.#orders.shardOf(id))!.get(PAID + id)) return repeated;
+      // Earlier releases wrote no marker.
+      return (await this.#transactions.outcome(id)) === "committed"
+        ? repeated
+        : { kind: "id-taken" };
+    } catch (error) {
+      return { kind: "unknown", reason: messageOf(error), id };
+    }
+  }
+
   async #take(order: Order, shards: Shards): Promise<void> {
     const { merchantId, customerId, district, items, totalCents } = order;
     const take = async (name: string, amount: number): Promise<void> => {
@@ -160,6 +176,7 @@ export class Purchases {
     await take(`money/${merchantId}`, -totalCents);
     const own = this.#shardOf(order.id, shards);
     for (const [key, value] of entriesOf(order)) await own.put(key, value);
+    await own.put(PAID + order.id, "true");
   }
 
   #shardOf(name: string, shards: Shards): KvHandle {

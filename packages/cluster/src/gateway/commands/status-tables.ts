@@ -45,8 +45,9 @@ export function statusTables(
 
 function shardTable(shards: readonly ShownShard[], counted: string | undefined): string {
   const head = ["shard", "leader", "term", "committed"];
-  const rows = shards.map(({ name, leader, term, commitIndex }) => {
-    return [name, leader ?? pc.red("none"), grouped(term), grouped(commitIndex)];
+  const rows = shards.map((shard) => {
+    const log = [shard.term, shard.commitIndex].map((value) => formatFor([shard], value));
+    return [shard.name, shard.leader ?? pc.red("none"), ...log];
   });
   const all = ["all", "", "", ""];
   const addColumn = (name: string, cells: readonly string[], summary: string): void => {
@@ -62,7 +63,10 @@ function shardTable(shards: readonly ShownShard[], counted: string | undefined):
     );
   const counts = counted === undefined ? [] : shards.map((shard) => countOf(shard, counted));
   const sum = counts.reduce((total, count) => total + count, 0);
-  if (counted !== undefined) addColumn(counted, counts.map(grouped), grouped(sum));
+  if (counted !== undefined) {
+    const cells = shards.map((shard) => formatFor([shard], countOf(shard, counted)));
+    addColumn(counted, cells, formatFor(shards, sum));
+  }
   const placed = shards.flatMap(({ shareOfRing }) => shareOfRing ?? []);
   if (placed.length > 0) addShares("ring", placed);
   if (counted !== undefined) {
@@ -74,6 +78,12 @@ function shardTable(shards: readonly ShownShard[], counted: string | undefined):
   const table = tableOf(head, [...rows, all]);
   const legend = pc.dim("×: ratio of the fullest shard to the mean");
   return table.includes("×") ? `${table}\n${legend}` : table;
+}
+
+/** A shard that no node has reported has zeros in its status, which would look like lost data. */
+function formatFor(shards: readonly ShownShard[], value: number): string {
+  const isUnknown = shards.some(({ leader, term }) => leader === undefined && term === 0);
+  return isUnknown ? "?" : grouped(value);
 }
 
 function countOf(shard: ShownShard, counted: string): number {

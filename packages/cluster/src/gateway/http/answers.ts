@@ -39,6 +39,14 @@ export function answered(
   value: unknown,
   headers: Readonly<Record<string, string>> = {},
 ): ApiAnswer {
+  // Either would silently be serialized as an empty object.
+  if (value instanceof Promise) {
+    value.catch(() => {}); // Nobody awaits it, and its rejection must not end the service.
+    throw new TypeError("the value of answered is a promise; await it first");
+  }
+  if (Symbol.iterator in Object(headers)) {
+    throw new TypeError("the headers of answered must be a plain object; use Object.fromEntries");
+  }
   const body = JSON.stringify(value) ?? "";
   return { status, headers: { "content-type": JSON_TYPE, ...headers }, body };
 }
@@ -93,6 +101,9 @@ export function errorResponse(error: unknown, route: FailedRoute): ApiAnswer {
     if (CLIENT_ERROR_CODES.includes(error.code)) return problem(400, error.message);
     if (isRead) return problem(503, error.message);
     return problem(504, error.message, { outcome: "unknown" });
+  }
+  if (code === "FST_ERR_CTP_INVALID_MEDIA_TYPE") {
+    return problem(415, "unsupported media type; send JSON with Content-Type: application/json");
   }
   if (typeof statusCode === "number" && statusCode >= 400 && statusCode < 500) {
     return problem(statusCode, messageOf(error));

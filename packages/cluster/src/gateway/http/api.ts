@@ -3,7 +3,7 @@ import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ValidateFunction } from "ajv";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";
-import { validateHeaderValue } from "node:http";
+import { validateHeaderName, validateHeaderValue } from "node:http";
 import { ClusterError, validate } from "../../cluster-error.ts";
 import { answered, type ApiAnswer, errorResponse, problem, sendAnswer } from "./answers.ts";
 import { SERVER_RULES, type ServerOptions } from "./problem-server.ts";
@@ -190,13 +190,19 @@ function compileRoute(name: string, route: ApiRoute): CompiledRoute {
 
 /** Catches a handler that returns its data, or nothing, instead of a response. */
 function checkResponse(response: ApiAnswer): ApiAnswer {
-  const { status = 0, headers = {}, body = "" } = Object(response) as Partial<ApiAnswer>;
-  if (!Number.isInteger(status) || status < 200 || status > 599) {
+  const { status, headers = {}, body = "" } = Object(response) as Partial<ApiAnswer>;
+  if (typeof status !== "number") {
     const got = describeKind(response);
     throw new TypeError(`a handler must return answered(...) or problem(...); got ${got}`);
   }
+  if (!Number.isInteger(status) || status < 200 || status > 599) {
+    throw new RangeError(`a response's status must be from 200 to 599, not ${status}`);
+  }
   // An invalid header would otherwise fail in the gateway, without naming the route.
-  for (const [name, value] of Object.entries(headers)) validateHeaderValue(name, value);
+  for (const [name, value] of Object.entries(headers)) {
+    validateHeaderName(name);
+    validateHeaderValue(name, value);
+  }
   const isSerialized = typeof body === "string" || ArrayBuffer.isView(body);
   return isSerialized ? { status, headers, body } : answered(status, body, headers);
 }

@@ -65,7 +65,8 @@ export function createProblemServer(
   server.addHook("onRoute", ({ method, url }) => routes.add([method].flat(), url));
   server.setValidatorCompiler(({ schema }) => ajv.compile(schema));
   server.setSchemaErrorFormatter(
-    (errors, part) => new Error(describeSchemaErrors(errors as never, part)),
+    (errors, part) =>
+      new Error(describeSchemaErrors(errors as never, part === "querystring" ? "query" : part)),
   );
   server.setErrorHandler(sendError);
   handleUnknownRoutes(server, routes);
