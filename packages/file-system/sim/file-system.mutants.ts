@@ -89,7 +89,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair does not compare the block record",
-      firstSeed: 17,
+      firstSeed: 27,
       file: "packages/file-system/src/node/repairer.ts",
       original: "store.commit(compares, ",
       planted: "store.commit([], ",

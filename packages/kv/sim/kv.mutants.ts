@@ -29,7 +29,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a node serves reads before its state is restored",
-      firstSeed: 47,
+      firstSeed: 72,
       file: `${REPLICATION}/driver/driven-log.ts`,
       original: "this.#ended || this.#failure || !this.#isRestored ? undefined : this.#running",
       planted: "this.#ended || this.#failure ? undefined : this.#running",
@@ -163,6 +163,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot includes later writes",
+      firstSeed: 24,
       file: "packages/kv/src/history/change-log.ts",
       original: "between(entries, firstFrom(entries, head, from), end);",
       planted: "between(entries, firstFrom(entries, head, from), entries.length);",
@@ -181,6 +182,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "duplicate apply after a restart: a snapshot's index is one too low",
+      firstSeed: 8,
       file: `${REPLICATION}/driver/snapshot-keeper.ts`,
       original:
         "return this.#machine.machine.durable ? this.#machine.position : this.#applier.last;",
@@ -213,12 +215,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "prune removes the parts of a retained position",
+      firstSeed: 6,
       file: "packages/kv/src/archive/retention.ts",
       original: "if (last) wanted.push(last);",
       planted: "if (last) continue;",
     },
     {
       bug: "prune removes the rest of a chain because one of its parts is missing",
+      firstSeed: 6,
       file: "packages/kv/src/archive/retention.ts",
       original: "retained.has(part) || brokenHistories.has(part.history);",
       planted: "retained.has(part);",
@@ -232,6 +236,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "prune removes an intact chain in favor of a corrupt full part",
+      firstSeed: 6,
       file: "packages/kv/src/archive/retention.ts",
       original: "if (await isCorrupt(objects, part)) corrupt.add(part);",
       planted: "",

@@ -6,6 +6,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a timeout is reported as a rejection",
+      firstSeed: 6,
       file: "packages/message-queue/src/client/publisher.ts",
       original: 'reason === "unknown" ? "unknown" : "rejected"',
       planted: '"rejected"',
@@ -25,6 +26,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot omits the messages that are not in segments yet",
+      firstSeed: 20,
       file: "packages/message-queue/src/storage/partition-log.ts",
       original: "log.tail = [...this.tail];",
       planted: "",

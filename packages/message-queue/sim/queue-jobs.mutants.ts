@@ -25,6 +25,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the result of a job that blocked its worker is discarded",
+      firstSeed: 10,
       file: "packages/message-queue/src/client/partition-jobs.ts",
       original: "this.#context.lateResults.add(lease.key, offset, result);",
       planted: "void [lease, offset, result];",

@@ -8,6 +8,7 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a write is reported as durable before it is",
+      firstSeed: 10,
       file: `${LOG}/storage/log-wal-storage.ts`,
       original: "    await this.#wal.append(records);\n    return write.persisted();",
       planted: "    void this.#wal.append(records).catch(() => {});\n    return write.persisted();",

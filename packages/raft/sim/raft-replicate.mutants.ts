@@ -26,6 +26,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() trusts calls that another version of the code has replayed",
+      firstSeed: 25,
       file: REPLICA,
       original: "const isForeign = version !== this.#program.version;",
       planted: "const isForeign = false;",

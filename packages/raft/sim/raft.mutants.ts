@@ -68,7 +68,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a rejected snapshot is sent again without a delay",
-      firstSeed: 10,
+      firstSeed: 33,
       file: `${REPLICATION}/driver/snapshot-sender.ts`,
       original: "failures <= 1 ? 0 : Math.min(",
       planted: "failures > 0 ? 0 : Math.min(",
@@ -139,6 +139,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a retry within one batch is applied twice",
+      firstSeed: 10,
       file: `${REPLICATION}/sessioned-state-machine.ts`,
       original: "if (this.#freshSequences.has(session.sequence)) this.#flush();",
       planted: "",

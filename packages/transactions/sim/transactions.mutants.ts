@@ -57,6 +57,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a decision counts before it is durable",
+      firstSeed: 32,
       file: `${SRC}/log-decisions.ts`,
       original: "    await writing;\n",
       planted: "    writing.catch(() => {});\n",
@@ -136,7 +137,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a finished transaction does not release its connections",
-      firstSeed: 56,
+      firstSeed: 76,
       file: `${SRC}/attempt.ts`,
       original: "this.#lifetime.abort(FINISHED);",
       planted: "",
@@ -162,6 +163,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "every poll scans all decisions",
+      firstSeed: 10,
       file: `${SRC}/pruning.ts`,
       original: "Math.max(keepMs / PASSES_PER_KEEP, resolveEveryMs)",
       planted: "resolveEveryMs",
