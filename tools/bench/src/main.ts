@@ -5,7 +5,7 @@ import { type MeasureCommand, parseCommand, type SmokeCommand, USAGE } from "./a
 import { benchFiles, packagesWithBenches } from "./bench-files.ts";
 import { describeMachine } from "./machine.ts";
 import type { Row } from "./measured.ts";
-import { table } from "./report.ts";
+import { quickReport, table } from "./report.ts";
 import { runFile } from "./run-file.ts";
 import { smoke } from "./smoke.ts";
 
@@ -26,6 +26,7 @@ async function measure(command: MeasureCommand): Promise<void> {
     const filter = command.options.case;
     throw new UsageError(filter ? `no case name contains "${filter}"` : "no case could run");
   }
+  if (command.options.quick) return printLine(quickReport(command.package, rows, command.json));
   const report = { package: command.package, machine, rows };
   printLine(command.json ? JSON.stringify(report) : table(report, colors));
 }

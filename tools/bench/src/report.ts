@@ -24,6 +24,17 @@ export function table(report: Report, colors: Colors): string {
   return `${colors.bold(`@quorate/${report.package}`)}\n${lines.toString()}\n${colors.dim(machine)}`;
 }
 
+/** Formats a quick run: the cases and peers that ran, without their meaningless figures. */
+export function quickReport(name: string, rows: readonly Row[], json: boolean): string {
+  const note = `--quick is not a measurement: it only checks that the cases run. For a short measurement, use: pnpm bench ${name} --runs 1 --case TEXT`;
+  const cases = rows.map((row) => ({ case: row.case, peers: Object.keys(row.peers) }));
+  if (json) return JSON.stringify({ package: name, note, cases });
+  const lines = cases.map(({ case: title, peers }) =>
+    peers.length > 0 ? `ok  ${title} (peers: ${peers.join("; ")})` : `ok  ${title}`,
+  );
+  return [...lines, note].join("\n");
+}
+
 function cells(row: Row, colors: Colors): string[] {
   const peers = Object.entries(row.peers);
   return [

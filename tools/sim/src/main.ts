@@ -4,6 +4,7 @@ import { pathToFileURL } from "node:url";
 import { runMain, UsageError } from "@quorate/command-line";
 import type { SimulationTarget } from "@quorate/simulation";
 import cliProgress from "cli-progress";
+import { parseAllCommand, runAllTargets } from "./all-targets.ts";
 import { type Command, parseCommand, USAGE } from "./arguments.ts";
 import { Campaign, type Summary } from "./campaign.ts";
 import {
@@ -13,15 +14,24 @@ import {
 } from "./mutants/mutants-command.ts";
 import { mutantLine, mutantsJson } from "./mutants/mutants-report.ts";
 import { runMutants } from "./mutants/run-mutants.ts";
-import { targetFile, targetFiles } from "./target-files.ts";
+import { modeOf } from "./seed-process.ts";
+import { REPOSITORY, targetFile, targetFiles, targetName } from "./target-files.ts";
 
-const PACKAGES = join(import.meta.dirname, "../../../packages");
+const PACKAGES = join(REPOSITORY, "packages");
+const isCi = process.env["CI"] === "true";
 
 /** `pnpm sim`: stdout gets the result and nothing else; exit code 1 on any failure. */
 async function main(args: readonly string[]): Promise<void> {
-  if (args[0] === "mutants") await hunt(parseMutantsCommand(args.slice(1)));
   // The time in seconds gives each run different seeds that are short enough to type.
-  else await run(parseCommand(args, Math.floor(Date.now() / 1_000)));
+  const clockSeed = Math.floor(Date.now() / 1_000);
+  if (args[0] === "mutants") return hunt(parseMutantsCommand(args.slice(1)));
+  if (args[0] !== "all") return run(parseCommand(args, clockSeed));
+  const command = { ...parseAllCommand(args.slice(1), clockSeed), isCi };
+  if (!(await runAllTargets(PACKAGES, command, printLine))) process.exitCode = 1;
+}
+
+function printLine(line: string): void {
+  process.stdout.write(`${line}\n`);
 }
 
 async function run(command: Command): Promise<void> {
@@ -32,7 +42,7 @@ async function run(command: Command): Promise<void> {
     twice: command.twice,
     ...(command.only && { only: command.only }),
   });
-  await runAll(command, campaign, startedAt);
+  await runCampaign(command, campaign, startedAt);
   const seconds = (performance.now() - startedAt) / 1_000;
   process.stdout.write(
     command.json
@@ -48,26 +58,22 @@ async function run(command: Command): Promise<void> {
 }
 
 async function hunt(command: MutantsCommand): Promise<void> {
-  const bar = new cliProgress.SingleBar({
-    format: "{bar} {value} of {total} mutants, {eta_formatted} left",
-    stream: process.stderr,
-    noTTYOutput: false,
-  });
-  const results = await runMutants(PACKAGES, command, {
+  const options = { ...command, isCi };
+  const results = await runMutants(PACKAGES, options, {
     leftOut: (target, missing) => process.stderr.write(`${target}${missing}\n`),
-    begins: (mutants) => bar.start(mutants, 0),
     ended: (result) => {
-      bar.increment();
-      process.stderr.write(`\n${mutantLine(result)}\n`);
+      if (!command.json && result.hunted.found) printLine(mutantLine(result));
     },
   });
-  bar.stop();
-  const printed = command.json ? [JSON.stringify(mutantsJson(results))] : results.map(mutantLine);
-  process.stdout.write(`${printed.join("\n")}\n`);
-  if (results.some(({ hunted }) => !hunted.found)) process.exitCode = 1;
+  // Failures come last, where they are easy to find in a long log.
+  const failures = results.filter(({ hunted }) => !hunted.found);
+  const totals = `mutants: ${results.length - failures.length} found, ${failures.length} not found`;
+  if (command.json) printLine(JSON.stringify(mutantsJson(results)));
+  else printLine([...failures.map(mutantLine), totals].join("\n"));
+  if (failures.length > 0) process.exitCode = 1;
 }
 
-async function runAll(command: Command, campaign: Campaign, startedAt: number): Promise<void> {
+async function runCampaign(command: Command, campaign: Campaign, startedAt: number): Promise<void> {
   const bar = new cliProgress.SingleBar({
     format: "{bar} {value} seeds, {rate}/s, {failures} failed, {eta_formatted} left",
     stream: process.stderr,
@@ -78,8 +84,7 @@ async function runAll(command: Command, campaign: Campaign, startedAt: number): 
   bar.start(Number.isFinite(seeds) ? seeds : 0, 0, { rate: "0", failures: 0 });
   for (let at = 0; at < seeds && performance.now() < endMs && !campaign.isOver; at++) {
     const seed = firstSeed + at;
-    const modes = mode ? [mode] : (["safety", "liveness"] as const);
-    const report = await campaign.run(seed, modes[seed % modes.length]!);
+    const report = await campaign.run(seed, mode ?? modeOf(seed));
     const rate = ((at + 1) / ((performance.now() - startedAt) / 1_000)).toFixed(1);
     bar.setTotal(Number.isFinite(seeds) ? seeds : at + 1);
     bar.update(at + 1, { rate, failures: campaign.summary.failures.length });
@@ -91,7 +96,7 @@ async function runAll(command: Command, campaign: Campaign, startedAt: number): 
 async function load(name: string): Promise<SimulationTarget> {
   const file = targetFile(PACKAGES, name);
   if (!file) {
-    const names = targetFiles(PACKAGES).map((each) => each.replace(/.*\/(.*)\.sim\.ts$/, "$1"));
+    const names = targetFiles(PACKAGES).map(targetName);
     throw new UsageError(`there is no target "${name}"; there are: ${names.join(", ")}`);
   }
   const { default: target } = (await import(pathToFileURL(file).href)) as {

@@ -1,9 +1,17 @@
 import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+
+/** The root directory of the repository. */
+export const REPOSITORY: string = join(import.meta.dirname, "../../..");
+
+/** Returns the name of the target that a file defines. */
+export function targetName(file: string): string {
+  return basename(file, ".sim.ts");
+}
 
 /** The file of a target: `packages/<any>/sim/<target>.sim.ts`; undefined when there is none. */
 export function targetFile(packagesFolder: string, target: string): string | undefined {
-  return targetFiles(packagesFolder).find((file) => file.endsWith(`/${target}.sim.ts`));
+  return targetFiles(packagesFolder).find((file) => targetName(file) === target);
 }
 
 /** Every target's file, in the order of the packages' names. */

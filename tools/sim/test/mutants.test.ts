@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { huntFor } from "../src/mutants/hunter.ts";
+import { Hunter } from "../src/mutants/hunter.ts";
 import { loadMutants } from "../src/mutants/mutant-files.ts";
 import { parseMutantsCommand } from "../src/mutants/mutants-command.ts";
 import { mutated } from "../src/mutants/plant.ts";
@@ -38,19 +38,23 @@ describe("planted bugs", () => {
   it("are found, and cost the seeds that were tried; a change that is none escapes", async () => {
     const file = targetFile(PACKAGES, "wal")!;
     const { mutant } = hunts.find(({ name }) => name.startsWith("wal: fsync skipped"))!;
-    const found = await huntFor(file, mutant, { firstSeed: 1, maxSeeds: 20 });
+    const found = await new Hunter().hunt(file, mutant, { firstSeed: 1, count: 20 });
     expect(found).toMatchObject({ found: true, reason: expect.any(String) });
     expect(found.seeds).toBeLessThanOrEqual(20);
     const harmless = { ...mutant, planted: mutant.original };
-    expect(await huntFor(file, harmless, { firstSeed: 8, maxSeeds: 3 })).toEqual({
+    expect(await new Hunter().hunt(file, harmless, { firstSeed: 8, count: 3 })).toEqual({
       found: false,
       seeds: 3,
+      reason: "3 seeds do not find it",
     });
   });
 
   it("a file that the target does not use is refused", async () => {
     const mutant = { ...hunts[0]!.mutant, file: "packages/kv/src/index.ts" };
-    const hunt = huntFor(targetFile(PACKAGES, "wal")!, mutant, { firstSeed: 1, maxSeeds: 1 });
+    const hunt = new Hunter().hunt(targetFile(PACKAGES, "wal")!, mutant, {
+      firstSeed: 1,
+      count: 1,
+    });
     await expect(hunt).rejects.toThrow("does not use packages/kv/src/index.ts");
   });
 });

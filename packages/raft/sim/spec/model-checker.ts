@@ -2,14 +2,12 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { specification } from "../../test/peers/peers.ts";
 import type { Step } from "./spec-steps.ts";
 import { toTla } from "./tla-value.ts";
 
-/**
- * The directory of the TLA+ files. A bundle with a planted bug finds it from the workspace root.
- */
+/** The directory of the TLA+ files. A bundle finds it from the workspace root. */
 const SPEC_DIRECTORY = existsSync(join(import.meta.dirname, "CoreTraces.tla"))
   ? import.meta.dirname
   : resolve("packages/raft/sim/spec");
@@ -76,7 +74,7 @@ function tlc(directory: string): Promise<string> {
   const args = [
     "-XX:+UseSerialGC",
     "-XX:TieredStopAtLevel=1", // Faster for a run of a few seconds.
-    `-DTLA-Library=${directory}:${specification.directory}`,
+    `-DTLA-Library=${directory}${delimiter}${specification.directory}`,
     "-cp",
     specification.tools,
     "tlc2.TLC",

@@ -17,7 +17,7 @@ export interface Mutant {
    * @default 1
    */
   readonly firstSeed?: number;
-  /** Whether the bug shows as an endless loop. Its seeds then get a shorter deadline. */
+  /** Whether the bug shows as an endless loop. Only then does a timeout count as finding it. */
   readonly hangs?: boolean;
 }
 
@@ -26,7 +26,12 @@ export interface MutantsOfTarget {
   readonly target: string;
   /** Each mutant must be detected within this many seeds. */
   readonly maxSeeds: number;
-  /** Why this machine cannot run these mutants. Printed after the target's name. @default "" */
+  /**
+   * Why this machine cannot run the target, as a suffix for a message. `sim mutants` and `sim all`
+   * then skip the target, or fail if `CI` is `true`.
+   *
+   * @default ""
+   */
   readonly missing?: string;
   readonly mutants: readonly Mutant[];
 }

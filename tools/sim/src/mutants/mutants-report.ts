@@ -10,7 +10,7 @@ export function mutantsJson(results: readonly MutantResult[]): Record<string, un
       found: hunted.found,
       firstSeed,
       seeds: hunted.seeds,
-      ...(hunted.found && { reason: hunted.reason }),
+      reason: hunted.reason,
     })),
     found: results.filter(({ hunted }) => hunted.found).length,
     escaped: results.filter(({ hunted }) => !hunted.found).length,
@@ -19,10 +19,8 @@ export function mutantsJson(results: readonly MutantResult[]): Record<string, un
 
 /** Formats one result: the number of seeds needed, and the failure that exposed the mutant. */
 export function mutantLine({ target, mutant, firstSeed, hunted }: MutantResult): string {
-  const seeds = hunted.found ? `${String(hunted.seeds).padStart(4)} seeds` : "   ESCAPED";
-  const reason = hunted.found
-    ? hunted.reason.slice(0, 100)
-    : `${hunted.seeds} seeds do not find it`;
+  const seeds = hunted.found ? `${String(hunted.seeds).padStart(4)} seeds` : " NOT FOUND";
+  const reason = hunted.found ? hunted.reason.slice(0, 100) : hunted.reason;
   const from = firstSeed === 1 ? "" : ` from ${firstSeed}`;
   return `${seeds}${from}  ${target}: ${mutant.bug}: ${reason}`;
 }

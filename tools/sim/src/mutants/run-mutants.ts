@@ -1,7 +1,7 @@
-import { availableParallelism } from "node:os";
+import { mapPerCore } from "../per-core.ts";
+import type { SeedRange } from "../seed-process.ts";
 import { targetFile } from "../target-files.ts";
-import type { Hunt } from "./hunt.ts";
-import { type Hunted, huntFor } from "./hunter.ts";
+import { type Hunted, Hunter } from "./hunter.ts";
 import { loadMutants } from "./mutant-files.ts";
 import type { Mutant } from "./mutant.ts";
 import type { MutantsCommand } from "./mutants-command.ts";
@@ -18,7 +18,6 @@ export interface MutantResult {
 export interface MutantsProgress {
   /** Called when a target's mutants are skipped because this machine cannot run them. */
   readonly leftOut: (target: string, missing: string) => void;
-  readonly begins: (mutants: number) => void;
   readonly ended: (result: MutantResult) => void;
 }
 
@@ -27,15 +26,15 @@ function seedsFor(
   { firstSeed = 1 }: Mutant,
   maxSeeds: number,
   command: Pick<MutantsCommand, "maxSeeds">,
-): Hunt {
-  if (command.maxSeeds !== undefined) return { firstSeed: 1, maxSeeds: command.maxSeeds };
-  return { firstSeed, maxSeeds };
+): SeedRange {
+  if (command.maxSeeds !== undefined) return { firstSeed: 1, count: command.maxSeeds };
+  return { firstSeed, count: maxSeeds };
 }
 
 /** Runs all mutants, one per processor at a time. Returns the results in file order. */
 export async function runMutants(
   packagesFolder: string,
-  command: Pick<MutantsCommand, "maxSeeds" | "only">,
+  command: Pick<MutantsCommand, "maxSeeds" | "only"> & { readonly isCi: boolean },
   progress: MutantsProgress,
 ): Promise<readonly MutantResult[]> {
   const hunts = (await loadMutants(packagesFolder)).flatMap(
@@ -43,28 +42,27 @@ export async function runMutants(
       const wanted = mutants.filter(
         ({ bug }) => target.includes(command.only) || bug.includes(command.only),
       );
-      if (missing && wanted.length > 0) progress.leftOut(target, missing);
-      if (missing) return [];
+      if (missing && !command.isCi) {
+        if (wanted.length > 0) progress.leftOut(target, missing);
+        return [];
+      }
       return wanted.map((mutant) => ({
         target,
         mutant,
+        missing,
         seeds: seedsFor(mutant, maxSeeds, command),
       }));
     },
   );
-  progress.begins(hunts.length);
-  const results: MutantResult[] = [];
-  const waiting = hunts.entries();
-  const work = async (): Promise<void> => {
-    for (const [at, { target, mutant, seeds }] of waiting) {
-      const file = targetFile(packagesFolder, target);
-      if (!file) throw new Error(`"${mutant.bug}": there is no target ${target}`);
-      const hunted = await huntFor(file, mutant, seeds);
-      const result = { target, mutant, firstSeed: seeds.firstSeed, hunted };
-      results[at] = result;
-      progress.ended(result);
-    }
-  };
-  await Promise.all(Array.from({ length: availableParallelism() }, work));
-  return results;
+  const hunter = new Hunter();
+  return mapPerCore(hunts, async ({ target, mutant, missing, seeds }) => {
+    const file = targetFile(packagesFolder, target);
+    if (!file) throw new Error(`"${mutant.bug}": unknown target ${target}`);
+    const hunted = missing
+      ? { found: false, seeds: 0, reason: `the target must run in CI, but cannot${missing}` }
+      : await hunter.hunt(file, mutant, seeds);
+    const result = { target, mutant, firstSeed: seeds.firstSeed, hunted };
+    progress.ended(result);
+    return result;
+  });
 }

@@ -1,0 +1,103 @@
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { build } from "esbuild";
+import type { Mutant } from "./mutants/mutant.ts";
+import { planting } from "./mutants/plant.ts";
+import type { SeedMessage, SeedRange } from "./seed-process.ts";
+import { REPOSITORY } from "./target-files.ts";
+
+/** Wall-clock deadline for one seed. Long enough for the lowest priority on a busy machine. */
+const SEED_DEADLINE_MS = 900_000;
+/** The same for a mutant that is declared to hang. */
+const HANGING_SEED_DEADLINE_MS = 20_000;
+/** Defines `require` in the bundle, for CommonJS dependencies. */
+const REQUIRE =
+  'import { createRequire as requireFrom } from "node:module"; const require = requireFrom(import.meta.url);';
+const SEED_PROCESS = join(import.meta.dirname, "seed-process.ts");
+
+/** Either all seeds passed, or the first one that did not. A crash is a failure. */
+export type Outcome =
+  | { readonly kind: "passed"; readonly cpuSeconds: number }
+  | { readonly kind: "failed" | "timeout"; readonly seed: number; readonly reason: string };
+
+/**
+ * Bundles a target with the code under test, and runs seeds in a child process until one fails.
+ * The bundle starts without a TypeScript loader.
+ *
+ * @throws {Error} The target cannot be loaded, or the mutant no longer matches the source.
+ */
+export async function runSeeds(
+  targetFile: string,
+  seeds: readonly SeedRange[],
+  mutant?: Mutant,
+): Promise<Outcome> {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-sim-"));
+  try {
+    const program = join(directory, "target.mjs");
+    await bundle(targetFile, program, mutant);
+    const deadlineMs = mutant?.hangs ? HANGING_SEED_DEADLINE_MS : SEED_DEADLINE_MS;
+    return await supervise(program, seeds, deadlineMs);
+  } finally {
+    await rm(directory, { recursive: true });
+  }
+}
+
+async function bundle(targetFile: string, outfile: string, mutant?: Mutant): Promise<void> {
+  await build({
+    stdin: {
+      contents: [
+        `import target from ${JSON.stringify(targetFile)};`,
+        `import { runInChild } from ${JSON.stringify(SEED_PROCESS)};`,
+        "await runInChild(target);",
+      ].join("\n"),
+      resolveDir: REPOSITORY,
+    },
+    outfile,
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    target: "node20",
+    conditions: ["@quorate/source"],
+    banner: { js: REQUIRE },
+    plugins: mutant ? [planting(mutant)] : [],
+    logLevel: "silent",
+  });
+}
+
+async function supervise(
+  program: string,
+  seeds: readonly SeedRange[],
+  deadlineMs: number,
+): Promise<Outcome> {
+  const child = fork(program, [JSON.stringify(seeds)], {
+    cwd: REPOSITORY,
+    execArgv: ["--no-warnings"],
+    stdio: ["ignore", "ignore", "pipe", "ipc"],
+  });
+  let seed: number | undefined;
+  let outcome: Outcome | undefined;
+  let watchdog: NodeJS.Timeout | undefined;
+  let stderr = "";
+  const finish = (result: Outcome): void => {
+    outcome ??= result;
+    child.kill("SIGKILL");
+  };
+  child.stderr!.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+  child.on("message", (message: SeedMessage) => {
+    if (message.kind === "passed") return finish(message);
+    if (message.kind === "failed") return finish({ ...message, seed: seed! });
+    seed = message.seed;
+    const reason = `still running after ${deadlineMs / 1_000} s`;
+    clearTimeout(watchdog);
+    watchdog = setTimeout(finish, deadlineMs, { kind: "timeout", seed, reason });
+  });
+  await once(child, "close").finally(() => clearTimeout(watchdog));
+  if (outcome) return outcome;
+  const exit = `the process exited with ${child.signalCode ?? `code ${child.exitCode}`}`;
+  if (seed === undefined) throw new Error(`${exit} before its first seed\n${stderr}`);
+  const error = /^\w*Error\b.*/m.exec(stderr)?.[0] ?? stderr.trim();
+  return { kind: "failed", seed, reason: error ? `${exit}: ${error}` : exit };
+}

@@ -1,0 +1,52 @@
+/** The seeds of one target in `pnpm sim all`. */
+export interface TargetSeeds {
+  /** Number of consecutive seeds. */
+  readonly count: number;
+  /** Seeds that have exposed a fault. They always run, in addition to the others. */
+  readonly regressions?: readonly number[];
+}
+
+/** The first fixed seed. The packages' own tests cover the low seeds. */
+export const FIXED_FIRST_SEED = 1_000_000;
+/** `--fresh` multiplies each count by this factor. */
+export const FRESH_FACTOR = 2;
+/** The seeds of a target that has no row in the table. */
+export const DEFAULT_SEEDS: TargetSeeds = { count: 20 };
+
+/** Targets start in this order. The slowest come first, so that the cores finish together. */
+export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
+  kv: { count: 20, regressions: [15] },
+  wal: { count: 3000, regressions: [541, 1795285445] },
+  synod: { count: 2000 },
+  transactions: { count: 200 },
+  sharding: { count: 30, regressions: [593] },
+  raft: { count: 40, regressions: [22, 119, 172, 92886498] },
+  "raft-host": { count: 15 },
+  "raft-changes": { count: 15 },
+  "raft-identity": { count: 15 },
+  leaderless: { count: 30 },
+  "leaderless-core": { count: 350 },
+  "message-queue": { count: 10 },
+  "file-system": { count: 15 },
+  "queue-jobs": { count: 20 },
+  "queue-core": { count: 50 },
+  register: { count: 25, regressions: [242, 274, 550] },
+  sagas: { count: 10 },
+  "paxos-identity": { count: 15 },
+  "raft-replicate": { count: 5 },
+  "paxos-replicate": { count: 3 },
+  "raft-spec": { count: 1 },
+  "raft-core": { count: 750 },
+  "raft-members": { count: 500 },
+  lock: { count: 20 },
+  "lock-kv": { count: 8 },
+  "lock-once": { count: 40 },
+  "log-core": { count: 75 },
+  "log-members": { count: 75, regressions: [168, 575, 989, 3989] },
+  paxos: { count: 15, regressions: [36, 30879] },
+  "paxos-changes": { count: 15 },
+  "register-core": { count: 75 },
+  mapreduce: { count: 100, regressions: [1003, 9946900, 16969045, 137743925] },
+  stream: { count: 50, regressions: [1612, 2842, 9000586] },
+  encryption: { count: 50 },
+};

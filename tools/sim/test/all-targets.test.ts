@@ -1,0 +1,113 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { parseAllCommand, planTargets, runAllTargets } from "../src/all-targets.ts";
+import { runMutants } from "../src/mutants/run-mutants.ts";
+import { runSeeds } from "../src/run-seeds.ts";
+import { FIXED_FIRST_SEED, FRESH_FACTOR, SEED_TABLE } from "../src/seed-table.ts";
+import { REPOSITORY } from "../src/target-files.ts";
+
+const PACKAGES = join(REPOSITORY, "packages");
+let packages: string;
+
+beforeEach(() => {
+  packages = mkdtempSync(join(tmpdir(), "quorate sim test-"));
+  mkdirSync(join(packages, "toy", "sim"), { recursive: true });
+});
+
+afterEach(() => {
+  vi.useRealTimers();
+  rmSync(packages, { recursive: true });
+});
+
+function writeModule(name: string, defaultExport: string): string {
+  const file = join(packages, "toy", "sim", name);
+  writeFileSync(file, `export default ${defaultExport};`);
+  return file;
+}
+
+function writeTarget(name: string, body: string): string {
+  return writeModule(`${name}.sim.ts`, `{ async run(seed, { mode }) { ${body}; return {}; } }`);
+}
+
+async function runAll(isCi: boolean): Promise<{ passed: boolean; output: string }> {
+  const lines: string[] = [];
+  const passed = await runAllTargets(packages, { freshSeed: 5, isCi }, (line) => lines.push(line));
+  return { passed, output: lines.join("\n") };
+}
+
+describe("pnpm sim all", () => {
+  it("uses the clock only for --fresh without --seed", () => {
+    expect(parseAllCommand([], 900).freshSeed).toBeUndefined();
+    expect(parseAllCommand(["--fresh"], 900).freshSeed).toBe(900);
+    expect(parseAllCommand(["--fresh", "--seed", "0"], 900).freshSeed).toBe(0);
+    expect(() => parseAllCommand(["--seed", "1"], 900)).toThrow("requires --fresh");
+    expect(() => parseAllCommand(["--fresh", "--seed", "1.5"], 900)).toThrow("not 1.5");
+  });
+
+  it("has a target for every row of the table, and starts them in that order", () => {
+    const names = planTargets(PACKAGES, { freshSeed: undefined }).map(({ name }) => name);
+    expect(names.filter((name) => name in SEED_TABLE)).toEqual(Object.keys(SEED_TABLE));
+  });
+
+  it.each([
+    [undefined, FIXED_FIRST_SEED, 1],
+    [7, 7, FRESH_FACTOR],
+  ])("adds the regression seeds when the fresh seed is %s", (freshSeed, firstSeed, factor) => {
+    const { seeds } = planTargets(PACKAGES, { freshSeed }).find(({ name }) => name === "wal")!;
+    expect(seeds).toContainEqual({ firstSeed: 541, count: 1 });
+    expect(seeds).toContainEqual({ firstSeed, count: SEED_TABLE["wal"]!.count * factor });
+  });
+
+  it("discovers targets, and prints the replay command of each failure", async () => {
+    writeTarget("good", "");
+    writeTarget("bad", "if (seed === 8) return { failure: { reason: mode } }");
+    writeTarget("crash", 'if (seed === 6) throw new Error("boom")');
+    writeTarget("deadlock", "await new Promise(() => {})");
+    writeModule("unloadable.sim.ts", "unknownName");
+    const { passed, output } = await runAll(false);
+    expect(passed).toBe(false);
+    expect(output).toMatch(/^pnpm sim all --fresh --seed 5\n/);
+    expect(output).toMatch(/^ok +good +\d+ seeds +[\d.]+ CPU s$/m);
+    expect(output).toMatch(/^FAILED +bad +safety\n +replay: pnpm sim bad --seed 8$/m);
+    expect(output).toMatch(/Error: boom\n +replay: pnpm sim crash --seed 6$/m);
+    expect(output).toContain("replay: pnpm sim deadlock --seed 5");
+    expect(output).toContain("unknownName is not defined");
+    expect(output).toMatch(/1 ok, 0 skipped, 4 failed$/);
+  });
+
+  it("stops an endless loop at the deadline", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    const outcome = runSeeds(writeTarget("loop", "for (;;);"), [{ firstSeed: 3, count: 1 }]);
+    while (vi.getTimerCount() === 0) await Promise.race([outcome, setImmediate()]);
+    vi.runAllTimers();
+    expect(await outcome).toMatchObject({ kind: "timeout", seed: 3 });
+  });
+});
+
+describe.each([true, false])("a target with a missing program, when CI is %s", (isCi) => {
+  beforeEach(() => {
+    writeTarget("toy", "");
+    const mutants = { target: "toy", maxSeeds: 1, missing: " (no Java)", mutants: [{ bug: "b" }] };
+    writeModule("toy.mutants.ts", JSON.stringify(mutants));
+  });
+
+  it("fails sim all only in CI", async () => {
+    const output = expect.stringContaining("cannot run (no Java)");
+    expect(await runAll(isCi)).toEqual({ passed: !isCi, output });
+  });
+
+  it("fails sim mutants only in CI", async () => {
+    const skipped: string[] = [];
+    const command = { maxSeeds: undefined, only: "", isCi };
+    const results = await runMutants(packages, command, {
+      leftOut: (target) => skipped.push(target),
+      ended: () => {},
+    });
+    const failure = { hunted: { found: false, reason: expect.stringContaining("no Java") } };
+    expect(results).toMatchObject(isCi ? [failure] : []);
+    expect(skipped).toEqual(isCi ? [] : ["toy"]);
+  });
+});
