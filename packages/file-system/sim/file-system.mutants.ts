@@ -82,6 +82,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair deletes its new replica even if the copy succeeded",
+      firstSeed: 16,
       file: "packages/file-system/src/node/repairer.ts",
       original: "return this.#withOwn(block, { node: this.#name, token });",
       planted:
