@@ -15,12 +15,12 @@ const join = catalog["join"]!;
 
 function command(job: Job, input?: string[], more = {}): string[] {
   const inputs = hadoopInputs(job, input);
-  const options = { bundle: "job.mjs", inputs, output: "out", partitions: 2, node: "node" };
+  const options = { bundle: "/job.mjs", inputs, output: "out", partitions: 2, node: "node" };
   return hadoopArguments(job, { ...options, source: "", ...more }).map((pair) => pair.join(" "));
 }
 
 describe("the generated command", () => {
-  it("passes every word through a shell unchanged", () => {
+  it.skipIf(process.platform === "win32")("passes every word through a shell unchanged", () => {
     const words = ["a b", "it's", "$HOME", "*", "\n", "", "~", "#", "a=b", '["x"]', "北京", "\\"];
     const script = formatCommand([["printf", "%s\\0"], words]);
     expect(execFileSync("sh", ["-c", script]).toString()).toBe(`${words.join("\0")}\0`);

@@ -44,12 +44,15 @@ export async function sendAll(
 export async function nextUncaught(run: () => void): Promise<unknown> {
   const listeners = process.listeners("uncaughtException");
   process.removeAllListeners("uncaughtException");
+  const { promise, resolve } = deferred<unknown>();
+  // Not `once`: a worker thread of Node.js 22 or 24 emits the same exception twice.
+  process.on("uncaughtException", resolve);
   try {
-    return await new Promise((resolve) => {
-      process.once("uncaughtException", resolve);
-      run();
-    });
+    run();
+    return await promise;
   } finally {
+    await turn();
+    process.off("uncaughtException", resolve);
     for (const listener of listeners) process.on("uncaughtException", listener);
   }
 }

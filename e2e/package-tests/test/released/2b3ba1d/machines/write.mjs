@@ -6,10 +6,12 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { makeCertificates } from "@quorate/cluster/machines";
 import { Agent, fetch } from "undici";
 
-const COMMAND = "../../../../../../packages/reference-cluster/bin/quorate.js";
+const MANIFEST = import.meta.resolve("@quorate/reference-cluster/package.json");
+const COMMAND = fileURLToPath(new URL("bin/quorate.js", MANIFEST));
 const CENTURY_MS = 36_500 * 86_400_000;
 const MACHINES = { 1: ["n1"], 2: ["n2", "g1"], 3: ["n3", "live"], 4: ["n4", "s1"] };
 const host = (machine) => `127.0.43.${machine}`;
