@@ -79,10 +79,16 @@ function filesOf(disk: ReadableDisk, path: string, absoluteOf: (path: string) =>
     return [absolute];
   }
   if (negated) {
-    const message = `cannot use the negated pattern ${path}; exclude files dfsPath one glob, such as !(old*).csv`;
+    const message = `cannot use the negated pattern ${path}; exclude files within one glob, such as !(old*).csv`;
     throw new MapReduceError("invalid-input", message);
   }
-  const search = new FileSearch(disk, absoluteOf(base), new Glob(glob));
+  // Existing leading directories, such as `orders (1)`, are taken literally too.
+  const segments = glob.split("/");
+  let directory = absoluteOf(base);
+  while (segments.length > 1 && disk.isFolder(absoluteOf(`${directory}/${segments[0]}`))) {
+    directory = absoluteOf(`${directory}/${segments.shift()}`);
+  }
+  const search = new FileSearch(disk, directory, new Glob(segments.join("/")));
   if (search.files.length > 0) return search.files;
   const advice = "check the pattern, which is relative to the working directory";
   throw nothingFound(`no file matches ${path}; ${advice}`, search);

@@ -68,6 +68,16 @@ describe("a glob", () => {
     );
   });
 
+  it.each(["d (1)", "d [1]", "d {1,2}", "d ?", "d (1)/_e/f (2)"])(
+    "takes the existing directory %s literally",
+    (name) => {
+      const files = diskWith([`/in/${name}/a.txt`, "/in/d 1/a.txt"]);
+      for (const glob of ["*.txt", "**/*.txt"]) {
+        expect(inputFiles(files, [`/in/${name}/${glob}`])).toEqual([`/in/${name}/a.txt`]);
+      }
+    },
+  );
+
   const disk = (): MemoryDisk =>
     diskWith([
       "/in/LICENSE",
