@@ -1,3 +1,4 @@
+import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { integerBetween, systemRandom } from "@quorate/runtime";
@@ -6,26 +7,40 @@ import { integerBetween, systemRandom } from "@quorate/runtime";
  * This range is below the ephemeral ports (from 32,768 on Linux). While a server is down, an
  * outgoing connection could take an ephemeral port, even a connection to that same server.
  */
-const [FIRST_PORT, LAST_PORT] = [20_000, 31_999];
-
-/** Ports are tried in sequence, so two servers that are not yet listening never share one. */
-let nextPort = integerBetween(systemRandom, FIRST_PORT, LAST_PORT);
+const FIRST_PORT = 20_000;
+const LAST_PORT = 31_999;
+const MAX_ATTEMPTS = 1_000;
+const HOST = "127.0.0.1";
 
 /**
- * Returns a currently free port on 127.0.0.1, for servers that cannot pick their own (port 0) or
- * that need the same port after a restart. Another program may take it before the server binds it.
+ * Returns a free port on 127.0.0.1, for servers that cannot pick their own (port 0) or that need
+ * the same port after a restart. No other call on this machine returns it until this thread exits.
+ *
+ * @param count The number of consecutive ports to reserve, starting at the returned one.
  */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const server = createServer();
-    const port = nextPort;
-    nextPort = port === LAST_PORT ? FIRST_PORT : port + 1;
-    try {
-      await once(server.listen(port, "127.0.0.1"), "listening");
-    } catch {
-      continue; // port in use: try the next one
+export async function freePort(count: number = 1): Promise<number> {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const first = integerBetween(systemRandom, FIRST_PORT, LAST_PORT - count + 1);
+    if (await reserve(first, count)) return first;
+  }
+  throw new Error(`no free ports from ${FIRST_PORT} to ${LAST_PORT}`);
+}
+
+/** Reserves free TCP ports by binding the UDP ports with the same numbers, as clusters do. */
+async function reserve(first: number, count: number): Promise<boolean> {
+  const reservations: Socket[] = [];
+  try {
+    for (let port = first; port < first + count; port++) {
+      const socket = createSocket("udp4").unref();
+      reservations.push(socket);
+      await once(socket.bind(port, HOST), "listening");
+      const probe = createServer();
+      await once(probe.listen(port, HOST), "listening");
+      await once(probe.close(), "close");
     }
-    await once(server.close(), "close");
-    return port;
+    return true;
+  } catch {
+    for (const socket of reservations) socket.close();
+    return false;
   }
 }

@@ -1,8 +1,14 @@
-import { expect, it } from "vitest";
-import { freePort } from "../src/index.ts";
+import { expect, it, vi } from "vitest";
 
-it("returns distinct ports although nothing listens on the earlier ones yet", async () => {
+it("callers that share no memory get distinct ports, although nothing listens on them", async () => {
   const ports = new Set<number>();
-  for (let count = 0; count < 500; count++) ports.add(await freePort());
+  for (let caller = 0; caller < 10; caller++) {
+    vi.resetModules();
+    const { freePort } = await import("../src/free-port.ts");
+    for (let call = 0; call < 25; call++) {
+      const first = await freePort(2);
+      ports.add(first).add(first + 1);
+    }
+  }
   expect(ports.size).toBe(500);
 });
