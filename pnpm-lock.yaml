@@ -15,6 +15,9 @@ catalogs:
     fast-check:
       specifier: ^4.10.2
       version: 4.10.2
+    turbo:
+      specifier: ^2.11.0
+      version: 2.11.14
     typescript:
       specifier: ^7.0.2
       version: 7.0.2
@@ -113,9 +116,6 @@ importers:
       prom-client:
         specifier: ^15.1.3
         version: 15.1.3
-      redis:
-        specifier: ^5.0.0 || ^6.0.0
-        version: 6.3.1(@opentelemetry/api@1.10.0)
       reflect-metadata:
         specifier: ^0.2.2
         version: 0.2.2
@@ -259,6 +259,63 @@ importers:
       '@types/cli-progress':
         specifier: ^3.11.6
         version: 3.11.6
+
+  e2e/interop:
+    devDependencies:
+      '@duckdb/node-api':
+        specifier: 1.5.6-r.1
+        version: 1.5.6-r.1
+      '@prisma/adapter-pg':
+        specifier: ^7.10.1
+        version: 7.10.1
+      '@prisma/client':
+        specifier: ^7.10.1
+        version: 7.10.1(prisma@7.10.1(@types/node@20.19.43)(@types/react@19.3.4)(magicast@0.5.5)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(typescript@7.0.2))(typescript@7.0.2)
+      '@quorate/mapreduce':
+        specifier: workspace:^
+        version: link:../../packages/mapreduce
+      '@quorate/records':
+        specifier: workspace:^
+        version: link:../../packages/records
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
+      '@quorate/transactions':
+        specifier: workspace:^
+        version: link:../../packages/transactions
+      '@types/pg':
+        specifier: ^8.23.1
+        version: 8.23.1
+      '@types/pg-cursor':
+        specifier: ^2.7.2
+        version: 2.7.2
+      drizzle-orm:
+        specifier: ^0.45.4
+        version: 0.45.4(@electric-sql/pglite@0.4.3)(@opentelemetry/api@1.10.0)(@prisma/client@7.10.1(prisma@7.10.1(@types/node@20.19.43)(@types/react@19.3.4)(magicast@0.5.5)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(typescript@7.0.2))(typescript@7.0.2))(@types/pg@8.23.1)(knex@3.3.0(mysql2@3.27.0(@types/node@20.19.43))(pg@8.23.1)(supports-color@7.2.0))(kysely@0.28.21)(mysql2@3.27.0(@types/node@20.19.43))(pg@8.23.1)(postgres@4.3.0)(prisma@7.10.1(@types/node@20.19.43)(@types/react@19.3.4)(magicast@0.5.5)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(typescript@7.0.2))
+      knex:
+        specifier: ^3.3.0
+        version: 3.3.0(mysql2@3.27.0(@types/node@20.19.43))(pg@8.23.1)(supports-color@7.2.0)
+      kysely:
+        specifier: ^0.28.21
+        version: 0.28.21
+      mysql2:
+        specifier: ^3.27.0
+        version: 3.27.0(@types/node@20.19.43)
+      pg:
+        specifier: ^8.23.1
+        version: 8.23.1
+      pg-cursor:
+        specifier: ^2.22.1
+        version: 2.22.1(pg@8.23.1)
+      prisma:
+        specifier: ^7.10.1
+        version: 7.10.1(@types/node@20.19.43)(@types/react@19.3.4)(magicast@0.5.5)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(typescript@7.0.2)
+      typeorm:
+        specifier: ^1.1.4
+        version: 1.1.4(ioredis@6.0.0(supports-color@7.2.0))(mysql2@3.27.0(@types/node@20.19.43))(pg@8.23.1)(redis@6.3.1(@opentelemetry/api@1.10.0))(supports-color@7.2.0)
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
 
   e2e/package-tests:
     devDependencies:
@@ -494,15 +551,9 @@ importers:
       '@quorate/runtime':
         specifier: workspace:^
         version: link:../runtime
-      consistent-hash:
-        specifier: ^1.2.2
-        version: 1.2.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-      hashring:
-        specifier: ^3.2.0
-        version: 3.2.0
       jumphash:
         specifier: ^0.2.2
         version: 0.2.2
@@ -515,6 +566,15 @@ importers:
       xxhash-wasm:
         specifier: ^1.1.0
         version: 1.1.0
+
+  packages/consistent-hashing/bench:
+    devDependencies:
+      consistent-hash:
+        specifier: ^1.2.2
+        version: 1.2.2
+      hashring:
+        specifier: ^3.2.0
+        version: 3.2.0
 
   packages/distributed-lock:
     dependencies:
@@ -591,12 +651,6 @@ importers:
       redis:
         specifier: ^6.3.1
         version: 6.3.1(@opentelemetry/api@1.10.0)
-      redis-semaphore:
-        specifier: ^5.8.0
-        version: 5.8.0(ioredis@6.0.0(supports-color@7.2.0))(supports-color@7.2.0)
-      redlock:
-        specifier: 5.0.0-beta.2
-        version: 5.0.0-beta.2
       reflect-metadata:
         specifier: ^0.2.2
         version: 0.2.2
@@ -606,6 +660,18 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/distributed-lock/bench:
+    devDependencies:
+      ioredis:
+        specifier: ^6.0.0
+        version: 6.0.0(supports-color@7.2.0)
+      redis-semaphore:
+        specifier: ^5.8.0
+        version: 5.8.0(ioredis@6.0.0(supports-color@7.2.0))(supports-color@7.2.0)
+      redlock:
+        specifier: 5.0.0-beta.2
+        version: 5.0.0-beta.2
 
   packages/encryption:
     dependencies:
@@ -793,9 +859,6 @@ importers:
       '@quorate/test-kit':
         specifier: workspace:^
         version: link:../../tools/test-kit
-      classic-level:
-        specifier: 3.0.0
-        version: 3.0.0
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
@@ -805,6 +868,12 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/kv/bench:
+    devDependencies:
+      classic-level:
+        specifier: 3.0.0
+        version: 3.0.0
 
   packages/leaderless-store:
     dependencies:
@@ -943,9 +1012,6 @@ importers:
         specifier: ^4.0.7
         version: 4.0.7
     devDependencies:
-      '@duckdb/node-api':
-        specifier: 1.5.6-r.1
-        version: 1.5.6-r.1
       '@quorate/assembly':
         specifier: workspace:^
         version: link:../../tools/assembly
@@ -988,6 +1054,15 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/mapreduce/bench:
+    devDependencies:
+      '@duckdb/node-api':
+        specifier: 1.5.6-r.1
+        version: 1.5.6-r.1
+      '@quorate/mapreduce':
+        specifier: workspace:^
+        version: link:..
 
   packages/message-queue:
     dependencies:
@@ -1034,24 +1109,27 @@ importers:
       '@types/snappyjs':
         specifier: ^0.7.1
         version: 0.7.1
-      bullmq:
-        specifier: ^6.9.0
-        version: 6.9.0(ioredis@6.0.0(supports-color@7.2.0))(pg@8.23.1)(redis@6.3.1(@opentelemetry/api@1.10.0))
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-      ioredis:
-        specifier: ^6.0.0
-        version: 6.0.0(supports-color@7.2.0)
       kafkajs:
         specifier: ^2.2.4
         version: 2.2.4
-      pg-boss:
-        specifier: ^10.4.2
-        version: 10.4.2
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/message-queue/bench:
+    devDependencies:
+      bullmq:
+        specifier: ^6.9.0
+        version: 6.9.0(ioredis@6.0.0(supports-color@7.2.0))(pg@8.23.1)(redis@6.3.1(@opentelemetry/api@1.10.0))
+      ioredis:
+        specifier: ^6.0.0
+        version: 6.0.0(supports-color@7.2.0)
+      pg-boss:
+        specifier: ^10.4.2
+        version: 10.4.2
 
   packages/paxos:
     dependencies:
@@ -1133,33 +1211,36 @@ importers:
         specifier: ^0.1.1
         version: 0.1.1
     devDependencies:
-      '@duckdb/node-api':
-        specifier: 1.5.6-r.1
-        version: 1.5.6-r.1
       '@quorate/assembly':
         specifier: workspace:^
         version: link:../../tools/assembly
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
-      '@types/papaparse':
-        specifier: ^5.5.2
-        version: 5.5.3
-      csv-parse:
-        specifier: ^6.1.0
-        version: 6.2.1
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
       hyparquet:
         specifier: ^1.35.0
         version: 1.35.0
-      papaparse:
-        specifier: 5.7.1
-        version: 5.7.1
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/records/bench:
+    devDependencies:
+      '@duckdb/node-api':
+        specifier: 1.5.6-r.1
+        version: 1.5.6-r.1
+      '@types/papaparse':
+        specifier: ^5.5.2
+        version: 5.5.3
+      csv-parse:
+        specifier: ^6.1.0
+        version: 6.2.1
+      papaparse:
+        specifier: 5.7.1
+        version: 5.7.1
 
   packages/reference-cluster:
     dependencies:
@@ -1382,15 +1463,18 @@ importers:
       pg:
         specifier: ^8.23.1
         version: 8.23.1
-      rxjs:
-        specifier: ^7.8.2
-        version: 7.8.2
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
       ws:
         specifier: ^8.23.0
         version: 8.23.0
+
+  packages/stream/bench:
+    devDependencies:
+      rxjs:
+        specifier: ^7.8.2
+        version: 7.8.2
 
   packages/transactions:
     dependencies:
@@ -1413,12 +1497,6 @@ importers:
         specifier: 2.1.0
         version: 2.1.0
     devDependencies:
-      '@prisma/adapter-pg':
-        specifier: ^7.10.1
-        version: 7.10.1
-      '@prisma/client':
-        specifier: ^7.10.1
-        version: 7.10.1(prisma@7.10.1(@types/node@20.19.43)(@types/react@19.3.4)(magicast@0.5.5)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(typescript@7.0.2))(typescript@7.0.2)
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
@@ -1437,33 +1515,12 @@ importers:
       '@types/pg':
         specifier: ^8.23.1
         version: 8.23.1
-      '@types/pg-cursor':
-        specifier: ^2.7.2
-        version: 2.7.2
-      drizzle-orm:
-        specifier: ^0.45.4
-        version: 0.45.4(@electric-sql/pglite@0.4.3)(@opentelemetry/api@1.10.0)(@prisma/client@7.10.1(prisma@7.10.1(@types/node@20.19.43)(@types/react@19.3.4)(magicast@0.5.5)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(typescript@7.0.2))(typescript@7.0.2))(@types/pg@8.23.1)(knex@3.3.0(mysql2@3.27.0(@types/node@20.19.43))(pg@8.23.1)(supports-color@7.2.0))(kysely@0.28.21)(mysql2@3.27.0(@types/node@20.19.43))(pg@8.23.1)(postgres@4.3.0)(prisma@7.10.1(@types/node@20.19.43)(@types/react@19.3.4)(magicast@0.5.5)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(typescript@7.0.2))
-      knex:
-        specifier: ^3.3.0
-        version: 3.3.0(mysql2@3.27.0(@types/node@20.19.43))(pg@8.23.1)(supports-color@7.2.0)
-      kysely:
-        specifier: ^0.28.21
-        version: 0.28.21
       mysql2:
         specifier: ^3.27.0
         version: 3.27.0(@types/node@20.19.43)
       pg:
         specifier: ^8.23.1
         version: 8.23.1
-      pg-cursor:
-        specifier: ^2.22.1
-        version: 2.22.1(pg@8.23.1)
-      prisma:
-        specifier: ^7.10.1
-        version: 7.10.1(@types/node@20.19.43)(@types/react@19.3.4)(magicast@0.5.5)(react-dom@19.3.1(react@19.3.1))(react@19.3.1)(typescript@7.0.2)
-      typeorm:
-        specifier: ^1.1.4
-        version: 1.1.4(ioredis@6.0.0(supports-color@7.2.0))(mysql2@3.27.0(@types/node@20.19.43))(pg@8.23.1)(redis@6.3.1(@opentelemetry/api@1.10.0))(supports-color@7.2.0)
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
@@ -1492,6 +1549,9 @@ importers:
       ws:
         specifier: ^8.23.0
         version: 8.23.0
+
+  packages/transport/bench:
+    devDependencies:
       zeromq:
         specifier: ^6.8.0
         version: 6.8.0
@@ -1502,9 +1562,6 @@ importers:
         specifier: workspace:^
         version: link:../runtime
     devDependencies:
-      '@node-rs/crc32':
-        specifier: ^1.10.8
-        version: 1.10.8
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
@@ -1523,6 +1580,12 @@ importers:
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/wal/bench:
+    devDependencies:
+      '@node-rs/crc32':
+        specifier: ^1.10.8
+        version: 1.10.8
 
   tools/assembly:
     dependencies:
@@ -1552,6 +1615,30 @@ importers:
         version: 1.1.1
 
   tools/command-line: {}
+
+  tools/linters:
+    devDependencies:
+      '@arethetypeswrong/cli':
+        specifier: ^0.18.5
+        version: 0.18.5
+      '@changesets/cli':
+        specifier: ^2.31.0
+        version: 2.31.1(@types/node@20.19.43)
+      knip:
+        specifier: ^6.44.2
+        version: 6.44.2
+      oxfmt:
+        specifier: ^0.78.0
+        version: 0.78.0
+      oxlint:
+        specifier: ^1.94.0
+        version: 1.94.0(oxlint-tsgolint@7.0.2007)
+      oxlint-tsgolint:
+        specifier: ^7.0.2007
+        version: 7.0.2007
+      publint:
+        specifier: ^0.3.25
+        version: 0.3.25
 
   tools/packaging:
     dependencies:
@@ -1696,14 +1783,8 @@ importers:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
 
-  tools/workspace:
+  tools/test-runner:
     devDependencies:
-      '@arethetypeswrong/cli':
-        specifier: ^0.18.5
-        version: 0.18.5
-      '@changesets/cli':
-        specifier: ^2.31.0
-        version: 2.31.1(@types/node@20.19.43)
       '@types/node':
         specifier: 'catalog:'
         version: 20.19.43
@@ -1713,27 +1794,18 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
-      knip:
-        specifier: ^6.44.2
-        version: 6.44.2
-      oxfmt:
-        specifier: ^0.78.0
-        version: 0.78.0
-      oxlint:
-        specifier: ^1.94.0
-        version: 1.94.0(oxlint-tsgolint@7.0.2007)
-      oxlint-tsgolint:
-        specifier: ^7.0.2007
-        version: 7.0.2007
-      publint:
-        specifier: ^0.3.25
-        version: 0.3.25
       turbo:
-        specifier: ^2.11.0
+        specifier: 'catalog:'
         version: 2.11.14
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  tools/workspace:
+    devDependencies:
+      turbo:
+        specifier: 'catalog:'
+        version: 2.11.14
 
 packages:
 
@@ -2004,6 +2076,28 @@ packages:
   '@duckdb/node-api@1.5.6-r.1':
     resolution: {integrity: sha512-yIPol6P4EQmsAUsb27donJf7iADrM31Ei/WkvhkZpSscjhEErYsuF19lsJ/qz5mUWxsKFQpLdjvrlhPQnMTBqw==}
 
+  '@duckdb/node-bindings-darwin-arm64@1.5.6-r.1':
+    resolution: {integrity: sha512-KFT/J/pyouuAD1jftAIfcWVRdorg+c/yVR/BJL8LJKrST+mYC4d7QSuQ+iXSYbFpHENUAeZUagXrMPtZT8Xzsg==}
+    cpu: [arm64]
+    os: [darwin]
+
+  '@duckdb/node-bindings-darwin-x64@1.5.6-r.1':
+    resolution: {integrity: sha512-tVwUZNvdQoaPJhrh3q2e6jxm1MhahNHJQK/pvCyco46NX0mEuGzlw9i0n2MArgsyzccdCwScOK9ctbyr+3oMbQ==}
+    cpu: [x64]
+    os: [darwin]
+
+  '@duckdb/node-bindings-linux-arm64-musl@1.5.6-r.1':
+    resolution: {integrity: sha512-j6dcNLWnFvlQyKMtl36HyeDsOaetXFoj0dH21Q9MbLjABNuJs5ekDV6zMSEda/g5+z1Tm6r2KFOS8j3tGUCRiw==}
+    cpu: [arm64]
+    os: [linux]
+    libc: [musl]
+
+  '@duckdb/node-bindings-linux-arm64@1.5.6-r.1':
+    resolution: {integrity: sha512-3jnUaDil1BrF/6vAZwVaInJ1xoBaWGHB4PDiUnzJWKCo8a8TLx9j7/gPyPl/UGRBftrYIuTihRZSfF4mWMgtWA==}
+    cpu: [arm64]
+    os: [linux]
+    libc: [glibc]
+
   '@duckdb/node-bindings-linux-x64-musl@1.5.6-r.1':
     resolution: {integrity: sha512-PVzIEZqp7QN07WBgjmIH0cK2GKXR735KmL6wnghTzRnhHWrePxx3MjZB9zZHI8tB73wdF8luarBm4EgqSjGyVA==}
     cpu: [x64]
@@ -2015,6 +2109,16 @@ packages:
     cpu: [x64]
     os: [linux]
     libc: [glibc]
+
+  '@duckdb/node-bindings-win32-arm64@1.5.6-r.1':
+    resolution: {integrity: sha512-nzNTZx9rus5QpuX+KH6UOPNeZp8yF25TxV6DiUly4RKgR5mu6xo8c7a7lS80AqxTJfJ9BwUIiqlCuYKWztRM5A==}
+    cpu: [arm64]
+    os: [win32]
+
+  '@duckdb/node-bindings-win32-x64@1.5.6-r.1':
+    resolution: {integrity: sha512-5Rpn5WXEG5gY/u7Keh+c4kuwG/LiE31pCP9CoCohv+u0aFensk/yRIQVW/CXuIoITky9xFhdRzaWUtAnGTYxJQ==}
+    cpu: [x64]
+    os: [win32]
 
   '@duckdb/node-bindings@1.5.6-r.1':
     resolution: {integrity: sha512-/pWlTyvKC1d16iSMJCBAPwlmzoeXRs5Y9cqG+TpKd/YAW6Ke05FJg099v/Im2bkS9BgznNyNcAK1NxA1eQhSUw==}
@@ -7917,18 +8021,42 @@ snapshots:
     dependencies:
       '@duckdb/node-bindings': 1.5.6-r.1
 
+  '@duckdb/node-bindings-darwin-arm64@1.5.6-r.1':
+    optional: true
+
+  '@duckdb/node-bindings-darwin-x64@1.5.6-r.1':
+    optional: true
+
+  '@duckdb/node-bindings-linux-arm64-musl@1.5.6-r.1':
+    optional: true
+
+  '@duckdb/node-bindings-linux-arm64@1.5.6-r.1':
+    optional: true
+
   '@duckdb/node-bindings-linux-x64-musl@1.5.6-r.1':
     optional: true
 
   '@duckdb/node-bindings-linux-x64@1.5.6-r.1':
     optional: true
 
+  '@duckdb/node-bindings-win32-arm64@1.5.6-r.1':
+    optional: true
+
+  '@duckdb/node-bindings-win32-x64@1.5.6-r.1':
+    optional: true
+
   '@duckdb/node-bindings@1.5.6-r.1':
     dependencies:
       detect-libc: 2.1.2
     optionalDependencies:
+      '@duckdb/node-bindings-darwin-arm64': 1.5.6-r.1
+      '@duckdb/node-bindings-darwin-x64': 1.5.6-r.1
+      '@duckdb/node-bindings-linux-arm64': 1.5.6-r.1
+      '@duckdb/node-bindings-linux-arm64-musl': 1.5.6-r.1
       '@duckdb/node-bindings-linux-x64': 1.5.6-r.1
       '@duckdb/node-bindings-linux-x64-musl': 1.5.6-r.1
+      '@duckdb/node-bindings-win32-arm64': 1.5.6-r.1
+      '@duckdb/node-bindings-win32-x64': 1.5.6-r.1
 
   '@electric-sql/pglite-socket@0.1.3(@electric-sql/pglite@0.4.3)':
     dependencies:

@@ -1,12 +1,14 @@
 packages:
   - packages/*
+  - packages/*/bench
   - tools/*
   - e2e/*
   - docs
-verifyDepsBeforeRun: install
+# Each script installs the part of the workspace that it needs.
+verifyDepsBeforeRun: false
 nodeVersion: 22.19.0
-# npm installs the root's devDependencies for whoever installs this repository by its git URL, so only what builds
-# the one package stands there; the other tools are those of tools/workspace, linked to the root.
+# An install from a git URL installs the root's devDependencies, so these list only the build tools.
+# The other tools belong to packages in tools/, and are linked to the root.
 publicHoistPattern:
   - "@arethetypeswrong/cli"
   - "@changesets/cli"
@@ -37,5 +39,6 @@ catalog:
   "@types/node": ^20.19.0
   "@vitest/coverage-v8": ^4.1.12
   fast-check: ^4.10.2
+  turbo: ^2.11.0
   typescript: ^7.0.2
   vitest: ^4.1.12

@@ -1,38 +1,55 @@
+import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { defineConfig } from "vitest/config";
+import { NoSkipsReporter } from "./tools/test-runner/src/no-skips-reporter.ts";
+
+/** A file `NAME.KIND.test.ts` is of that kind. All other test files are of the kind `quick`. */
+const SLOW_KINDS = ["long", "drill", "rehearsal", "manual"];
 
 /**
  * For the whole workspace, and for one package when vitest runs in its directory.
  *
- * By default, other packages are imported from their sources, so a test needs no build. The scripts
- * that turbo runs pass `--mode built`: they import the build output, which needs no transformation.
+ * `--mode KIND` selects the files of one kind, and imports other packages from their build, which
+ * needs no transformation. Without it, any file can be named, and imports resolve to the sources.
  */
-export default defineConfig(({ mode }) => ({
-  ...(mode !== "built" && { ssr: { resolve: { conditions: ["@quorate/source"] } } }),
-  test: {
-    server: {
-      deps: {
-        external: [/\/packages\/[^/]+\/dist\//],
-        // It imports users' modules, which must get the same copy of the package as the test.
-        inline: [/\/packages\/runtime\/dist\/command-line\.js$/],
+export default defineConfig(({ mode }) => {
+  const isQuick = mode === "quick";
+  const isSlow = SLOW_KINDS.includes(mode);
+  const files = isSlow ? `*.${mode}.test.ts` : "*.test.ts";
+  return {
+    ...(!isQuick && !isSlow && { ssr: { resolve: { conditions: ["@quorate/source"] } } }),
+    test: {
+      server: {
+        deps: {
+          external: [/\/packages\/[^/]+\/dist\//],
+          // It imports users' modules, which must get the same copy of the package as the test.
+          inline: [/\/packages\/runtime\/dist\/command-line\.js$/],
+        },
       },
+      pool: isSlow ? "forks" : "threads",
+      isolate: isSlow,
+      // Long tests often wait for servers, so two files share each core. A drill keeps two cores
+      // busy, and for the quick tests turbo already runs one package per core.
+      maxWorkers: mode === "long" ? 2 * availableParallelism() : "50%",
+      include: [`test/**/${files}`, `{packages,tools,e2e}/*/test/**/${files}`],
+      exclude: [
+        "**/node_modules/**",
+        "**/dist/**",
+        ...(isQuick ? SLOW_KINDS.map((kind) => `**/*.${kind}.test.ts`) : []),
+      ],
+      setupFiles: [fileURLToPath(new URL("vitest.setup.ts", import.meta.url))],
+      reporters: [
+        isQuick ? "minimal" : "default",
+        ...(process.env["QUORATE_NO_SKIPS"] ? [new NoSkipsReporter()] : []),
+      ],
+      slowTestThreshold: 20_000,
+      // A test that asserts nothing fails, whatever helpers its assertions are in.
+      expect: { requireAssertions: true },
+      // These catch hangs. They are generous because a busy machine is slow.
+      testTimeout: 120_000,
+      hookTimeout: 120_000,
+      // Concurrent tests start processes, and two of them saturate a small machine.
+      maxConcurrency: 2,
     },
-    isolate: false,
-    pool: "threads",
-    // Every core: the default leaves one out, which is half of a small machine.
-    maxWorkers: "100%",
-    include: ["test/**/*.test.ts", "{packages,tools,e2e}/*/test/**/*.test.ts"],
-    exclude: ["**/node_modules/**", "**/dist/**"],
-    setupFiles: [fileURLToPath(new URL("vitest.setup.ts", import.meta.url))],
-    tags: [
-      { name: "long", description: "Takes seconds: not in `pnpm test`, but in `pnpm test:long`." },
-    ],
-    // A test that asserts nothing fails, whatever helpers its assertions are in.
-    expect: { requireAssertions: true },
-    // These catch hangs. They are generous because a busy machine is slow.
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
-    // Concurrent tests start processes, and two of them saturate a small machine.
-    maxConcurrency: 2,
-  },
-}));
+  };
+});

@@ -8,12 +8,6 @@ import { Volume } from "./volume.ts";
 
 const MANIFEST = createRequire(import.meta.url).resolve("@quorate/reference-cluster/package.json");
 const PROGRAM = join(dirname(MANIFEST), "bin/process.js");
-/** Flags that run a process from source, to test the working tree instead of the last build. */
-export const NODE_FLAGS: readonly string[] = [
-  "--conditions=@quorate/source",
-  "--import",
-  "@oxc-node/core/register",
-];
 
 /** The name of the cluster's only shard, and of that shard's store. */
 export const STORE = "shard-1";
@@ -45,8 +39,7 @@ export class NodeProcess extends SupervisedProcess {
     };
     const environment = {};
     const args = ["node", JSON.stringify(start)];
-    const options = { id: start.nodeId, program: PROGRAM, args, nodeFlags: NODE_FLAGS };
-    super({ ...options, env: environment });
+    super({ id: start.nodeId, program: PROGRAM, args, env: environment });
     this.volume = new Volume(directory);
     this.environment = environment;
     this.onEvent((event) => {

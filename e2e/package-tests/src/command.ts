@@ -1,6 +1,7 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
+import { freePort, signalTree } from "@quorate/servers";
 
 /** How a child process is run. */
 export interface CommandOptions {
@@ -21,17 +22,19 @@ export interface CommandResult {
   readonly exitCode: number | null;
 }
 
-/** For an example: it may run at this moment in another test, too, on its default port. */
-export function ownPort(): { readonly PORT: string } {
-  return { PORT: String(20_000 + Math.floor(Math.random() * 10_000)) };
+/** The environment of an example that listens on `PORT` and up to two ports after it. */
+export async function ownPort(): Promise<{ readonly PORT: string }> {
+  return { PORT: String(await freePort(3)) };
 }
 
 /** Moves an example's fixed ports (7000 to 7999), so that it can run in two tests concurrently. */
-export function withOwnPorts(code: string): string {
-  const base = Number(ownPort().PORT);
-  return code.replaceAll(/(?<=127\.0\.0\.1:)7\d{3}\b/g, (port) =>
-    String(base + (Number(port) % 1_000)),
-  );
+export async function withOwnPorts(
+  code: string,
+  pattern: RegExp = /(?<=127\.0\.0\.1:|port: )7\d{3}\b/g,
+): Promise<string> {
+  const ports = new Map<string, number>();
+  for (const port of new Set(code.match(pattern))) ports.set(port, await freePort());
+  return code.replaceAll(pattern, (port) => String(ports.get(port)));
 }
 
 /** Runs a program to its end. Resolves whatever its exit code is; rejects when it cannot start. */
@@ -40,13 +43,13 @@ export async function run(
   args: readonly string[],
   options: CommandOptions,
 ): Promise<CommandResult> {
-  // A group of its own, so that a timeout takes its children along.
   const env = { ...process.env, ...options.env };
-  const child = spawn(program, args, { cwd: options.cwd, env, detached: true });
+  // Not detached: Linux shares the CPU equally between sessions, which would starve other tests.
+  const child = spawn(program, args, { cwd: options.cwd, env });
   let reason = "";
   const timeout = setTimeout(() => {
     reason = `killed after ${options.timeoutMs} ms`;
-    killGroup(child);
+    if (child.exitCode === null) signalTree(child.pid!, "SIGKILL");
   }, options.timeoutMs);
   child.stdin.on("error", () => {}).end(options.input ?? "");
   try {
@@ -58,9 +61,4 @@ export async function run(
   } finally {
     clearTimeout(timeout);
   }
-}
-
-function killGroup(child: ChildProcess): void {
-  if (child.pid === undefined || child.exitCode !== null) return;
-  process.kill(-child.pid, "SIGKILL");
 }

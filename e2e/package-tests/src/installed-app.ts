@@ -63,8 +63,8 @@ export class InstalledApp {
 
   /** Saves `code` as `example.mjs`, and runs it. */
   async example(code: string): Promise<CommandResult> {
-    await this.write("example.mjs", withOwnPorts(code));
-    const options = { cwd: this.folder, timeoutMs: RUN_TIMEOUT_MS, env: ownPort() };
+    await this.write("example.mjs", await withOwnPorts(code));
+    const options = { cwd: this.folder, timeoutMs: RUN_TIMEOUT_MS, env: await ownPort() };
     return run(process.execPath, ["example.mjs"], options);
   }
 

@@ -17,8 +17,8 @@ export async function runExample({ code, language }: Example): Promise<CommandRe
   const cwd = await mkdtemp(join(ROOT, "tools/.example-"));
   try {
     const { code: javascript } = await transform(code, { loader: language, target: "node20" });
-    await writeFile(join(cwd, "example.mjs"), withOwnPorts(javascript));
-    const options = { cwd, timeoutMs: EXAMPLE_TIMEOUT_MS, env: ownPort() };
+    await writeFile(join(cwd, "example.mjs"), await withOwnPorts(javascript));
+    const options = { cwd, timeoutMs: EXAMPLE_TIMEOUT_MS, env: await ownPort() };
     return await run(process.execPath, ["example.mjs"], options);
   } finally {
     await rm(cwd, { recursive: true, force: true });

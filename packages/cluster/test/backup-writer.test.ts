@@ -72,37 +72,29 @@ describe("a backup writer", () => {
     expect((await verifyBackups(place)).faults).toEqual([]);
   });
 
-  it.for(["stock", "list"])(
-    "does not extend a truncated full part of %s",
-    { tags: "long" },
-    async (owner) => {
-      await addChange();
-      await truncateFullPart(owner);
-      const onWarning = vi.fn<(message: string) => void>();
-      for (let round = 0; round < 2; round++) {
-        nowMs += DAY_MS;
-        await addChange({ onWarning });
-      }
-      expect(onWarning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("has 10 bytes"));
-      const { restorePoints } = await verifyBackups(place);
-      expect(restorePoints.slice(1).map(({ isBroken }) => isBroken)).toEqual([false, false]);
-    },
-  );
+  it.for(["stock", "list"])("does not extend a truncated full part of %s", async (owner) => {
+    await addChange();
+    await truncateFullPart(owner);
+    const onWarning = vi.fn<(message: string) => void>();
+    for (let round = 0; round < 2; round++) {
+      nowMs += DAY_MS;
+      await addChange({ onWarning });
+    }
+    expect(onWarning).toHaveBeenCalledExactlyOnceWith(expect.stringContaining("has 10 bytes"));
+    const { restorePoints } = await verifyBackups(place);
+    expect(restorePoints.slice(1).map(({ isBroken }) => isBroken)).toEqual([false, false]);
+  });
 
-  it(
-    "starts a new full part when the chain costs more than the last one",
-    { tags: "long" },
-    async () => {
-      const kinds: string[] = [];
-      for (let round = 0; round < 6; round++) {
-        cluster.list.items.push("x".repeat(600_000));
-        await using writer = writerOf();
-        const { part } = (await writer.add()).sections.get("list")!;
-        kinds.push(part?.after === undefined ? "full" : "changes");
-      }
-      expect(kinds).toEqual(["full", "changes", "changes", "full", "changes", "changes"]);
-    },
-  );
+  it("starts a new full part when the chain costs more than the last one", async () => {
+    const kinds: string[] = [];
+    for (let round = 0; round < 6; round++) {
+      cluster.list.items.push("x".repeat(600_000));
+      await using writer = writerOf();
+      const { part } = (await writer.add()).sections.get("list")!;
+      kinds.push(part?.after === undefined ? "full" : "changes");
+    }
+    expect(kinds).toEqual(["full", "changes", "changes", "full", "changes", "changes"]);
+  });
 
   it("repeats a slow export less often, continues past a failed one, and records the age", async () => {
     await using writer = writerOf({ isFollowing: true });
@@ -125,32 +117,28 @@ describe("a backup writer", () => {
 });
 
 describe("pruning", () => {
-  it(
-    "retains the policy's restore points, and an interruption at any step breaks none",
-    { tags: "long" },
-    async () => {
-      const times: number[] = [];
-      for (let at = 0; at < 8; at++) {
-        times.push(await addChange({ kind: at % 3 === 0 ? "full" : "incremental" }));
-        nowMs += DAY_MS / 2;
-      }
-      const before = await place.plain.list();
-      await pruneBackups(place, { days: 0, daily: 0, dryRun: true }, clock);
-      expect(await place.plain.list()).toEqual(before);
-      const remove = async (name: string): Promise<void> => {
-        await place.plain.remove(name);
-        expect((await verifyBackups(place)).faults).toEqual([]);
-      };
-      await pruneBackups(
-        { ...place, plain: { ...place.plain, remove } },
-        { days: 1, daily: 2 },
-        clock,
-      );
-      expect(await pointTimes()).toEqual(times.slice(5));
-      const { sectionParts } = await Catalog.of(place.plain);
-      expect(sectionParts.map(({ timeMs }) => timeMs)).not.toContain(times[0]);
-    },
-  );
+  it("retains the policy's restore points, and an interruption at any step breaks none", async () => {
+    const times: number[] = [];
+    for (let at = 0; at < 8; at++) {
+      times.push(await addChange({ kind: at % 3 === 0 ? "full" : "incremental" }));
+      nowMs += DAY_MS / 2;
+    }
+    const before = await place.plain.list();
+    await pruneBackups(place, { days: 0, daily: 0, dryRun: true }, clock);
+    expect(await place.plain.list()).toEqual(before);
+    const remove = async (name: string): Promise<void> => {
+      await place.plain.remove(name);
+      expect((await verifyBackups(place)).faults).toEqual([]);
+    };
+    await pruneBackups(
+      { ...place, plain: { ...place.plain, remove } },
+      { days: 1, daily: 2 },
+      clock,
+    );
+    expect(await pointTimes()).toEqual(times.slice(5));
+    const { sectionParts } = await Catalog.of(place.plain);
+    expect(sectionParts.map(({ timeMs }) => timeMs)).not.toContain(times[0]);
+  });
 
   it("retains what a running backup extends, although a newer full backup exists", async () => {
     await addChange();
@@ -165,34 +153,30 @@ describe("pruning", () => {
     expect(await verifyBackups(place)).toMatchObject({ restorePoints: { length: 3 }, faults: [] });
   });
 
-  it.for(["stock", "list"])(
-    "removes nothing while the newest %s is corrupt",
-    { tags: "long" },
-    async (owner) => {
-      for (const kind of ["full", "full", "incremental"] as const) {
-        await addChange({ kind });
-        nowMs += DAY_MS;
-      }
-      await truncateFullPart(owner);
-      const { restorePoints } = await verifyBackups(place);
-      expect(restorePoints.map(({ isBroken }) => isBroken)).toEqual([false, true, true]);
-      const before = await place.plain.list();
-      const prune = () => pruneBackups(place, { days: 0, daily: 0 }, clock);
-      await expect(prune()).rejects.toThrow(/cannot be restored: .*nothing was removed/);
-      expect(await place.plain.list()).toEqual(before);
+  it.for(["stock", "list"])("removes nothing while the newest %s is corrupt", async (owner) => {
+    for (const kind of ["full", "full", "incremental"] as const) {
+      await addChange({ kind });
+      nowMs += DAY_MS;
+    }
+    await truncateFullPart(owner);
+    const { restorePoints } = await verifyBackups(place);
+    expect(restorePoints.map(({ isBroken }) => isBroken)).toEqual([false, true, true]);
+    const before = await place.plain.list();
+    const prune = () => pruneBackups(place, { days: 0, daily: 0 }, clock);
+    await expect(prune()).rejects.toThrow(/cannot be restored: .*nothing was removed/);
+    expect(await place.plain.list()).toEqual(before);
 
-      // This full backup ends in the same state as the corrupt chain, which is smaller.
-      await writerOf({ kind: "full" }).add();
-      nowMs += DAY_MS;
-      await addChange();
-      nowMs += DAY_MS;
-      await prune();
-      expect(await verifyBackups(place)).toMatchObject({
-        restorePoints: { length: 1 },
-        faults: [],
-      });
-    },
-  );
+    // This full backup ends in the same state as the corrupt chain, which is smaller.
+    await writerOf({ kind: "full" }).add();
+    nowMs += DAY_MS;
+    await addChange();
+    nowMs += DAY_MS;
+    await prune();
+    expect(await verifyBackups(place)).toMatchObject({
+      restorePoints: { length: 1 },
+      faults: [],
+    });
+  });
 
   it("removes nothing if a retained restore point is broken", async () => {
     await addChange();

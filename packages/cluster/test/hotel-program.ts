@@ -1,5 +1,5 @@
-/** A user's program for `app.test.ts`. Every process of the cluster runs this file. */
-import { answered, defineCluster, problem, put, uncommitted, version } from "../src/app/index.ts";
+/** A user's program for `app.long.test.ts`. Every process of the cluster runs this file. */
+import { answered, defineCluster, problem, put, uncommitted, version } from "@quorate/cluster/app";
 
 const hotel = await defineCluster({
   name: "hotel",

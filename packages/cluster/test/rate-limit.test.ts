@@ -56,7 +56,7 @@ describe("the rate limit", () => {
     expect(await statuses(...unknown, bob)).toEqual([401, 401, 429, 200]);
   });
 
-  it("evicts the least recently seen client at the limit", { tags: "long" }, async () => {
+  it("evicts the least recently seen client at the limit", async () => {
     const now = vi.spyOn(Date, "now").mockReturnValue(1_000_000);
     onTestFinished(() => now.mockRestore());
     const { statuses } = setUp();

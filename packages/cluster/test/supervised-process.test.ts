@@ -91,7 +91,7 @@ describe("a supervised process", () => {
     expect(lines).toBe(5_000);
   });
 
-  it("whose stop hangs exits although nothing kills it", { tags: "long" }, async () => {
+  it("whose stop hangs exits although nothing kills it", async () => {
     // This clock never fires the supervisor's own timeout, as if the supervisor had died.
     const worker = supervise(["first", "stuck"], { clock: new VirtualClock() });
     await worker.start();

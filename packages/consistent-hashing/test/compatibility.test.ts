@@ -41,21 +41,17 @@ describe("ketama", () => {
     },
   );
 
-  it(
-    "matches the checksum in libketama's test.sh, which covers a million keys",
-    { tags: "long" },
-    () => {
-      const ketama = createKetama({ nodes: KETAMA_SERVERS, client: "libketama" });
-      const { starts } = (ketama as PlacedLocator).segments() ?? { starts: new Float64Array() };
-      const points = Array.from(starts.subarray(1), (start) => start - 1);
-      const digest = createHash("md5").update("\n");
-      for (let key = 0; key < 1_000_000; key++) {
-        const hash = ketama.hashOf(String(key)) as number;
-        digest.update(`${hash} ${pointAfter(points, hash)} ${ketama.locateHash(hash)}\n`);
-      }
-      expect(digest.digest("hex")).toBe("5672b131391f5aa2b280936aec1eea74");
-    },
-  );
+  it("matches the checksum in libketama's test.sh, which covers a million keys", () => {
+    const ketama = createKetama({ nodes: KETAMA_SERVERS, client: "libketama" });
+    const { starts } = (ketama as PlacedLocator).segments() ?? { starts: new Float64Array() };
+    const points = Array.from(starts.subarray(1), (start) => start - 1);
+    const digest = createHash("md5").update("\n");
+    for (let key = 0; key < 1_000_000; key++) {
+      const hash = ketama.hashOf(String(key)) as number;
+      digest.update(`${hash} ${pointAfter(points, hash)} ${ketama.locateHash(hash)}\n`);
+    }
+    expect(digest.digest("hex")).toBe("5672b131391f5aa2b280936aec1eea74");
+  });
 
   it("matches libketama's Python test with weights 600 and 400", () => {
     const nodes = [

@@ -138,7 +138,7 @@ describe("xxhash-wasm, for long keys", () => {
 describe.each(Object.entries(HASHES))("%s", (_name, hash) => {
   const seeds = fc.nat(2 ** 32 - 1);
 
-  it("hashes any string like its UTF-8 bytes", { tags: "long" }, () => {
+  it("hashes any string like its UTF-8 bytes", () => {
     const texts = fc.oneof(
       fc.string({ maxLength: 100 }),
       fc.string({ unit: "binary", maxLength: 100 }),

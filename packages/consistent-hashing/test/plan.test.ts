@@ -136,19 +136,14 @@ describe("plan", () => {
     );
   });
 
-  it(
-    "range boundaries are exact for a Maglev table large enough to cause rounding",
-    { tags: "long" },
-    () => {
-      const maglev = createMaglev({ nodes: names(3), tableSize: 2_097_169 });
-      const { ranges } = plan(createMaglev({ tableSize: 2_097_169 }), maglev);
-      expect(ranges[0]?.start).toBe(0);
-      expect(ranges.at(-1)?.end).toBe(2 ** 32);
-      const wrong = ranges.filter(
-        ({ start, end, to }) =>
-          maglev.locateHash(start) !== to || maglev.locateHash(end - 1) !== to,
-      );
-      expect(wrong).toEqual([]);
-    },
-  );
+  it("range boundaries are exact for a Maglev table large enough to cause rounding", () => {
+    const maglev = createMaglev({ nodes: names(3), tableSize: 2_097_169 });
+    const { ranges } = plan(createMaglev({ tableSize: 2_097_169 }), maglev);
+    expect(ranges[0]?.start).toBe(0);
+    expect(ranges.at(-1)?.end).toBe(2 ** 32);
+    const wrong = ranges.filter(
+      ({ start, end, to }) => maglev.locateHash(start) !== to || maglev.locateHash(end - 1) !== to,
+    );
+    expect(wrong).toEqual([]);
+  });
 });

@@ -191,7 +191,7 @@ describe("range map", () => {
   });
 });
 
-describe("documented limits", { tags: "long" }, () => {
+describe("documented limits", () => {
   it("a locator holds 1,048,576 nodes and rejects one more", () => {
     const locator = createJump({ nodes: names(2 ** 20).toReversed() });
     expect(locator.has(locator.locate("key"))).toBe(true);

@@ -121,7 +121,7 @@ describe("after older metadata is restored", () => {
     expect((await fs.readFile("/f")).equals(CONTENT)).toBe(true);
   });
 
-  it("purgeOrphans deletes the blocks of later files and no others", { tags: "long" }, async () => {
+  it("purgeOrphans deletes the blocks of later files and no others", async () => {
     const { fs, nodes, world, hasFiles } = await inMemory();
     await fs.writeFile("/f", CONTENT);
     const backup = await backUp(world);

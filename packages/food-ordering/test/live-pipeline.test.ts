@@ -124,7 +124,7 @@ const crashes: fc.Arbitrary<readonly Crash[]> = fc.array(
 );
 
 describe("the live counts", () => {
-  it("match a plain loop under bounded disorder and crashes", { tags: "long" }, async () => {
+  it("match a plain loop under bounded disorder and crashes", async () => {
     await fc.assert(
       fc.asyncProperty(placed, crashes, async ({ orders, couriers }, planned) => {
         expect(await run(orders, couriers, planned)).toEqual(counted(orders, couriers));

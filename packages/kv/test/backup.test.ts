@@ -35,7 +35,7 @@ function filled(): KvStateMachine {
 }
 
 describe("backups", () => {
-  it("a chain of parts restores the same history, leases and hash", { tags: "long" }, async () => {
+  it("a chain of parts restores the same history, leases and hash", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(arbitraryCommand, { minLength: 10, maxLength: 60 }),
@@ -170,42 +170,38 @@ describe("backups", () => {
     }
   });
 
-  it(
-    "`truncated` wherever it is cut, `corrupt` whatever byte is flipped; the store stays empty",
-    { tags: "long" },
-    async () => {
-      const machine = filled();
-      const first = machine.exportFrom(0);
-      const full = await collect(first);
-      run(machine, put("k"));
-      const next = await collect(machine.exportFrom(first.revision + 1));
-      const empty = new KvStateMachine();
-      const hash = empty.hash();
-      const codes = async (parts: readonly Uint8Array[]): Promise<string> => {
-        const error: unknown = await empty
-          .importFrom(parts.map((part) => cut(part, 64)))
-          .catch((cause: unknown) => cause);
-        return (error as { code: string }).code;
-      };
-      for (const [before, part] of [
-        [[], full],
-        [[full], next],
-      ] as const) {
-        for (let at = 0; at < part.length; at++) {
-          expect(await codes([...before, part.subarray(0, at)])).toBe("truncated");
-          const flipped = Buffer.from(part);
-          flipped[at]! ^= 1;
-          // A corrupt length that exceeds the data looks like truncation.
-          expect(await codes([...before, flipped])).toMatch(/corrupt|truncated/);
-          flipped[at]! ^= 0x81;
-          expect(await codes([...before, flipped])).toMatch(/corrupt|truncated/);
-        }
-        expect(await codes([...before, Buffer.concat([part, part])])).toBe("corrupt");
+  it("`truncated` wherever it is cut, `corrupt` whatever byte is flipped; the store stays empty", async () => {
+    const machine = filled();
+    const first = machine.exportFrom(0);
+    const full = await collect(first);
+    run(machine, put("k"));
+    const next = await collect(machine.exportFrom(first.revision + 1));
+    const empty = new KvStateMachine();
+    const hash = empty.hash();
+    const codes = async (parts: readonly Uint8Array[]): Promise<string> => {
+      const error: unknown = await empty
+        .importFrom(parts.map((part) => cut(part, 64)))
+        .catch((cause: unknown) => cause);
+      return (error as { code: string }).code;
+    };
+    for (const [before, part] of [
+      [[], full],
+      [[full], next],
+    ] as const) {
+      for (let at = 0; at < part.length; at++) {
+        expect(await codes([...before, part.subarray(0, at)])).toBe("truncated");
+        const flipped = Buffer.from(part);
+        flipped[at]! ^= 1;
+        // A corrupt length that exceeds the data looks like truncation.
+        expect(await codes([...before, flipped])).toMatch(/corrupt|truncated/);
+        flipped[at]! ^= 0x81;
+        expect(await codes([...before, flipped])).toMatch(/corrupt|truncated/);
       }
-      expect(await codes([await collect(machine.snapshot())])).toBe("corrupt");
-      expect(empty.hash()).toBe(hash);
-      await empty.importFrom([cut(full, 7), cut(next, 7)]);
-      expect(empty.hash()).toBe(machine.hash());
-    },
-  );
+      expect(await codes([...before, Buffer.concat([part, part])])).toBe("corrupt");
+    }
+    expect(await codes([await collect(machine.snapshot())])).toBe("corrupt");
+    expect(empty.hash()).toBe(hash);
+    await empty.importFrom([cut(full, 7), cut(next, 7)]);
+    expect(empty.hash()).toBe(machine.hash());
+  });
 });

@@ -72,7 +72,7 @@ describe("leases through the client", () => {
     expect(await cluster.settled(client.timeToLive(lease.id))).toBeUndefined();
   });
 
-  it("a lease survives a leader change with its full TTL", { tags: "long" }, async () => {
+  it("a lease survives a leader change with its full TTL", async () => {
     const lease = await granted(4);
     for (let failover = 0; failover < 2; failover++) {
       const victim = cluster.leader!;
@@ -90,7 +90,7 @@ describe("leases through the client", () => {
     expect(await cluster.settled(client.leases())).toEqual([{ id: lease.id, ttlSeconds: 4 }]);
   });
 
-  it("all leases of a client are renewed in one request", { tags: "long" }, async () => {
+  it("all leases of a client are renewed in one request", async () => {
     const leases: KvLease[] = [];
     for (let each = 0; each < 20; each++) {
       leases.push(await granted(6));

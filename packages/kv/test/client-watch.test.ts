@@ -64,37 +64,33 @@ describe("watches through the client", () => {
     expect(await taken(deletes, 1)).toEqual(["k deleted@5"]);
   });
 
-  it(
-    "resumable: no event is missed or duplicated when nodes crash under load",
-    { tags: "long" },
-    async () => {
-      const watches = Array.from({ length: 20 }, () => client.watch(withPrefix("k")));
-      await cluster.settled(Promise.all(watches.map(({ started }) => started)));
-      const received = watches.map(async (watch) => {
-        const revisions: number[] = [];
-        for await (const { events } of watch) {
-          revisions.push(...events.map(({ kv }) => kv.modRevision));
-          if (revisions.at(-1)! >= 601) break;
-        }
-        return revisions;
-      });
-      let written = 0;
-      const writers = Array.from({ length: 5 }, async () => {
-        while (written < 600) await client.put(`k${written++ % 7}`, "v", { timeoutMs: 60_000 });
-      });
-      for (const [at, victim] of ["a", "b", "c", "a"].entries()) {
-        await cluster.until(() => written > 120 * (at + 1));
-        await cluster.crash(victim);
-        await cluster.until(() => cluster.leader !== undefined && cluster.leader !== victim);
-        await cluster.boot(victim);
+  it("resumable: no event is missed or duplicated when nodes crash under load", async () => {
+    const watches = Array.from({ length: 20 }, () => client.watch(withPrefix("k")));
+    await cluster.settled(Promise.all(watches.map(({ started }) => started)));
+    const received = watches.map(async (watch) => {
+      const revisions: number[] = [];
+      for await (const { events } of watch) {
+        revisions.push(...events.map(({ kv }) => kv.modRevision));
+        if (revisions.at(-1)! >= 601) break;
       }
-      await cluster.settled(Promise.all(writers));
-      const expected = Array.from({ length: 600 }, (_, at) => at + 2);
-      for (const revisions of await cluster.settled(Promise.all(received))) {
-        expect(revisions).toEqual(expected);
-      }
-    },
-  );
+      return revisions;
+    });
+    let written = 0;
+    const writers = Array.from({ length: 5 }, async () => {
+      while (written < 600) await client.put(`k${written++ % 7}`, "v", { timeoutMs: 60_000 });
+    });
+    for (const [at, victim] of ["a", "b", "c", "a"].entries()) {
+      await cluster.until(() => written > 120 * (at + 1));
+      await cluster.crash(victim);
+      await cluster.until(() => cluster.leader !== undefined && cluster.leader !== victim);
+      await cluster.boot(victim);
+    }
+    await cluster.settled(Promise.all(writers));
+    const expected = Array.from({ length: 600 }, (_, at) => at + 2);
+    for (const revisions of await cluster.settled(Promise.all(received))) {
+      expect(revisions).toEqual(expected);
+    }
+  });
 
   it("moves from a partitioned node to another, which delivers the remaining events", async () => {
     const watch = client.watch("k");
@@ -164,33 +160,29 @@ describe("watches through the client", () => {
     await expect(cluster.settled(watch.next())).rejects.toMatchObject({ isStoreReplaced: true });
   });
 
-  it(
-    "a slow reader gets every event from history, or fails as `compacted`",
-    { tags: "long" },
-    async () => {
-      const value = "x".repeat(500_000);
-      const slow = client.watch("k");
-      const other = client.watch("k");
-      await cluster.settled(Promise.all([slow.started, other.started]));
-      for (let each = 0; each < 24; each++) await write("k", value);
-      const { value: first } = await cluster.settled(slow.next());
-      expect(first.events.length).toBeGreaterThan(0);
-      let received = first.events.length;
-      while (received < 24) received += (await cluster.settled(slow.next())).value.events.length;
-      expect(received).toBe(24);
-      // The reader's buffer is bounded, and the remaining events are compacted.
-      await write("k", "small");
-      await cluster.settled(client.compact(26));
-      await cluster.clock.advance(100);
-      let missed = 0;
-      const reading = (async () => {
-        for await (const { events } of other) missed += events.length;
-      })();
-      await expect(cluster.settled(reading)).rejects.toMatchObject({ code: "compacted" });
-      expect(missed).toBeGreaterThan(0);
-      expect(missed).toBeLessThan(12);
-    },
-  );
+  it("a slow reader gets every event from history, or fails as `compacted`", async () => {
+    const value = "x".repeat(500_000);
+    const slow = client.watch("k");
+    const other = client.watch("k");
+    await cluster.settled(Promise.all([slow.started, other.started]));
+    for (let each = 0; each < 24; each++) await write("k", value);
+    const { value: first } = await cluster.settled(slow.next());
+    expect(first.events.length).toBeGreaterThan(0);
+    let received = first.events.length;
+    while (received < 24) received += (await cluster.settled(slow.next())).value.events.length;
+    expect(received).toBe(24);
+    // The reader's buffer is bounded, and the remaining events are compacted.
+    await write("k", "small");
+    await cluster.settled(client.compact(26));
+    await cluster.clock.advance(100);
+    let missed = 0;
+    const reading = (async () => {
+      for await (const { events } of other) missed += events.length;
+    })();
+    await expect(cluster.settled(reading)).rejects.toMatchObject({ code: "compacted" });
+    expect(missed).toBeGreaterThan(0);
+    expect(missed).toBeLessThan(12);
+  });
 
   it("an idle watch survives compaction and failover, because progress marks advance it", async () => {
     const watch = client.watch("quiet");
@@ -217,29 +209,25 @@ describe("watches through the client", () => {
     expect(marks).toEqual(marks.toSorted((a, b) => a - b));
   });
 
-  it(
-    "a large revision arrives once, in marked fragments, even across a failover",
-    { tags: "long" },
-    async () => {
-      for (let at = 0; at < 9; at++) await write(`k${at}`, "x".repeat(400_000));
-      await cluster.settled(client.delete(withPrefix("k")));
-      const watch = client.watch(ALL_KEYS, { startRevision: 11, prevKv: true });
-      const keys: string[] = [];
-      const marks: boolean[] = [];
-      for (let crashed = false; keys.length < 9;) {
-        const { value } = await cluster.settled(watch.next());
-        keys.push(...value.events.map(({ kv }: { kv: { key: Uint8Array } }) => utf8(kv.key)));
-        marks.push(value.isFragment);
-        if (crashed || !value.isFragment) continue;
-        crashed = true;
-        const serving = [...cluster.members].find(([, { watches }]) => watches.streams > 0)![0];
-        await cluster.crash(serving);
-      }
-      expect(keys).toEqual(Array.from({ length: 9 }, (_, at) => `k${at}`));
-      expect(marks.at(0)).toBe(true);
-      expect(marks.at(-1)).toBe(false);
-    },
-  );
+  it("a large revision arrives once, in marked fragments, even across a failover", async () => {
+    for (let at = 0; at < 9; at++) await write(`k${at}`, "x".repeat(400_000));
+    await cluster.settled(client.delete(withPrefix("k")));
+    const watch = client.watch(ALL_KEYS, { startRevision: 11, prevKv: true });
+    const keys: string[] = [];
+    const marks: boolean[] = [];
+    for (let crashed = false; keys.length < 9;) {
+      const { value } = await cluster.settled(watch.next());
+      keys.push(...value.events.map(({ kv }: { kv: { key: Uint8Array } }) => utf8(kv.key)));
+      marks.push(value.isFragment);
+      if (crashed || !value.isFragment) continue;
+      crashed = true;
+      const serving = [...cluster.members].find(([, { watches }]) => watches.streams > 0)![0];
+      await cluster.crash(serving);
+    }
+    expect(keys).toEqual(Array.from({ length: 9 }, (_, at) => `k${at}`));
+    expect(marks.at(0)).toBe(true);
+    expect(marks.at(-1)).toBe(false);
+  });
 
   it("fails as `unavailable` after timeoutMs without a node, and not before", async () => {
     const watch = client.watch("k", { timeoutMs: 3_000 });
@@ -285,23 +273,15 @@ describe("watches through the client", () => {
     }
   });
 
-  it(
-    "thousands of watches share one stream and all receive their events",
-    { tags: "long" },
-    async () => {
-      const watches = Array.from({ length: 3_000 }, (_, at) =>
-        client.watch(at % 2 ? "k" : `k${at}`),
-      );
-      await cluster.settled(Promise.all(watches.map(({ started }) => started)));
-      await cluster.settled(
-        client.transaction({ compares: [], success: [put("k", "1"), put("k8", "1")], failure: [] }),
-      );
-      const received = watches
-        .filter((_, at) => at % 2 || at === 8)
-        .map((watch) => taken(watch, 1));
-      expect(await cluster.settled(Promise.all(received))).toHaveLength(1_501);
-      const streams = [...cluster.members.values()].map((each) => each.watches.streams);
-      expect(streams.toSorted((a, b) => a - b)).toEqual([0, 0, 1]);
-    },
-  );
+  it("thousands of watches share one stream and all receive their events", async () => {
+    const watches = Array.from({ length: 3_000 }, (_, at) => client.watch(at % 2 ? "k" : `k${at}`));
+    await cluster.settled(Promise.all(watches.map(({ started }) => started)));
+    await cluster.settled(
+      client.transaction({ compares: [], success: [put("k", "1"), put("k8", "1")], failure: [] }),
+    );
+    const received = watches.filter((_, at) => at % 2 || at === 8).map((watch) => taken(watch, 1));
+    expect(await cluster.settled(Promise.all(received))).toHaveLength(1_501);
+    const streams = [...cluster.members.values()].map((each) => each.watches.streams);
+    expect(streams.toSorted((a, b) => a - b)).toEqual([0, 0, 1]);
+  });
 });

@@ -37,41 +37,37 @@ function both(commands: readonly Command<string>[]): {
 }
 
 describe("history", () => {
-  it(
-    "reads every revision from the compacted to the current one and rejects others",
-    { tags: "long" },
-    () => {
-      const ranges = fc.record({
-        limit: fc.nat(3),
-        minCreateRevision: fc.nat(5),
-        countOnly: fc.boolean(),
-        sort: fc.record({
-          target: fc.constantFrom("key", "modRevision"),
-          order: fc.constantFrom("ascending", "descending"),
-        }),
-      });
-      fc.assert(
-        fc.property(
-          fc.array(arbitraryCommand, { maxLength: 30, size: "medium" }),
-          ranges,
-          (commands, options) => {
-            const { machine, naive } = both(commands);
-            for (let revision = 1; revision <= machine.revision + 1; revision++) {
-              for (const range of [
-                { ...all, revision },
-                { ...all, revision, ...options },
-              ]) {
-                expect(query(machine, range)).toEqual(naive.command(range));
-              }
+  it("reads every revision from the compacted to the current one and rejects others", () => {
+    const ranges = fc.record({
+      limit: fc.nat(3),
+      minCreateRevision: fc.nat(5),
+      countOnly: fc.boolean(),
+      sort: fc.record({
+        target: fc.constantFrom("key", "modRevision"),
+        order: fc.constantFrom("ascending", "descending"),
+      }),
+    });
+    fc.assert(
+      fc.property(
+        fc.array(arbitraryCommand, { maxLength: 30, size: "medium" }),
+        ranges,
+        (commands, options) => {
+          const { machine, naive } = both(commands);
+          for (let revision = 1; revision <= machine.revision + 1; revision++) {
+            for (const range of [
+              { ...all, revision },
+              { ...all, revision, ...options },
+            ]) {
+              expect(query(machine, range)).toEqual(naive.command(range));
             }
-          },
-        ),
-        { numRuns: 300 },
-      );
-    },
-  );
+          }
+        },
+      ),
+      { numRuns: 300 },
+    );
+  });
 
-  it("compaction removes exactly the versions that no read can return", { tags: "long" }, () => {
+  it("compaction removes exactly the versions that no read can return", () => {
     fc.assert(
       fc.property(fc.array(arbitraryCommand, { maxLength: 40, size: "medium" }), (commands) => {
         const { machine, naive } = both(commands);
@@ -82,31 +78,27 @@ describe("history", () => {
     );
   });
 
-  it(
-    "a restored snapshot has the same history, leases and hash, and the same later results",
-    { tags: "long" },
-    async () => {
-      const commands = fc.array(arbitraryCommand, { maxLength: 30, size: "medium" });
-      await fc.assert(
-        fc.asyncProperty(commands, commands, async (before, after) => {
-          const { machine } = both(before);
-          const copy = new KvStateMachine();
-          await copy.restore(machine.snapshot());
-          for (const command of after) {
-            expect(run(copy, command)).toEqual(run(machine, command));
-            expect(copy.hash()).toBe(machine.hash());
-          }
-          for (let revision = 1; revision <= machine.revision; revision++) {
-            expect(query(copy, { ...all, revision })).toEqual(query(machine, { ...all, revision }));
-          }
-          expect(copy.leases()).toEqual(machine.leases());
-          for (const { id } of machine.leases()) expect(copy.lease(id)).toEqual(machine.lease(id));
-          expect(copy.bytes).toBe(machine.bytes);
-        }),
-        { numRuns: 200 },
-      );
-    },
-  );
+  it("a restored snapshot has the same history, leases and hash, and the same later results", async () => {
+    const commands = fc.array(arbitraryCommand, { maxLength: 30, size: "medium" });
+    await fc.assert(
+      fc.asyncProperty(commands, commands, async (before, after) => {
+        const { machine } = both(before);
+        const copy = new KvStateMachine();
+        await copy.restore(machine.snapshot());
+        for (const command of after) {
+          expect(run(copy, command)).toEqual(run(machine, command));
+          expect(copy.hash()).toBe(machine.hash());
+        }
+        for (let revision = 1; revision <= machine.revision; revision++) {
+          expect(query(copy, { ...all, revision })).toEqual(query(machine, { ...all, revision }));
+        }
+        expect(copy.leases()).toEqual(machine.leases());
+        for (const { id } of machine.leases()) expect(copy.lease(id)).toEqual(machine.lease(id));
+        expect(copy.bytes).toBe(machine.bytes);
+      }),
+      { numRuns: 200 },
+    );
+  });
 
   it("future-revision above the current one, compacted below the compacted one", () => {
     const machine = new KvStateMachine();

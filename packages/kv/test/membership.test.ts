@@ -28,7 +28,7 @@ function failure(code: string, message: RegExp): object {
 describe("members of a Raft cluster", () => {
   membershipCases(raftConsensus);
 });
-describe("members of a Paxos cluster", { tags: "long" }, () => {
+describe("members of a Paxos cluster", () => {
   membershipCases(paxosConsensus);
 });
 
@@ -174,27 +174,23 @@ function membershipCases(consensus: Consensus): void {
     await expect(cluster.clock.until(removal)).rejects.toMatchObject({ code: "outcome-unknown" });
   });
 
-  it(
-    "a join that a power loss interrupts finishes at the next start",
-    { tags: "long" },
-    async () => {
-      for (let crashAtMs = 0; crashAtMs < 200; crashAtMs += 13) {
-        const cluster = new MemberCluster(consensus, `crash ${crashAtMs}`);
-        await cluster.create([A]);
-        const joining = cluster.launch(B, { join: A, joinTimeoutMs: 1_000 }).catch(() => undefined);
-        await cluster.clock.advance(crashAtMs);
-        cluster.network.partition(A, B);
-        cluster.disk(B).crash();
-        const member = await cluster.clock.until(joining);
-        if (member) await cluster.clock.until(member.stop().catch(() => {}));
-        cluster.network.heal();
-        await cluster.start(B, { join: A });
-        await cluster.write(B, "second");
-        expect(cluster.node(A).members().voters).toEqual([A, B]);
-        expect(await cluster.read(B)).toEqual(["first", "second"]);
-      }
-    },
-  );
+  it("a join that a power loss interrupts finishes at the next start", async () => {
+    for (let crashAtMs = 0; crashAtMs < 200; crashAtMs += 13) {
+      const cluster = new MemberCluster(consensus, `crash ${crashAtMs}`);
+      await cluster.create([A]);
+      const joining = cluster.launch(B, { join: A, joinTimeoutMs: 1_000 }).catch(() => undefined);
+      await cluster.clock.advance(crashAtMs);
+      cluster.network.partition(A, B);
+      cluster.disk(B).crash();
+      const member = await cluster.clock.until(joining);
+      if (member) await cluster.clock.until(member.stop().catch(() => {}));
+      cluster.network.heal();
+      await cluster.start(B, { join: A });
+      await cluster.write(B, "second");
+      expect(cluster.node(A).members().voters).toEqual([A, B]);
+      expect(await cluster.read(B)).toEqual(["first", "second"]);
+    }
+  });
 
   it("nodes that disagree about the initial voters never replicate, and report it", async () => {
     const warnings = captureWarnings();

@@ -129,42 +129,38 @@ describe("a rejected command", () => {
     expect(query(machine, { ...all, keysOnly: true })).toMatchObject({ count: before.size });
   });
 
-  it(
-    "malformed: truncated or corrupt bytes never crash the machine, and rejected ones change nothing",
-    { tags: "long" },
-    () => {
-      const machine = new KvStateMachine();
-      run(machine, put("a"));
-      fc.assert(
-        fc.property(fc.uint8Array({ maxLength: 200 }), (command) => {
-          const [result] = machine.apply([{ index: 1, command }]);
+  it("malformed: truncated or corrupt bytes never crash the machine, and rejected ones change nothing", () => {
+    const machine = new KvStateMachine();
+    run(machine, put("a"));
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 200 }), (command) => {
+        const [result] = machine.apply([{ index: 1, command }]);
+        expect(() => decodeResult(result as Uint8Array)).not.toThrow();
+      }),
+    );
+    fc.assert(
+      fc.property(
+        arbitraryOperation,
+        fc.nat(),
+        fc.integer({ min: 1, max: 255 }),
+        (some, at, xor) => {
+          const command = encodeCommand(some);
+          const hash = machine.hash();
+          const [cut] = machine.apply([
+            { index: 1, command: command.subarray(0, at % command.length) },
+          ]);
+          expect(decodeResult(cut as Uint8Array)).toEqual({ kind: "refused", code: "malformed" });
+          expect(machine.hash()).toBe(hash);
+          const flipped = Uint8Array.from(command);
+          flipped[at % command.length]! ^= xor;
+          const [result] = machine.apply([{ index: 2, command: flipped }]);
           expect(() => decodeResult(result as Uint8Array)).not.toThrow();
-        }),
-      );
-      fc.assert(
-        fc.property(
-          arbitraryOperation,
-          fc.nat(),
-          fc.integer({ min: 1, max: 255 }),
-          (some, at, xor) => {
-            const command = encodeCommand(some);
-            const hash = machine.hash();
-            const [cut] = machine.apply([
-              { index: 1, command: command.subarray(0, at % command.length) },
-            ]);
-            expect(decodeResult(cut as Uint8Array)).toEqual({ kind: "refused", code: "malformed" });
-            expect(machine.hash()).toBe(hash);
-            const flipped = Uint8Array.from(command);
-            flipped[at % command.length]! ^= xor;
-            const [result] = machine.apply([{ index: 2, command: flipped }]);
-            expect(() => decodeResult(result as Uint8Array)).not.toThrow();
-            machine.query(flipped);
-          },
-        ),
-        { numRuns: 1_000 },
-      );
-    },
-  );
+          machine.query(flipped);
+        },
+      ),
+      { numRuns: 1_000 },
+    );
+  });
 
   it("malformed: trailing bytes after a command; unsupported-version: a newer codec", () => {
     const machine = new KvStateMachine();

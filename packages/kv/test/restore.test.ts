@@ -78,7 +78,7 @@ async function restored(
 }
 
 describe("restoring a store", () => {
-  it("reproduces every revision of a random history", { tags: "long" }, async () => {
+  it("reproduces every revision of a random history", async () => {
     await fc.assert(
       fc.asyncProperty(arbitraryHistory, async (making) => {
         const { parts, states } = await making;

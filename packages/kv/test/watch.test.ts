@@ -62,55 +62,51 @@ function started(...requests: WatchRequest[]): { machine: KvStateMachine; stream
 }
 
 describe("watches", () => {
-  it(
-    "ordered, unique, atomic, reliable: matches a naive store at any reading speed",
-    { tags: "long" },
-    async () => {
-      let events = 0;
-      let compacted = 0;
-      await fc.assert(
-        fc.asyncProperty(
-          fc.array(step, { minLength: 20, maxLength: 80, size: "max" }),
-          fc.constantFrom(1, 60, 1_000_000),
-          async (steps, maxMessageBytes) => {
-            const machine = new KvStateMachine();
-            const naive = new NaiveStore();
-            const stream = new WatchHub(machine).openStream({ maxMessageBytes });
-            const watches = new Map<number, CheckedWatch>();
-            const take = (): boolean => {
-              const message = stream.next();
-              if (message === undefined) return false;
-              if (message !== "working") watches.get(message.watchId)!.take(message, naive);
-              return true;
-            };
-            for (const each of steps) {
-              if (each.kind === "command") {
-                if (run(machine, each.command).kind !== "refused") naive.command(each.command);
-              } else if (each.kind === "watch") {
-                const watch = new CheckedWatch(each.request, machine.revision);
-                watches.set(stream.watch(each.request), watch);
-              } else if (each.kind === "take") {
-                for (let left = each.count; left > 0 && take(); left--);
-              } else if (each.kind === "progress") stream.requestProgress();
-              else await machine.restore(machine.snapshot());
-            }
-            while (take());
-            for (const watch of watches.values()) {
-              watch.finish(naive);
-              events += watch.events.length;
-              if (watch.compactedAt !== undefined) compacted++;
-            }
-            expect(stream.size).toBe(
-              [...watches.values()].filter(({ compactedAt }) => compactedAt === undefined).length,
-            );
-          },
-        ),
-        { numRuns: 600 },
-      );
-      expect(events).toBeGreaterThan(1_000);
-      expect(compacted).toBeGreaterThan(50);
-    },
-  );
+  it("ordered, unique, atomic, reliable: matches a naive store at any reading speed", async () => {
+    let events = 0;
+    let compacted = 0;
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(step, { minLength: 20, maxLength: 80, size: "max" }),
+        fc.constantFrom(1, 60, 1_000_000),
+        async (steps, maxMessageBytes) => {
+          const machine = new KvStateMachine();
+          const naive = new NaiveStore();
+          const stream = new WatchHub(machine).openStream({ maxMessageBytes });
+          const watches = new Map<number, CheckedWatch>();
+          const take = (): boolean => {
+            const message = stream.next();
+            if (message === undefined) return false;
+            if (message !== "working") watches.get(message.watchId)!.take(message, naive);
+            return true;
+          };
+          for (const each of steps) {
+            if (each.kind === "command") {
+              if (run(machine, each.command).kind !== "refused") naive.command(each.command);
+            } else if (each.kind === "watch") {
+              const watch = new CheckedWatch(each.request, machine.revision);
+              watches.set(stream.watch(each.request), watch);
+            } else if (each.kind === "take") {
+              for (let left = each.count; left > 0 && take(); left--);
+            } else if (each.kind === "progress") stream.requestProgress();
+            else await machine.restore(machine.snapshot());
+          }
+          while (take());
+          for (const watch of watches.values()) {
+            watch.finish(naive);
+            events += watch.events.length;
+            if (watch.compactedAt !== undefined) compacted++;
+          }
+          expect(stream.size).toBe(
+            [...watches.values()].filter(({ compactedAt }) => compactedAt === undefined).length,
+          );
+        },
+      ),
+      { numRuns: 600 },
+    );
+    expect(events).toBeGreaterThan(1_000);
+    expect(compacted).toBeGreaterThan(50);
+  });
 
   it("starts after the current revision or at the requested one, even in the future", () => {
     const machine = new KvStateMachine();
@@ -154,23 +150,17 @@ describe("watches", () => {
     expect(stream.cancel(gone)).toBe(false);
   });
 
-  it(
-    "a slow watch needs bounded memory and gets every event from history",
-    { tags: "long" },
-    () => {
-      const { machine, stream } = started(withPrefix("a"), { key: "a/7" });
-      for (let write = 0; write < 40_000; write++) run(machine, put(`a/${write % 10}`));
-      const events = drained(stream).flatMap((message) =>
-        message.kind === "events"
-          ? message.batch.events.map((event) => ({ ...event, message }))
-          : [],
-      );
-      const of = (watchId: number): number[] =>
-        events.filter(({ message }) => message.watchId === watchId).map(({ kv }) => kv.modRevision);
-      expect(of(1)).toEqual(Array.from({ length: 40_000 }, (_, at) => at + 2));
-      expect(of(2)).toEqual(Array.from({ length: 4_000 }, (_, at) => at * 10 + 9));
-    },
-  );
+  it("a slow watch needs bounded memory and gets every event from history", () => {
+    const { machine, stream } = started(withPrefix("a"), { key: "a/7" });
+    for (let write = 0; write < 40_000; write++) run(machine, put(`a/${write % 10}`));
+    const events = drained(stream).flatMap((message) =>
+      message.kind === "events" ? message.batch.events.map((event) => ({ ...event, message })) : [],
+    );
+    const of = (watchId: number): number[] =>
+      events.filter(({ message }) => message.watchId === watchId).map(({ kv }) => kv.modRevision);
+    expect(of(1)).toEqual(Array.from({ length: 40_000 }, (_, at) => at + 2));
+    expect(of(2)).toEqual(Array.from({ length: 4_000 }, (_, at) => at * 10 + 9));
+  });
 
   it("watches of one range share their batches and encodings", () => {
     const { machine, stream } = started(withPrefix("a"), withPrefix("a"));

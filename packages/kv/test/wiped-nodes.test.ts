@@ -64,7 +64,7 @@ async function createStore(consensus: Consensus, origin: "grown" | "peers") {
 describe("a Raft store with wiped nodes", () => {
   wipeCases(raftConsensus, recoverRaft);
 });
-describe("a Paxos store with wiped nodes", { tags: "long" }, () => {
+describe("a Paxos store with wiped nodes", () => {
   wipeCases(paxosConsensus, recoverPaxosLog);
 });
 

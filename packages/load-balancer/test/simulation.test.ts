@@ -65,7 +65,7 @@ describe("simulation", () => {
     expect(run(1)).not.toEqual(run(2));
   });
 
-  it("every measured request either succeeds or fails", { tags: "long" }, () => {
+  it("every measured request either succeeds or fails", () => {
     for (const make of SCENARIOS) {
       const scenario = { ...make(1), durationMs: 12_000 };
       const expected = (scenario.requestsPerSecond * (12_000 - scenario.warmUpMs)) / 1_000;
@@ -82,7 +82,7 @@ describe("simulation", () => {
     },
   );
 
-  it("a server that fails fast attracts less than its fair share", { tags: "long" }, () => {
+  it("a server that fails fast attracts less than its fair share", () => {
     const scenario = SCENARIOS.map((make) => make(1)).find(({ name }) => name.includes("fails"));
     for (const kind of ["adaptive", "peak-ewma", "least-response-time", "prequal"] as const) {
       const { shares } = simulate(scenario as Scenario, policyOf({ kind }));

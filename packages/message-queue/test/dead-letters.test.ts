@@ -180,7 +180,7 @@ describe("dead letters", () => {
     expect(await valuesOf(queue.topic("t").deadLetters().list())).toEqual([1]);
   });
 
-  it("are retried once while the leader stops", { tags: "long" }, async () => {
+  it("are retried once while the leader stops", async () => {
     const { voters, leader, transportOf } = await threeNodes();
     const transport = await transportOf("app");
     await using client = connectMessageQueue({ nodes: voters }, { transport });

@@ -347,7 +347,7 @@ describe("work", () => {
     expect(runs).toEqual(delays.toSorted((a, b) => a - b).map((delayMs) => [delayMs, true]));
   });
 
-  it("takes over more jobs than fit in one response", { tags: "long" }, async () => {
+  it("takes over more jobs than fit in one response", async () => {
     const { clock, connect, publish, run, lag } = await virtualQueue();
     await publish(upTo(12_000), { delayMs: 5_000 });
     const first = (await connect()).work({}, never);

@@ -122,7 +122,7 @@ describe("LogWalStorage", () => {
     expect(identity.birth).not.toBe(first.birth);
   });
 
-  it("keeps every acknowledged promise after a torn write", { tags: "long" }, async () => {
+  it("keeps every acknowledged promise after a torn write", async () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(), fc.nat({ max: 5 }), async (seed, acknowledged) => {
         const disk = new MemoryFileSystem();
@@ -147,27 +147,23 @@ describe("LogWalStorage", () => {
     );
   });
 
-  it(
-    "reports a corrupt record before the tail, and changes nothing",
-    { tags: "long" },
-    async () => {
-      const disk = new MemoryFileSystem();
-      const { storage } = await opened(disk);
-      await storage.persist(write(accepted(LOW, 1, ["first"])));
-      await storage.persist(write(promised(HIGH)));
-      await storage.persist(write(accepted(HIGH, 2, ["second"])));
-      await storage.close();
-      const [segment] = (await disk.list("/data/n1/log")).map((name) => `/data/n1/log/${name}`);
-      const file = disk.file(segment!);
-      const content = new Uint8Array(file.size);
-      file.read(content, 0);
-      const at = Buffer.from(content).indexOf("first");
-      file.flipBit(at, 0);
-      await expect(opened(disk)).rejects.toMatchObject({ code: "damaged" });
-      file.flipBit(at, 0);
-      expect((await opened(disk)).accepted).toEqual(["1:1:first", "2:2:second"]);
-    },
-  );
+  it("reports a corrupt record before the tail, and changes nothing", async () => {
+    const disk = new MemoryFileSystem();
+    const { storage } = await opened(disk);
+    await storage.persist(write(accepted(LOW, 1, ["first"])));
+    await storage.persist(write(promised(HIGH)));
+    await storage.persist(write(accepted(HIGH, 2, ["second"])));
+    await storage.close();
+    const [segment] = (await disk.list("/data/n1/log")).map((name) => `/data/n1/log/${name}`);
+    const file = disk.file(segment!);
+    const content = new Uint8Array(file.size);
+    file.read(content, 0);
+    const at = Buffer.from(content).indexOf("first");
+    file.flipBit(at, 0);
+    await expect(opened(disk)).rejects.toMatchObject({ code: "damaged" });
+    file.flipBit(at, 0);
+    expect((await opened(disk)).accepted).toEqual(["1:1:first", "2:2:second"]);
+  });
 
   it("keeps the promise and later slots when it compacts", async () => {
     const disk = new MemoryFileSystem();

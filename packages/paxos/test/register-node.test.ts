@@ -446,7 +446,7 @@ describe("changeMembers (CASPaxos §2.3)", () => {
     await committed(a.set("k", TEA));
   });
 
-  it("an added node has all keys and counts toward a quorum", { tags: "long" }, async () => {
+  it("an added node has all keys and counts toward a quorum", async () => {
     register = new VirtualRegister();
     const [a] = await register.bootAll();
     for (let at = 0; at < 300; at++) await committed(a.set(`k${at}`, TEA));

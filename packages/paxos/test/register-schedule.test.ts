@@ -7,22 +7,18 @@ import { RegisterCluster } from "./register-cluster.ts";
 const SEEDS = 100;
 
 describe("the register's cores under an adversarial scheduler", () => {
-  it(
-    "each key's history is linearizable, and all operations finish",
-    { tags: "long" },
-    async () => {
-      let answered = 0;
-      let checked = 0;
-      for (let seed = 1; seed <= SEEDS; seed++) {
-        const { failure, coverage } = await cores.run(seed, { mode: "safety" });
-        expect(failure, `pnpm sim register-core --seed ${seed} --mode safety`).toBeUndefined();
-        answered += coverage["answers under faults"]!;
-        checked += coverage["checked histories"]!;
-      }
-      expect(answered).toBeGreaterThan(SEEDS * 5);
-      expect(checked).toBeGreaterThan(SEEDS * 0.9);
-    },
-  );
+  it("each key's history is linearizable, and all operations finish", async () => {
+    let answered = 0;
+    let checked = 0;
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const { failure, coverage } = await cores.run(seed, { mode: "safety" });
+      expect(failure, `pnpm sim register-core --seed ${seed} --mode safety`).toBeUndefined();
+      answered += coverage["answers under faults"]!;
+      checked += coverage["checked histories"]!;
+    }
+    expect(answered).toBeGreaterThan(SEEDS * 5);
+    expect(checked).toBeGreaterThan(SEEDS * 0.9);
+  });
 
   it("a configuration of an earlier epoch is ignored", () => {
     const cluster = new RegisterCluster(["n1", "n2", "n3"]);

@@ -279,18 +279,14 @@ describe("PlaceIndex", () => {
     );
   });
 
-  it(
-    "takes 21 to 43 bytes per key for a million keys, without hash collisions",
-    { tags: "long" },
-    () => {
-      const hasher = new KeyHasher({ high: 123, low: 456 });
-      const index = new PlaceIndex();
-      for (let key = 0; key < 1_000_000; key++) index.set(hasher.hash(`order/${key}`), key);
-      expect(index.size).toBe(1_000_000);
-      expect(index.bytes / index.size).toBeLessThan(43);
-      for (let key = 0; key < 1_000_000; key += 997) {
-        expect(index.get(hasher.hash(`order/${key}`))).toBe(key);
-      }
-    },
-  );
+  it("takes 21 to 43 bytes per key for a million keys, without hash collisions", () => {
+    const hasher = new KeyHasher({ high: 123, low: 456 });
+    const index = new PlaceIndex();
+    for (let key = 0; key < 1_000_000; key++) index.set(hasher.hash(`order/${key}`), key);
+    expect(index.size).toBe(1_000_000);
+    expect(index.bytes / index.size).toBeLessThan(43);
+    for (let key = 0; key < 1_000_000; key += 997) {
+      expect(index.get(hasher.hash(`order/${key}`))).toBe(key);
+    }
+  });
 });

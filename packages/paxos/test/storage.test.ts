@@ -59,7 +59,7 @@ describe("WalSynodStorage", () => {
     expect(again.identity.votes).toBe(false);
   });
 
-  it("a torn record is discarded, and earlier records survive", { tags: "long" }, async () => {
+  it("a torn record is discarded, and earlier records survive", async () => {
     const value = "noodles".repeat(500);
     for (let seed = 0; seed < 100; seed++) {
       const disk = new MemoryFileSystem();

@@ -75,77 +75,65 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
-  it(
-    "all acknowledged commands survive a simultaneous power loss on all nodes",
-    { tags: "long" },
-    async () => {
-      const cluster = await started();
-      const first = await cluster.leader();
-      const texts = Array.from({ length: 30 }, (_, at) => `${at}`);
-      for (const text of texts) expect(await propose(cluster, first, text)).toBe("committed");
-      for (const member of Array.from(cluster.members)) {
-        member.disk.crash();
-        await member.stop().catch(() => {});
-      }
-      for (const { name, disk } of Array.from(cluster.members)) await cluster.boot(name, disk);
-      await cluster.leader();
-      for (const { machine } of cluster.members) {
-        await cluster.until(() => machine.lines.length === texts.length);
-        expect(machine.lines).toEqual(texts);
-      }
-      await cluster.stop();
-    },
-  );
+  it("all acknowledged commands survive a simultaneous power loss on all nodes", async () => {
+    const cluster = await started();
+    const first = await cluster.leader();
+    const texts = Array.from({ length: 30 }, (_, at) => `${at}`);
+    for (const text of texts) expect(await propose(cluster, first, text)).toBe("committed");
+    for (const member of Array.from(cluster.members)) {
+      member.disk.crash();
+      await member.stop().catch(() => {});
+    }
+    for (const { name, disk } of Array.from(cluster.members)) await cluster.boot(name, disk);
+    await cluster.leader();
+    for (const { machine } of cluster.members) {
+      await cluster.until(() => machine.lines.length === texts.length);
+      expect(machine.lines).toEqual(texts);
+    }
+    await cluster.stop();
+  });
 
-  it(
-    "§7: snapshots bound the log, and a restart restores the state and the sessions",
-    { tags: "long" },
-    async () => {
-      const cluster = await started({ snapshotAfterBytes: 500, catchUpEntries: 5 });
-      const first = await cluster.leader();
-      const session = { sessionId: 0, sequence: 1, answeredBelow: 1 };
-      void first.log.openSession().then((outcome) => {
-        if (outcome.kind === "committed") session.sessionId = outcome.result;
-      });
-      await cluster.until(() => session.sessionId > 0);
-      void first.log.propose(bytes("once"), { session });
-      for (let at = 0; at < 100; at++) await propose(cluster, first, `line ${at}`);
-      await cluster.until(() => first.log.metrics().snapshotsTaken > 2);
-      const { firstIndex, lastIndex, snapshotIndex } = first.log.status();
-      expect(firstIndex).toBeGreaterThan(50);
-      expect(snapshotIndex).toBeGreaterThan(firstIndex);
-      expect(lastIndex - firstIndex).toBeLessThan(60);
-      await cluster.stop();
-      for (const { name, disk } of Array.from(cluster.members)) await cluster.boot(name, disk);
-      const next = await cluster.leader();
-      let again: unknown;
-      void next.log.propose(bytes("once"), { session }).then((outcome) => (again = outcome));
-      await cluster.until(() => again !== undefined);
-      expect(again).toMatchObject({ kind: "committed", result: bytes("1") });
-      expect(next.machine.lines).toHaveLength(101);
-      await cluster.stop();
-    },
-  );
+  it("§7: snapshots bound the log, and a restart restores the state and the sessions", async () => {
+    const cluster = await started({ snapshotAfterBytes: 500, catchUpEntries: 5 });
+    const first = await cluster.leader();
+    const session = { sessionId: 0, sequence: 1, answeredBelow: 1 };
+    void first.log.openSession().then((outcome) => {
+      if (outcome.kind === "committed") session.sessionId = outcome.result;
+    });
+    await cluster.until(() => session.sessionId > 0);
+    void first.log.propose(bytes("once"), { session });
+    for (let at = 0; at < 100; at++) await propose(cluster, first, `line ${at}`);
+    await cluster.until(() => first.log.metrics().snapshotsTaken > 2);
+    const { firstIndex, lastIndex, snapshotIndex } = first.log.status();
+    expect(firstIndex).toBeGreaterThan(50);
+    expect(snapshotIndex).toBeGreaterThan(firstIndex);
+    expect(lastIndex - firstIndex).toBeLessThan(60);
+    await cluster.stop();
+    for (const { name, disk } of Array.from(cluster.members)) await cluster.boot(name, disk);
+    const next = await cluster.leader();
+    let again: unknown;
+    void next.log.propose(bytes("once"), { session }).then((outcome) => (again = outcome));
+    await cluster.until(() => again !== undefined);
+    expect(again).toMatchObject({ kind: "committed", result: bytes("1") });
+    expect(next.machine.lines).toHaveLength(101);
+    await cluster.stop();
+  });
 
-  it(
-    "a follower behind the compacted log gets a snapshot, larger than any message",
-    { tags: "long" },
-    async () => {
-      const cluster = await started({ snapshotAfterBytes: 300_000, catchUpEntries: 0 });
-      const first = await cluster.leader();
-      const [behind] = cluster.members.filter((member) => member !== first);
-      cluster.isolate(behind!.name);
-      const line = "x".repeat(100_000);
-      for (let at = 0; at < 30; at++) await propose(cluster, first, `${at} ${line}`);
-      await cluster.until(() => first.log.status().firstIndex > 20);
-      cluster.heal();
-      await cluster.until(() => behind!.machine.lines.length === 30);
-      expect(behind!.log.metrics().snapshotsReceived).toBeGreaterThan(0);
-      expect(behind!.machine.lines).toEqual(first.machine.lines);
-      expect(behind!.log.status().snapshotIndex).toBeGreaterThan(0);
-      await cluster.stop();
-    },
-  );
+  it("a follower behind the compacted log gets a snapshot, larger than any message", async () => {
+    const cluster = await started({ snapshotAfterBytes: 300_000, catchUpEntries: 0 });
+    const first = await cluster.leader();
+    const [behind] = cluster.members.filter((member) => member !== first);
+    cluster.isolate(behind!.name);
+    const line = "x".repeat(100_000);
+    for (let at = 0; at < 30; at++) await propose(cluster, first, `${at} ${line}`);
+    await cluster.until(() => first.log.status().firstIndex > 20);
+    cluster.heal();
+    await cluster.until(() => behind!.machine.lines.length === 30);
+    expect(behind!.log.metrics().snapshotsReceived).toBeGreaterThan(0);
+    expect(behind!.machine.lines).toEqual(first.machine.lines);
+    expect(behind!.log.status().snapshotIndex).toBeGreaterThan(0);
+    await cluster.stop();
+  });
 
   it("a leader replaces its corrupt snapshot when a follower needs it", async () => {
     const cluster = await started({ snapshotAfterBytes: 300, catchUpEntries: 0 });

@@ -11,7 +11,7 @@ describe("on simulated machines with faults", () => {
     expect(failure).toBeUndefined();
   });
 
-  it("the same seed gives the same trace", { tags: "long" }, async () => {
+  it("the same seed gives the same trace", async () => {
     const first = await target.run(28, { mode: "safety" });
     expect(await target.run(28, { mode: "safety" })).toEqual(first);
   });

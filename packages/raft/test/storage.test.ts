@@ -94,26 +94,22 @@ describe("WalStorage", () => {
     expect(order).toEqual(["entries", "hard state"]);
   });
 
-  it(
-    "entries are never durable before the term that they came with",
-    { tags: "long" },
-    async () => {
-      for (let crashAt = 1; crashAt < 12; crashAt++) {
-        const disk = new MemoryFileSystem();
-        const { storage } = await opened(disk);
-        let operations = 0;
-        disk.onOperation = () => {
-          if (++operations >= crashAt) throw new Error("power lost");
-        };
-        const hardState = { term: 9, votedFor: undefined };
-        await storage.persist(write({ hardState, entries: entries(9, "a") })).catch(() => {});
-        disk.onOperation = () => {};
-        disk.crash(seededRandom(crashAt));
-        const found = await opened(disk);
-        if (found.log.length > 0) expect(found.hardState.term).toBe(9);
-      }
-    },
-  );
+  it("entries are never durable before the term that they came with", async () => {
+    for (let crashAt = 1; crashAt < 12; crashAt++) {
+      const disk = new MemoryFileSystem();
+      const { storage } = await opened(disk);
+      let operations = 0;
+      disk.onOperation = () => {
+        if (++operations >= crashAt) throw new Error("power lost");
+      };
+      const hardState = { term: 9, votedFor: undefined };
+      await storage.persist(write({ hardState, entries: entries(9, "a") })).catch(() => {});
+      disk.onOperation = () => {};
+      disk.crash(seededRandom(crashAt));
+      const found = await opened(disk);
+      if (found.log.length > 0) expect(found.hardState.term).toBe(9);
+    }
+  });
 
   it("after a failed write, all later writes are rejected", async () => {
     const disk = new MemoryFileSystem();
@@ -131,7 +127,7 @@ describe("WalStorage", () => {
     );
   });
 
-  it("a compacted log keeps its base's term and the later entries", { tags: "long" }, async () => {
+  it("a compacted log keeps its base's term and the later entries", async () => {
     const disk = new MemoryFileSystem();
     const { storage } = await opened(disk);
     await storage.persist(write({ entries: entries(3, "a", "b", "c", "d") }));
@@ -142,22 +138,18 @@ describe("WalStorage", () => {
     expect(found.log).toEqual(["3:c", "3:d"]);
   });
 
-  it(
-    "a crash between saving a snapshot and resetting the log is repaired at the next start",
-    { tags: "long" },
-    async () => {
-      const disk = new MemoryFileSystem();
-      const { storage } = await opened(disk);
-      await storage.persist(write({ entries: entries(1, "a", "b") }));
-      await storage.snapshots.save({ index: 10, term: 4 }, chunks("from", "the leader"));
-      disk.crash(); // The log has not been reset yet.
-      const found = await opened(disk);
-      expect(found).toMatchObject({ base: { index: 10, term: 4 }, log: [] });
-      await found.storage.persist(write({ firstIndex: 11, entries: entries(4, "k") }));
-      disk.crash();
-      expect((await opened(disk)).log).toEqual(["4:k"]);
-    },
-  );
+  it("a crash between saving a snapshot and resetting the log is repaired at the next start", async () => {
+    const disk = new MemoryFileSystem();
+    const { storage } = await opened(disk);
+    await storage.persist(write({ entries: entries(1, "a", "b") }));
+    await storage.snapshots.save({ index: 10, term: 4 }, chunks("from", "the leader"));
+    disk.crash(); // The log has not been reset yet.
+    const found = await opened(disk);
+    expect(found).toMatchObject({ base: { index: 10, term: 4 }, log: [] });
+    await found.storage.persist(write({ firstIndex: 11, entries: entries(4, "k") }));
+    disk.crash();
+    expect((await opened(disk)).log).toEqual(["4:k"]);
+  });
 
   it("§7: a log that contains the snapshot's last entry is kept after a crash", async () => {
     const disk = new MemoryFileSystem();
@@ -181,19 +173,15 @@ describe("WalStorage", () => {
     expect(await opened(disk)).toMatchObject({ base: resetTo, log: ["2:i"] });
   });
 
-  it(
-    "a thousand elections leave a small hard-state log, whose last record counts",
-    { tags: "long" },
-    async () => {
-      const disk = new MemoryFileSystem();
-      const { storage } = await opened(disk);
-      for (let term = 1; term <= 1_000; term++) {
-        await storage.persist(write({ hardState: { term, votedFor: "n3" } }));
-      }
-      disk.crash();
-      expect((await opened(disk)).hardState).toMatchObject({ term: 1_000, votedFor: "n3" });
-    },
-  );
+  it("a thousand elections leave a small hard-state log, whose last record counts", async () => {
+    const disk = new MemoryFileSystem();
+    const { storage } = await opened(disk);
+    for (let term = 1; term <= 1_000; term++) {
+      await storage.persist(write({ hardState: { term, votedFor: "n3" } }));
+    }
+    disk.crash();
+    expect((await opened(disk)).hardState).toMatchObject({ term: 1_000, votedFor: "n3" });
+  });
 
   it("the directory of another node or of other voters is rejected by name", async () => {
     const disk = new MemoryFileSystem();

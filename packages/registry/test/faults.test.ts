@@ -168,7 +168,7 @@ describe("unexpected contents of the store", () => {
     expect(await bed.until(registry.instances("orders"))).toMatchObject([{ version: "2" }]);
   });
 
-  it("a watch of 10,000 instances reuses the unchanged ones", { tags: "long" }, async () => {
+  it("a watch of 10,000 instances reuses the unchanged ones", async () => {
     const bed = await TestBed.open();
     const { registry, client } = await bed.process();
     const write = (id: number, port: number) =>

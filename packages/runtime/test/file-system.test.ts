@@ -58,14 +58,12 @@ describe("systemFileSystem", () => {
     },
   );
 
-  it.skipIf(process.getuid?.() === 0)(
-    "not-permitted: a file without permissions (skipped for root, which ignores them)",
-    async () => {
-      const { directory } = await onSystem();
-      const path = join(directory, "a");
-      await (await systemFileSystem.open(path, { create: "new" })).close();
-      await chmod(path, 0);
-      await expect(systemFileSystem.open(path)).rejects.toMatchObject({ code: "not-permitted" });
-    },
-  );
+  it("not-permitted: a file without permissions", async ({ skip }) => {
+    skip(process.getuid?.() === 0, "not applicable: root ignores permissions");
+    const { directory } = await onSystem();
+    const path = join(directory, "a");
+    await (await systemFileSystem.open(path, { create: "new" })).close();
+    await chmod(path, 0);
+    await expect(systemFileSystem.open(path)).rejects.toMatchObject({ code: "not-permitted" });
+  });
 });

@@ -52,34 +52,30 @@ async function withDisk(
 }
 
 describe("a simulated disk", () => {
-  it(
-    "agrees with MemoryFileSystem on reads and on data lost in a crash",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(steps, async (program) => {
-          const { world, node } = await withDisk({ atPowerLoss: "vanish" });
-          const model = new MemoryFileSystem();
-          await world.settled(createFile(node.instance!));
-          await createFile(model);
-          for (const [at, step] of program.entries()) {
-            if (step.kind === "crash") {
-              await node.restart();
-              model.crash();
-              continue;
-            }
-            const ours = await world.settled(node.instance!.open("/d/file"));
-            await world.settled(applyStep(step, ours, at + 1));
-            await applyStep(step, await model.open("/d/file"), at + 1);
+  it("agrees with MemoryFileSystem on reads and on data lost in a crash", async () => {
+    await fc.assert(
+      fc.asyncProperty(steps, async (program) => {
+        const { world, node } = await withDisk({ atPowerLoss: "vanish" });
+        const model = new MemoryFileSystem();
+        await world.settled(createFile(node.instance!));
+        await createFile(model);
+        for (const [at, step] of program.entries()) {
+          if (step.kind === "crash") {
+            await node.restart();
+            model.crash();
+            continue;
           }
           const ours = await world.settled(node.instance!.open("/d/file"));
-          const found = await world.settled(contentOf(ours));
-          expect(found).toEqual(await contentOf(await model.open("/d/file")));
-        }),
-        { numRuns: 60 },
-      );
-    },
-  );
+          await world.settled(applyStep(step, ours, at + 1));
+          await applyStep(step, await model.open("/d/file"), at + 1);
+        }
+        const ours = await world.settled(node.instance!.open("/d/file"));
+        const found = await world.settled(contentOf(ours));
+        expect(found).toEqual(await contentOf(await model.open("/d/file")));
+      }),
+      { numRuns: 60 },
+    );
+  });
 
   it.each([
     ["/file", "/"],

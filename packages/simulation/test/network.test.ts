@@ -125,7 +125,7 @@ describe("a simulated network", () => {
     expect(world.trace.counts()["message lost in a partition"]).toBe(1);
   });
 
-  it("drops 150,000 messages that are in flight in a partition", { tags: "long" }, async () => {
+  it("drops 150,000 messages that are in flight in a partition", async () => {
     const { world, a } = await pair({ latencyMs: { min: 10, mean: 10, max: 10 } });
     world.network.block("a", "b");
     a.send("b", "m", new Uint8Array());

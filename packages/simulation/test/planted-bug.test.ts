@@ -16,30 +16,26 @@ async function firstFailure(
 }
 
 describe("a swarm", () => {
-  it(
-    "finds a counter that acknowledges before replicating, and reports a shrunk replay",
-    { tags: "long" },
-    async () => {
-      const target = counterTarget("before replication");
-      const { seed, result } = (await firstFailure(target))!;
-      const options = { mode: "safety" } as const;
-      const report = await reportFailure(target, seed, options, result, { commit: "abc123" });
-      expect(report.reason).toMatch(/n[23] counted \d+, and \d+ was acknowledged/);
-      for (const part of [`seed ${seed}`, "commit abc123", report.replay, "last events"]) {
-        expect(report.text).toContain(part);
-      }
-      // The replay command alone reproduces the failure.
-      const [, only = ""] = /--only ([\d,]+)/.exec(report.replay) ?? [];
-      const kept = only.split(",").map(Number);
-      expect(kept.length).toBeLessThan(Math.max(2, result.plan.length));
-      const again = await target.run(seed, { ...options, only: kept });
-      expect(again.failure?.reason).toBe(report.reason);
-      const without = await target.run(seed, { ...options, only: [] });
-      expect(without.failure).toBeUndefined();
-    },
-  );
+  it("finds a counter that acknowledges before replicating, and reports a shrunk replay", async () => {
+    const target = counterTarget("before replication");
+    const { seed, result } = (await firstFailure(target))!;
+    const options = { mode: "safety" } as const;
+    const report = await reportFailure(target, seed, options, result, { commit: "abc123" });
+    expect(report.reason).toMatch(/n[23] counted \d+, and \d+ was acknowledged/);
+    for (const part of [`seed ${seed}`, "commit abc123", report.replay, "last events"]) {
+      expect(report.text).toContain(part);
+    }
+    // The replay command alone reproduces the failure.
+    const [, only = ""] = /--only ([\d,]+)/.exec(report.replay) ?? [];
+    const kept = only.split(",").map(Number);
+    expect(kept.length).toBeLessThan(Math.max(2, result.plan.length));
+    const again = await target.run(seed, { ...options, only: kept });
+    expect(again.failure?.reason).toBe(report.reason);
+    const without = await target.run(seed, { ...options, only: [] });
+    expect(without.failure).toBeUndefined();
+  });
 
-  it("passes and exercises a counter that replicates first", { tags: "long" }, async () => {
+  it("passes and exercises a counter that replicates first", async () => {
     const target = counterTarget("after replication");
     expect(await firstFailure(target)).toBeUndefined();
     const { coverage, faults, operations } = await target.run(1, { mode: "liveness" });

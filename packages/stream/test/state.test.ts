@@ -131,42 +131,38 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       );
     });
 
-    it(
-      "capture the state at the barrier despite writes during incremental encoding",
-      { tags: "long" },
-      () => {
-        fc.assert(
-          fc.property(calls, pieceLimits, (made, pieces) => {
-            const { rows, timers } = make(["one", "two"]);
-            const options = { keyGroups: KEY_GROUPS, codec: v8Codec, pieces };
-            const layers: OperatorLayer[] = [];
-            const atBarrier: (readonly string[])[] = [];
-            let pending: LayerPieces | undefined;
-            const finish = (): void => {
-              if (pending) layers.push(all(pending));
+    it("capture the state at the barrier despite writes during incremental encoding", () => {
+      fc.assert(
+        fc.property(calls, pieceLimits, (made, pieces) => {
+          const { rows, timers } = make(["one", "two"]);
+          const options = { keyGroups: KEY_GROUPS, codec: v8Codec, pieces };
+          const layers: OperatorLayer[] = [];
+          const atBarrier: (readonly string[])[] = [];
+          let pending: LayerPieces | undefined;
+          const finish = (): void => {
+            if (pending) layers.push(all(pending));
+            pending = undefined;
+          };
+          for (const call of [...made, { kind: "checkpoint" as const }]) {
+            if (call.kind === "checkpoint") {
+              finish();
+              pending = keyedLayer(rows, 5, options);
+              atBarrier.push(contents(rows));
+            } else if (call.kind === "piece") {
+              const piece = pending?.next();
+              if (!piece?.done) continue;
+              layers.push(piece.value);
               pending = undefined;
-            };
-            for (const call of [...made, { kind: "checkpoint" as const }]) {
-              if (call.kind === "checkpoint") {
-                finish();
-                pending = keyedLayer(rows, 5, options);
-                atBarrier.push(contents(rows));
-              } else if (call.kind === "piece") {
-                const piece = pending?.next();
-                if (!piece?.done) continue;
-                layers.push(piece.value);
-                pending = undefined;
-              } else {
-                perform(rows, timers, call);
-              }
+            } else {
+              perform(rows, timers, call);
             }
-            finish();
-            expect(layers.map((_, at) => contentsOf(layers.slice(0, at + 1)))).toEqual(atBarrier);
-          }),
-          runs(500),
-        );
-      },
-    );
+          }
+          finish();
+          expect(layers.map((_, at) => contentsOf(layers.slice(0, at + 1)))).toEqual(atBarrier);
+        }),
+        runs(500),
+      );
+    });
 
     it("are encoded at the barrier if small, and incrementally otherwise", () => {
       const made = (keys: number, bytes: number): boolean => {
@@ -185,40 +181,36 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
       expect(made(2_000, 1_000)).toBe(false);
     });
 
-    it(
-      "split by key groups, give each subtask the keys that it owns and no others",
-      { tags: "long" },
-      () => {
-        fc.assert(
-          fc.property(
-            fc.uniqueArray(fc.string()),
-            fc.integer({ min: 1, max: KEY_GROUPS }),
-            (keys, subtasks) => {
-              const { rows } = make(["value"]);
-              for (const one of keys) {
-                rows.select(one);
-                rows.put(0, one);
+    it("split by key groups, give each subtask the keys that it owns and no others", () => {
+      fc.assert(
+        fc.property(
+          fc.uniqueArray(fc.string()),
+          fc.integer({ min: 1, max: KEY_GROUPS }),
+          (keys, subtasks) => {
+            const { rows } = make(["value"]);
+            for (const one of keys) {
+              rows.select(one);
+              rows.put(0, one);
+            }
+            const { groups, own } = wholeLayer(rows, 0, KEY_GROUPS);
+            const found: string[] = [];
+            for (let subtask = 0; subtask < subtasks; subtask++) {
+              const isMine = (group: number): boolean =>
+                subtaskOfGroup(group, KEY_GROUPS, subtasks) === subtask;
+              const mine = new Map([...groups].filter(([group]) => isMine(group)));
+              const part = make(["value"]);
+              restoreKeyed(part.rows, part.timers, [{ groups: mine, own }], v8Codec);
+              for (const row of part.rows) {
+                expect(isMine(keyGroup(row.key, KEY_GROUPS))).toBe(true);
+                found.push(row.key);
               }
-              const { groups, own } = wholeLayer(rows, 0, KEY_GROUPS);
-              const found: string[] = [];
-              for (let subtask = 0; subtask < subtasks; subtask++) {
-                const isMine = (group: number): boolean =>
-                  subtaskOfGroup(group, KEY_GROUPS, subtasks) === subtask;
-                const mine = new Map([...groups].filter(([group]) => isMine(group)));
-                const part = make(["value"]);
-                restoreKeyed(part.rows, part.timers, [{ groups: mine, own }], v8Codec);
-                for (const row of part.rows) {
-                  expect(isMine(keyGroup(row.key, KEY_GROUPS))).toBe(true);
-                  found.push(row.key);
-                }
-              }
-              expect(found.toSorted()).toEqual(keys.toSorted());
-            },
-          ),
-          runs(),
-        );
-      },
-    );
+            }
+            expect(found.toSorted()).toEqual(keys.toSorted());
+          },
+        ),
+        runs(),
+      );
+    });
 
     it("match states by name, so a new version may add, remove and reorder them", () => {
       const { rows } = make(["kept", "dropped"]);

@@ -11,7 +11,7 @@ import {
   postgresDecisions,
   postgresUndo,
   type SagaSteps,
-} from "../src/index.ts";
+} from "@quorate/transactions";
 
 /** The number of accounts in each database. The first two are PostgreSQL, the third is MariaDB. */
 export const ACCOUNTS = { north: 4_000, south: 3_000, west: 3_000 };

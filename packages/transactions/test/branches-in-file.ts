@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createTransactions, logDecisions, type Participant } from "../src/index.ts";
+import { createTransactions, logDecisions, type Participant } from "@quorate/transactions";
 
 const directory = process.env["STATE"]!;
 const file = join(directory, "branches");

@@ -101,17 +101,13 @@ describe("the kv participant", () => {
     expect(await keysOf(orders, "order/")).toHaveLength(50 - losers.length);
   });
 
-  it.for([50, 10])(
-    "sells exactly %i items to 50 buyers that retry",
-    { tags: ["long"] },
-    async (count) => {
-      await stock.put("soups", String(count));
-      const outcomes = await buyConcurrently(1_000);
-      expect(outcomes.filter(({ kind }) => kind === "committed")).toHaveLength(count);
-      expect(await stock.getString("soups")).toBe("0");
-      expect(await keysOf(orders, "order/")).toHaveLength(count);
-    },
-  );
+  it.for([50, 10])("sells exactly %i items to 50 buyers that retry", async (count) => {
+    await stock.put("soups", String(count));
+    const outcomes = await buyConcurrently(1_000);
+    expect(outcomes.filter(({ kind }) => kind === "committed")).toHaveLength(count);
+    expect(await stock.getString("soups")).toBe("0");
+    expect(await keysOf(orders, "order/")).toHaveLength(count);
+  });
 
   it.for(["orders", "stock"] as const)("retries after a key in %s has changed", async (name) => {
     let runs = 0;

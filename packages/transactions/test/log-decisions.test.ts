@@ -153,7 +153,7 @@ describe("decisions in a local log", () => {
     await expect(log.decide(["a"], undefined as never)).rejects.toThrow("decision must be");
   });
 
-  it("rejects an oversized decision as invalid, and stays usable", { tags: ["long"] }, async () => {
+  it("rejects an oversized decision as invalid, and stays usable", async () => {
     await using log = on(new MemoryFileSystem());
     const deciding = log.decide(["a"], "x".repeat(2 ** 26)).then(() => "stored");
     await expect(deciding).rejects.toMatchObject({ code: "invalid-option" });

@@ -1,9 +1,8 @@
 /** The servers and the helpers of the `mysqlUndo` tests. */
-import { noMariadb, type StartedServer, startMariadb } from "@quorate/servers";
+import { noMariadb, noMysql, type StartedServer, startMariadb, startMysql } from "@quorate/servers";
 import mysql2 from "mysql2/promise";
 import type { Pool, PoolOptions, RowDataPacket } from "mysql2/promise";
 import { mysqlUndo, type MysqlUndo } from "../src/index.ts";
-import { noMysql, startMysql } from "./peers/peers.ts";
 
 /** With a binary log, MariaDB's XA is unreliable, so undo is the only choice. */
 const BINARY_LOG = { "log-bin": "log", "sync-binlog": 1, "server-id": 1 };

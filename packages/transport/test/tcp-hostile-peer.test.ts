@@ -90,26 +90,22 @@ describe("a peer that completed the handshake", () => {
     await down;
   });
 
-  it(
-    "and sends requests without reading the responses is disconnected at a bounded queue size",
-    { tags: "long" },
-    async () => {
-      const limits = { maxMessageBytes: 64 * KIB, maxQueuedBytesPerPeer: 256 * KIB };
-      const alice = tcpNode("alice", limits);
-      alice.onRequest("m", () => new Uint8Array(60 * KIB));
-      await alice.start();
-      const mallory = await greeted(alice.address, "mallory", "alice");
-      const down = nextPeerEvent(alice, "mallory", "down");
-      const isDown = (): boolean => alice.metrics().peers["mallory"] === undefined;
-      mallory.write(NAME_M);
-      for (let id = 1; !isDown(); id++) {
-        if (!mallory.write(frame(FRAME.REQUEST, 0, id, new Uint8Array(100)))) await turn();
-        const queuedBytes = alice.metrics().peers["mallory"]?.queuedBytes ?? 0;
-        expect(queuedBytes).toBeLessThanOrEqual(2 * limits.maxQueuedBytesPerPeer + 128 * KIB);
-      }
-      await down;
-    },
-  );
+  it("and sends requests without reading the responses is disconnected at a bounded queue size", async () => {
+    const limits = { maxMessageBytes: 64 * KIB, maxQueuedBytesPerPeer: 256 * KIB };
+    const alice = tcpNode("alice", limits);
+    alice.onRequest("m", () => new Uint8Array(60 * KIB));
+    await alice.start();
+    const mallory = await greeted(alice.address, "mallory", "alice");
+    const down = nextPeerEvent(alice, "mallory", "down");
+    const isDown = (): boolean => alice.metrics().peers["mallory"] === undefined;
+    mallory.write(NAME_M);
+    for (let id = 1; !isDown(); id++) {
+      if (!mallory.write(frame(FRAME.REQUEST, 0, id, new Uint8Array(100)))) await turn();
+      const queuedBytes = alice.metrics().peers["mallory"]?.queuedBytes ?? 0;
+      expect(queuedBytes).toBeLessThanOrEqual(2 * limits.maxQueuedBytesPerPeer + 128 * KIB);
+    }
+    await down;
+  });
 
   it("and goes silent is pinged after one interval and disconnected after another", async () => {
     const clock = new VirtualClock();

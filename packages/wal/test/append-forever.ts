@@ -1,7 +1,7 @@
 import { writeSync } from "node:fs";
-import { openWal } from "../src/index.ts";
+import { openWal } from "@quorate/wal";
 
-/** Run by system.test.ts: appends numbered records and prints each index once it is durable. */
+/** Run by system.long.test.ts: appends numbered records and prints each index once it is durable. */
 const wal = await openWal({ directory: process.argv[2]!, segmentBytes: 64 * 1_024 });
 
 async function append(): Promise<never> {

@@ -22,36 +22,32 @@ async function mismatches(
 }
 
 describe("places", () => {
-  it(
-    "readAt returns every record, for any size, batch and segment, also after a restart",
-    { tags: "long" },
-    async () => {
-      const batches = fc.array(fc.array(fc.nat(3_000), { maxLength: 8 }), { maxLength: 12 });
-      await fc.assert(
-        fc.asyncProperty(batches, async (sizes) => {
-          const dependencies = { fileSystem: new MemoryFileSystem(), random: seededRandom(1) };
-          const wal = await openWal(OPTIONS, dependencies);
-          let number = 0;
-          const records = sizes.map((some) =>
-            some.map((size) => new Uint8Array(size).fill(number++ % 251)),
-          );
-          const placed = await Promise.all(records.map((batch) => wal.appendPlaced(batch)));
-          const places = placed.flatMap((some) => [...some]);
-          const all = records.flat();
-          for (const [at, place] of places.entries())
-            expect(await wal.readAt(place)).toEqual(all[at]);
-          await wal.close();
-          const again = await openWal(OPTIONS, dependencies);
-          const seen: number[] = [];
-          for await (const { place } of again.read(again.firstIndex)) seen.push(place);
-          expect(seen).toEqual(places);
-          expect(await mismatches(again, places, all)).toEqual([]);
-          await again.close();
-        }),
-        { numRuns: 10 },
-      );
-    },
-  );
+  it("readAt returns every record, for any size, batch and segment, also after a restart", async () => {
+    const batches = fc.array(fc.array(fc.nat(3_000), { maxLength: 8 }), { maxLength: 12 });
+    await fc.assert(
+      fc.asyncProperty(batches, async (sizes) => {
+        const dependencies = { fileSystem: new MemoryFileSystem(), random: seededRandom(1) };
+        const wal = await openWal(OPTIONS, dependencies);
+        let number = 0;
+        const records = sizes.map((some) =>
+          some.map((size) => new Uint8Array(size).fill(number++ % 251)),
+        );
+        const placed = await Promise.all(records.map((batch) => wal.appendPlaced(batch)));
+        const places = placed.flatMap((some) => [...some]);
+        const all = records.flat();
+        for (const [at, place] of places.entries())
+          expect(await wal.readAt(place)).toEqual(all[at]);
+        await wal.close();
+        const again = await openWal(OPTIONS, dependencies);
+        const seen: number[] = [];
+        for await (const { place } of again.read(again.firstIndex)) seen.push(place);
+        expect(seen).toEqual(places);
+        expect(await mismatches(again, places, all)).toEqual([]);
+        await again.close();
+      }),
+      { numRuns: 10 },
+    );
+  });
 
   it("a record whose segment was deleted is out of range", async () => {
     const dependencies = { fileSystem: new MemoryFileSystem(), random: seededRandom(1) };

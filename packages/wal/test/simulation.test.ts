@@ -23,7 +23,7 @@ describe("on a simulated disk with faults", () => {
     expect((await target.run(8, { mode: "safety" })).traceHash).not.toBe(first.traceHash);
   });
 
-  it("100 seeds pass and reach every coverage point", { tags: "long" }, async () => {
+  it("100 seeds pass and reach every coverage point", async () => {
     const exercised = new Set<string>();
     for (let seed = 1; seed <= 100; seed++) {
       const { failure, coverage } = await target.run(seed, { mode: "safety" });

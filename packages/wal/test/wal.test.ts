@@ -218,7 +218,7 @@ describe("truncating, dropping, resetting", () => {
     expect(await recordsOf(await open(disk))).toHaveLength(10);
   });
 
-  it("150,000 pending truncations all resolve", { tags: "long" }, async () => {
+  it("150,000 pending truncations all resolve", async () => {
     const { wal } = await newLog();
     await Promise.all(Array.from({ length: 150_000 }, () => wal.truncateAfter(0)));
     expect(await wal.append([bytes("1")])).toBe(1);

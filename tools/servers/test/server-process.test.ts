@@ -46,7 +46,7 @@ describe("a server's process", () => {
     },
   );
 
-  it("that is not ready in time is an error, and killed", { tags: "long" }, async () => {
+  it("that is not ready in time is an error, and killed", async () => {
     const other: Server = createServer().listen(0, "127.0.0.1");
     await once(other, "listening");
     const { port } = other.address() as { readonly port: number };

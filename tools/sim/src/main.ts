@@ -18,7 +18,7 @@ import { modeOf } from "./seed-process.ts";
 import { REPOSITORY, targetFile, targetFiles, targetName } from "./target-files.ts";
 
 const PACKAGES = join(REPOSITORY, "packages");
-const isCi = process.env["CI"] === "true";
+const isCi = Boolean(process.env["QUORATE_NO_SKIPS"]);
 
 /** `pnpm sim`: stdout gets the result and nothing else; exit code 1 on any failure. */
 async function main(args: readonly string[]): Promise<void> {

@@ -21,7 +21,6 @@ import { PROGRAM } from "@quorate/reference-cluster/process";
 import type { Random } from "@quorate/runtime";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 import { join } from "node:path";
-import { NODE_FLAGS } from "../node-process.ts";
 import { pause } from "../pause.ts";
 import { runStreamerNemesis, type StreamerFaultCounts } from "./streamer-faults.ts";
 import type { Workload, WorkloadContext } from "./workload.ts";
@@ -75,7 +74,6 @@ export class LiveWorkload implements Workload<LiveResult> {
       id: identity.id,
       program: PROGRAM,
       args,
-      nodeFlags: NODE_FLAGS,
     });
   }
 

@@ -10,7 +10,7 @@ export function recordCases(factory: StoreFactory): void {
     return ({ skip }) =>
       withStore(factory, async (fixture) => {
         const { store } = await fixture.member();
-        if (!store.writeRecord) skip("the store has no records, so locks.once is unavailable");
+        if (!store.writeRecord) skip("not applicable: the store has no records for locks.once");
         await run(fixture, store);
       })();
   }

@@ -29,26 +29,17 @@ export function exampleCase({ name }: ServerKind, bench: Workbench): void {
   it("the example in the reference runs unchanged", async () => {
     const code = readExample(name);
     const address = `127.0.0.1:${bench.server.port}`;
-    const child = spawn(
-      process.execPath,
-      [
-        "--conditions=@quorate/source",
-        "--import",
-        "@oxc-node/core/register",
-        "--input-type=module",
-      ],
-      {
-        cwd: packageDirectory,
-        env: {
-          ...process.env,
-          ETCD_URL: `http://${address}`,
-          REDIS_URL: `redis://${address}`,
-          ZOOKEEPER: address,
-          POSTGRES_URL: `postgres://postgres@${address}/postgres`,
-        },
-        stdio: ["pipe", "pipe", "inherit"],
+    const child = spawn(process.execPath, ["--input-type=module"], {
+      cwd: packageDirectory,
+      env: {
+        ...process.env,
+        ETCD_URL: `http://${address}`,
+        REDIS_URL: `redis://${address}`,
+        ZOOKEEPER: address,
+        POSTGRES_URL: `postgres://postgres@${address}/postgres`,
       },
-    );
+      stdio: ["pipe", "pipe", "inherit"],
+    });
     let output = "";
     child.stdout.on("data", (chunk: Buffer) => void (output += chunk.toString()));
     // The examples import the all-in-one package, which the workspace does not contain.

@@ -11,7 +11,7 @@ const NO_BLOCKERS = { roles: "any", limit: 0 } as const;
 
 /** Declares tests of server and network failures. Each leaves the server running. */
 export function failureCases({ minTtlMs }: ServerKind, bench: Workbench): void {
-  describe("under failures", { tags: "long" }, () => {
+  describe("under failures", () => {
     it("the holder and the waiter survive broken connections", async () => {
       const proxy = await bench.proxy();
       const ada = await bench.locks({ ttlMs: TTL_MS }, proxy.port);

@@ -18,9 +18,9 @@ export const QUORATE: ServerKind = {
   open: openStore,
   start: () =>
     startServer("locks", (directory, port) => {
-      const source = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+      const loader = ["--import", "@oxc-node/core/register"];
       return {
-        command: [process.execPath, ...source, PROGRAM, String(port), join(directory, "data")],
+        command: [process.execPath, ...loader, PROGRAM, String(port), join(directory, "data")],
         ready: { answers: () => isReady(port) },
         cwd: process.cwd(), // Node.js resolves the TypeScript loader from here.
       };

@@ -68,7 +68,7 @@ export function recipeCases(bench: Workbench): void {
       await expect(reading).resolves.toMatchObject({ isValid: true });
     });
 
-    it("1,000 concurrent readers all hold the lock", { tags: "long" }, async () => {
+    it("1,000 concurrent readers all hold the lock", async () => {
       const locks = await bench.locks({ ttlMs: 60_000, requestTimeoutMs: 60_000 });
       const { read, write } = locks.readWriteLock("crowd");
       const held = await Promise.all(Array.from({ length: 1_000 }, () => read.acquire()));

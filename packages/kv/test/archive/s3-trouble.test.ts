@@ -145,7 +145,7 @@ describe("a multipart upload", () => {
     expect(server.lines).not.toContain(COMPLETION);
   });
 
-  it("has at most four parts in flight", { tags: "long" }, async () => {
+  it("has at most four parts in flight", async () => {
     const held: (() => void)[] = [];
     let most = 0;
     const hold: Responder = (response, request) => {

@@ -59,36 +59,27 @@ describe("a store as a source", () => {
     expect((await reading).records).toEqual(["c", "a", "b", "0", "z"]);
   });
 
-  it(
-    "a position always yields the same records, regardless of compaction",
-    { tags: "long" },
-    async () => {
-      const keys = fc.uniqueArray(fc.integer({ min: 0, max: 999 }).map(String), {
-        minLength: 2,
-        maxLength: 40,
-      });
-      await fc.assert(
-        fc.asyncProperty(
-          keys,
-          fc.nat(),
-          fc.integer({ min: 1, max: 30 }),
-          async (all, cut, keep) => {
-            await store[Symbol.asyncDispose]();
-            await start({ keepRevisions: keep });
-            const before = all.slice(0, 1 + (cut % (all.length - 1)));
-            const after = all.slice(before.length);
-            await write(...before);
-            const { batches } = await read(undefined, before.length);
-            await write(...after);
-            const position = batches.at(-1)!.position as number;
-            expect((await read(position, after.length)).records).toEqual(after);
-            expect((await read(undefined, all.length)).records).toEqual(all);
-          },
-        ),
-        { numRuns: 60 },
-      );
-    },
-  );
+  it("a position always yields the same records, regardless of compaction", async () => {
+    const keys = fc.uniqueArray(fc.integer({ min: 0, max: 999 }).map(String), {
+      minLength: 2,
+      maxLength: 40,
+    });
+    await fc.assert(
+      fc.asyncProperty(keys, fc.nat(), fc.integer({ min: 1, max: 30 }), async (all, cut, keep) => {
+        await store[Symbol.asyncDispose]();
+        await start({ keepRevisions: keep });
+        const before = all.slice(0, 1 + (cut % (all.length - 1)));
+        const after = all.slice(before.length);
+        await write(...before);
+        const { batches } = await read(undefined, before.length);
+        await write(...after);
+        const position = batches.at(-1)!.position as number;
+        expect((await read(position, after.length)).records).toEqual(after);
+        expect((await read(undefined, all.length)).records).toEqual(all);
+      }),
+      { numRuns: 60 },
+    );
+  });
 
   it("a slow reader resumes after compaction without duplicates or gaps", async () => {
     const slow = await store.client({ watchBufferBytes: 1 });

@@ -61,17 +61,13 @@ describe("close", () => {
 
 describe("idleTimeoutMs", () => {
   // undici's timers have a resolution of about a second.
-  it(
-    "ends an idle event stream cleanly, without blaming the endpoint",
-    { tags: "long" },
-    async () => {
-      const { front, fake } = await proxiedServer(endless, { idleTimeoutMs: 1 });
-      expect(await (await request(`${front.url}/events`)).body.text()).toBe("data: 1\n\n");
-      expect(fake.outcomes.map((outcome) => outcome?.kind)).toEqual([
-        expect.stringMatching(/cancelled|success/),
-      ]);
-    },
-  );
+  it("ends an idle event stream cleanly, without blaming the endpoint", async () => {
+    const { front, fake } = await proxiedServer(endless, { idleTimeoutMs: 1 });
+    expect(await (await request(`${front.url}/events`)).body.text()).toBe("data: 1\n\n");
+    expect(fake.outcomes.map((outcome) => outcome?.kind)).toEqual([
+      expect.stringMatching(/cancelled|success/),
+    ]);
+  });
 
   it("releases the endpoint when the client stops reading", async () => {
     const clock = new VirtualClock();

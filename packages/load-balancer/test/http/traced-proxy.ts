@@ -1,4 +1,4 @@
-/** A proxy with the OpenTelemetry SDK, for `tracing.test.ts`. Its arguments are endpoint ports. */
+/** A proxy with the OpenTelemetry SDK, for `tracing.long.test.ts`. Its arguments are endpoint ports. */
 import { createRequire } from "node:module";
 import type { AddressInfo } from "node:net";
 import { HttpInstrumentation } from "@opentelemetry/instrumentation-http";

@@ -4,6 +4,6 @@ import { startVitest } from "vitest/node";
 await startVitest(
   "test",
   process.argv.slice(2),
-  { run: true, tagsFilter: ["!long"] },
+  { run: true, mode: "quick" },
   { resolve: { alias: [{ find: /^undici$/, replacement: "undici-8" }] } },
 );

@@ -7,8 +7,8 @@ import { trace } from "@opentelemetry/api";
 import { UndiciInstrumentation } from "@opentelemetry/instrumentation-undici";
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { Agent, type Dispatcher, fetch, request } from "undici";
-import { createLoadBalancer, type LoadBalancer } from "../../src/index.ts";
-import { balance, createBalancedDispatcher } from "../../src/undici/index.ts";
+import { createLoadBalancer, type LoadBalancer } from "@quorate/load-balancer";
+import { balance, createBalancedDispatcher } from "@quorate/load-balancer/undici";
 import { FakeBalancer } from "./fake-balancer.ts";
 
 const provider = new NodeTracerProvider();

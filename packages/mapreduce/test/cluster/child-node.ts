@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { TcpAddress } from "@quorate/transport/tcp";
 import type { JobReport } from "../../src/cluster/index.ts";
 
-const RUN = ["--conditions=@quorate/source", "--import", "@oxc-node/core/register"];
+const RUN = ["--import", "@oxc-node/core/register"];
 
 /** A message from `worker-process.ts` or `master-process.ts`. */
 export interface FromChild {

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { seededRandom } from "@quorate/runtime";
 import { createTcpTransport, type TcpAddress } from "@quorate/transport/tcp";
 import { expect } from "vitest";
-import type { ClusterJobOptions } from "../../src/cluster/index.ts";
-import type { RunOptions } from "../../src/executors/run-options.ts";
+import type { ClusterJobOptions } from "@quorate/mapreduce/cluster";
+import type { RunOptions } from "@quorate/mapreduce";
 import { ChildNode } from "./child-node.ts";
 
 export const PARTITIONS = 4;

@@ -4,8 +4,8 @@ import {
   type ClusterJobOptions,
   fileJournal,
   startMaster,
-} from "../../src/cluster/index.ts";
-import { attemptName } from "../../src/tracker/index.ts";
+} from "@quorate/mapreduce/cluster";
+import { attemptName } from "../../src/tracker/attempt.ts";
 import { announced, tellParent } from "./announce.ts";
 
 /** A master process. It may reuse the port and journal of an earlier master. */

@@ -1,7 +1,7 @@
 import { createTcpTransport } from "@quorate/transport/tcp";
-import { startWorker, threadTasks } from "../../src/cluster/index.ts";
+import { startWorker, threadTasks } from "@quorate/mapreduce/cluster";
 import type { ClusterJobSpec } from "../../src/cluster/thread-tasks.ts";
-import { attemptName } from "../../src/tracker/index.ts";
+import { attemptName } from "../../src/tracker/attempt.ts";
 import { announced, tellParent } from "./announce.ts";
 import type { ToChild } from "./child-node.ts";
 

@@ -1,5 +1,5 @@
 import { stdout } from "node:process";
-import { defineMapJob, type Job, textFiles, textLines } from "../../src/index.ts";
+import { defineMapJob, type Job, textFiles, textLines } from "@quorate/mapreduce";
 
 process.stdout.write("loading\n");
 

@@ -1,4 +1,4 @@
-import { defineMapJob, textFiles, textLines } from "../../src/index.ts";
+import { defineMapJob, textFiles, textLines } from "@quorate/mapreduce";
 
 /** Runs until it is interrupted. */
 export default defineMapJob<string>({

@@ -1,4 +1,4 @@
-import { defineJob, sum, textFiles, textLines, uint, utf8 } from "../../src/index.ts";
+import { defineJob, sum, textFiles, textLines, uint, utf8 } from "@quorate/mapreduce";
 
 /** Counts the words of the file `text`, and throws on the word "poison". */
 export default defineJob<string, number, string>({

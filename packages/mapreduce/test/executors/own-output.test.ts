@@ -2,13 +2,15 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { clusterJob } from "../../src/cluster/index.ts";
-import { runJob } from "../../src/executors/run-job.ts";
-import { textLines } from "../../src/input/text-input.ts";
-import { defineChain } from "../../src/job/chain.ts";
-import { defineMapJob } from "../../src/job/define-map-job.ts";
-import type { Job } from "../../src/job/job.ts";
-import { textFiles } from "../../src/output/text-files.ts";
+import { clusterJob } from "@quorate/mapreduce/cluster";
+import {
+  defineChain,
+  defineMapJob,
+  type Job,
+  runJob,
+  textFiles,
+  textLines,
+} from "@quorate/mapreduce";
 
 let folder: string;
 beforeEach(() => {

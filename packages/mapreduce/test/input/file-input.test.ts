@@ -220,7 +220,7 @@ describe("compressed files", () => {
   ];
 
   describe.each(compressions)("%s", (_, extension, compress) => {
-    it("is detected by name or content, and read as one split", { tags: "long" }, async () => {
+    it("is detected by name or content, and read as one split", async () => {
       const disk = diskWith({ [`/a${extension}`]: compress(plain), "/b": compress(plain) });
       const input = textLines([`/a${extension}`, "/b"], {}, { disk });
       const splits = await input.splits({ splitBytes: 1_000 });
@@ -262,10 +262,10 @@ describe("compressed files", () => {
       });
     });
 
-    it("fails with invalid-input if one bit is flipped", { tags: "long" }, async ({ skip }) => {
+    it("fails with invalid-input if one bit is flipped", async ({ skip }) => {
       skip(
         extension === ".zst" && !("createZstdDecompress" in zlib),
-        "on this Node version, zstd is decoded in JavaScript without verifying checksums",
+        "not applicable: before Node.js 22.15, zstd is decoded without verifying checksums",
       );
       const compressed = compress(plain);
       const bits = Array.from({ length: 16 }, (__, index) =>
@@ -446,7 +446,7 @@ describe("customInput", () => {
       },
     });
 
-  it("batches strings and bytes of any number and size", { tags: "long" }, async () => {
+  it("batches strings and bytes of any number and size", async () => {
     const records = fc.array(
       fc.oneof(
         fc.string({ unit: "grapheme" }),

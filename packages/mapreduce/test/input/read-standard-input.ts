@@ -1,8 +1,7 @@
-/** The child process of standard-input.test.ts. Arguments: `process|thread [first]`. */
+/** The child process of standard-input.long.test.ts. Arguments: `process|thread [first]`. */
 import { isMainThread, Worker } from "node:worker_threads";
 import { threadProgram } from "@quorate/runtime/threads";
-import type { RecordBatch } from "../../src/input/input.ts";
-import { textLines } from "../../src/input/text-input.ts";
+import { type RecordBatch, textLines } from "@quorate/mapreduce";
 
 const onlyFirst = process.argv[3] === "first";
 const input = textLines("-");

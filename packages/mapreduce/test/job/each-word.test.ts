@@ -64,7 +64,7 @@ function expected(texts: readonly string[]): Map<string, number> {
   return counts;
 }
 
-it("emits every whitespace-separated run of bytes", { tags: "long" }, () =>
+it("emits every whitespace-separated run of bytes", () =>
   fc.assert(
     fc.asyncProperty(records, memory, combines, async (lines, memoryBytes, combine) => {
       const disk = new MemoryDisk();
@@ -73,10 +73,9 @@ it("emits every whitespace-separated run of bytes", { tags: "long" }, () =>
       const input = textLines("/in", { compression: "none", encoding: "utf-8" }, { disk });
       expect(await counted(disk, input, memoryBytes, combine)).toEqual(expected(lines));
     }),
-  ),
-);
+  ));
 
-it("a word ends with its record, even if the next record is adjacent", { tags: "long" }, () =>
+it("a word ends with its record, even if the next record is adjacent", () =>
   fc.assert(
     fc.asyncProperty(records, memory, combines, async (texts, memoryBytes, combine) => {
       const input = customInput({
@@ -88,5 +87,4 @@ it("a word ends with its record, even if the next record is adjacent", { tags: "
       const found = await counted(new MemoryDisk(), input, memoryBytes, combine);
       expect(found).toEqual(expected(texts));
     }),
-  ),
-);
+  ));

@@ -243,41 +243,37 @@ describe("OutputCommitter", () => {
         expect([...seen].sort()).toEqual(["new", "old"]);
       });
 
-      it(
-        "followed by a crash at any operation of the recovery still leaves the new output",
-        { tags: "long" },
-        () => {
-          const prepare = (): MemoryDisk => diskWith("old");
-          let recoveries = 0;
-          const interrupted = (at: number): MemoryDisk => {
-            const disk = prepare();
-            disk.stopAt(disk.operations + at);
-            expect(() => runJob(disk, "new", true)).toThrow("io-error");
-            disk.crash(survival());
-            return disk;
-          };
-          const all = crashingEverywhere(
-            prepare,
-            (disk) => runJob(disk, "new", true),
+      it("followed by a crash at any operation of the recovery still leaves the new output", () => {
+        const prepare = (): MemoryDisk => diskWith("old");
+        let recoveries = 0;
+        const interrupted = (at: number): MemoryDisk => {
+          const disk = prepare();
+          disk.stopAt(disk.operations + at);
+          expect(() => runJob(disk, "new", true)).toThrow("io-error");
+          disk.crash(survival());
+          return disk;
+        };
+        const all = crashingEverywhere(
+          prepare,
+          (disk) => runJob(disk, "new", true),
+          survival,
+          () => undefined,
+        );
+        for (let at = 1; at < all; at += 1) {
+          if (!interrupted(at).exists("/data/.out.replacing")) continue;
+          crashingEverywhere(
+            () => interrupted(at),
+            (disk) => recoverOutput(disk, OUTPUT),
             survival,
-            () => undefined,
+            (disk) => {
+              recoverOutput(disk, OUTPUT);
+              expect(outputOf(disk)).toBe("new");
+              recoveries += 1;
+            },
           );
-          for (let at = 1; at < all; at += 1) {
-            if (!interrupted(at).exists("/data/.out.replacing")) continue;
-            crashingEverywhere(
-              () => interrupted(at),
-              (disk) => recoverOutput(disk, OUTPUT),
-              survival,
-              (disk) => {
-                recoverOutput(disk, OUTPUT);
-                expect(outputOf(disk)).toBe("new");
-                recoveries += 1;
-              },
-            );
-          }
-          expect(recoveries).toBeGreaterThan(0);
-        },
-      );
+        }
+        expect(recoveries).toBeGreaterThan(0);
+      });
 
       it("lets the same job resume from its committed tasks", () => {
         crashingEverywhere(

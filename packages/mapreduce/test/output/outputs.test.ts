@@ -34,33 +34,25 @@ const text = fc.oneof(
 );
 
 describe("textFiles", () => {
-  it(
-    "writes strings and bytes of any size as lines that are durable after close",
-    { tags: "long" },
-    () => {
-      fc.assert(
-        fc.property(fc.array(text, { maxLength: 20 }), (records) => {
-          const expected = Buffer.from(records.map((record) => `${record}\n`).join(""));
-          expect(written(textFiles(), records, "part-00007").equals(expected)).toBe(true);
-          const asBytes = records.map((record) => Buffer.from(record));
-          expect(written(textFiles(), asBytes, "part-00007").equals(expected)).toBe(true);
-        }),
-      );
-    },
-  );
+  it("writes strings and bytes of any size as lines that are durable after close", () => {
+    fc.assert(
+      fc.property(fc.array(text, { maxLength: 20 }), (records) => {
+        const expected = Buffer.from(records.map((record) => `${record}\n`).join(""));
+        expect(written(textFiles(), records, "part-00007").equals(expected)).toBe(true);
+        const asBytes = records.map((record) => Buffer.from(record));
+        expect(written(textFiles(), asBytes, "part-00007").equals(expected)).toBe(true);
+      }),
+    );
+  });
 
-  it(
-    "writes gzip members that both zlib and the gzip command read as one stream",
-    { tags: "long" },
-    () => {
-      const records = Array.from({ length: 300_000 }, (_, index) => `record ${index}`);
-      const packed = written(textFiles({ gzip: true }), records, "part-00007.gz");
-      const expected = Buffer.from(`${records.join("\n")}\n`);
-      expect(gunzipSync(packed).equals(expected)).toBe(true);
-      const options = { input: packed, maxBuffer: 1e8 };
-      expect(execFileSync("gzip", ["-dc"], options).equals(expected)).toBe(true);
-    },
-  );
+  it("writes gzip members that both zlib and the gzip command read as one stream", () => {
+    const records = Array.from({ length: 300_000 }, (_, index) => `record ${index}`);
+    const packed = written(textFiles({ gzip: true }), records, "part-00007.gz");
+    const expected = Buffer.from(`${records.join("\n")}\n`);
+    expect(gunzipSync(packed).equals(expected)).toBe(true);
+    const options = { input: packed, maxBuffer: 1e8 };
+    expect(execFileSync("gzip", ["-dc"], options).equals(expected)).toBe(true);
+  });
 
   it("an empty compressed part is a valid gzip file", () => {
     const compressed = written(textFiles({ gzip: true }), [], "part-00007.gz");

@@ -84,44 +84,40 @@ describe("a job's own partition on Hadoop", () => {
     output: textFiles(),
   });
 
-  it(
-    "sends each key to the chosen reducer, in key order, also with a combiner",
-    { tags: "long" },
-    async () => {
-      const word = fc.string({
-        minLength: 1,
-        maxLength: 12,
-        unit: fc.constantFrom("a", "é", "\t"),
-      });
-      await fc.assert(
-        fc.asyncProperty(
-          fc.array(word, { minLength: 1, size: "max", maxLength: 40 }),
-          fc.integer({ min: 1, max: 9 }),
-          async (words, reduces) => {
-            const env = { ...HADOOP, mapreduce_job_reduces: String(reduces) };
-            const mapped = await runPart(streamingMap, job, `${words.join(" ")}\n`, env);
-            expect(mapped).toMatchObject({ code: 0, error: "" });
-            const parts = shuffled(mapped.out, reduces);
-            for (const [part, lines] of parts.entries()) {
-              const { out: combined } = await runPart(streamingCombine, job, lines, env);
-              const own = { ...env, mapreduce_task_partition: String(part) };
-              const { code, out } = await runPart(streamingReduce, job, combined, own);
-              const counts = new Map<string, number>();
-              for (const each of words.filter(({ length }) => length % reduces === part)) {
-                counts.set(each, (counts.get(each) ?? 0) + 1);
-              }
-              const expected = [...counts].sort(([one], [other]) =>
-                Buffer.compare(Buffer.from(one), Buffer.from(other)),
-              );
-              const text = expected.map(([each, count]) => `${each} ${count}\n`).join("");
-              expect([code, out.toString()]).toEqual([0, text]);
+  it("sends each key to the chosen reducer, in key order, also with a combiner", async () => {
+    const word = fc.string({
+      minLength: 1,
+      maxLength: 12,
+      unit: fc.constantFrom("a", "é", "\t"),
+    });
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(word, { minLength: 1, size: "max", maxLength: 40 }),
+        fc.integer({ min: 1, max: 9 }),
+        async (words, reduces) => {
+          const env = { ...HADOOP, mapreduce_job_reduces: String(reduces) };
+          const mapped = await runPart(streamingMap, job, `${words.join(" ")}\n`, env);
+          expect(mapped).toMatchObject({ code: 0, error: "" });
+          const parts = shuffled(mapped.out, reduces);
+          for (const [part, lines] of parts.entries()) {
+            const { out: combined } = await runPart(streamingCombine, job, lines, env);
+            const own = { ...env, mapreduce_task_partition: String(part) };
+            const { code, out } = await runPart(streamingReduce, job, combined, own);
+            const counts = new Map<string, number>();
+            for (const each of words.filter(({ length }) => length % reduces === part)) {
+              counts.set(each, (counts.get(each) ?? 0) + 1);
             }
-          },
-        ),
-        { numRuns: 50 },
-      );
-    },
-  );
+            const expected = [...counts].sort(([one], [other]) =>
+              Buffer.compare(Buffer.from(one), Buffer.from(other)),
+            );
+            const text = expected.map(([each, count]) => `${each} ${count}\n`).join("");
+            expect([code, out.toString()]).toEqual([0, text]);
+          }
+        },
+      ),
+      { numRuns: 50 },
+    );
+  });
 
   it("in a shell, one reducer gets the partitions in their order", async () => {
     const mapped = await runPart(streamingMap, job, "aaa bb a bb\n", { quorate_partitions: "3" });

@@ -47,56 +47,49 @@ describe("a job on Hadoop Streaming", () => {
     }
   });
 
-  it(
-    "keys and values with tabs and newlines survive the shuffle, in key order",
-    { tags: "long" },
-    async () => {
-      const text = fc.oneof(
-        fc.string({ unit: "grapheme" }),
-        fc.constantFrom("", "a\tb", "a", "a\nb", "\r", "\ufeff", "a\u0000", "\u000e", "a\u000eb"),
-      );
-      const codecs = fc.constantFrom(utf8, descending(utf8));
-      await fc.assert(
-        fc.asyncProperty(fc.array(fc.tuple(text, fc.jsonValue())), codecs, async (pairs, key) => {
-          const job = defineJob<string, unknown, unknown>({
-            name: "group",
-            input,
-            key,
-            value: json(),
-            map: (record, out) => {
-              const [name, value] = record.json() as [string, unknown];
-              out.emit(name, value);
-            },
-            reduce: (name, values, write) => write([name, [...values]]),
-            output: jsonLinesFiles(),
-          });
-          const records = pairs.map((pair) => `${JSON.stringify(pair)}\n`).join("");
-          const { out: mapped } = await runPart(streamingMap, job, records);
-          const { code, out } = await runPart(streamingReduce, job, sorted(mapped));
-          expect(code).toBe(0);
-          const groups = new Map<string, string[]>();
-          for (const [name, value] of pairs) {
-            groups.set(name, [...(groups.get(name) ?? []), JSON.stringify(value)]);
-          }
-          const direction = key === utf8 ? 1 : -1;
-          const expected = [...groups].sort(
-            ([one], [other]) => direction * Buffer.compare(Buffer.from(one), Buffer.from(other)),
-          );
-          const found = linesOf(out.toString()).map(
-            (line) => JSON.parse(line) as [string, unknown[]],
-          );
-          expect(
-            found.map(([name, values]) => [
-              name,
-              values.map((each) => JSON.stringify(each)).sort(),
-            ]),
-          ).toEqual(expected.map(([name, values]) => [name, values.sort()]));
-        }),
-      );
-    },
-  );
+  it("keys and values with tabs and newlines survive the shuffle, in key order", async () => {
+    const text = fc.oneof(
+      fc.string({ unit: "grapheme" }),
+      fc.constantFrom("", "a\tb", "a", "a\nb", "\r", "\ufeff", "a\u0000", "\u000e", "a\u000eb"),
+    );
+    const codecs = fc.constantFrom(utf8, descending(utf8));
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.tuple(text, fc.jsonValue())), codecs, async (pairs, key) => {
+        const job = defineJob<string, unknown, unknown>({
+          name: "group",
+          input,
+          key,
+          value: json(),
+          map: (record, out) => {
+            const [name, value] = record.json() as [string, unknown];
+            out.emit(name, value);
+          },
+          reduce: (name, values, write) => write([name, [...values]]),
+          output: jsonLinesFiles(),
+        });
+        const records = pairs.map((pair) => `${JSON.stringify(pair)}\n`).join("");
+        const { out: mapped } = await runPart(streamingMap, job, records);
+        const { code, out } = await runPart(streamingReduce, job, sorted(mapped));
+        expect(code).toBe(0);
+        const groups = new Map<string, string[]>();
+        for (const [name, value] of pairs) {
+          groups.set(name, [...(groups.get(name) ?? []), JSON.stringify(value)]);
+        }
+        const direction = key === utf8 ? 1 : -1;
+        const expected = [...groups].sort(
+          ([one], [other]) => direction * Buffer.compare(Buffer.from(one), Buffer.from(other)),
+        );
+        const found = linesOf(out.toString()).map(
+          (line) => JSON.parse(line) as [string, unknown[]],
+        );
+        expect(
+          found.map(([name, values]) => [name, values.map((each) => JSON.stringify(each)).sort()]),
+        ).toEqual(expected.map(([name, values]) => [name, values.sort()]));
+      }),
+    );
+  });
 
-  it("numeric keys sort numerically, and numeric values are exact", { tags: "long" }, async () => {
+  it("numeric keys sort numerically, and numeric values are exact", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.double({ noNaN: true })), async (numbers) => {
         const job = defineJob<number, number, string>({
@@ -144,7 +137,7 @@ describe("a job on Hadoop Streaming", () => {
     expect(out.toString()).toBe('{"key":"a","values":[1000,9,7]}\n{"key":"b","values":[300,1]}\n');
   });
 
-  it("a group larger than the buffer is spilled to disk", { tags: "long" }, async () => {
+  it("a group larger than the buffer is spilled to disk", async () => {
     const job = defineJob<string, string, string>({
       name: "large",
       input,

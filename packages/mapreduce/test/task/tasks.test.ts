@@ -64,7 +64,7 @@ function textOf(corpus: readonly (readonly string[])[]): string {
 }
 
 describe("a job matches an in-memory model for any splits, partitions, memory and task order", () => {
-  it("counting words, with and without combine", { tags: "long" }, async () => {
+  it("counting words, with and without combine", async () => {
     await fc.assert(
       fc.asyncProperty(corpora, plans, fc.boolean(), async (corpus, plan, isCombined) => {
         const disk = new MemoryDisk();
@@ -101,56 +101,52 @@ describe("a job matches an in-memory model for any splits, partitions, memory an
     expect(tight.parts).toEqual(parts);
   });
 
-  it(
-    "secondary sort: reduce receives values in sortBy order, and ties in input order",
-    { tags: "long" },
-    async () => {
-      interface Visit {
-        readonly who: string;
-        readonly at: number;
-        readonly line: number;
-      }
-      const visits = fc.array(
-        fc.record({
-          who: fc.constantFrom("ann", "bo", "b", ""),
-          at: fc.integer({ min: -3, max: 3 }),
-        }),
-        { maxLength: 120 },
-      );
-      await fc.assert(
-        fc.asyncProperty(visits, plans, fc.boolean(), async (some, plan, isDescending) => {
-          const disk = new MemoryDisk();
-          const all = some.map((visit, line): Visit => ({ ...visit, line }));
-          putFile(disk, "/in/a.txt", all.map((visit) => `${JSON.stringify(visit)}\n`).join(""));
-          const job = defineJob({
-            name: "visits",
-            input: textLines("/in", {}, { disk }),
-            key: utf8,
-            value: json<Visit>(),
-            map: (record, pairs) => {
-              const visit = record.json() as Visit;
-              pairs.emit(visit.who, visit);
-            },
-            sort: sortBy((visit: Visit) => visit.at, isDescending ? descending(int) : int),
-            reduce: (who, values, write) => {
-              write(`${who}:${[...values].map(({ at, line }) => `${at}/${line}`).join(" ")}`);
-            },
-            output: textFiles(),
-          });
-          const { parts } = await runByHand(job, disk, plan);
-          const expected = [...new Set(all.map(({ who }) => who))].map((who) => {
-            const own = all.filter((visit) => visit.who === who);
-            own.sort((left, right) => (isDescending ? right.at - left.at : left.at - right.at));
-            return `${who}:${own.map(({ at, line }) => `${at}/${line}`).join(" ")}`;
-          });
-          expect(parts.flat().sort()).toEqual(expected.sort());
-        }),
-        { numRuns: 100 },
-      );
-    },
-  );
+  it("secondary sort: reduce receives values in sortBy order, and ties in input order", async () => {
+    interface Visit {
+      readonly who: string;
+      readonly at: number;
+      readonly line: number;
+    }
+    const visits = fc.array(
+      fc.record({
+        who: fc.constantFrom("ann", "bo", "b", ""),
+        at: fc.integer({ min: -3, max: 3 }),
+      }),
+      { maxLength: 120 },
+    );
+    await fc.assert(
+      fc.asyncProperty(visits, plans, fc.boolean(), async (some, plan, isDescending) => {
+        const disk = new MemoryDisk();
+        const all = some.map((visit, line): Visit => ({ ...visit, line }));
+        putFile(disk, "/in/a.txt", all.map((visit) => `${JSON.stringify(visit)}\n`).join(""));
+        const job = defineJob({
+          name: "visits",
+          input: textLines("/in", {}, { disk }),
+          key: utf8,
+          value: json<Visit>(),
+          map: (record, pairs) => {
+            const visit = record.json() as Visit;
+            pairs.emit(visit.who, visit);
+          },
+          sort: sortBy((visit: Visit) => visit.at, isDescending ? descending(int) : int),
+          reduce: (who, values, write) => {
+            write(`${who}:${[...values].map(({ at, line }) => `${at}/${line}`).join(" ")}`);
+          },
+          output: textFiles(),
+        });
+        const { parts } = await runByHand(job, disk, plan);
+        const expected = [...new Set(all.map(({ who }) => who))].map((who) => {
+          const own = all.filter((visit) => visit.who === who);
+          own.sort((left, right) => (isDescending ? right.at - left.at : left.at - right.at));
+          return `${who}:${own.map(({ at, line }) => `${at}/${line}`).join(" ")}`;
+        });
+        expect(parts.flat().sort()).toEqual(expected.sort());
+      }),
+      { numRuns: 100 },
+    );
+  });
 
-  it("byRanges: the concatenated parts are sorted by key", { tags: "long" }, async () => {
+  it("byRanges: the concatenated parts are sorted by key", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.integer(), { maxLength: 200 }), plans, async (numbers, plan) => {
         const disk = new MemoryDisk();

@@ -64,7 +64,7 @@ describe("the limits of a check", () => {
     expect(kinds).toEqual(new Set(["undecided", "violation"]));
   });
 
-  it("limits the work of minimizing a violation in a long history", { tags: "long" }, () => {
+  it("limits the work of minimizing a violation in a long history", () => {
     const length = 20_000;
     const history = Array.from({ length }, (_, step): Operation<RegisterInput, Scalar> => {
       const value = { expected: step, update: step + 1 };

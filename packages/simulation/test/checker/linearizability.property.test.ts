@@ -76,7 +76,6 @@ describe("linearizability after many operations", () => {
 
   it.each(register)(
     "gives the same verdict when the history crosses a word of the bit set",
-    { tags: "long" },
     (object) => {
       const { model, reference, input, output } = object;
       const histories = corrupted(linearizableHistory(reference, input, SMALL), output);

@@ -63,51 +63,42 @@ const ids = (letters: readonly DeadLetter[]): readonly number[] =>
   letters.map(({ record }) => (record as Event).id).toSorted((a, b) => a - b);
 
 describe("dead letters of a whole pipeline", () => {
-  it(
-    "come once from every operator without its own policy, across crashes and at any parallelism",
-    { tags: "long" },
-    async () => {
-      const event = fc.record(
-        {
-          fails: fc.constantFrom(
-            "strategy" as const,
-            "map" as const,
-            "sum" as const,
-            "own" as const,
-          ),
+  it("come once from every operator without its own policy, across crashes and at any parallelism", async () => {
+    const event = fc.record(
+      {
+        fails: fc.constantFrom("strategy" as const, "map" as const, "sum" as const, "own" as const),
+      },
+      { requiredKeys: [] },
+    );
+    const crash = fc.record({
+      afterBatches: fc.integer({ min: 1, max: 12 }),
+      at: fc.constantFrom("batch" as const, "before-commit" as const),
+    });
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(event, { maxLength: 60, size: "max" }),
+        fc.array(crash, { maxLength: 3 }),
+        fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 1, maxLength: 4 }),
+        fc.nat(),
+        async (kinds, crashes, parallelism, seed) => {
+          const events = kinds.map((kind, at) => ({ id: at + 1, ...kind }));
+          const { pipeline, sums, letters, own } = world(events);
+          await runForTest(pipeline, { crashes, parallelism, seed, checkpointEvery: 2 });
+          const failed = (...where: readonly Event["fails"][]): readonly number[] =>
+            events.filter(({ fails }) => where.includes(fails)).map(({ id }) => id);
+          expect(ids(letters.committed)).toEqual(failed("strategy", "map", "sum"));
+          expect(ids(own.committed)).toEqual(failed("own"));
+          expect(sums.committed).toHaveLength(failed(undefined).length);
+          for (const { record, operator, message } of letters.committed) {
+            const { id, fails } = record as Event;
+            expect(operator).toBe(fails === "strategy" ? "events" : fails);
+            expect(message).toBe(`${fails} fails on ${id}`);
+          }
         },
-        { requiredKeys: [] },
-      );
-      const crash = fc.record({
-        afterBatches: fc.integer({ min: 1, max: 12 }),
-        at: fc.constantFrom("batch" as const, "before-commit" as const),
-      });
-      await fc.assert(
-        fc.asyncProperty(
-          fc.array(event, { maxLength: 60, size: "max" }),
-          fc.array(crash, { maxLength: 3 }),
-          fc.array(fc.integer({ min: 1, max: 3 }), { minLength: 1, maxLength: 4 }),
-          fc.nat(),
-          async (kinds, crashes, parallelism, seed) => {
-            const events = kinds.map((kind, at) => ({ id: at + 1, ...kind }));
-            const { pipeline, sums, letters, own } = world(events);
-            await runForTest(pipeline, { crashes, parallelism, seed, checkpointEvery: 2 });
-            const failed = (...where: readonly Event["fails"][]): readonly number[] =>
-              events.filter(({ fails }) => where.includes(fails)).map(({ id }) => id);
-            expect(ids(letters.committed)).toEqual(failed("strategy", "map", "sum"));
-            expect(ids(own.committed)).toEqual(failed("own"));
-            expect(sums.committed).toHaveLength(failed(undefined).length);
-            for (const { record, operator, message } of letters.committed) {
-              const { id, fails } = record as Event;
-              expect(operator).toBe(fails === "strategy" ? "events" : fails);
-              expect(message).toBe(`${fails} fails on ${id}`);
-            }
-          },
-        ),
-        { numRuns: 150 },
-      );
-    },
-  );
+      ),
+      { numRuns: 150 },
+    );
+  });
 
   it("have the record's location, are counted, appear in the graph and override the run's policy", async () => {
     const { pipeline, letters } = world([{ id: 4 }, { id: 8, fails: "map" }]);

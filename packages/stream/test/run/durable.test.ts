@@ -36,44 +36,40 @@ function counting(sink: Sink<string>, name = "count"): Pipeline {
 }
 
 describe("a run with checkpoints in files", () => {
-  it(
-    "applies each record once across repeated power losses at any operation",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(
-          fc.array(fc.integer({ min: 1, max: 150 }), { maxLength: 5 }),
-          fc.nat(),
-          async (losses, seed) => {
-            const disk = new MemoryFileSystem();
-            const random = seededRandom(seed);
-            const sink = new MemorySink<string>();
-            for (const powerLossAt of [...losses, Infinity]) {
-              let operations = 0;
-              disk.onOperation = ({ path }) => {
-                if (++operations >= powerLossAt) throw new FileSystemError("io-error", path, "off");
-              };
-              const clock = new VirtualClock();
-              const run = runPipeline(counting(sink), {
-                clock,
-                checkpointIntervalMs: 2,
-                checkpoints: fileCheckpoints({ dir: "/ck", fileSystem: disk, maxLayers: 4 }),
-                restart: noRestart,
-              });
-              await pump(
-                clock,
-                run.done.catch(() => {}),
-              );
-              disk.onOperation = () => {};
-              disk.crash(random);
-            }
-            expect(sink.committed).toEqual(counted);
-          },
-        ),
-        { numRuns: 60 },
-      );
-    },
-  );
+  it("applies each record once across repeated power losses at any operation", async () => {
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(fc.integer({ min: 1, max: 150 }), { maxLength: 5 }),
+        fc.nat(),
+        async (losses, seed) => {
+          const disk = new MemoryFileSystem();
+          const random = seededRandom(seed);
+          const sink = new MemorySink<string>();
+          for (const powerLossAt of [...losses, Infinity]) {
+            let operations = 0;
+            disk.onOperation = ({ path }) => {
+              if (++operations >= powerLossAt) throw new FileSystemError("io-error", path, "off");
+            };
+            const clock = new VirtualClock();
+            const run = runPipeline(counting(sink), {
+              clock,
+              checkpointIntervalMs: 2,
+              checkpoints: fileCheckpoints({ dir: "/ck", fileSystem: disk, maxLayers: 4 }),
+              restart: noRestart,
+            });
+            await pump(
+              clock,
+              run.done.catch(() => {}),
+            );
+            disk.onOperation = () => {};
+            disk.crash(random);
+          }
+          expect(sink.committed).toEqual(counted);
+        },
+      ),
+      { numRuns: 60 },
+    );
+  });
 });
 
 describe("a savepoint", () => {

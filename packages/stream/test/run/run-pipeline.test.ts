@@ -156,27 +156,23 @@ describe("a run", () => {
     expect(noKey).toBeLessThan(oneKey);
   });
 
-  it(
-    "applies each record once when any call of a source, function or sink fails",
-    { tags: "long" },
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(
-          fc.array(fc.integer({ min: 1, max: 120 }), { maxLength: 8 }),
-          fc.integer({ min: 1, max: 15 }),
-          async (at, checkpointIntervalMs) => {
-            const clock = new VirtualClock();
-            const { pipeline, sink } = failingWorld(at);
-            const restart = exponentialDelay({ firstMs: 1, maxMs: 4 });
-            const run = runPipeline(pipeline, { clock, checkpointIntervalMs, restart });
-            expect(await pump(clock, run.done)).toBe("finished");
-            expect(sink.committed).toEqual(counted);
-          },
-        ),
-        { numRuns: 150 },
-      );
-    },
-  );
+  it("applies each record once when any call of a source, function or sink fails", async () => {
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(fc.integer({ min: 1, max: 120 }), { maxLength: 8 }),
+        fc.integer({ min: 1, max: 15 }),
+        async (at, checkpointIntervalMs) => {
+          const clock = new VirtualClock();
+          const { pipeline, sink } = failingWorld(at);
+          const restart = exponentialDelay({ firstMs: 1, maxMs: 4 });
+          const run = runPipeline(pipeline, { clock, checkpointIntervalMs, restart });
+          expect(await pump(clock, run.done)).toBe("finished");
+          expect(sink.committed).toEqual(counted);
+        },
+      ),
+      { numRuns: 150 },
+    );
+  });
 
   it("takes a last checkpoint when stopped, from which the next run resumes", async () => {
     const clock = new VirtualClock();

@@ -268,7 +268,7 @@ export function recoveryCases({ newCluster, recover, votersOfJoiner }: Recoverab
 
   it(
     "nothing committed after a recovery is lost under random starts, stops and partitions",
-    { tags: "long", timeout: 300_000 },
+    { timeout: 300_000 },
     async () => {
       for (let seed = 0; seed < SEEDS; seed++) await runRandomFaults(seed);
     },

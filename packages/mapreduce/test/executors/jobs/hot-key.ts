@@ -1,7 +1,4 @@
-import { utf8 } from "../../../src/codec/text.ts";
-import { textLines } from "../../../src/input/text-input.ts";
-import { defineJob } from "../../../src/job/define-job.ts";
-import { textFiles } from "../../../src/output/text-files.ts";
+import { defineJob, textFiles, textLines, utf8 } from "@quorate/mapreduce";
 
 /** Retains 8 KB for each value of a key, so a frequent word fills the heap. */
 export default defineJob({

@@ -1,11 +1,13 @@
-import { descending } from "../../../src/codec/tuple.ts";
-import { uint } from "../../../src/codec/numbers.ts";
-import { textLines } from "../../../src/input/text-input.ts";
-import { byRanges } from "../../../src/job/partitioner.ts";
-import { defineChain } from "../../../src/job/chain.ts";
-import { defineJob } from "../../../src/job/define-job.ts";
-import { textFiles } from "../../../src/output/text-files.ts";
-import { sum } from "../../../src/table/folds.ts";
+import {
+  byRanges,
+  defineChain,
+  defineJob,
+  descending,
+  sum,
+  textFiles,
+  textLines,
+  uint,
+} from "@quorate/mapreduce";
 import wordCount from "./word-count.ts";
 
 /** Counts how many words have each frequency, and sorts the most common frequencies first. */

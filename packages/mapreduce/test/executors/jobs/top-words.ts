@@ -1,11 +1,13 @@
-import { descending } from "../../../src/codec/tuple.ts";
-import { uint } from "../../../src/codec/numbers.ts";
-import { utf8 } from "../../../src/codec/text.ts";
-import { textLines } from "../../../src/input/text-input.ts";
-import { byRanges } from "../../../src/job/partitioner.ts";
-import { defineChain } from "../../../src/job/chain.ts";
-import { defineJob } from "../../../src/job/define-job.ts";
-import { textFiles } from "../../../src/output/text-files.ts";
+import {
+  byRanges,
+  defineChain,
+  defineJob,
+  descending,
+  textFiles,
+  textLines,
+  uint,
+  utf8,
+} from "@quorate/mapreduce";
 import wordCount from "./word-count.ts";
 
 /** The words in the order of their counts, the most frequent first. */

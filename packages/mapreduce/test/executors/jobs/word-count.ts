@@ -1,9 +1,4 @@
-import { float64 } from "../../../src/codec/numbers.ts";
-import { utf8 } from "../../../src/codec/text.ts";
-import { textLines } from "../../../src/input/text-input.ts";
-import { defineJob } from "../../../src/job/define-job.ts";
-import { textFiles } from "../../../src/output/text-files.ts";
-import { sum } from "../../../src/table/folds.ts";
+import { defineJob, float64, sum, textFiles, textLines, utf8 } from "@quorate/mapreduce";
 
 /** Counts words. A word that starts with "!" triggers a failure. */
 export default defineJob({

@@ -1,9 +1,4 @@
-import { uint } from "../../../src/codec/numbers.ts";
-import { utf8 } from "../../../src/codec/text.ts";
-import { csvFiles } from "../../../src/input/text-input.ts";
-import { defineJob } from "../../../src/job/define-job.ts";
-import { textFiles } from "../../../src/output/text-files.ts";
-import { sum } from "../../../src/table/folds.ts";
+import { csvFiles, defineJob, sum, textFiles, uint, utf8 } from "@quorate/mapreduce";
 
 console.log("This message must not become a record.");
 

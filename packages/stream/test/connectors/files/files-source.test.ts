@@ -49,7 +49,7 @@ describe("filesSource", () => {
     ]);
   });
 
-  it("resumes exactly after any batch, whatever the read size", { tags: "long" }, async () => {
+  it("resumes exactly after any batch, whatever the read size", async () => {
     const line = fc
       .string({ unit: "grapheme", maxLength: 8 })
       .filter((text) => !/[\r\n]/.test(text));

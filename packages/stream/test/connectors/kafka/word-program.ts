@@ -4,9 +4,9 @@
  *
  * Arguments: broker, application name, commit interval in ms, and optionally a state directory.
  */
-import { boundedDisorder, createPipeline, tumbling } from "../../../src/index.ts";
-import { kafkaSink, kafkaSource, runOnKafka } from "../../../src/connectors/kafka/index.ts";
-import { lmdbState } from "../../../src/lmdb/index.ts";
+import { boundedDisorder, createPipeline, tumbling } from "@quorate/stream";
+import { kafkaSink, kafkaSource, runOnKafka } from "@quorate/stream/kafka";
+import { lmdbState } from "@quorate/stream/lmdb";
 
 const [broker = "", application = "", commitEveryMs = "", folder] = process.argv.slice(2);
 const brokers = [broker];

@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { fileCheckpoints, runProgram } from "../../../src/index.ts";
-import { lmdbState } from "../../../src/lmdb/index.ts";
+import { fileCheckpoints, runProgram } from "@quorate/stream";
+import { lmdbState } from "@quorate/stream/lmdb";
 import type { TotalsArgument } from "./totals.ts";
 
 // Runs the pipeline in a separate process, so that a test can kill it.

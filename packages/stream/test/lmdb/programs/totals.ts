@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { createPipeline, fromArray, type Pipeline } from "../../../src/index.ts";
-import { filesSink } from "../../../src/connectors/files/index.ts";
+import { createPipeline, fromArray, type Pipeline } from "@quorate/stream";
+import { filesSink } from "@quorate/stream/files";
 
 export interface TotalsArgument {
   readonly folder: string;

@@ -1,4 +1,4 @@
-import { createPipeline, fileCheckpoints, MemorySink, runPipeline } from "../../../src/index.ts";
+import { createPipeline, fileCheckpoints, MemorySink, runPipeline } from "@quorate/stream";
 
 /**
  * A process that counts with file checkpoints and prints its progress, until it is killed or its

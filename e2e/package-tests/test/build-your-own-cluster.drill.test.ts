@@ -1,0 +1,89 @@
+import { readFileSync } from "node:fs";
+import { mkdtemp, realpath, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { ROOT } from "@quorate/packaging/workspace";
+import { afterAll, beforeAll, describe, it } from "vitest";
+import { packAllInOne } from "../src/all-in-one.ts";
+import { withOwnPorts } from "../src/command.ts";
+import { InstalledApp } from "../src/installed-app.ts";
+import { Terminal } from "../src/terminal.ts";
+import { instructionsIn } from "../src/tutorial.ts";
+
+const TIMEOUT_MS = 600_000;
+const REPEAT_INTERVAL_MS = 200;
+const REPEAT_TIMEOUT_MS = 60_000;
+/** The tutorial's ports are 7000 to 7999. */
+const PORT = /\b7\d{3}\b/g;
+
+/** Stands in for ssh. A directory named after the host is the home directory on that machine. */
+const SSH = 'ssh() { mkdir -p "machines/$1" && (cd "machines/$1" && shift && sh -c "$*"); }';
+
+const page = (suffix) =>
+  readFileSync(join(ROOT, `docs/build-your-own-cluster${suffix}.md`), "utf8");
+
+let root;
+let app;
+
+beforeAll(async () => {
+  root = await mkdtemp(join(tmpdir(), "quorate-tutorial-"));
+  app = await InstalledApp.create(join(root, "hotels"));
+  await app.npmInstall(await packAllInOne(root));
+}, TIMEOUT_MS);
+afterAll(() => rm(root, { recursive: true, force: true }));
+
+/**
+ * Follows the instructions in a new directory, from which the installed package is found. The files
+ * of `earlierPages` are saved first, without running their commands.
+ */
+async function follow(markdown, { expect, onTestFinished }, earlierPages = "") {
+  const directory = await realpath(await mkdtemp(join(app.folder, "reader-")));
+  const terminal = new Terminal(directory);
+  onTestFinished(() => terminal.stop());
+  await terminal.run(SSH, 0);
+
+  const earlierFiles = instructionsIn(earlierPages).filter(({ kind }) => kind === "save");
+  for (const instruction of [
+    ...earlierFiles,
+    ...instructionsIn(await withOwnPorts(markdown, PORT)),
+  ]) {
+    if (instruction.kind === "save") {
+      await writeFile(join(directory, instruction.name), instruction.content);
+      continue;
+    }
+    const { commands, output, isRepeated } = instruction;
+    const deadline = performance.now() + REPEAT_TIMEOUT_MS;
+    let lines = await terminal.run(commands, isRepeated ? 0 : output.length);
+    if (isRepeated) {
+      while (!isDeepStrictEqual(lines, output) && performance.now() < deadline) {
+        await sleep(REPEAT_INTERVAL_MS);
+        lines = await terminal.run(commands, 0);
+      }
+    }
+    // The pages abbreviate the directory. Several background processes print in any order.
+    const printed = lines.map((line) => line.replaceAll(directory, "…"));
+    const isOrdered = commands.split(" & ").length <= 2;
+    const arrange = (list) => (isOrdered ? list : list.toSorted());
+    expect(arrange(printed), terminal.transcript).toEqual(arrange(output));
+  }
+}
+
+describe.concurrent("Build your own cluster", { timeout: TIMEOUT_MS }, () => {
+  it("steps 1 to 7 and their failures print what the pages show", (context) =>
+    follow(page("") + page("-jobs"), context));
+
+  // Only Linux has more than one loopback address without configuration.
+  it.runIf(process.platform === "linux")("step 8 survives the loss of a machine", (context) =>
+    follow(page("-machines").replaceAll("10.0.0.", "127.0.0."), context, page("") + page("-jobs")),
+  );
+
+  it("step 2 prints the same after the change for Paxos", (context) => {
+    const [step] = /^## Step 2.*?(?=^## )/ms.exec(page(""));
+    const [, raft, paxos] = /^```diff\n-(.+)\n\+(.+)\n```/m.exec(step);
+    const changed = step.replace(`\n${raft}\n`, `\n${paxos}\n`);
+    context.expect(changed).not.toBe(step);
+    return follow(changed, context);
+  });
+});

@@ -1,0 +1,114 @@
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "@quorate/packaging/workspace";
+import { freePort } from "@quorate/servers";
+import { expect, onTestFinished, test } from "vitest";
+import { examplesIn } from "../src/code-blocks.ts";
+
+const STOCK = 1_000_000_000;
+const CALLERS = 50;
+/** Follows the README's example: buys in a loop on request, and reports every purchase. */
+const DRIVER = `
+let isBuying = false;
+let buyers = [];
+async function buyRepeatedly() {
+  while (isBuying) {
+    const report = await shop.actions.buy(1).then((left) => ({ left }), ({ code }) => ({ code }));
+    await new Promise((resolve) => process.send(report, resolve));
+  }
+}
+process.on("message", async (command) => {
+  isBuying = command === "buy";
+  if (isBuying) buyers = Array.from({ length: ${CALLERS} }, buyRepeatedly);
+  else await Promise.all(buyers);
+  if (command === "leave") await shop.leave();
+  const soup = command === "read" ? await shop.read((state) => state.soup) : undefined;
+  process.send({ done: command, soup, ...shop.status() }, () => command === "leave" && process.disconnect());
+});
+process.send({ done: "start" });
+`;
+
+test.each(["raft", "paxos"])(
+  "%s: the README's example applies each purchase once through kills, a join and a leave",
+  { timeout: 240_000 },
+  async (name) => {
+    // Inside the repository, "quorate/…" resolves to the built package.
+    const cwd = mkdtempSync(join(ROOT, "tools/.example-"));
+    const [{ code }] = examplesIn(readFileSync(join(ROOT, "packages", name, "README.md"), "utf8"));
+    expect(code.split("\n").length).toBeLessThanOrEqual(25);
+    const program = code.replace("soup: 100", `soup: ${STOCK}`) + DRIVER;
+    writeFileSync(join(cwd, "voter.mjs"), program);
+    writeFileSync(join(cwd, "joiner.mjs"), program.replace("  peers,", "  join: peers,"));
+
+    const children = [];
+    const results = [];
+    const errors = [];
+    let onPurchase = () => {};
+    onTestFinished(async () => {
+      await Promise.all(children.filter((child) => child.connected).map(kill));
+      rmSync(cwd, { recursive: true, force: true });
+    });
+    const kill = (child) => (child.kill("SIGKILL"), once(child, "exit"));
+    const response = (child) =>
+      new Promise((resolve, reject) => {
+        child.on("message", (message) => message.done && resolve(message));
+        child.once("exit", (exitCode) => reject(new Error(`a node exited with ${exitCode}`)));
+      });
+    const command = (child, text) => (child.send(text), response(child));
+    const purchases = (count) => {
+      const target = results.length + count;
+      return new Promise((resolve) => (onPurchase = () => results.length >= target && resolve()));
+    };
+    const start = async (file, address, peers) => {
+      const args = [address.replace(":", "-"), address, ...peers];
+      const stdio = ["ignore", "ignore", "inherit", "ipc"];
+      const child = fork(file, args, { cwd, stdio, execArgv: [] }).setMaxListeners(0);
+      children.push(child);
+      child.on("message", ({ left, code: errorCode }) => {
+        if (errorCode) errors.push(errorCode);
+        if (left !== undefined) results.push(left);
+        onPurchase();
+      });
+      await response(child);
+      await command(child, "buy");
+      return child;
+    };
+
+    const addresses = [];
+    while (addresses.length < 4) addresses.push(`127.0.0.1:${await freePort()}`);
+    const voters = addresses.slice(0, 3);
+    const nodes = await Promise.all(voters.map((address) => start("voter.mjs", address, voters)));
+    const KILLS = 4;
+    for (let round = 0; round < KILLS; round++) {
+      await purchases(2_000);
+      const { leader } = await command(nodes[0], "read");
+      await command(nodes[0], "buy");
+      const at = round % 2 === 0 && leader ? voters.indexOf(leader) : round % 3;
+      await kill(nodes[at]);
+      await purchases(2_000);
+      nodes[at] = await start("voter.mjs", voters[at], voters);
+    }
+    nodes.push(await start("joiner.mjs", addresses[3], [voters[1]]));
+    await purchases(2_000);
+    const [leaver] = nodes.splice(0, 1);
+    const exit = once(leaver, "exit");
+    await command(leaver, "leave");
+    expect(await exit).toEqual([0, null]);
+    await purchases(2_000);
+
+    await Promise.all(nodes.map((node) => command(node, "pause")));
+    const [first, ...others] = await Promise.all(nodes.map((node) => command(node, "read")));
+    expect(others.map(({ soup }) => soup)).toEqual([first.soup, first.soup]);
+    expect(first.voters.toSorted()).toEqual(addresses.slice(1).toSorted());
+    // Each purchase returned its own remainder, so none was lost and then sold again.
+    expect(new Set(results).size).toBe(results.length);
+    expect(results.every((left) => left >= first.soup)).toBe(true);
+    // Each start buys 2. A kill loses at most one report per caller.
+    const unreported = STOCK - first.soup - results.length - 2 * children.length;
+    const unknown = errors.filter((errorCode) => errorCode === "outcome-unknown").length;
+    expect(unreported).toBeGreaterThanOrEqual(0);
+    expect(unreported).toBeLessThanOrEqual(unknown + KILLS * CALLERS);
+  },
+);

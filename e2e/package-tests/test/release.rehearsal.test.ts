@@ -1,0 +1,167 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { publicPackages } from "@quorate/packaging/workspace";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { examplesIn, withScopedNames } from "../src/code-blocks.ts";
+import { InstalledApp } from "../src/installed-app.ts";
+import { startRegistry } from "../src/loopback-registry.ts";
+import { WorkspaceCopy } from "../src/workspace-copy.ts";
+
+const TIMEOUT_MS = 1_200_000;
+
+let directory;
+let workspace;
+
+beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), "quorate-release-"));
+  workspace = await WorkspaceCopy.create(join(directory, "workspace"));
+  // A new version invalidates the build, so the versions are set first.
+  await workspace.run("pnpm", ["version-packages"]);
+  await workspace.run("pnpm", ["build:packages"]);
+}, TIMEOUT_MS);
+
+afterAll(() => rm(directory, { recursive: true, force: true }), TIMEOUT_MS);
+
+/** The names of all packages that npm has installed in an app. */
+function installedIn(app) {
+  const { packages } = JSON.parse(readFileSync(join(app.folder, "package-lock.json"), "utf8"));
+  const paths = Object.keys(packages).filter((path) => path !== "");
+  return paths.map((path) => path.replace(/.*node_modules\//, "")).toSorted();
+}
+
+async function expectExampleToRun(app, code) {
+  const ran = await app.example(code);
+  expect(ran.exitCode, ran.report).toBe(0);
+  expect(ran.stdout, "the example prints nothing").not.toBe("");
+}
+
+describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
+  const CONSENSUS = ["replication", "runtime", "transport", "wal"];
+  const FOR_MAPREDUCE = [
+    "ansi-regex",
+    "bytes",
+    "cli-progress",
+    "commander",
+    "emoji-regex",
+    "fzstd",
+    "is-fullwidth-code-point",
+    "jiti",
+    "picocolors",
+    "picomatch",
+    "string-width",
+    "strip-ansi",
+  ];
+
+  it.each([
+    ["transport", ["runtime"], []],
+    ["paxos", CONSENSUS, []],
+    ["raft", CONSENSUS, []],
+    ["consistent-hashing", [], []],
+    ["distributed-lock", ["runtime"], []],
+    ["load-balancer", ["consistent-hashing", "runtime"], []],
+    ["mapreduce", ["records", "runtime", "transport", "wal"], FOR_MAPREDUCE],
+    ["stream", ["records", "runtime"], ["eventsource-parser", "fzstd"]],
+  ])("%s installs alone, with nothing but %j", async (name, siblings, thirdParty) => {
+    const command = await workspace.run("pnpm", ["pack:one", name]);
+    const [, tarballs] = /^npm install (.+)$/m.exec(command);
+    const app = await InstalledApp.create(join(directory, `alone-${name}`));
+    await app.npmInstall(...tarballs.split(" "));
+
+    const ours = [name, ...siblings].map((each) => `@quorate/${each}`);
+    expect(installedIn(app)).toEqual([...ours, ...thirdParty].toSorted());
+    const readme = readFileSync(
+      join(app.folder, "node_modules/@quorate", name, "README.md"),
+      "utf8",
+    );
+    const { code } = examplesIn(readme)[0];
+    await expectExampleToRun(app, withScopedNames(code));
+  });
+
+  it("writes to the directory of --out", async () => {
+    await workspace.run("pnpm", ["pack:one", "@quorate/wal", "--out", "../my vendor"]);
+    const files = readdirSync(join(directory, "my vendor"));
+    expect(files).toEqual(["quorate-runtime.tgz", "quorate-wal.tgz"]);
+  });
+
+  it("rejects a file as --out", async () => {
+    await expect(workspace.run("pnpm", ["pack:one", "wal", "--out", "README.md"])).rejects.toThrow(
+      "--out must be a directory",
+    );
+  });
+
+  it("rejects an unknown package and lists the others", async () => {
+    await expect(workspace.run("pnpm", ["pack:one", "rafts"])).rejects.toThrow(
+      /unknown package "rafts"; choose from cluster, /,
+    );
+  });
+});
+
+describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
+  let registry;
+  let npmrc;
+
+  beforeAll(async () => {
+    registry = await startRegistry(join(directory, "registry"));
+    const address = `//127.0.0.1:${registry.port}/`;
+    npmrc = `@quorate:registry=http:${address}\n${address}:_authToken=rehearsal\n`;
+    await writeFile(join(workspace.directory, ".npmrc"), npmrc);
+    await workspace.run("pnpm", ["release", "--no-git-tag"], {
+      GITHUB_SERVER_URL: "https://example.com",
+      GITHUB_REPOSITORY: "example/quorate",
+      // The default registry too, so that no request of the rehearsal can leave this machine.
+      npm_config_registry: `http:${address}`,
+      npm_config_userconfig: join(workspace.directory, ".npmrc"),
+      pnpm_config_registry: `http:${address}`,
+      pnpm_config_verify_deps_before_run: "false",
+    });
+  }, TIMEOUT_MS);
+
+  afterAll(() => registry?.stop());
+
+  async function published(name) {
+    return (await fetch(`http://127.0.0.1:${registry.port}/${name}`)).json();
+  }
+
+  it("gives every package the same version, which is 0.1.0 the first time", async () => {
+    const versions = new Set();
+    for (const { manifest } of publicPackages()) {
+      versions.add((await published(manifest.name))["dist-tags"].latest);
+    }
+    const isFirst = publicPackages()[0].manifest.version === "0.0.0";
+    expect([...versions]).toEqual([isFirst ? "0.1.0" : expect.any(String)]);
+  });
+
+  it.concurrent.each(publicPackages().map(({ name, manifest }) => [name, manifest]))(
+    "%s installs as its README says, loads, and its first example type-checks and runs",
+    async (name, manifest) => {
+      const page = readFileSync(join(workspace.directory, "packages", name, "README.md"), "utf8");
+      const [, names] = /^npm install (.+)$/m.exec(page);
+      const app = await InstalledApp.create(join(directory, `published-${name}`));
+      await app.write(".npmrc", npmrc);
+      await app.npmInstall(...names.split(" "), "@types/node@20");
+
+      await expectEntryPointsToLoad(app, manifest);
+      for (const command of Object.keys(manifest.bin ?? {})) {
+        const help = await app.bin(command, "--help");
+        expect(help.exitCode, help.report).toBe(0);
+      }
+      await expectExampleToRun(app, examplesIn(page)[0].code);
+      const checked = await app.typeCheck();
+      expect(checked.exitCode, checked.report).toBe(0);
+    },
+  );
+});
+
+/** Only a subpath may fail to load, and only for an optional peer that is not installed. */
+async function expectEntryPointsToLoad(app, { name, exports, peerDependenciesMeta = {} }) {
+  const subpaths = Object.keys(exports).filter((key) => key !== "./package.json");
+  for (const entry of subpaths.map((subpath) => name + subpath.slice(1))) {
+    const { exitCode, report } = await app.node(["--input-type=module"], `import "${entry}";`);
+    const lacksPeer = Object.keys(peerDependenciesMeta).some((peer) =>
+      report.includes(`Cannot find package '${peer}'`),
+    );
+    expect(exitCode === 0 || (entry !== name && lacksPeer), report).toBe(true);
+  }
+}

@@ -1,0 +1,67 @@
+import { join } from "node:path";
+import { createMessageQueue } from "@quorate/message-queue";
+import { describe, expect, it, vi } from "vitest";
+import { releases, storedData } from "./releases.ts";
+
+async function all(items) {
+  const found = [];
+  for await (const item of items) found.push(item);
+  return found;
+}
+
+/** Runs a worker until its group has `left` jobs, and returns the values that it processed. */
+async function runJobs(queue, left) {
+  const values = [];
+  const worker = queue
+    .topic("mail")
+    .work({ group: "senders" }, ({ value }) => void values.push(value));
+  await vi.waitFor(async () => expect(await queue.lag("senders")).toMatchObject([{ lag: left }]), {
+    timeout: 60_000,
+  });
+  await worker.stop();
+  return values.toSorted((a, b) => a.localeCompare(b));
+}
+
+describe.each(releases("queue-jobs"))(
+  "a queue that $release left with a running job",
+  (recording) => {
+    it("resumes its jobs, and has a dead letter that can be retried", async () => {
+      await using queue = await createMessageQueue({
+        directory: join(await storedData(recording), "queue"),
+      });
+      const deadLetters = queue.topic("mail").deadLetters();
+      expect(await all(deadLetters.list())).toMatchObject([
+        { value: "dead", group: "senders", attempts: 1, error: "Error: cannot send dead" },
+      ]);
+      expect(await deadLetters.retry("all")).toEqual({ resolved: 1, skipped: [] });
+      expect(await runJobs(queue, 1)).toEqual(["dead", "running", "unread"]);
+      expect(await queue.lag("menu")).toMatchObject([{ offset: 60, lag: 0 }]);
+      expect((await all(queue.topic("prices").read())).at(-1)).toMatchObject({ value: 59 });
+    });
+  },
+);
+
+describe.each(releases("managed-jobs"))(
+  "a queue with job IDs, written by $release",
+  (recording) => {
+    it.each(["logged", "checkpointed"])("has its complete %s state", async (name) => {
+      await using queue = await createMessageQueue({
+        directory: join(await storedData(recording), name),
+      });
+      const mail = queue.topic("mail");
+      expect(await mail.publish({ value: 0, jobId: "dead" })).toMatchObject({
+        offset: 1,
+        duplicate: true,
+      });
+      expect(await all(mail.deadLetters().list())).toMatchObject([
+        { value: "dead", stack: expect.stringContaining("cannot send dead") },
+      ]);
+      expect(await runJobs(queue, 1)).toEqual(["retried"]);
+      expect(await queue.lag("reset")).toMatchObject([{ offset: 5 }]);
+      expect(await queue.lag("deleted")).toEqual([]);
+      const { topics } = queue.constructor.partsOf(queue).broker.state;
+      expect([...topics.keys()]).toEqual(["mail", "mail.dead"]);
+      expect(topics.get("mail").kafkaConfigs.get("segment.ms")).toBe("60000");
+    });
+  },
+);

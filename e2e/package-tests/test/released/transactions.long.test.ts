@@ -1,0 +1,87 @@
+import { join } from "node:path";
+import { systemClock } from "@quorate/runtime";
+import { createTransactions, kv, kvDecisions, logDecisions } from "@quorate/transactions";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { expectSagasToResume, recoverTransactions } from "./interrupted-work.ts";
+import { releases, storedData } from "./releases.ts";
+import { contents, openKv } from "./stored-kv.ts";
+import { expectTypedSagasToResume } from "./typed-work.ts";
+
+describe.each(releases("transactions"))("transactions written by $release", (recording) => {
+  describe.each(["log", "kv"])("with the %s decision store", (kind) => {
+    async function openDecisions(directory: string) {
+      const path = join(directory, kind, "decisions");
+      if (kind === "kv") return kvDecisions(await openKv(path));
+      const decisions = logDecisions(path);
+      onTestFinished(() => decisions.close());
+      return decisions;
+    }
+
+    it("prepared branches follow their decision, and stay locked without one", async () => {
+      const directory = await storedData(recording);
+      const decisions = await openDecisions(directory);
+      const stock = await openKv(join(directory, kind, "stock"));
+      const participants = { stock: kv(stock) };
+      const other = createTransactions({ name: "other", decisions, participants });
+      const writeCart = () => other.run((t) => t.stock.put("cart/undecided", "new"));
+
+      await recoverTransactions(decisions, participants, async () => {
+        expect((await writeCart()).kind).toBe("rejected");
+      });
+      expect(await contents(stock, "order/")).toEqual({
+        "order/done": "Käse",
+        "order/decided": "Käse",
+      });
+      expect(await contents(stock, "cart/")).toEqual({
+        "cart/aborted": "full",
+        "cart/undecided": "full",
+      });
+      expect((await writeCart()).kind).toBe("committed");
+    });
+
+    it("sagas resume at the step that was interrupted", async () => {
+      await expectSagasToResume(await openDecisions(await storedData(recording)));
+    });
+  });
+});
+
+describe.each(releases("typed-work"))("a key-value store written by $release", (recording) => {
+  const openStore = async () => openKv(join(await storedData(recording), "store"));
+
+  it("a shared lock admits readers, and rejects writers until its branch ends", async () => {
+    const store = await openStore();
+    const decisions = kvDecisions(store);
+    const participants = { stock: kv(store) };
+    const other = createTransactions({ name: "other", decisions, participants });
+    const writePrice = () => other.run((t) => t.stock.put("price", "4"));
+
+    await recoverTransactions(decisions, participants, async () => {
+      expect((await other.run((t) => t.stock.get("price"))).kind).toBe("committed");
+      expect((await writePrice()).kind).toBe("rejected");
+    });
+    expect(await contents(store, "order/")).toEqual({ "order/done": "3", "order/decided": "3" });
+    expect(await contents(store, "price")).toEqual({ price: "3" });
+    expect((await writePrice()).kind).toBe("committed");
+  });
+
+  it("sagas resume with their recorded steps and exact values", async () => {
+    await expectTypedSagasToResume(kvDecisions(await openStore()));
+  });
+
+  it("a recorded pruning pass is not repeated in its period", async () => {
+    const decisions = kvDecisions(await openStore());
+    const find = vi.spyOn(decisions, "find");
+    const prune = vi.spyOn(decisions, "prune");
+    const clock = {
+      now: () => systemClock.now(),
+      wallTime: () => Date.parse("2025-06-01T00:00:00Z"),
+      setTimer: (delayMs, fire) => systemClock.setTimer(delayMs, fire),
+    };
+    const options = { name: "pruner", decisions, participants: {}, keepMs: 86_400_000 };
+    await using pruner = createTransactions(options, { clock });
+    await pruner.start();
+    await vi.waitFor(() => expect(find).toHaveResolvedWith("pruned"), { timeout: 30_000 });
+    await pruner.stop();
+    expect(prune).not.toHaveBeenCalled();
+  });
+});

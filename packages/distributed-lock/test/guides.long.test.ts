@@ -1,0 +1,139 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { transform } from "esbuild";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { POSTGRES, runAsAdmin } from "./servers/postgres.ts";
+import { REDIS } from "./servers/redis.ts";
+import { Workbench } from "./servers/workbench.ts";
+
+const PACKAGE = join(import.meta.dirname, "..");
+
+function codeBlocks(path: string, language = "ts fragment"): string[] {
+  const blocks = readFileSync(join(PACKAGE, path), "utf8").matchAll(/```(.+)\n([^]*?)```/g);
+  return [...blocks].filter((block) => block[1] === language).map((block) => block[2]!);
+}
+
+/** Runs TypeScript in a process that is killed when the test ends. */
+async function start(source: string, env: Record<string, string>) {
+  const { code } = await transform(source.replaceAll('"quorate/', '"@quorate/'), {
+    loader: "ts",
+    target: "node20",
+    tsconfigRaw: { compilerOptions: { experimentalDecorators: true } },
+  });
+  const child = spawn(process.execPath, ["--input-type=module"], {
+    cwd: PACKAGE,
+    env: { ...process.env, ...env },
+    stdio: ["pipe", "pipe", "inherit"],
+  });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  child.stdin.end(code);
+  return { child, lines: createInterface(child.stdout) };
+}
+
+async function outputOf(source: string, env: Record<string, string>): Promise<string[]> {
+  const { child, lines } = await start(source, env);
+  const output: string[] = [];
+  lines.on("line", (line) => output.push(line));
+  expect(await once(child, "close")).toEqual([0, null]);
+  return output;
+}
+
+function benchOf(kind: typeof REDIS): Workbench {
+  const bench = new Workbench(kind);
+  beforeAll(() => bench.start());
+  afterEach(() => bench.closeAll());
+  afterAll(() => bench.stop());
+  return bench;
+}
+
+describe.skipIf(REDIS.missing)(`the guides on Redis ${REDIS.missing ?? ""}`, () => {
+  const bench = benchOf(REDIS);
+  const env = () => ({ REDIS_URL: `redis://127.0.0.1:${bench.server.port}` });
+  const [nodeCron, nest] = codeBlocks("../../docs/run-a-job-once.md");
+  /** The guide's `locks.js` and `report.js`. Each call of `once` prints its result and its tick. */
+  const MODULES = `
+    import { Redis } from "ioredis";
+    import { createLocks } from "quorate/distributed-lock";
+    import { createRedisStore } from "quorate/distributed-lock/redis";
+    const shared = createLocks(createRedisStore(new Redis(process.env.REDIS_URL)), { ttlMs: 3_000 });
+    const sendReport = (tick) => tick;
+    const locks = {
+      async once(...call) {
+        const { kind, value } = await shared.once(...call);
+        console.log(kind, value);
+      },
+    };`;
+  const START_NEST = `
+    import { Module } from "@nestjs/common";
+    import { NestFactory } from "@nestjs/core";
+    import { ScheduleModule } from "@nestjs/schedule";
+    @Module({ imports: [ScheduleModule.forRoot()], providers: [ReportJob] })
+    class App {}
+    await NestFactory.createApplicationContext(App, { logger: ["error"] });`;
+
+  it("the README's Redis example runs unchanged", async () => {
+    const output = await outputOf(codeBlocks("README.md")[0]!, env());
+    expect(output).toEqual([expect.stringMatching(/^held under token \d+$/)]);
+  });
+
+  it.each([
+    ["node-cron", nodeCron!],
+    ["NestJS", nest! + START_NEST],
+  ])("with %s, two instances complete each tick once", async (_, example) => {
+    const everySecond = example
+      .replaceAll(/^import .* from "\.\/.*$/gm, "")
+      .replace('"0 * * * *"', '"* * * * * *"')
+      .replace("60_000", "1_000");
+    const fleet = await Promise.all([1, 2].map(() => start(MODULES + everySecond, env())));
+    const output: string[] = [];
+    const withKind = (kind: string) => output.filter((line) => line.startsWith(kind));
+    await new Promise<void>((resolve) => {
+      for (const { lines } of fleet) {
+        lines.on("line", (line) => {
+          output.push(line);
+          if (withKind("skipped").length >= 3 && withKind("completed").length >= 3) resolve();
+        });
+      }
+    });
+    const completed = withKind("completed");
+    expect(completed).toEqual([...new Set(completed)]);
+    expect(completed.filter((line) => !line.endsWith("000"))).toEqual([]);
+  });
+
+  it("another instance completes a tick whose process is killed, with a larger token", async () => {
+    const hang = "({ token }) => new Promise(() => console.log(String(token)))";
+    const { child, lines } = await start(`${MODULES} await shared.once("job", 1, ${hang});`, env());
+    const [firstToken] = await once(lines, "line");
+    const takeover = (await bench.locks({})).once("job", 1, ({ token }) => token);
+    child.kill("SIGKILL");
+    expect((await takeover).value).toBeGreaterThan(BigInt(firstToken));
+  });
+});
+
+describe.skipIf(POSTGRES.missing)(`the guides on PostgreSQL ${POSTGRES.missing ?? ""}`, () => {
+  const bench = benchOf(POSTGRES);
+  const GUIDE = "../../docs/fencing-tokens.md";
+
+  it("the fenced table rejects a holder that lost its lock between read and write", async () => {
+    const { port } = bench.server;
+    await runAsAdmin(port, `${codeBlocks(GUIDE, "sql")[0]} INSERT INTO prices VALUES ('tea', 100)`);
+    const program = `${codeBlocks(GUIDE)[0]}
+      import pg from "pg";
+      import { createLocks } from "quorate/distributed-lock";
+      import { createMemoryStore } from "quorate/distributed-lock/memory";
+      const pool = new pg.Pool({ host: "127.0.0.1", port: ${port}, user: "postgres" });
+      const locks = createLocks(createMemoryStore());
+      await reprice(locks, pool, "tea", async (cents) => {
+        await locks.mutex("prices/tea").forceRelease();
+        await reprice(locks, pool, "tea", async (newer) => newer + 20);
+        return cents + 1;
+      }).catch((error) => console.log(error.message));
+      await locks.stop();
+      await pool.end();`;
+    expect(await outputOf(program, {})).toEqual(["tea has a newer lock holder"]);
+    expect(await runAsAdmin(port, "SELECT cents FROM prices")).toEqual([{ cents: 120 }]);
+  });
+});

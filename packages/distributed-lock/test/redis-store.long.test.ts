@@ -1,0 +1,327 @@
+import { Redis } from "ioredis";
+import { createClient, createCluster, createSentinel } from "redis";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { type CoordinationStore, createLocks, type Place, type Standing } from "../src/index.ts";
+import {
+  createRedisStore,
+  type IoredisClient,
+  type RedisClient,
+  type RedisStoreOptions,
+} from "../src/redis/index.ts";
+import { onServer } from "./servers/on-server.ts";
+import { IOREDIS, REDIS } from "./servers/redis.ts";
+import type { Workbench } from "./servers/workbench.ts";
+
+const BASE = "{quorate:locks}";
+const host = "127.0.0.1";
+/** Exceeds the test timeout. */
+const HOUR_MS = 3_600_000;
+
+onServer(REDIS, (bench) => {
+  layoutCases(bench);
+  permissionCases(bench);
+  evictionCases(bench);
+  connectionCases(bench);
+});
+
+onServer(IOREDIS, permissionCases);
+
+function layoutCases(bench: Workbench): void {
+  it("tokens keep increasing after the server has lost all its data", async () => {
+    const locks = await bench.locks({ ttlMs: 5_000 });
+    const before = await locks.mutex("lost").acquire();
+    await connect(bench).flushall();
+    const others = await bench.locks({ ttlMs: 5_000 });
+    const after = await others.mutex("lost").acquire();
+    expect(after.token).toBeGreaterThan(before.token);
+    await expect(before.check()).rejects.toMatchObject({ code: "lock-lost" });
+  });
+
+  it("tokens keep increasing while the server's clock is behind the last one", async () => {
+    const last = BigInt(Date.now() + HOUR_MS) * 1_000n;
+    await connect(bench).set(`${BASE}:token`, String(last));
+    const mutex = (await bench.locks({})).mutex("clock");
+    expect(await mutex.run(({ token }) => token)).toBe(last + 1n);
+    expect(await mutex.run(({ token }) => token)).toBe(last + 2n);
+  });
+
+  it("opening a session deletes the keys of expired sessions", async () => {
+    const { store } = await bench.connect();
+    const admin = connect(bench);
+    await admin.flushall();
+    const { sessionId } = await joinQueue(store, "abandoned");
+    await admin.zadd(`${BASE}:deadlines`, 1, sessionId);
+    const other = await store.openSession(5_000);
+    await store.closeSession(other.id);
+    while ((await admin.dbsize()) > 1); // Cleanup runs in the background.
+    expect(await admin.keys("*")).toEqual([`${BASE}:token`]);
+  });
+
+  it("a release leaves only the session and the last token", async () => {
+    const { store } = await bench.connect();
+    const admin = connect(bench);
+    await admin.flushall();
+    const contender = await joinQueue(store, "é/released");
+    await store.leave(contender, contender.token);
+    const names = ["deadlines", `session:${contender.sessionId}`, "token"];
+    expect((await admin.keys("*")).toSorted()).toEqual(names.map((name) => `${BASE}:${name}`));
+  });
+
+  it("a process of an earlier version blocks, sees and wakes a waiter", async () => {
+    const admin = connect(bench);
+    const ref = "1:x:earlier";
+    await admin.set(`${BASE}:session:earlier`, HOUR_MS, "PX", HOUR_MS);
+    await admin.zadd(`${BASE}:deadlines`, Date.now() + HOUR_MS, "earlier");
+    await admin.sadd(`${BASE}:places:earlier`, "earlier\nmixed");
+    await admin.zadd(`${BASE}:order:mixed`, 1, ref);
+    await admin.hset(`${BASE}:entries:mixed`, "earlier", `${ref}\n`);
+
+    const mutex = (await bench.locks({})).mutex("mixed");
+    await expect(mutex.tryAcquire()).resolves.toBeNull();
+    const waiting = mutex.acquire();
+    await untilSubscribed(admin, ref);
+    const [, waiter] = await mutex.list();
+    await expect(admin.exists(`${BASE}:session:${waiter!.sessionId}`)).resolves.toBe(1);
+
+    await admin.zrem(`${BASE}:order:mixed`, ref);
+    await admin.hdel(`${BASE}:entries:mixed`, "earlier");
+    await admin.publish(`${BASE}:gone:${ref}`, "");
+    await expect(waiting).resolves.toMatchObject({ ref: waiter!.ref });
+  });
+}
+
+function permissionCases(bench: Workbench): void {
+  it("a read-only server fails the acquire with Redis's message", async () => {
+    const admin = connect(bench);
+    const locks = await bench.locks({});
+    await admin.replicaof(host, bench.server.port);
+    try {
+      await expect(locks.mutex("m").acquire()).rejects.toMatchObject(refusal("READONLY"));
+    } finally {
+      await admin.replicaof("NO", "ONE");
+    }
+  });
+
+  it("a user who may not run scripts fails the acquire with Redis's message", async () => {
+    const admin = connect(bench);
+    const locks = await bench.locks({});
+    await admin.acl("SETUSER", "default", "-@scripting");
+    try {
+      await expect(locks.mutex("m").acquire()).rejects.toMatchObject(refusal("NOPERM"));
+    } finally {
+      await admin.acl("SETUSER", "default", "+@all");
+    }
+  });
+
+  it("a user who may not publish is rejected and leaves nothing in the queue", async () => {
+    const silent = openStore(await connectAs(bench, "silent", "-publish"));
+    const denied = createLocks(silent).mutex("silent").acquire();
+    await expect(denied).rejects.toMatchObject({ code: "refused" });
+    const others = await bench.locks({});
+    await expect(others.mutex("silent").tryAcquire()).resolves.not.toBeNull();
+  });
+}
+
+function evictionCases(bench: Workbench): void {
+  /** Returns the messages of the eviction warnings emitted during the test. */
+  function captureWarnings(): () => string[] {
+    const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => spy.mockRestore());
+    return () => spy.mock.calls.map(([text]) => String(text)).filter((t) => t.includes("evict"));
+  }
+
+  async function setPolicy(policy: string, maxmemory = "100mb"): Promise<void> {
+    const admin = connect(bench);
+    await admin.config("SET", "maxmemory", maxmemory, "maxmemory-policy", policy);
+    onTestFinished(async () => void (await admin.config("SET", "maxmemory", "0")));
+  }
+
+  it("each policy that can evict locks causes one warning and a caveat", async () => {
+    const warnings = captureWarnings();
+    const store = openStore(connect(bench));
+    await setPolicy("noeviction");
+    await store.openSession(5_000);
+    expect(store.guarantees.caveat).toBeUndefined();
+    for (const policy of ["volatile-lru", "allkeys-lru", "allkeys-lru"]) {
+      await setPolicy(policy);
+      await store.openSession(5_000);
+      expect(store.guarantees.caveat).toContain(`maxmemory-policy is ${policy}`);
+    }
+    await setPolicy("allkeys-lru", "0"); // Without a memory limit, nothing is evicted.
+    await store.openSession(5_000);
+    expect(store.guarantees.caveat).toBeUndefined();
+    expect(warnings()).toEqual([
+      expect.stringContaining("volatile-lru"),
+      expect.stringContaining("allkeys-lru"),
+    ]);
+  });
+
+  it('eviction: "allow" keeps the caveat and omits the warning', async () => {
+    const warnings = captureWarnings();
+    await setPolicy("allkeys-lru");
+    const store = openStore(connect(bench), { eviction: "allow" });
+    await store.openSession(5_000);
+    expect(store.guarantees.caveat).toContain("allkeys-lru");
+    expect(warnings()).toEqual([]);
+  });
+
+  it('eviction: "reject" grants no lock and writes nothing until the policy is safe', async () => {
+    await setPolicy("allkeys-lru");
+    const store = openStore(connect(bench), { eviction: "reject", prefix: "strict" });
+    const locks = createLocks(store);
+    await expect(locks.mutex("m").acquire()).rejects.toThrow("maxmemory-policy is allkeys-lru");
+    expect(await connect(bench).keys("{strict}*")).toEqual([]);
+    await setPolicy("noeviction");
+    await expect(locks.mutex("m").run(() => "ran")).resolves.toBe("ran");
+    await locks.stop();
+  });
+
+  it("a policy that cannot be read is not assumed to be safe", async () => {
+    const warnings = captureWarnings();
+    const client = await connectAs(bench, "no-info", "-info");
+    await openStore(client).openSession(5_000);
+    expect(warnings()).toEqual([expect.stringContaining("could not be read")]);
+    const strict = openStore(client, { eviction: "reject" });
+    await expect(strict.openSession(5_000)).rejects.toMatchObject({ code: "unsupported" });
+  });
+}
+
+function connectionCases(bench: Workbench): void {
+  it("a client that is closed or was never connected fails the acquire", async () => {
+    const socket = { host, port: bench.server.port };
+    const disconnected = new Redis({ ...socket, lazyConnect: true });
+    disconnected.disconnect();
+    for (const client of [
+      createClient({ socket }),
+      createCluster({ rootNodes: [{ socket }] }),
+      createSentinel({ name: "unused", sentinelRootNodes: [socket] }),
+      disconnected,
+    ]) {
+      const acquiring = createLocks(openStore(client)).mutex("m").acquire();
+      await expect(acquiring).rejects.toMatchObject({ code: "refused" });
+      await expect(acquiring).rejects.toThrow("The client is closed");
+    }
+  });
+
+  it("a wrong password fails the acquire with Redis's message", async () => {
+    const client = connect(bench, { username: "nobody", password: "wrong" });
+    const acquiring = createLocks(openStore(client)).mutex("m").acquire();
+    await expect(acquiring).rejects.toMatchObject(refusal("WRONGPASS"));
+  });
+
+  const openers = {
+    ioredis: async (reconnects: boolean) =>
+      connect(bench, reconnects ? {} : { retryStrategy: null }),
+    "node-redis": async (reconnects: boolean) => {
+      const { port } = bench.server;
+      const socket = { host, port, ...(!reconnects && { reconnectStrategy: false as const }) };
+      const client = await createClient({ socket }).connect();
+      onTestFinished(() => client.destroy());
+      return client;
+    },
+  };
+
+  for (const [library, open] of Object.entries(openers)) {
+    it(`${library}: a waiter is woken when its subscriber reconnects`, async () => {
+      const admin = connect(bench);
+      const store = openStore(await open(true), { pollMs: HOUR_MS });
+      const { queue, ref } = await joinQueue(store, `missed-${library}`);
+      const gone = store.whenGone(queue, ref);
+      await untilSubscribed(admin, ref);
+      // Two round trips let the waiter finish its first check, which must still find the contender.
+      for (let trip = 0; trip < 2; trip++) await store.contenders(queue, 1);
+      await admin.zrem(`${BASE}:order:${queue}`, ref);
+      await admin.client("KILL", "TYPE", "PUBSUB");
+      await expect(gone).resolves.toBeUndefined();
+    });
+
+    it(`${library}: a subscriber that does not reconnect is replaced`, async () => {
+      const admin = connect(bench);
+      const store = openStore(await open(false), { pollMs: 100 });
+      const locks = createLocks(store);
+      onTestFinished(() => locks.stop());
+      const mutex = locks.mutex(`replaced-${library}`);
+      for (let round = 0; round < 2; round++) {
+        const holder = await joinQueue(store, `replaced-${library}`);
+        const waiting = mutex.run(() => "ran");
+        await untilSubscribed(admin, holder.ref);
+        await admin.client("KILL", "TYPE", "PUBSUB");
+        await store.leave(holder, holder.token);
+        await expect(waiting).resolves.toBe("ran");
+      }
+    });
+
+    it(`${library}: close does not wait for a subscriber that cannot connect`, async () => {
+      const admin = connect(bench);
+      await admin.ping();
+      const store = openStore(await open(true));
+      await store.contenders("never", 1);
+      await admin.config("SET", "maxclients", "1");
+      try {
+        await admin.config("RESETSTAT");
+        const waiting = store.whenJoined("never").catch((error: unknown) => error);
+        while ((await admin.info("stats")).includes("rejected_connections:0"));
+        await store.close();
+        await expect(waiting).resolves.toMatchObject({ name: "StoreError" });
+      } finally {
+        await admin.config("SET", "maxclients", "1000");
+      }
+    });
+  }
+
+  it("a join that ioredis resends after a lost reply keeps one place and one token", async () => {
+    const admin = connect(bench);
+    const client = connect(bench);
+    const store = openStore(client, { requestTimeoutMs: HOUR_MS });
+    const { sessionId } = await joinQueue(store, "loads-the-script");
+    client.stream.pause();
+    const joining = joinQueue(store, "resent", sessionId);
+    while ((await admin.zcard(`${BASE}:order:resent`)) === 0);
+    const [ref] = await admin.zrange(`${BASE}:order:resent`, "0", "-1");
+    client.stream.destroy();
+    await expect(joining).resolves.toMatchObject({ ref, ahead: [] });
+    expect(await store.contenders("resent", 10)).toHaveLength(1);
+  });
+}
+
+/** Opens an ioredis client that is closed after the test. */
+function connect(bench: Workbench, options: object = {}): Redis {
+  const client = new Redis({ host, port: bench.server.port, ...options });
+  onTestFinished(() => client.disconnect());
+  return client;
+}
+
+/** Connects as a new user who has every permission except `denied`. */
+async function connectAs(bench: Workbench, username: string, denied: string): Promise<Redis> {
+  await connect(bench).acl("SETUSER", username, "on", "nopass", "~*", "&*", "+@all", denied);
+  return connect(bench, { username, password: "any", enableReadyCheck: false });
+}
+
+function openStore(
+  client: RedisClient | IoredisClient,
+  options: RedisStoreOptions = {},
+): ReturnType<typeof createRedisStore> {
+  const store = createRedisStore(client, options);
+  onTestFinished(() => store.stop());
+  return store;
+}
+
+async function joinQueue(
+  store: CoordinationStore,
+  queue: string,
+  sessionId?: string,
+): Promise<Place & Standing> {
+  const id = sessionId ?? (await store.openSession(HOUR_MS)).id;
+  const place = { queue, sessionId: id, id, role: "exclusive" } as const;
+  const joined = await store.join({ ...place, metadata: "", blockers: { roles: "any", limit: 1 } });
+  if (joined === "refused") throw new Error(`the join of ${queue} was refused`);
+  return { ...place, ...joined };
+}
+
+async function untilSubscribed(admin: Redis, ref: string): Promise<void> {
+  while ((await admin.pubsub("CHANNELS", `${BASE}:gone:${ref}`)).length === 0);
+}
+
+function refusal(redisCode: string): object {
+  return { code: "refused", cause: { message: expect.stringContaining(redisCode) as string } };
+}

@@ -1,0 +1,53 @@
+import { systemClock, systemRandom } from "@quorate/runtime";
+import type { StartedServer } from "@quorate/servers";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { type S3Options, s3Objects } from "../../src/archive/index.ts";
+import { S3Bucket } from "../../src/archive/s3-bucket.ts";
+import { bucketUrl } from "../../src/archive/s3-objects.ts";
+import { itIsAnObjectStore, text } from "./object-store-contract.ts";
+import { missing, OWNER, READER, startSeaweedfs } from "./seaweedfs.ts";
+
+describe.skipIf(missing !== "")(`on a real S3 server${missing}`, () => {
+  let server: StartedServer;
+  let options: S3Options;
+  let places = 0;
+  beforeAll(async () => {
+    server = await startSeaweedfs();
+    const endpoint = `http://127.0.0.1:${server.port}`;
+    options = { bucket: "backups", endpoint, region: "us-east-1", credentials: OWNER };
+    const credentials = () => Promise.resolve(OWNER);
+    const given = { ...options, credentials, url: bucketUrl(options), timeoutMs: 60_000 };
+    await new S3Bucket(given, systemClock, systemRandom).fetchText({ method: "PUT", key: "" });
+  });
+  afterAll(() => server.stop());
+
+  itIsAnObjectStore(() => s3Objects({ ...options, prefix: `place ${places++}/` }));
+
+  it("lists more objects than a page of S3 has, and none outside the prefix", async () => {
+    const objects = s3Objects({ ...options, prefix: "many/" });
+    await s3Objects({ ...options, prefix: "many" }).put("-others", text(""));
+    const names = Array.from({ length: 1_001 }, (_, at) => `${at % 7}/${at}`);
+    const puts = names.values();
+    const putter = async (): Promise<void> => {
+      for (const name of puts) await objects.put(name, text(""));
+    };
+    await Promise.all(Array.from({ length: 8 }, putter));
+    expect((await objects.list()).map(({ name }) => name)).toEqual(names.toSorted());
+  });
+
+  const tomorrow = { ...systemClock, wallTime: () => systemClock.wallTime() + 86_400_000 };
+  it.each([
+    ["a key without permission", { credentials: READER }, {}, /403 AccessDenied.*Grant the key/],
+    [
+      "a wrong secret",
+      { credentials: { ...OWNER, secretAccessKey: "wrong" } },
+      {},
+      /403 SignatureDoesNotMatch.*Check `secretAccessKey`/,
+    ],
+    ["a clock that is wrong", {}, { clock: tomorrow }, /403 RequestTimeTooSkewed.*Set the clock/],
+  ])("rejects %s, with advice", async (_what, given, dependencies, message) => {
+    const put = s3Objects({ ...options, ...given }, dependencies).put("it", text("it"));
+    await expect(put).rejects.toMatchObject({ code: "refused" });
+    await expect(put).rejects.toThrow(message);
+  });
+});
