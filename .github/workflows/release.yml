@@ -3,8 +3,28 @@ on:
   push:
     branches: [main]
 concurrency: release
+permissions:
+  contents: read
 jobs:
+  # With pending changesets, the release job only updates its pull request. Without, it publishes.
+  plan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      publishes: ${{ steps.changesets.outputs.none }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: changesets
+        run: find .changeset -name '*.md' ! -name README.md | grep . || echo none=true >>"$GITHUB_OUTPUT"
+  full:
+    needs: plan
+    if: needs.plan.outputs.publishes
+    uses: ./.github/workflows/ci.yml
+    with:
+      full: true
   release:
+    needs: [plan, full]
+    if: ${{ !cancelled() && needs.plan.result == 'success' && (!needs.plan.outputs.publishes || needs.full.result == 'success') }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
