@@ -70,10 +70,10 @@ describe("a glob", () => {
 
   it.each(["d (1)", "d [1]", "d {1,2}", "d ?", "d (1)/_e/f (2)"])(
     "takes the existing directory %s literally",
-    (name) => {
-      const files = diskWith([`/in/${name}/a.txt`, "/in/d 1/a.txt"]);
+    (parent) => {
+      const files = diskWith([`/in/${parent}/a.txt`, "/in/d 1/a.txt"]);
       for (const glob of ["*.txt", "**/*.txt"]) {
-        expect(inputFiles(files, [`/in/${name}/${glob}`])).toEqual([`/in/${name}/a.txt`]);
+        expect(inputFiles(files, [`/in/${parent}/${glob}`])).toEqual([`/in/${parent}/a.txt`]);
       }
     },
   );
