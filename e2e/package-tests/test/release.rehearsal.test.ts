@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { publicPackages } from "@quorate/packaging/workspace";
+import { publicPackages, withDependencies } from "@quorate/packaging/workspace";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { examplesIn, withScopedNames } from "../src/code-blocks.ts";
 import { InstalledApp } from "../src/installed-app.ts";
@@ -114,7 +114,6 @@ describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
       npm_config_registry: `http:${address}`,
       npm_config_userconfig: join(workspace.directory, ".npmrc"),
       pnpm_config_registry: `http:${address}`,
-      pnpm_config_verify_deps_before_run: "false",
     });
   }, TIMEOUT_MS);
 
@@ -154,14 +153,18 @@ describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
   );
 });
 
-/** Only a subpath may fail to load, and only for an optional peer that is not installed. */
-async function expectEntryPointsToLoad(app, { name, exports, peerDependenciesMeta = {} }) {
+/** Only a subpath may fail to load, and only for an optional peer of the package or a dependency. */
+async function expectEntryPointsToLoad(app, { name, exports }) {
+  const installed = withDependencies(
+    publicPackages().filter((each) => each.manifest.name === name),
+  );
+  const peers = installed.flatMap(({ manifest }) =>
+    Object.keys(manifest.peerDependenciesMeta ?? {}),
+  );
   const subpaths = Object.keys(exports).filter((key) => key !== "./package.json");
   for (const entry of subpaths.map((subpath) => name + subpath.slice(1))) {
     const { exitCode, report } = await app.node(["--input-type=module"], `import "${entry}";`);
-    const lacksPeer = Object.keys(peerDependenciesMeta).some((peer) =>
-      report.includes(`Cannot find package '${peer}'`),
-    );
+    const lacksPeer = peers.some((peer) => report.includes(`Cannot find package '${peer}'`));
     expect(exitCode === 0 || (entry !== name && lacksPeer), report).toBe(true);
   }
 }
