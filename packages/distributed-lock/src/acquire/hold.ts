@@ -16,6 +16,9 @@ const LOSS_REASONS: Readonly<Record<LossCause, string>> = {
   unreachable: "no renewal was acknowledged in time",
 };
 
+/** A session's timer that is later than this shows that the process was not running its timers. */
+const MAX_TIMER_DELAY_MS = 100;
+
 /** A lock that this process holds. All handles of the lock share it. */
 export class Hold implements SessionMember {
   readonly admitted: Admitted;
@@ -88,7 +91,7 @@ export class Hold implements SessionMember {
   lose(cause: LossCause): void {
     if (this.#ended.aborted) return;
     const { queue } = this.numbered.place;
-    this.#loss = new LockLost(cause, `lock "${queue}" was lost: ${LOSS_REASONS[cause]}`);
+    this.#loss = new LockLost(cause, `lock "${queue}" was lost: ${this.#describeLoss(cause)}`);
     this.#end();
     this.#controller?.abort(this.#loss);
   }
@@ -102,6 +105,15 @@ export class Hold implements SessionMember {
     if (this.#isWatching) return;
     this.#isWatching = true;
     this.#watchForRevocation().catch(() => {}); // Rejects when the hold ends.
+  }
+
+  #describeLoss(cause: LossCause): string {
+    const lateMs = Math.round(this.session.env.clock.now() - this.session.validUntil);
+    if (cause !== "unreachable" || lateMs <= MAX_TIMER_DELAY_MS) return LOSS_REASONS[cause];
+    return (
+      `${LOSS_REASONS[cause]}, and this process was blocked or paused until ${lateMs} ms after ` +
+      "the deadline. Move synchronous work off the event loop, or raise ttlMs"
+    );
   }
 
   async #watchForRevocation(): Promise<void> {
