@@ -21,6 +21,8 @@ const BODY_FAILED = new Error("the body failed");
 const COVERAGE = [
   "ticks completed",
   "ticks skipped",
+  "unfinished ticks skipped",
+  "last ticks read",
   "takeovers",
   "bodies aborted",
   "late records rejected",
@@ -35,9 +37,14 @@ interface Instance {
 class OnceRun implements SwarmRun<object> {
   readonly #context: SwarmContext<object>;
   readonly #backing: ModelledBacking;
+  readonly #called = new Set<number | string>();
+  readonly #calledAtMostOnce = new Set<number | string>();
   readonly #started = new Set<number | string>();
   /** Ticks for which a body did all its work. */
   readonly #finished = new Set<number | string>();
+  /** Ticks that a call with `atMostOnce` has started. */
+  readonly #unrepeatable = new Set<number | string>();
+  /** Ticks that the store has recorded as completed. */
   readonly #recorded = new Set<number | string>();
   readonly #acknowledged = new Set<number | string>();
   #incarnations = 0;
@@ -51,7 +58,7 @@ class OnceRun implements SwarmRun<object> {
         this.#context.world.fail(new Error("a former holder replaced the record"));
       }
       const ticks = CompletedTicks.parse(values[2] as string)!;
-      for (const tick of this.#started) {
+      for (const tick of this.#called) {
         if (ticks.stateOf(tick) === "completed") this.#recorded.add(tick);
       }
     },
@@ -122,24 +129,41 @@ class OnceRun implements SwarmRun<object> {
     while (!this.#isHealed) {
       // Repeating an earlier tick stands for an instance that is late.
       const tick = Math.floor(world.clock.now() / PERIOD_MS) - pick(random, [0, 0, 1, 3, 8]);
-      await this.#call(locks, tick, (held) => this.#work(tick, held, clock, random));
+      await this.#call(locks, tick, clock, random);
+      await this.#checkLastTick(locks);
       await pause(clock, PERIOD_MS * random.next(), []);
     }
-    const work = (held: HeldLock): Promise<void> => this.#work(FINAL_TICK, held, clock, random);
-    while (!(await this.#call(locks, FINAL_TICK, work)));
+    while (!(await this.#call(locks, FINAL_TICK, clock, random)));
   }
 
-  /** Resolves to whether the call succeeded. */
-  async #call(
-    locks: Locks,
-    tick: number | string,
-    body: (held: HeldLock) => Promise<void>,
-  ): Promise<boolean> {
-    const result = await locks.once("job", tick, body).catch((error: unknown) => {
-      const isExpected = error instanceof LockError && error.code !== "refused";
-      if (!isExpected && error !== BODY_FAILED) throw error;
-    });
+  async #checkLastTick(locks: Locks): Promise<void> {
+    // A late copy of an at-most-once tick's first write can undo its completion.
+    const hasCompleted = [...this.#acknowledged].some((tick) => !this.#unrepeatable.has(tick));
+    const last = await locks.lastCompletedTick("job").catch(ignoreExpected);
+    if (last === null || (last === undefined && !hasCompleted)) return;
+    if (last === undefined || !this.#finished.has(last)) {
+      throw new Error(`the last completed tick is reported as ${last}`);
+    }
+    this.#context.cover("last ticks read");
+  }
+
+  /** Resolves to whether the call succeeded. Callers of one tick can differ in their mode. */
+  async #call(locks: Locks, tick: number | string, clock: Clock, random: Random): Promise<boolean> {
+    const atMostOnce = random.next() < 0.5;
+    const body = (held: HeldLock): Promise<void> => {
+      if (this.#unrepeatable.has(tick)) throw new Error(`at-most-once tick ${tick} started again`);
+      if (atMostOnce) this.#unrepeatable.add(tick);
+      return this.#work(tick, held, clock, random);
+    };
+    this.#called.add(tick);
+    if (atMostOnce) this.#calledAtMostOnce.add(tick);
+    const result = await locks.once("job", tick, body, { atMostOnce }).catch(ignoreExpected);
     if (!result) return false;
+    if (result.kind === "skipped" && result.unfinished) {
+      if (!this.#calledAtMostOnce.has(tick)) throw new Error(`tick ${tick} was not taken over`);
+      this.#context.cover("unfinished ticks skipped");
+      return true;
+    }
     if (!this.#recorded.has(tick)) throw new Error(`tick ${tick} is ${result.kind} but unrecorded`);
     if (result.kind === "completed") {
       if (this.#acknowledged.has(tick)) throw new Error(`two instances completed tick ${tick}`);
@@ -159,6 +183,12 @@ class OnceRun implements SwarmRun<object> {
     if (random.next() < 0.1) throw BODY_FAILED;
     this.#finished.add(tick);
   }
+}
+
+function ignoreExpected(error: unknown): null {
+  if (error === BODY_FAILED || (error instanceof LockError && error.code !== "refused"))
+    return null;
+  throw error;
 }
 
 /** `locks.once` on the reference store, over a network that loses, delays and reorders messages. */

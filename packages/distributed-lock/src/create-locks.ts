@@ -1,15 +1,21 @@
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
-import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
+import type { AcquireOptions } from "./acquire/acquire-options.ts";
 import { Acquirer } from "./acquire/acquirer.ts";
 import { createLockEnv, type LockEnv } from "./lock-env.ts";
 import type { Locks, ReadWriteLock } from "./locks.ts";
-import { type OnceBody, type OnceResult, runOnce } from "./once/run-once.ts";
+import {
+  type OnceBody,
+  type OnceOptions,
+  type OnceResult,
+  readLastCompleted,
+  runOnce,
+} from "./once/run-once.ts";
 import { resolveTick, type Tick } from "./once/tick.ts";
 import { checkedName, checkStore, type LocksOptions, resolveOptions, validate } from "./options.ts";
 import { type Barrier, QueueBarrier } from "./recipes/barrier.ts";
 import { type Election, QueueElection } from "./recipes/election.ts";
-import type { Lock, Semaphore } from "./recipes/lock.ts";
+import type { ListOptions, Lock, Semaphore } from "./recipes/lock.ts";
 import { QueueLock } from "./recipes/queue-lock.ts";
 import { QueueSemaphore } from "./recipes/queue-semaphore.ts";
 import type { LockSession } from "./session/lock-session.ts";
@@ -89,13 +95,20 @@ class StoreLocks implements Locks {
     name: string,
     tick: Tick,
     body: OnceBody<R>,
-    options?: WaitOptions,
+    options?: OnceOptions,
   ): Promise<OnceResult<R>> {
     const { env } = this.#acquirer;
     const mutex = this.mutex(name);
     const resolved = resolveTick(tick, env.clock);
     validate.argument("body", body, is.function);
     return runOnce(env, mutex, resolved, body, options);
+  }
+
+  async lastCompletedTick(
+    name: string,
+    options?: ListOptions,
+  ): Promise<number | string | undefined> {
+    return readLastCompleted(this.#acquirer.env, checkedName(name), options);
   }
 
   openSession(options?: Pick<AcquireOptions, "ttlMs" | "lockDelayMs">): Promise<LockSession> {

@@ -27,7 +27,7 @@ export type {
   Semaphore,
 } from "./recipes/lock.ts";
 export type { Election } from "./recipes/election.ts";
-export type { OnceBody, OnceResult } from "./once/run-once.ts";
+export type { OnceBody, OnceOptions, OnceResult } from "./once/run-once.ts";
 export type { Tick } from "./once/tick.ts";
 export type { Barrier } from "./recipes/barrier.ts";
 export type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";

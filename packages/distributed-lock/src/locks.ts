@@ -1,9 +1,9 @@
-import type { AcquireOptions, WaitOptions } from "./acquire/acquire-options.ts";
-import type { OnceBody, OnceResult } from "./once/run-once.ts";
+import type { AcquireOptions } from "./acquire/acquire-options.ts";
+import type { OnceBody, OnceOptions, OnceResult } from "./once/run-once.ts";
 import type { Tick } from "./once/tick.ts";
 import type { Barrier } from "./recipes/barrier.ts";
 import type { Election } from "./recipes/election.ts";
-import type { Lock, Semaphore } from "./recipes/lock.ts";
+import type { ListOptions, Lock, Semaphore } from "./recipes/lock.ts";
 import type { LockSession } from "./session/lock-session.ts";
 import type { Guarantees } from "./store/guarantees.ts";
 
@@ -32,10 +32,11 @@ export interface Locks extends AsyncDisposable {
    * The others wait for it and resolve to `skipped`.
    *
    * If `body` throws, or its process crashes or loses the lock, the tick is not recorded and the
-   * next waiting instance runs it. A body can therefore start more than once.
+   * next waiting instance runs it. A body can therefore start more than once, unless you
+   * pass `atMostOnce`. A body that blocks the event loop for `ttlMs` loses the lock.
    *
-   * @throws {LockLost} The lock was lost before the tick was confirmed. It may run again.
-   * @throws {LockError} `invalid-option` if the tick is older than the last 40 completed ticks;
+   * @throws {LockLost} The lock was lost before the tick was confirmed as completed.
+   * @throws {LockError} `invalid-option` if the tick is older than the last 40 recorded ticks;
    * `unreachable` if the tick may or may not be recorded; the errors of `Lock.acquire`.
    * @throws Whatever `body` throws.
    */
@@ -43,8 +44,16 @@ export interface Locks extends AsyncDisposable {
     name: string,
     tick: Tick,
     body: OnceBody<R>,
-    options?: WaitOptions,
+    options?: OnceOptions,
   ): Promise<OnceResult<R>>;
+
+  /**
+   * Returns the tick that `once` completed most recently for this job, in the form that its body
+   * received, or `undefined` if there is none. Does not wait for a tick that is running.
+   *
+   * @throws {LockError} `unreachable`, `refused`, `invalid-option`.
+   */
+  lastCompletedTick(name: string, options?: ListOptions): Promise<number | string | undefined>;
 
   /**
    * Opens a dedicated session to pass as `AcquireOptions.session`. Use it to receive `jeopardy`

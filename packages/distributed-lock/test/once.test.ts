@@ -1,3 +1,4 @@
+import { seededRandom } from "@quorate/runtime";
 import fc from "fast-check";
 import { describe, expect, it, vi } from "vitest";
 import { CompletedTicks, REMEMBERED_TICKS } from "../src/core/completed-ticks.ts";
@@ -5,8 +6,11 @@ import { createLocks } from "../src/index.ts";
 import { createMemoryStore } from "../src/memory/index.ts";
 import { resolveTick } from "../src/once/tick.ts";
 import { LockWorld, TTL_MS } from "./lock-world.ts";
+import { PausedClock } from "./paused-clock.ts";
 
 const QUIET = { onRetry: () => {} };
+const AT_MOST_ONCE = { atMostOnce: true };
+const UNFINISHED = { kind: "skipped", unfinished: true };
 
 describe("once", () => {
   it("runs each tick on one instance, however late the others call", async () => {
@@ -54,10 +58,18 @@ describe("once", () => {
     });
     const second = world.process().locks.once("job", 1, ({ token }) => tokens.push(token));
     expect(await world.until(Promise.allSettled([first, second]))).toMatchObject([
-      { reason: { code: "lock-lost" } },
+      { reason: { code: "lock-lost", message: expect.not.stringContaining("blocked") } },
       { value: { kind: "completed" } },
     ]);
     expect(tokens).toEqual([1n, 2n]);
+  });
+
+  it("names the blocked process and ttlMs if the body blocks past the TTL", async () => {
+    const world = new LockWorld();
+    const clock = new PausedClock(world.clock);
+    const locks = createLocks(world.store, { ttlMs: TTL_MS }, { clock, random: seededRandom(1) });
+    const blocking = locks.once("job", 1, () => clock.pause(TTL_MS + 1_000));
+    await expect(world.until(blocking)).rejects.toThrow(/process was blocked.*ttlMs/);
   });
 
   it("does not record a tick whose body returned because stop() aborted it", async () => {
@@ -152,6 +164,77 @@ describe("once", () => {
   });
 });
 
+describe("once with atMostOnce", () => {
+  it("lets no instance, in either mode, start a tick whose body threw", async () => {
+    const world = new LockWorld();
+    const body = vi.fn<() => Promise<void>>().mockRejectedValue("failed");
+    const calls = [AT_MOST_ONCE, AT_MOST_ONCE, {}].map((options) =>
+      world.process().locks.once("job", 1, body, options),
+    );
+    expect(await world.until(Promise.allSettled(calls))).toMatchObject([
+      { reason: "failed" },
+      { value: UNFINISHED },
+      { value: UNFINISHED },
+    ]);
+    expect(body).toHaveBeenCalledOnce();
+  });
+
+  it.each(["lost", "answer-lost"])("runs the body once if its first write is %s", async (fate) => {
+    const world = new LockWorld();
+    const { locks, flaky } = world.process();
+    const fates = [fate];
+    flaky.fate = (method) => (method === "writeRecord" && fates.pop()) || "answered";
+    const body = vi.fn<() => void>();
+    const call = () => world.until(locks.once("job", 1, body, AT_MOST_ONCE));
+    expect([await call(), await call()]).toEqual([{ kind: "completed" }, { kind: "skipped" }]);
+    expect(body).toHaveBeenCalledOnce();
+  });
+
+  it.each([
+    ["lost", { kind: "completed" }],
+    ["answer-lost", UNFINISHED],
+  ])("does not start the body while every write is %s", async (fate, next) => {
+    const world = new LockWorld();
+    const { locks, flaky } = world.process();
+    flaky.fate = (method) => (method === "writeRecord" ? fate : "answered");
+    const body = vi.fn<() => void>();
+    const call = locks.once("job", 1, body, AT_MOST_ONCE);
+    await expect(world.until(call, 500)).rejects.toMatchObject({ code: "unreachable" });
+    expect(body).not.toHaveBeenCalled();
+    expect(await world.until(world.process().locks.once("job", 1, body))).toEqual(next);
+  });
+
+  it.each([{ atMostOnce: "yes" }, { atmostonce: true }])("rejects %o", async (options) => {
+    await using locks = createLocks(createMemoryStore());
+    await expect(locks.once("job", 1, () => {}, options)).rejects.toThrow("atMostOnce");
+  });
+});
+
+describe("lastCompletedTick", () => {
+  it("returns the tick that completed most recently, even after one from a wrong clock", async () => {
+    await using locks = createLocks(createMemoryStore());
+    expect(await locks.lastCompletedTick("job")).toBeUndefined();
+    for (const tick of [1e15, 0, "a", 2]) {
+      await locks.once("job", tick, () => {});
+      expect(await locks.lastCompletedTick("job")).toBe(tick);
+    }
+  });
+
+  it.each([true, false])(
+    "ignores running and failed ticks (atMostOnce: %s)",
+    async (atMostOnce) => {
+      await using locks = createLocks(createMemoryStore());
+      const last = () => locks.lastCompletedTick("job");
+      const fail = (tick) =>
+        locks.once("job", tick, () => Promise.reject("failed"), { atMostOnce });
+      await expect(fail(1)).rejects.toBe("failed");
+      expect(await locks.once("job", 2, last, { atMostOnce })).toEqual({ kind: "completed" });
+      await expect(fail(3)).rejects.toBe("failed");
+      expect(await last()).toBe(2);
+    },
+  );
+});
+
 describe("ticks", () => {
   it.each([119_950, 120_000, 179_000])("at %i ms, the minute is that of 120,000 ms", (nowMs) => {
     expect(resolveTick({ periodMs: 60_000 }, { wallTime: () => nowMs })).toBe(120_000);
@@ -166,18 +249,22 @@ describe("ticks", () => {
     expect(String(warn.mock.calls[0][0])).toContain("looks like Date.now()");
   });
 
-  it("a completed number is never open again, and any other is never completed", () => {
-    const ticks = fc.array(fc.integer({ min: 0, max: 150 }), { maxLength: 200, size: "max" });
+  it("a recorded number retains its state until it is too old, and is never open again", () => {
+    const call = fc.tuple(
+      fc.integer({ min: 0, max: 150 }),
+      fc.constantFrom("completed", "unfinished"),
+    );
+    const ticks = fc.array(call, { maxLength: 200, size: "max" });
     fc.assert(
       fc.property(ticks, (calls) => {
-        const ran = new Set();
+        const ran = new Map();
         let completed = CompletedTicks.NONE;
-        for (const tick of calls) {
+        for (const [tick, outcome] of calls) {
           const state = completed.stateOf(tick);
-          expect(state).not.toBe(ran.has(tick) ? "open" : "completed");
+          expect([ran.get(tick) ?? "open", "too-old"]).toContain(state);
           if (state !== "open") continue;
-          ran.add(tick);
-          completed = CompletedTicks.parse(completed.with(tick).serialize());
+          ran.set(tick, outcome);
+          completed = CompletedTicks.parse(completed.with(tick, outcome).serialize());
         }
       }),
       { numRuns: 30 },
@@ -185,9 +272,11 @@ describe("ticks", () => {
   });
 
   it("the largest record fits in a store", () => {
-    let completed = CompletedTicks.NONE;
+    let completed = CompletedTicks.NONE.with("x".repeat(64), "completed");
     for (let at = 0; at < 2 * REMEMBERED_TICKS; at++) {
-      completed = completed.with(Number.MIN_SAFE_INTEGER + at).with(String(at).padEnd(64, "x"));
+      completed = completed
+        .with(Number.MIN_SAFE_INTEGER + at, "unfinished")
+        .with(String(at).padEnd(64, "x"), "unfinished");
     }
     expect(Buffer.byteLength(completed.serialize())).toBeLessThanOrEqual(4_096);
   });
@@ -199,5 +288,25 @@ describe("ticks", () => {
       "completed",
       "open",
     ]);
+    expect(completed.last).toBe(7);
+  });
+
+  it("a record of format version 2 opens", () => {
+    const record = '{"version":2,"numbers":[7,8],"strings":["a"],"last":7,"unfinished":[1,2]}';
+    const ticks = CompletedTicks.parse(record);
+    const states = [7, 8, "a", 9].map((tick) => ticks.stateOf(tick));
+    expect(states).toEqual(["completed", "unfinished", "unfinished", "open"]);
+    expect(ticks.last).toBe(7);
+    expect(ticks.serialize()).toBe(record);
+    expect(CompletedTicks.parse(record.replace("[1,2]", "[3]"))).toBeUndefined();
+  });
+
+  it("a record has format version 1 unless it lists an unfinished tick", () => {
+    let ticks = CompletedTicks.NONE.with(0, "unfinished");
+    for (let tick = 1; tick <= REMEMBERED_TICKS; tick++) {
+      expect(JSON.parse(ticks.serialize()).version).toBe(2);
+      ticks = ticks.with(tick, "completed");
+    }
+    expect(JSON.parse(ticks.serialize()).version).toBe(1);
   });
 });
