@@ -20,6 +20,7 @@ import type {
 } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import type { StateMachine } from "../state-machine.ts";
+import { Waiters } from "../waiters.ts";
 
 /** Further calls fail immediately while the node has no cluster. */
 const MAX_WAITING_CALLS = 10_000;
@@ -33,7 +34,7 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
   readonly #clock: Clock;
   readonly #leaderListeners = new Listeners<[leader: string | undefined, term: number]>();
   readonly #failureListeners = new Listeners<[error: ReplicationError]>();
-  readonly #waitingCalls = new Set<() => void>();
+  readonly #waitingCalls: Waiters;
   #node: ReconfigurableNode<S>;
   #waitReason: string | undefined;
   #failure: ReplicationError | undefined;
@@ -43,6 +44,7 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
   constructor(unstarted: ReconfigurableNode<S>, clock: Clock) {
     this.#node = unstarted;
     this.#clock = clock;
+    this.#waitingCalls = new Waiters(clock);
   }
 
   /** Holds calls back until the next `run` has finished. */
@@ -168,23 +170,13 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
     signal?.throwIfAborted();
     if (this.#waitingCalls.size >= MAX_WAITING_CALLS) return undefined;
     const deadlineMs = this.#clock.now() + timeoutMs;
-    await new Promise<void>((resolve) => {
-      const finish = (): void => {
-        timer.cancel();
-        signal?.removeEventListener("abort", finish);
-        this.#waitingCalls.delete(finish);
-        resolve();
-      };
-      const timer = this.#clock.setTimer(timeoutMs, finish);
-      signal?.addEventListener("abort", finish);
-      this.#waitingCalls.add(finish);
-    });
+    await this.#waitingCalls.until(() => !this.#waitReason, deadlineMs, signal);
     if (this.#waitReason) return undefined;
     return { ...options, timeoutMs: Math.max(1, deadlineMs - this.#clock.now()) };
   }
 
   #endWait(): void {
     this.#waitReason = undefined;
-    for (const finish of this.#waitingCalls) finish();
+    this.#waitingCalls.notify();
   }
 }

@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/runtime";
 import { ReplicationError } from "../replication-error.ts";
+import { Waiters } from "../waiters.ts";
 import type { Program } from "./definition.ts";
 import { describeDivergence } from "./divergence.ts";
 import type { Peers } from "./peers.ts";
@@ -25,7 +26,7 @@ interface FailedSearch {
 /** Decides whether this node may serve calls and reads, says why not, and waits until it may. */
 export class Readiness {
   readonly #parts: Parts;
-  readonly #waiters = new Set<() => void>();
+  readonly #waiters: Waiters;
   #isCaughtUp = false;
   #hasStartedOutdated = false;
   #hasMigrationPassed = false;
@@ -36,6 +37,7 @@ export class Readiness {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.#waiters = new Waiters(parts.clock);
   }
 
   /** Whether the replica has applied everything that was committed before this node started. */
@@ -134,7 +136,7 @@ export class Readiness {
 
   /** Re-evaluates the conditions of all waits. */
   notify(): void {
-    for (const check of this.#waiters) check();
+    this.#waiters.notify();
   }
 
   /** Waits until `isReady`. Resolves to false at the deadline, or as soon as `isRejecting`. */
@@ -145,22 +147,7 @@ export class Readiness {
 
   /** Resolves once `holds` returns true, the deadline passes, the node stops or `signal` aborts. */
   until(holds: () => boolean, deadlineMs: number, signal?: AbortSignal): Promise<void> {
-    if (holds() || this.#stopped || signal?.aborted) return Promise.resolve();
-    return new Promise((resolve) => {
-      const { clock } = this.#parts;
-      const finish = (): void => {
-        timer.cancel();
-        this.#waiters.delete(check);
-        signal?.removeEventListener("abort", finish);
-        resolve();
-      };
-      const check = (): void => {
-        if (holds() || this.#stopped) finish();
-      };
-      const timer = clock.setTimer(deadlineMs - clock.now(), finish);
-      this.#waiters.add(check);
-      signal?.addEventListener("abort", finish);
-    });
+    return this.#waiters.until(() => holds() || this.isStopped, deadlineMs, signal);
   }
 
   /** The error for an operation that gave up waiting. `consequence` starts a timeout's message. */
