@@ -1,25 +1,19 @@
-import { createFile, type FileSystem, type Random } from "@quorate/runtime";
+import type { File, FileSystem } from "@quorate/runtime";
 import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { VersionedState } from "./migration.ts";
 import { decodeImage, encodeImage } from "./state-image.ts";
 
-/** Serializes the state before it returns, so that a slow disk does not delay later calls. */
-export function encodeBackup({ state, version }: VersionedState): AsyncIterable<Uint8Array> {
+/**
+ * Serializes the state before it returns, so that a slow disk does not delay later calls. The
+ * returned function writes the backup to an empty file.
+ */
+export function encodeBackup({ state, version }: VersionedState): (file: File) => Promise<void> {
   const chunks = [...encodeImage("backup", { header: { version }, state })];
-  return (async function* () {
+  const stream = async function* (): AsyncIterable<Uint8Array> {
     yield* chunks;
-  })();
-}
-
-/** @throws {FileSystemError} `already-exists`, or any failure of the disk. */
-export function writeBackup(
-  fileSystem: FileSystem,
-  path: string,
-  chunks: AsyncIterable<Uint8Array>,
-  random: Random,
-): Promise<void> {
-  return createFile(fileSystem, path, (file) => SnapshotFile.write(file, chunks), random);
+  };
+  return (file) => SnapshotFile.write(file, stream());
 }
 
 /** @throws {ReplicationError} `corrupt`. */

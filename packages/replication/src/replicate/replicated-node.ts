@@ -1,5 +1,6 @@
 import {
   type Clock,
+  createFile,
   emitWarning,
   type FileSystem,
   Listeners,
@@ -13,7 +14,7 @@ import { randomName } from "../core/random-id.ts";
 import type { Member, MemberHealth, RemoveOptions } from "../member/member.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
-import { encodeBackup, readBackup, writeBackup } from "./backup-file.ts";
+import { encodeBackup, readBackup } from "./backup-file.ts";
 import { CallQueue } from "./call-queue.ts";
 import type { ActionCalls, Program } from "./definition.ts";
 import { describeDivergence, type Divergence } from "./divergence.ts";
@@ -258,8 +259,8 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   async backup(path: string): Promise<void> {
     validate.argument("path", path, is.nonEmptyString);
     const { fileSystem, random } = this.#settings;
-    const chunks = await this.#read(() => encodeBackup(this.#replica));
-    await writeBackup(fileSystem, path, chunks, random);
+    const write = await this.#read(() => encodeBackup(this.#replica));
+    await createFile(fileSystem, path, write, random);
   }
 
   async restore(path: string): Promise<void> {
