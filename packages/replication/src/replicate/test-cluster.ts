@@ -5,7 +5,7 @@ import { createMemoryNetwork } from "@quorate/transport";
 import type { Consensus } from "../member/consensus.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import { type Actions, type Definition, DEFINITION_RULES } from "./definition.ts";
-import type { Replica } from "./replica.ts";
+import { Replica } from "./replica.ts";
 import { replicateWith } from "./replicate.ts";
 import type { Replicated } from "./replicated.ts";
 import { encodeState } from "./state/state-codec.ts";
@@ -65,7 +65,7 @@ export async function replicateInMemoryWith<State extends object, A extends Acti
   const start = async (position: number): Promise<Replicated<State, A>> => {
     const place = { directory: "/data", listen: ADDRESSES[position], peers: ADDRESSES };
     const createNode: Consensus["createNode"] = (settings, dependencies) => {
-      replicas.set(position, dependencies.machine as unknown as Replica);
+      if (dependencies.machine instanceof Replica) replicas.set(position, dependencies.machine);
       return consensus.createNode(settings, dependencies);
     };
     nodes[position] = await replicateWith(
