@@ -5,7 +5,7 @@
  */
 import { pause, systemClock } from "@quorate/runtime";
 import { critical, describeValue, is, type OptionRules, secret } from "@quorate/runtime/options";
-import { ADDRESS, type NetworkAddress, toTcpAddress } from "@quorate/transport/tcp";
+import { ADDRESS, type NetworkAddress, toListenAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { type AddressInfo, isIPv6 } from "node:net";
@@ -99,10 +99,7 @@ export async function serveWebHdfs(
 ): Promise<WebHdfsServer> {
   validate.argument("fs", fs, is.object("a DistributedFileSystem", ["open", "status"]));
   const checked = validate.options("serveWebHdfs", options, RULES);
-  const { host = "127.0.0.1", port: requestedPort = 9_870 } =
-    checked.listen === undefined || (checked.host ?? checked.port) !== undefined
-      ? checked
-      : toTcpAddress(validate, "listen", checked.listen, "listen");
+  const { host, port: requestedPort } = toListenAddress(validate, checked, 9_870);
   const { insecure = false, origin, redirectReads = true, drainTimeoutMs = 10_000 } = checked;
   if (!LOOPBACK.test(host) && !insecure) {
     throw new DfsError(

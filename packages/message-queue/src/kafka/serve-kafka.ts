@@ -15,6 +15,7 @@ import {
   ADDRESS,
   type NetworkAddress,
   type TcpAddress,
+  toListenAddress,
   toTcpAddress,
 } from "@quorate/transport/tcp";
 import { once } from "node:events";
@@ -114,10 +115,7 @@ export async function serveKafka(
 ): Promise<KafkaServer> {
   validate.argument("queue", queue, is.object("the result of createMessageQueue", ["onFailure"]));
   const options = validate.options("serveKafka", given, OPTION_RULES);
-  const { host = "127.0.0.1", port: requestedPort = 9_092 } =
-    options.listen === undefined || (options.host ?? options.port) !== undefined
-      ? options
-      : toTcpAddress(validate, "listen", options.listen, "listen");
+  const { host, port: requestedPort } = toListenAddress(validate, options, 9_092);
   const advertise = advertisedAddress(options);
   const {
     tls,

@@ -65,6 +65,23 @@ export function toTcpAddress(
 }
 
 /**
+ * Returns the address of a server that takes either `listen`, or `host` and `port`. `listen` is
+ * ignored if one of the others is set.
+ *
+ * @internal
+ */
+export function toListenAddress(
+  validator: Validator,
+  { listen, host, port }: { readonly listen?: NetworkAddress } & Partial<TcpAddress>,
+  defaultPort: number,
+): TcpAddress {
+  if (listen === undefined || (host ?? port) !== undefined) {
+    return { host: host ?? "127.0.0.1", port: port ?? defaultPort };
+  }
+  return toTcpAddress(validator, "listen", listen, "listen");
+}
+
+/**
  * Parses `host:port`, such as `"127.0.0.1:7001"`, `"db1.internal:7001"` or `"[::1]:7001"`. The host
  * is returned in the canonical form of `formatAddress`. Port 0 is accepted, for listening.
  *

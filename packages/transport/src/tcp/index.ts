@@ -32,6 +32,7 @@ export {
   type NetworkAddress,
   parseAddress,
   type TcpAddress,
+  toListenAddress,
   toTcpAddress,
 } from "./address.ts";
 export { createClientId } from "./client-id.ts";
