@@ -8,7 +8,7 @@ import {
   type MemberOptions,
   startMember,
 } from "@quorate/replication/member";
-import { emitWarning, systemClock } from "@quorate/runtime";
+import { systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { validate } from "../kv-error.ts";
@@ -105,9 +105,6 @@ export async function startKvNode(
     machine,
     beforeStart(log, transport) {
       server = serveKv(log, transport, {}, { clock: shared.clock ?? systemClock });
-      log.onFailure(({ message }) => {
-        emitWarning("QUORATE_NODE_FAILED", `the kv node ${transport.nodeId} failed: ${message}`);
-      });
     },
     beforeStop: () => server?.stop(),
   });
