@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import type { AttemptControl } from "./attempt-control.ts";
-import { thrownOutcome } from "./failure-reason.ts";
+import { thrownOutcome } from "./evidence.ts";
 import type { AcquireOptions, Attempt, ExecuteOptions } from "./load-balancer.ts";
 import type { OpenPick } from "./open-pick.ts";
 import { CANCELLED, type Outcome, SUCCESS } from "./outcome.ts";
