@@ -1,6 +1,7 @@
 import { backoffBoundMs, type Clock, type Random } from "@quorate/runtime";
 import type { AttemptControl } from "./attempt-control.ts";
-import type { BalancerCore, Result } from "./core/balancer-core.ts";
+import type { BalancerCore } from "./core/balancer-core.ts";
+import { isResponse, type Result } from "./core/result.ts";
 import { RetryBudget } from "./core/retry-budget.ts";
 import { Durations } from "./durations.ts";
 import { OpenPick } from "./open-pick.ts";
@@ -112,7 +113,7 @@ export class BudgetedAttempts implements AttemptControl {
 
   /** Called by the balancer when a pick is done. `responseMs` is -1 if there is no sample. */
   finished(result: Result, responseMs: number): void {
-    if (result === "success") this.#isOutage = false;
+    if (isResponse(result)) this.#isOutage = false;
     if (responseMs < 0 || this.#hedge === undefined) return;
     if (this.#latencies.count >= MAX_HEDGE_SAMPLES) this.#latencies.clear();
     this.#latencies.record(responseMs);

@@ -3,7 +3,8 @@ import { is, messageOf } from "@quorate/runtime/options";
 import type { BalancerMetrics } from "./balancer-metrics.ts";
 import { BudgetedAttempts } from "./budgeted-attempts.ts";
 import { ConcurrencyGate } from "./concurrency-gate.ts";
-import { BalancerCore, type Result } from "./core/balancer-core.ts";
+import { BalancerCore } from "./core/balancer-core.ts";
+import type { Result } from "./core/result.ts";
 import type { Endpoint, EndpointStatus } from "./endpoint.ts";
 import { EndpointMeter } from "./endpoint-meter.ts";
 import { Execution } from "./execution.ts";
@@ -168,11 +169,12 @@ export class DrivenLoadBalancer implements LoadBalancer {
   }
 
   explain(): readonly string[] {
-    const { fleet, usesDraining, panic } = this.#core;
+    const { fleet, avoidance, usesDraining, panic } = this.#core;
     return explain({
       nowMs: this.clock.now(),
       policy: this.#options.policy.kind,
       endpoints: this.endpoints,
+      avoidedFor: (id) => avoidance?.reasonFor(fleet.slotOf(id)),
       sourceProblems: [this.#sourceProblem, this.#source?.explain?.()],
       usesDraining,
       panic,
@@ -220,10 +222,10 @@ export class DrivenLoadBalancer implements LoadBalancer {
       meter.record(queueMs + firstByteMs - processingMs, processingMs, transmissionMs);
     }
     // When an upgraded connection closes, the latency of its handshake is long out of date.
-    const responseMs = outcome.kind === "success" && !upgraded ? firstByteMs : -1;
-    const sampleMs = outcome.kind === "failure" ? latencyMs : responseMs;
+    const waitMs = upgraded ? -1 : firstByteMs;
+    const responseMs = result === "success" || result === "rejected" ? waitMs : -1;
     this.attempts.finished(result, responseMs);
-    this.#core.finish(slot, nowMs, sampleMs, result, trial, startedAtMs);
+    this.#core.finish(slot, nowMs, waitMs, result, trial, startedAtMs);
     this.#gate.leave(responseMs);
   }
 

@@ -82,7 +82,7 @@ const GRPC_STATUSES: ReadonlyMap<unknown, number> = new Map([
 ]);
 
 const CONNECT: Outcome = { kind: "failure", reason: "connect" };
-const TIMEOUT: Outcome = { kind: "failure", reason: "timeout" };
+export const TIMEOUT: Outcome = { kind: "failure", reason: "timeout" };
 const RESET: Outcome = { kind: "failure", reason: "reset" };
 const ERROR: Outcome = { kind: "failure", reason: "error" };
 

@@ -1,9 +1,16 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import type { AttemptControl } from "./attempt-control.ts";
-import { thrownOutcome } from "./evidence.ts";
+import {
+  abortOutcome,
+  attemptTimeoutError,
+  returnedOutcome,
+  thrownOutcome,
+  TIMEOUT,
+} from "./evidence.ts";
+import { followSignal } from "./follow-signal.ts";
 import type { AcquireOptions, Attempt, ExecuteOptions } from "./load-balancer.ts";
 import type { OpenPick } from "./open-pick.ts";
-import { CANCELLED, type Outcome, SUCCESS } from "./outcome.ts";
+import { CANCELLED, type Outcome } from "./outcome.ts";
 import type { Pick, PickContext } from "./pick.ts";
 import { synchronous } from "./synchronous.ts";
 
@@ -23,6 +30,9 @@ class RunningAttempt implements Attempt {
   readonly isHedge: boolean;
   readonly #controller = new AbortController();
   pick: OpenPick | undefined;
+  timeout: Timer | undefined;
+  timeoutError: Error | undefined;
+  #isSignalUsed = false;
 
   constructor(number: number, isHedge: boolean) {
     this.number = number;
@@ -30,7 +40,13 @@ class RunningAttempt implements Attempt {
   }
 
   get signal(): AbortSignal {
+    this.#isSignalUsed = true;
     return this.#controller.signal;
+  }
+
+  /** Lets the caller's signal end a stream that outlives the call. */
+  follow(source: AbortSignal): void {
+    if (this.#isSignalUsed) followSignal(source, this.#controller);
   }
 
   abort(reason: unknown): void {
@@ -101,25 +117,45 @@ export class Execution<T> {
     const { pick } = attempt;
     if (this.#isFinished) return pick.done(CANCELLED);
     this.#excluded.add(pick.endpoint.id);
+    const timedOut = this.#startTimeout(attempt, pick);
     let settled: Settled<T>;
     try {
-      settled = { value: await this.#call(pick, attempt) };
+      const called = this.#call(pick, attempt);
+      settled = { value: await (timedOut ? Promise.race([called, timedOut]) : called) };
     } catch (error) {
       settled = { error };
     }
+    attempt.timeout?.cancel();
+    if (attempt.timeoutError) settled = { error: attempt.timeoutError };
     if (!this.#isFinished) this.#handle(attempt, pick, settled);
+  }
+
+  /** Returns a promise that rejects at `attemptTimeoutMs`, even if the call ignores its signal. */
+  #startTimeout(attempt: RunningAttempt, pick: OpenPick): Promise<never> | undefined {
+    const { attemptTimeoutMs } = this.#options;
+    if (attemptTimeoutMs === undefined) return undefined;
+    return new Promise((_resolve, reject) => {
+      attempt.timeout = this.#host.clock.setTimer(attemptTimeoutMs, () => {
+        if (pick.firstByteAtMs >= 0) return;
+        attempt.timeoutError = attemptTimeoutError(pick.endpoint, attemptTimeoutMs);
+        reject(attempt.timeoutError);
+        attempt.abort(attempt.timeoutError);
+      });
+    });
   }
 
   #handle(attempt: RunningAttempt, pick: OpenPick, settled: Settled<T>): void {
     let outcome: Outcome;
     try {
-      outcome = this.#classify(settled);
+      outcome = attempt.timeoutError ? TIMEOUT : this.#classify(settled);
       pick.done(outcome);
     } catch (error) {
       // A classifier threw or returned an invalid outcome, which is not the endpoint's fault.
       return this.#finish({ error });
     }
     this.#running.delete(attempt);
+    const { signal } = this.#options;
+    if (signal) attempt.follow(signal);
     if (outcome.kind !== "failure") {
       if (attempt.isHedge) this.#host.attempts.hedgeWon();
       return this.#finish(settled);
@@ -134,7 +170,9 @@ export class Execution<T> {
 
   #classify(settled: Settled<T>): Outcome {
     const { classify, classifyError } = this.#options;
-    if ("value" in settled) return synchronous("classify", classify?.(settled.value)) ?? SUCCESS;
+    if ("value" in settled) {
+      return synchronous("classify", classify?.(settled.value)) ?? returnedOutcome(settled.value);
+    }
     const { error } = settled;
     return synchronous("classifyError", classifyError?.(error)) ?? thrownOutcome(error);
   }
@@ -177,9 +215,12 @@ export class Execution<T> {
     if (this.#isFinished) return;
     this.#isFinished = true;
     this.#timer?.cancel();
+    const reason: unknown = this.#options.signal?.reason;
     for (const attempt of this.#running) {
-      attempt.pick?.done(CANCELLED);
-      attempt.abort(this.#options.signal?.reason);
+      const isWaiting = attempt.pick !== undefined && attempt.pick.firstByteAtMs < 0;
+      attempt.timeout?.cancel();
+      attempt.pick?.done(isWaiting ? abortOutcome(reason, attempt.number) : CANCELLED);
+      attempt.abort(reason);
     }
     this.#resolve(settled);
   }

@@ -12,6 +12,8 @@ export interface ExplainedState {
   readonly nowMs: number;
   readonly policy: PolicyName;
   readonly endpoints: readonly EndpointStatus[];
+  /** What an endpoint has done with more requests than the others, if it is avoided. */
+  readonly avoidedFor: (id: string) => string | undefined;
   /** Problems with the source of snapshots. */
   readonly sourceProblems: readonly (string | undefined)[];
   readonly usesDraining: boolean;
@@ -27,9 +29,9 @@ const LONG_STREAK = 20;
 
 /** Builds the lines of `LoadBalancer.explain`. */
 export function explain(state: ExplainedState): readonly string[] {
-  const { endpoints, nowMs, pending } = state;
+  const { endpoints, pending } = state;
   return [
-    ...endpoints.map((status) => explainEndpoint(status, nowMs)),
+    ...endpoints.map((status) => explainEndpoint(status, state)),
     endpoints.length === 0 && "the endpoint list is empty",
     ...state.sourceProblems,
     state.usesDraining && "only endpoints with weight 0 are healthy, so they receive requests",
@@ -39,7 +41,10 @@ export function explain(state: ExplainedState): readonly string[] {
   ].filter((line) => typeof line === "string");
 }
 
-function explainEndpoint(status: EndpointStatus, nowMs: number): string | undefined {
+function explainEndpoint(
+  status: EndpointStatus,
+  { nowMs, avoidedFor }: ExplainedState,
+): string | undefined {
   const { endpoint, state, inFlight, circuit = "closed", ejectedUntilMs = nowMs } = status;
   const { id, weight } = endpoint;
   if (state === "ejected") {
@@ -50,11 +55,20 @@ function explainEndpoint(status: EndpointStatus, nowMs: number): string | undefi
     return `${id} is draining${reason}: ${inFlight} in flight`;
   }
   if (state === "unhealthy") return `${id} is failing its health checks`;
-  return circuit === "closed" ? undefined : `the circuit of ${id} is ${circuit}`;
+  if (circuit !== "closed") return `the circuit of ${id} is ${circuit}`;
+  const reason = avoidedFor(id);
+  return reason && `${id} gets only trial requests: it has ${reason} more requests than the others`;
 }
 
-function explainStreak({ policy, streak, endpoints }: ExplainedState): string | undefined {
-  const healthy = endpoints.filter(({ state }) => state === "healthy").length;
+function explainStreak({
+  policy,
+  streak,
+  endpoints,
+  avoidedFor,
+}: ExplainedState): string | undefined {
+  const healthy = endpoints.filter(
+    ({ state, endpoint }) => state === "healthy" && !avoidedFor(endpoint.id),
+  ).length;
   if (!FASTEST_FIRST.has(policy) || streak.picks < LONG_STREAK || healthy < 2) return undefined;
   if (streak.id === undefined) return undefined;
   return (

@@ -9,7 +9,10 @@ import type { Pick, PickContext } from "./pick.ts";
 export interface Attempt {
   /** The attempt number, from 1. Retries, failovers and hedges all increase it. */
   readonly number: number;
-  /** Aborted when the caller aborts or another attempt wins. */
+  /**
+   * Aborted when another attempt wins, at `attemptTimeoutMs`, or when the caller aborts. The last
+   * also applies after `execute` has returned, so it ends a stream that the call returned.
+   */
   readonly signal: AbortSignal;
   readonly isHedge: boolean;
 }
@@ -31,18 +34,32 @@ export interface ExecuteOptions<T> {
    * @default false
    */
   readonly idempotent?: boolean;
-  /** Classifies a returned value, such as a response with status 500. The default is success. */
+  /**
+   * Maximum time in ms from an attempt's pick until its call settles or reports `firstByte`. The
+   * attempt is then aborted and fails with a `TimeoutError`, and is retried if it is idempotent.
+   *
+   * @default none
+   */
+  readonly attemptTimeoutMs?: number;
+  /**
+   * Classifies a returned value, such as a response with status 500. The default is success, with
+   * the status if the value is an HTTP response.
+   */
   readonly classify?: (result: T) => Outcome;
   /**
    * Classifies a value that `call` threw. Return `undefined` for the default: an error that carries
    * HTTP status 3xx, 4xx, 501 or 505, as those of axios, got and ky do, is a success for the
-   * endpoint. A `ReferenceError` or an invalid-argument error of Node.js is `cancelled`. Anything
-   * else is a failure. Only failures are retried; other errors are rethrown immediately.
+   * endpoint. So is an error with which PostgreSQL or gRPC rejects the request itself. A
+   * `ReferenceError` or an invalid-argument error of Node.js is `cancelled`. Anything else is a
+   * failure. Only failures are retried; other errors are rethrown immediately.
    */
   readonly classifyError?: (error: unknown) => Outcome | undefined;
   /** Applies to the pick of every attempt. */
   readonly context?: PickContext;
-  /** Aborts all attempts. `execute` then rejects with the signal's reason. */
+  /**
+   * Aborts all attempts. `execute` then rejects with the signal's reason. If that is a timeout, as
+   * from `AbortSignal.timeout`, it counts as a failure of the first attempt's endpoint.
+   */
   readonly signal?: AbortSignal;
 }
 

@@ -1,6 +1,6 @@
 import type { Clock } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options";
-import type { Result } from "./core/balancer-core.ts";
+import type { Result } from "./core/result.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { LoadBalancerError } from "./load-balancer-error.ts";
 import type { Outcome } from "./outcome.ts";
@@ -60,8 +60,10 @@ export class OpenPick implements Pick {
 function resultOf(outcome: Outcome | undefined): Result {
   switch (outcome?.kind) {
     case "success":
+      if (outcome.status === 429) return "throttled";
+      return outcome.status !== undefined && outcome.status >= 400 ? "rejected" : "success";
     case "cancelled":
-      return outcome.kind;
+      return "cancelled";
     case "failure":
       if (outcome.status === 503) return "unavailable";
       if (outcome.reason === "connect") return "refused";

@@ -1,10 +1,11 @@
 /**
  * The outcome of a request. Use `cancelled` if the caller aborted or a hedge won. It counts as
- * neither a success nor a failure, and yields no latency sample.
+ * neither a success nor a failure, and its duration is a lower bound on the endpoint's latency.
  */
 export type Outcome =
   | {
       readonly kind: "success";
+      /** The HTTP status. From 400, it marks a rejection, whose speed does not attract requests. */
       readonly status?: number;
       /** The connection became a WebSocket or tunnel, so its lifetime is not a latency. */
       readonly upgraded?: true;

@@ -144,6 +144,7 @@ export const ACQUIRE_RULES: OptionRules<AcquireOptions> = {
 
 export const EXECUTE_RULES: OptionRules<ExecuteOptions<unknown>> = {
   idempotent: is.boolean,
+  attemptTimeoutMs: PERIOD,
   classify: is.function,
   classifyError: is.function,
   context: is.anything,

@@ -29,7 +29,7 @@ function run(core: BalancerCore, open: Int32Array, round: number): void {
         ended,
         nowMs,
         5 + (pick % 7),
-        pick % 500 === 0 ? "failure" : "success",
+        pick % 500 === 0 ? "rejected" : "success",
         false,
         nowMs,
       );

@@ -64,14 +64,20 @@ describe("latency samples from long responses", () => {
     },
   );
 
-  it("the sample of a broken stream is its whole duration times the penalty", async () => {
+  it("a failure never lowers an estimate, and raises it only until the next success", async () => {
     const { balancer, clock } = setUp();
-    const stream = balancer.pick();
-    await clock.advance(20);
-    stream.firstByte?.();
-    await clock.advance(80);
-    stream.done({ kind: "failure", reason: "reset" });
-    expect(estimates(balancer)[stream.endpoint.id]).toBe(1_000);
+    const { id } = balancer.endpoints[0].endpoint;
+    const estimateAfter = async (ms, outcome) => {
+      const pick = balancer.pick({ affinity: id });
+      await clock.advance(ms);
+      pick.done(outcome);
+      return estimates(balancer)[id];
+    };
+    await estimateAfter(20, { kind: "success" });
+    expect(await estimateAfter(1, { kind: "success", status: 404 })).toBeGreaterThan(20);
+    expect(await estimateAfter(1, { kind: "failure", reason: "reset" })).toBeGreaterThan(20);
+    expect(await estimateAfter(5_000, { kind: "cancelled" })).toBeGreaterThan(40);
+    expect(await estimateAfter(20, { kind: "success" })).toBeCloseTo(20);
   });
 
   it("execute does not hedge once the response has started", async () => {

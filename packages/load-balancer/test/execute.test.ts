@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from "node:async_hooks";
+import { getEventListeners } from "node:events";
 import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import axios from "axios";
@@ -161,5 +162,107 @@ describe("the caller's async context", () => {
       ),
     );
     expect(await clock.until(request)).toBe("x");
+  });
+});
+
+describe("execute with a server that hangs", () => {
+  const hangOnFirst = ({ endpoint }: Pick) =>
+    endpoint.port === 1 ? new Promise<string>(() => {}) : Promise.resolve("answer");
+
+  it("the caller's deadline is a failure of the endpoint, and any other abort is not", async () => {
+    const { balancer } = setUp([1]);
+    for (const reason of [new Error("the user left"), new DOMException("late", "TimeoutError")]) {
+      expect(failures(balancer)).toBe(0);
+      const controller = new AbortController();
+      const call = (pick: Pick) => (controller.abort(reason), hangOnFirst(pick));
+      await expect(balancer.execute(call, { signal: controller.signal })).rejects.toBe(reason);
+    }
+    expect(failures(balancer)).toBe(1);
+  });
+
+  it("attemptTimeoutMs aborts the attempt and retries an idempotent call elsewhere", async () => {
+    const { balancer, clock } = setUp([1, 2]);
+    const signals: AbortSignal[] = [];
+    const result = balancer.execute(
+      (pick, { signal }) => (signals.push(signal), hangOnFirst(pick)),
+      {
+        attemptTimeoutMs: 100,
+        idempotent: true,
+        context: { affinity: "s1" },
+      },
+    );
+    expect(await clock.until(result)).toBe("answer");
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+    expect([failures(balancer), balancer.metrics().inFlight]).toEqual([1, 0]);
+  });
+
+  it("a call that is not idempotent rejects with an error that names the endpoint", async () => {
+    const { balancer, clock } = setUp([1, 2]);
+    const options = { attemptTimeoutMs: 100, context: { affinity: "s1" } };
+    await expect(clock.until(balancer.execute(hangOnFirst, options))).rejects.toMatchObject({
+      name: "TimeoutError",
+      message: "s1 did not respond within 100 ms (attemptTimeoutMs)",
+    });
+  });
+
+  it("attemptTimeoutMs does not end a response that has started", async () => {
+    const { balancer, clock } = setUp([1]);
+    const stream = (pick: Pick) => {
+      pick.firstByte();
+      return new Promise((resolve) => clock.setTimer(500, () => resolve("all of it")));
+    };
+    expect(await clock.until(balancer.execute(stream, { attemptTimeoutMs: 100 }))).toBe(
+      "all of it",
+    );
+  });
+
+  it("explain() names the avoided endpoint", async () => {
+    const { balancer, clock } = setUp([1, 2], { policy: "adaptive" });
+    const options = { attemptTimeoutMs: 100, idempotent: true, context: { affinity: "s1" } };
+    await clock.until(balancer.execute(hangOnFirst, options));
+    expect(balancer.explain()).toEqual([
+      "s1 gets only trial requests: it has failed or throttled more requests than the others",
+    ]);
+  });
+});
+
+describe("execute with a call that returns a stream", () => {
+  it("the caller's signal still aborts the body", async () => {
+    const server = await serve((_, response) => response.write("first event"));
+    const { balancer } = setUp([server.port]);
+    const caller = new AbortController();
+    const response = await balancer.execute(
+      ({ endpoint }, { signal }) => fetch(`http://127.0.0.1:${endpoint.port}/`, { signal }),
+      { signal: caller.signal },
+    );
+    const reason = new Error("enough");
+    caller.abort(reason);
+    await expect(response.text()).rejects.toThrow(/enough|abort/);
+  });
+
+  it("many calls add one listener to a long-lived signal", async () => {
+    const { balancer } = setUp([1]);
+    const { signal } = new AbortController();
+    for (let call = 0; call < 20; call++) {
+      await balancer.execute(async (_, attempt) => attempt.signal, { signal });
+    }
+    expect(getEventListeners(signal, "abort")).toHaveLength(1);
+  });
+});
+
+describe("execute with other protocols", () => {
+  it.each([
+    ["PostgreSQL, invalid UUID", { code: "22P02", severity: "ERROR" }, 1],
+    ["PostgreSQL, duplicate key", { code: "23505", severity: "ERROR" }, 1],
+    ["PostgreSQL, shutting down", { code: "57P01", severity: "FATAL" }, 3],
+    ["gRPC, NOT_FOUND", { code: 5, details: "no such order" }, 1],
+    ["gRPC, UNAVAILABLE", { code: 14, details: "no connection" }, 3],
+  ])("only a fault of the server is retried and counted: %s", async (_, fields, attempts) => {
+    const { balancer, clock } = setUp([1, 2, 3]);
+    const error = Object.assign(new Error("rejected"), fields);
+    const result = balancer.execute(throwing(error), { idempotent: true });
+    await expect(clock.until(result)).rejects.toBe(error);
+    expect(balancer.metrics().picks).toBe(attempts);
+    expect(failures(balancer)).toBe(attempts === 1 ? 0 : attempts);
   });
 });

@@ -284,7 +284,7 @@ describe("health", () => {
   it("panic mode uses unhealthy endpoints; with it off, pick() throws no-endpoints", () => {
     const eject = { outlierDetection: { maxEjectionPercent: 100 } } as const;
     const two = [endpoint("a"), endpoint("b")];
-    const panicking = setUp(two, eject).balancer;
+    const panicking = setUp(two, { ...eject, policy: "round-robin" }).balancer;
     for (const id of ["a", "b"]) fail(panicking, id, 5);
     const picked = [panicking.pick(), panicking.pick()].map((pick) => pick.endpoint.id);
     expect(picked.toSorted()).toEqual(["a", "b"]);

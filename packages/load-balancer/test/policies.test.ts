@@ -95,29 +95,6 @@ describe("least requests", () => {
   });
 });
 
-describe("fast failures", () => {
-  it.each(["peak-ewma", "least-response-time", "adaptive", "prequal"] as const)(
-    "%s: an endpoint that fails in a tenth of the time gets less than its fair share",
-    (kind) => {
-      const harness = new PolicyHarness({ kind }, [1, 1, 1, 1]);
-      let nowMs = 0;
-      let toFailing = 0;
-      for (let at = 0; at < 2_000; at++) {
-        const slot = harness.pick(nowMs);
-        for (let probe = harness.policy.nextProbe?.(nowMs) ?? -1; probe >= 0;) {
-          harness.policy.probed?.(probe, nowMs, 0, probe === 0 ? 1 : 10);
-          probe = harness.policy.nextProbe?.(nowMs) ?? -1;
-        }
-        const failed = slot === 0;
-        nowMs += failed ? 1 : 10;
-        if (failed) toFailing++;
-        harness.finish(slot, nowMs, failed ? 1 : 10, failed);
-      }
-      expect(toFailing).toBeLessThan(500);
-    },
-  );
-});
-
 describe("adaptive", () => {
   it("an endpoint that was slow is tried again after a time, and used once it is fast", () => {
     const harness = new PolicyHarness({ kind: "adaptive", forgetMs: 1_000 }, [1, 1]);

@@ -23,14 +23,13 @@ class NaivePool {
     if (this.entries.length > SIZE) this.entries.shift();
   }
 
-  choose(hotAbove: number, aversion: Float64Array, isCandidate: Uint8Array): Entry | undefined {
+  choose(hotAbove: number, isCandidate: Uint8Array): Entry | undefined {
     if (this.entries.length < 2) return undefined;
     const ranked = this.entries
       .filter(({ slot }) => isCandidate[slot] === 1)
       .map((entry) => {
-        const factor = aversion[entry.slot] as number;
-        const cold = entry.inFlight <= hotAbove && factor < 2;
-        return { entry, cold, cost: (cold ? entry.latencyMs : entry.inFlight + 1) * factor };
+        const cold = entry.inFlight <= hotAbove;
+        return { entry, cold, cost: cold ? entry.latencyMs : entry.inFlight };
       });
     // The sort is stable, so the oldest wins a tie.
     return ranked.sort((a, b) => Number(b.cold) - Number(a.cold) || a.cost - b.cost)[0]?.entry;
@@ -63,7 +62,6 @@ const operation = fc.oneof(
   fc.record({
     kind: fc.constant("use" as const),
     hotAbove: small,
-    averse: slots,
     excluded: slots,
     maxUses: fc.integer({ min: 1, max: 3 }),
   }),
@@ -74,7 +72,6 @@ it("the pool picks, expires and evicts the same responses as a sorted array", ()
     fc.property(fc.array(operation, { maxLength: 60 }), (operations) => {
       const pool = new ProbePool(SIZE, MAX_AGE_MS);
       const naive = new NaivePool();
-      const indifferent = new Float64Array(SLOTS).fill(1);
       const everyone = new Uint8Array(SLOTS).fill(1);
       let nowMs = 0;
       for (const step of operations) {
@@ -89,17 +86,15 @@ it("the pool picks, expires and evicts the same responses as a sorted array", ()
           pool.removeSlot(step.slot);
           naive.entries = naive.entries.filter(({ slot }) => slot !== step.slot);
         } else if (step.kind === "remove") {
-          pool.setCriteria(step.hotAbove, indifferent, everyone);
+          pool.setCriteria(step.hotAbove, everyone);
           if (step.oldest) pool.removeOldest();
           else pool.removeWorst();
           naive.removeOne(step.oldest, step.hotAbove);
         } else {
-          const aversion = new Float64Array(SLOTS).fill(1);
-          aversion[step.averse] = 3;
           const isCandidate = new Uint8Array(SLOTS).fill(1);
           isCandidate[step.excluded] = 0;
-          pool.setCriteria(step.hotAbove, aversion, isCandidate);
-          const expected = naive.choose(step.hotAbove, aversion, isCandidate);
+          pool.setCriteria(step.hotAbove, isCandidate);
+          const expected = naive.choose(step.hotAbove, isCandidate);
           expect(pool.use(step.maxUses)).toBe(expected?.slot ?? -1);
           if (expected !== undefined) naive.use(expected, step.maxUses);
         }

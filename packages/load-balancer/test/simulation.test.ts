@@ -83,7 +83,7 @@ describe("simulation", () => {
     it("golden: the default's percentiles for seed 1", () => {
       const golden = [
         ["one black hole", 11.3, 58.6, 86.2],
-        ["zone of black holes", 12.4, 68.9, 274.8],
+        ["zone of black holes", 12.3, 70.8, 275.4],
       ] as const;
       for (const [name, p50, p99, p999] of golden) {
         const { p50Ms, p99Ms, p999Ms, failed } = simulate(named(name), ADAPTIVE);

@@ -3,6 +3,7 @@ import { type Endpoint, type EndpointState, weightAsCandidate } from "../endpoin
 import type { HealthEventType } from "../health-event.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
+import { Avoidance } from "./avoidance.ts";
 import { BufferedRandom } from "./buffered-random.ts";
 import {
   CircuitBreaker,
@@ -13,8 +14,9 @@ import { Fleet } from "./fleet.ts";
 import { type LaneOptions, Lanes } from "./lanes.ts";
 import { isUsable, type Member, effectiveWeight } from "./member.ts";
 import { OutlierDetector, type OutlierOptions } from "./outlier-detector.ts";
-import type { MakePolicy, Policy } from "./policy.ts";
+import type { Chooser, MakePolicy, Policy } from "./policy.ts";
 import { createPolicy, type PolicyOptions } from "./policy-options.ts";
+import { isResponse, type Result } from "./result.ts";
 import { RetryTarget } from "./retry-target.ts";
 import type { SlowStartOptions } from "./slow-start.ts";
 
@@ -25,12 +27,6 @@ export interface CoreOptions extends LaneOptions {
   readonly circuitBreaker?: CircuitBreakerOptions;
   readonly slowStart?: SlowStartOptions;
 }
-
-/**
- * The outcome of a request. `refused` means that no connection was established, `unavailable` is
- * status 503, and `failure` is any other failure. `cancelled` has no effect on health.
- */
-export type Result = "success" | "cancelled" | "refused" | "reset" | "unavailable" | "failure";
 
 type Emit = (type: HealthEventType, endpoint: Endpoint, nowMs: number, reason: string) => void;
 
@@ -44,6 +40,8 @@ const SLOW_START_STEPS = 50;
 export class BalancerCore {
   readonly fleet: Fleet = new Fleet();
   readonly policy: Policy;
+  /** `undefined` if the policy does not follow load. */
+  readonly avoidance: Avoidance | undefined;
   readonly #options: CoreOptions;
   readonly #emit: Emit;
   readonly #lanes: Lanes;
@@ -69,8 +67,13 @@ export class BalancerCore {
       typeof policy === "function"
         ? policy(this.fleet, policyRandom)
         : createPolicy(policy, this.fleet, policyRandom);
-    this.#lanes = new Lanes(this.policy, new BufferedRandom(random.fork("lanes")), options);
-    this.#retryTarget = new RetryTarget(this.#lanes, this.fleet, this.#members);
+    if (this.policy.followsLoad) this.avoidance = new Avoidance();
+    const chooser = (): Chooser => {
+      const unrestricted = this.policy.chooser();
+      return this.avoidance?.restrict(unrestricted) ?? unrestricted;
+    };
+    this.#lanes = new Lanes(chooser, new BufferedRandom(random.fork("lanes")), options);
+    this.#retryTarget = new RetryTarget(this.#lanes, this.fleet, this.#members, this.avoidance);
     if (options.outlierDetection !== false) {
       this.#outliers = new OutlierDetector(
         options.outlierDetection ?? {},
@@ -136,7 +139,7 @@ export class BalancerCore {
   /**
    * Records the end of a request.
    *
-   * @param latencyMs The sample for the policy, or -1 for none.
+   * @param latencyMs The wait for the response, without its body, or -1 if it is unknown.
    * @param trial The value of `lastWasTrial` after the pick.
    */
   finish(
@@ -150,20 +153,22 @@ export class BalancerCore {
     this.#nowMs = nowMs;
     this.fleet.end(slot);
     const member = this.#members[slot] as Member;
-    const failed = result !== "success" && result !== "cancelled";
-    this.policy.finished?.(slot, nowMs, result === "cancelled" ? -1 : latencyMs, failed);
+    this.policy.finished?.(slot, nowMs, latencyMs, result !== "success");
     if (member.draining) {
       this.#freeIfIdle(slot, member);
       return;
     }
+    this.avoidance?.finished(slot, nowMs, latencyMs, result, startedAtMs);
+    const responded = isResponse(result);
     if (member.breaker !== undefined) {
-      member.breaker.finished(nowMs, failed ? "failure" : result, trial);
+      const unanswered = result === "cancelled" ? result : "failure";
+      member.breaker.finished(nowMs, responded ? "success" : unanswered, trial);
       this.#syncCircuit(slot, member, nowMs);
       if (trial) this.#dirty = true;
     }
     if (result === "cancelled") return;
     this.#recordAvailability(slot, member, result);
-    if (result === "success") this.#outliers?.succeeded(slot, startedAtMs);
+    if (responded) this.#outliers?.succeeded(slot, startedAtMs);
     else if (result === "failure") this.#outliers?.failed(slot, nowMs);
     else this.#outliers?.unavailable(slot, nowMs, result === "refused" ? latencyMs : 0);
   }
@@ -235,6 +240,7 @@ export class BalancerCore {
 
   #startRequest(slot: number, nowMs: number): void {
     this.fleet.begin(slot);
+    this.avoidance?.picked();
     this.policy.started?.(slot, nowMs);
     const member = this.#members[slot] as Member;
     this.lastWasTrial = member.circuit === "half-open";
@@ -266,6 +272,7 @@ export class BalancerCore {
       unavailableAtMs: -1,
     };
     this.policy.joined?.(slot, this.#nowMs);
+    this.avoidance?.joined(slot);
     this.#outliers?.joined(slot);
     this.#emit("added", endpoint, this.#nowMs, "added to the endpoint list");
   }
@@ -281,6 +288,7 @@ export class BalancerCore {
   #drain(slot: number, member: Member): void {
     member.draining = true;
     this.fleet.unregister(slot);
+    this.avoidance?.left(slot);
     this.#outliers?.left(slot);
     this.#emit("draining", member.endpoint, this.#nowMs, "removed from the endpoint list");
     this.#freeIfIdle(slot, member);

@@ -1,5 +1,5 @@
 import type { Random } from "@quorate/runtime";
-import type { Chooser, Policy } from "./policy.ts";
+import type { Chooser } from "./policy.ts";
 import { priorityLoads } from "./priority-loads.ts";
 
 /** The options that divide requests among priorities and zones. See `LoadBalancerOptions`. */
@@ -38,7 +38,7 @@ interface Lane {
  * own chooser. The lanes are rebuilt after every change of health.
  */
 export class Lanes {
-  readonly #policy: Policy;
+  readonly #createChooser: () => Chooser;
   readonly #random: Random;
   readonly #options: LaneOptions;
   readonly #choosers = new Map<string, Chooser>();
@@ -49,8 +49,8 @@ export class Lanes {
   retrySlots: readonly number[] = [];
   panic = false;
 
-  constructor(policy: Policy, random: Random, options: LaneOptions) {
-    this.#policy = policy;
+  constructor(createChooser: () => Chooser, random: Random, options: LaneOptions) {
+    this.#createChooser = createChooser;
     this.#random = random;
     this.#options = options;
   }
@@ -120,7 +120,7 @@ export class Lanes {
     let cumulativeShare = 0;
     this.#lanes = plans.map(({ name, slots, share }) => {
       let chooser = this.#choosers.get(name);
-      if (chooser === undefined) this.#choosers.set(name, (chooser = this.#policy.chooser()));
+      if (chooser === undefined) this.#choosers.set(name, (chooser = this.#createChooser()));
       chooser.update({ slots: Int32Array.from(slots), count: slots.length });
       cumulativeShare += share / total;
       return { chooser, cumulativeShare };

@@ -6,16 +6,22 @@ export interface LatencyEstimateOptions {
   readonly decayMs: number;
   /** Whether a sample above the estimate replaces it immediately. */
   readonly peak: boolean;
-  /**
-   * A failure counts as this multiple of its latency or the mean latency, whichever is greater.
-   * This stops endpoints from attracting requests by failing fast (linkerd2-proxy#4537).
-   */
-  readonly failurePenalty: number;
 }
+
+/** A quick rejection counts as this multiple of the mean, so that any success is preferred. */
+const MIN_BOUND_FACTOR = 2;
+/**
+ * A lower bound raises an estimate to at most this multiple of the mean. After an outage of all
+ * endpoints, the first to respond would otherwise get the requests of all.
+ */
+const MAX_BOUND_FACTOR = 4;
 
 /**
  * Exponentially weighted moving averages of latency. They decay with time instead of per sample, so
  * infrequent samples have more weight.
+ *
+ * A request that did not succeed shows only that a success would have taken at least as long. It
+ * can raise the estimate until the next success, and never lowers it.
  *
  * Source: Finagle's PeakEwma: cost·w + rtt·(1−w), w = e^(−Δt/τ).
  */
@@ -24,6 +30,8 @@ export class LatencyEstimates {
   readonly #options: LatencyEstimateOptions;
   /** By slot. 0 means that there is no sample yet. */
   #estimateMs: Float64Array = new Float64Array();
+  /** By slot: the estimate without lower bounds. */
+  #averageMs: Float64Array = new Float64Array();
   #measuredAtMs: Float64Array = new Float64Array();
   /** Moving average of all successes, in which each new sample weighs 1%. Initially 0. */
   #meanMs = 0;
@@ -40,21 +48,29 @@ export class LatencyEstimates {
   joined(slot: number, nowMs: number): void {
     if (slot >= this.#estimateMs.length) this.#grow();
     this.#estimateMs[slot] = 0;
+    this.#averageMs[slot] = 0;
     this.#measuredAtMs[slot] = nowMs;
   }
 
   finished(slot: number, nowMs: number, latencyMs: number, failed: boolean): void {
     if (latencyMs < 0) return;
-    const { failurePenalty, peak, decayMs } = this.#options;
+    const { peak, decayMs } = this.#options;
+    const meanMs = this.#meanMs;
+    const beforeMs = (failed ? this.#estimateMs : this.#averageMs)[slot] as number;
     let sampleMs = latencyMs;
-    if (failed) sampleMs = failurePenalty * Math.max(latencyMs, this.#meanMs);
-    else this.#meanMs += this.#meanMs === 0 ? latencyMs : (latencyMs - this.#meanMs) * 0.01;
-    const estimateMs = this.#estimateMs[slot] as number;
-    if (estimateMs === 0 || (peak && sampleMs > estimateMs)) {
-      this.#estimateMs[slot] = sampleMs;
-    } else {
-      const retained = decay((nowMs - (this.#measuredAtMs[slot] as number)) / decayMs);
-      this.#estimateMs[slot] = estimateMs * retained + sampleMs * (1 - retained);
+    if (failed) {
+      const boundMs = Math.max(latencyMs, MIN_BOUND_FACTOR * meanMs);
+      sampleMs = Math.max(beforeMs, Math.min(boundMs, MAX_BOUND_FACTOR * meanMs));
+    }
+    const isReplaced = beforeMs === 0 || (peak && sampleMs > beforeMs);
+    const retained = isReplaced
+      ? 0
+      : decay((nowMs - (this.#measuredAtMs[slot] as number)) / decayMs);
+    const afterMs = beforeMs * retained + sampleMs * (1 - retained);
+    this.#estimateMs[slot] = afterMs;
+    if (!failed) {
+      this.#averageMs[slot] = afterMs;
+      this.#meanMs += meanMs === 0 ? latencyMs : (latencyMs - meanMs) * 0.01;
     }
     this.#measuredAtMs[slot] = nowMs;
   }
@@ -81,13 +97,14 @@ export class LatencyEstimates {
   }
 
   #grow(): void {
-    const capacity = this.#fleet.weight.length;
-    const estimateMs = new Float64Array(capacity);
-    const measuredAtMs = new Float64Array(capacity);
-    estimateMs.set(this.#estimateMs);
-    measuredAtMs.set(this.#measuredAtMs);
-    this.#estimateMs = estimateMs;
-    this.#measuredAtMs = measuredAtMs;
+    const grown = (values: Float64Array): Float64Array => {
+      const larger = new Float64Array(this.#fleet.weight.length);
+      larger.set(values);
+      return larger;
+    };
+    this.#estimateMs = grown(this.#estimateMs);
+    this.#averageMs = grown(this.#averageMs);
+    this.#measuredAtMs = grown(this.#measuredAtMs);
   }
 }
 

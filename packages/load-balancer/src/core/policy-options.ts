@@ -4,7 +4,6 @@ import type { Fleet } from "./fleet.ts";
 import { Adaptive, type AdaptiveOptions } from "./policies/adaptive.ts";
 import { Hashing } from "./policies/hashing.ts";
 import { LeastRequests, TwoChoices } from "./policies/least-requests.ts";
-import { LeastResponseTime } from "./policies/least-response-time.ts";
 import { PeakEwma } from "./policies/peak-ewma.ts";
 import { Prequal, type PrequalOptions } from "./policies/prequal.ts";
 import { RandomPolicy, WeightedRandom } from "./policies/random.ts";
@@ -16,12 +15,7 @@ import type { Policy } from "./policy.ts";
 export interface LatencyPolicyOptions {
   /** The time in which a latency sample's weight decays to 1/e, in ms. @default 10000 */
   readonly decayMs?: number;
-  /**
-   * A failure counts as this multiple of its latency or the mean latency of all endpoints,
-   * whichever is greater. At least 1.
-   *
-   * @default 10
-   */
+  /** @deprecated Has no effect. An endpoint that fails more than the others is avoided. */
   readonly failurePenalty?: number;
 }
 
@@ -77,14 +71,13 @@ export const POLICY_NAMES: readonly PolicyName[] = [
 ];
 
 const DECAY_MS = 10_000;
-const FAILURE_PENALTY = 10;
 
 /** Creates a policy from options that have been validated. */
 export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Random): Policy {
   const random = new BufferedRandom(source);
   switch (options.kind) {
     case "adaptive":
-      return new Adaptive(fleet, random, options);
+      return new Adaptive(fleet, random, options, true);
     case "round-robin":
       return new RoundRobin();
     case "weighted-round-robin":
@@ -97,14 +90,10 @@ export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Rando
       return new LeastRequests(fleet, random, options.bias ?? 1);
     case "two-choices":
       return new TwoChoices(fleet, random, options.bias ?? 1);
-    case "peak-ewma": {
-      const { decayMs = DECAY_MS, failurePenalty = FAILURE_PENALTY } = options;
-      return new PeakEwma(fleet, random, decayMs, failurePenalty);
-    }
-    case "least-response-time": {
-      const { decayMs = DECAY_MS, failurePenalty = FAILURE_PENALTY } = options;
-      return new LeastResponseTime(fleet, random, decayMs, failurePenalty);
-    }
+    case "peak-ewma":
+      return new PeakEwma(fleet, random, options.decayMs ?? DECAY_MS);
+    case "least-response-time":
+      return new Adaptive(fleet, random, options, false);
     case "prequal":
       return new Prequal(fleet, random, options);
     case "ring-hash":

@@ -27,11 +27,19 @@ export type MakePolicy = (fleet: Fleet, random: Random) => Policy;
  * in chronological order, and `fleet.inFlight` is current in each.
  */
 export interface Policy {
+  /**
+   * Whether the policy prefers idle or fast endpoints. The balancer then withholds the endpoints
+   * that fail or reject more requests than the others, except for trials.
+   */
+  readonly followsLoad?: boolean;
   chooser(): Chooser;
   /** Called when a slot is assigned to a new endpoint. Resets the slot's statistics. */
   joined?(slot: number, nowMs: number): void;
   started?(slot: number, nowMs: number): void;
-  /** Called when a request finishes. `latencyMs` is -1 if it yields no sample. */
+  /**
+   * Called when a request finishes. `latencyMs` is -1 if it yields no sample. If the request
+   * `failed`, which includes a rejection or cancellation, it is only a lower bound.
+   */
   finished?(slot: number, nowMs: number, latencyMs: number, failed: boolean): void;
   /** Returns the next slot to probe asynchronously. Called after each pick until it returns -1. */
   nextProbe?(nowMs: number): number;

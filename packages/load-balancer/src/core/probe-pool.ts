@@ -35,7 +35,6 @@ export class ProbePool {
   #next: Entry = this.#oldest;
   #count = 0;
   #hotAbove = 0;
-  #aversion: Float64Array = new Float64Array();
   #isCandidate: Uint8Array = new Uint8Array();
 
   constructor(size: number, maxAgeMs: number) {
@@ -52,12 +51,10 @@ export class ProbePool {
    * Recomputes the costs. Call it whenever an argument changes.
    *
    * @param hotAbove An endpoint with more requests in flight than this is hot.
-   * @param aversion By slot, a cost factor of at least 1. From 2, the endpoint is also hot.
    * @param isCandidate By slot, 1 for candidates.
    */
-  setCriteria(hotAbove: number, aversion: Float64Array, isCandidate: Uint8Array): void {
+  setCriteria(hotAbove: number, isCandidate: Uint8Array): void {
     this.#hotAbove = hotAbove;
-    this.#aversion = aversion;
     this.#isCandidate = isCandidate;
     let entry = this.#oldest;
     for (let left = this.#count; left > 0; left--) {
@@ -93,9 +90,9 @@ export class ProbePool {
   }
 
   /**
-   * Returns the slot of the cold response with the lowest latency × aversion, or else of the hot
-   * one with the lowest requests × aversion. The oldest wins a tie. Returns -1 if there are too few
-   * responses. The new request is added to the response, which is evicted after `maxUses`.
+   * Returns the slot of the cold response with the lowest latency, or else of the hot one with the
+   * fewest requests. The oldest wins a tie. Returns -1 if there are too few responses. The new
+   * request is added to the response, which is evicted after `maxUses`.
    */
   use(maxUses: number): number {
     if (this.#count < MIN_TO_CHOOSE) return -1;
@@ -137,11 +134,8 @@ export class ProbePool {
 
   #updateCost(entry: Entry): void {
     const { slot, inFlight, latencyMs } = entry;
-    const factor = this.#aversion[slot] as number;
-    const isHot = inFlight > this.#hotAbove;
-    const cost = isHot || factor >= 2 ? HOT + (inFlight + 1) * factor : latencyMs * factor;
-    entry.cost = this.#isCandidate[slot] === 1 ? cost : NEVER;
-    entry.badness = isHot ? HOT + inFlight : latencyMs;
+    entry.badness = inFlight > this.#hotAbove ? HOT + inFlight : latencyMs;
+    entry.cost = this.#isCandidate[slot] === 1 ? entry.badness : NEVER;
   }
 
   #remove(entry: Entry): void {

@@ -1,10 +1,13 @@
 import type { PickContext } from "../pick.ts";
+import type { Avoidance } from "./avoidance.ts";
 import type { Fleet } from "./fleet.ts";
 import type { Lanes } from "./lanes.ts";
 import type { Member } from "./member.ts";
 
 /** Number of policy picks to try before scanning. Policies do not know which IDs are excluded. */
 const MAX_DRAWS = 4;
+/** An offset above any load. */
+const AVOIDED = 1e12;
 const NONE: ReadonlySet<string> = new Set();
 
 /** Chooses the endpoint for a retry or hedge, which should avoid the endpoints already tried. */
@@ -12,8 +15,15 @@ export class RetryTarget {
   readonly #lanes: Lanes;
   readonly #fleet: Fleet;
   readonly #members: readonly (Member | undefined)[];
+  readonly #avoidance: Avoidance | undefined;
 
-  constructor(lanes: Lanes, fleet: Fleet, members: readonly (Member | undefined)[]) {
+  constructor(
+    lanes: Lanes,
+    fleet: Fleet,
+    members: readonly (Member | undefined)[],
+    avoidance: Avoidance | undefined,
+  ) {
+    this.#avoidance = avoidance;
     this.#lanes = lanes;
     this.#fleet = fleet;
     this.#members = members;
@@ -23,7 +33,8 @@ export class RetryTarget {
    * Returns the first of these that exists. All but the last are outside `exclude`.
    *
    * 1. An available endpoint that the policy picks, starting with `drawn`.
-   * 2. The least busy available candidate, from another zone or priority if necessary.
+   * 2. The least busy available candidate, from another zone or priority if necessary. One that
+   *    is avoided counts as busier than all others.
    * 3. The endpoint that was found unavailable longest ago, even if it is ejected or unhealthy.
    * 4. `drawn` if it is available, otherwise the same as 3 without exclusions.
    */
@@ -65,7 +76,8 @@ export class RetryTarget {
     let best = -1;
     let bestLoad = Infinity;
     for (const slot of slots) {
-      const load = ((inFlight[slot] as number) + 1) / (weight[slot] as number);
+      let load = ((inFlight[slot] as number) + 1) / (weight[slot] as number);
+      if (this.#avoidance?.reasonFor(slot) !== undefined) load += AVOIDED;
       if (load >= bestLoad || !this.#isPromising(slot, exclude)) continue;
       best = slot;
       bestLoad = load;

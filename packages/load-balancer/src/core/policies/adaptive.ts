@@ -10,12 +10,7 @@ export interface AdaptiveOptions {
   readonly decayMs?: number;
   /** The idle time after which an endpoint's latency estimate is halved, in ms. @default 10000 */
   readonly forgetMs?: number;
-  /**
-   * A failure counts as this multiple of its latency or the mean latency of all endpoints,
-   * whichever is greater. At least 1.
-   *
-   * @default 10
-   */
+  /** @deprecated Has no effect. An endpoint that fails more than the others is avoided. */
   readonly failurePenalty?: number;
 }
 
@@ -27,18 +22,28 @@ export interface AdaptiveOptions {
  * The full scan matters. Clients tend to prefer different endpoints, and a client that is an
  * endpoint's main user can infer its queue from its own requests in flight. The square discourages
  * a second request to a busy endpoint. DESIGN.md lists the alternatives that were simulated.
+ *
+ * Without the square, this is `least-response-time`, which is `least_time` in nginx Plus.
  */
 export class Adaptive extends LatencyPolicy {
   readonly #forgetMs: number;
+  readonly #isSquared: boolean;
 
-  constructor(fleet: Fleet, random: Random, options: AdaptiveOptions = {}) {
-    const { decayMs = 10_000, failurePenalty = 10, forgetMs = 10_000 } = options;
-    super(fleet, random, { decayMs, peak: false, failurePenalty });
+  constructor(fleet: Fleet, random: Random, options: AdaptiveOptions, isSquared: boolean) {
+    const { decayMs = 10_000, forgetMs = 10_000 } = options;
+    super(fleet, random, { decayMs, peak: false });
     this.#forgetMs = forgetMs;
+    this.#isSquared = isSquared;
   }
 
   override chooser(): Chooser {
-    return new AdaptiveChooser(this.fleet, this.random, this.estimates, this.#forgetMs);
+    return new AdaptiveChooser(
+      this.fleet,
+      this.random,
+      this.estimates,
+      this.#forgetMs,
+      this.#isSquared,
+    );
   }
 }
 
@@ -47,15 +52,23 @@ class AdaptiveChooser implements Chooser {
   readonly #random: Random;
   readonly #estimates: LatencyEstimates;
   readonly #forgetMs: number;
+  readonly #isSquared: boolean;
   #slots: Int32Array = new Int32Array();
   #count = 0;
   #cheapest: Int32Array = new Int32Array();
 
-  constructor(fleet: Fleet, random: Random, estimates: LatencyEstimates, forgetMs: number) {
+  constructor(
+    fleet: Fleet,
+    random: Random,
+    estimates: LatencyEstimates,
+    forgetMs: number,
+    isSquared: boolean,
+  ) {
     this.#fleet = fleet;
     this.#random = random;
     this.#estimates = estimates;
     this.#forgetMs = forgetMs;
+    this.#isSquared = isSquared;
   }
 
   update({ slots, count }: Candidates): void {
@@ -69,6 +82,7 @@ class AdaptiveChooser implements Chooser {
     const { estimatesMs, measuredAtMs } = this.#estimates;
     const unknownMs = this.#estimates.meanMs || 1;
     const forgetMs = this.#forgetMs;
+    const isSquared = this.#isSquared;
     const slots = this.#slots;
     const cheapest = this.#cheapest;
     let minCost = Infinity;
@@ -79,7 +93,7 @@ class AdaptiveChooser implements Chooser {
       let expectedMs = estimatesMs[slot] as number;
       if (expectedMs === 0 && requests > 1) expectedMs = unknownMs;
       const busy = requests / (weight[slot] as number);
-      let cost = expectedMs * busy * busy;
+      let cost = isSquared ? expectedMs * busy * busy : expectedMs * busy;
       if (requests === 1) {
         const idle = (nowMs - (measuredAtMs[slot] as number)) / forgetMs;
         cost /= 1 + idle * idle;

@@ -5,6 +5,7 @@ import type { Chooser, Policy } from "../policy.ts";
 
 /** A policy whose choosers share a moving average of each endpoint's latency. */
 export abstract class LatencyPolicy implements Policy {
+  readonly followsLoad = true;
   protected readonly fleet: Fleet;
   protected readonly random: Random;
   protected readonly estimates: LatencyEstimates;

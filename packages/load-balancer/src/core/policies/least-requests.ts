@@ -6,6 +6,7 @@ import { FullScan } from "./full-scan.ts";
 
 /** Picks the highest weight / (in flight + 1)^bias in O(n), and breaks ties at random. */
 export class LeastRequests implements Policy {
+  readonly followsLoad = true;
   readonly #fleet: Fleet;
   readonly #random: Random;
   readonly #bias: number;
@@ -44,6 +45,7 @@ class LeastRequestsChooser extends FullScan {
  * 12(10), 2001; Envoy's least request policy.
  */
 export class TwoChoices implements Policy {
+  readonly followsLoad = true;
   readonly #fleet: Fleet;
   readonly #random: Random;
   readonly #bias: number;

@@ -16,8 +16,8 @@ const UNKNOWN_MS = 1_000;
  * Source: Finagle, com.twitter.finagle.loadbalancer.PeakEwma.
  */
 export class PeakEwma extends LatencyPolicy {
-  constructor(fleet: Fleet, random: Random, decayMs: number, failurePenalty: number) {
-    super(fleet, random, { decayMs, peak: true, failurePenalty });
+  constructor(fleet: Fleet, random: Random, decayMs: number) {
+    super(fleet, random, { decayMs, peak: true });
   }
 
   override chooser(): Chooser {

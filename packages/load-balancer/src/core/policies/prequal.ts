@@ -22,7 +22,6 @@ export interface PrequalOptions {
 }
 
 const QUANTILE_WINDOW = 64;
-const MAX_AVERSION = 101;
 const TARGETS_AHEAD = 64;
 /** One 53-bit random number selects several endpoints, leaving 32 bits for the last one. */
 const MAX_OUTCOMES: number = 2 ** 21;
@@ -32,13 +31,11 @@ const MAX_OUTCOMES: number = 2 ** 21;
  * latency at that load. Picks the cold endpoint with the lowest latency, or else the one with the
  * fewest requests, in O(pool size). Requires a `probe`.
  *
- * Probes do not reveal errors, so a failing endpoint would attract requests ("sinkholing" in
- * section 4 of the paper). Its cost is therefore raised according to its recent failure rate.
- *
  * Source: B. Wydrowski et al., "Load is not what you should balance: introducing Prequal",
  * NSDI 2024.
  */
 export class Prequal implements Policy {
+  readonly followsLoad = true;
   readonly #fleet: Fleet;
   readonly #random: Random;
   readonly #options: Required<PrequalOptions>;
@@ -50,8 +47,6 @@ export class Prequal implements Policy {
   #targetsLeft = 0;
   #removalsDue = 0;
   #removeOldest = false;
-  /** By slot: a cost factor from 1 to 101, following a moving average of the failure rate. */
-  #aversion: Float64Array = new Float64Array();
   /** Whether the pool's costs must be recomputed. */
   #areCostsStale = false;
   #hotAbove = 0;
@@ -79,13 +74,6 @@ export class Prequal implements Policy {
   }
 
   joined(slot: number): void {
-    if (slot >= this.#aversion.length) {
-      const grown = new Float64Array(this.#fleet.weight.length);
-      grown.set(this.#aversion);
-      this.#aversion = grown;
-    }
-    this.#aversion[slot] = 1;
-    this.#areCostsStale = true;
     this.pool.removeSlot(slot);
   }
 
@@ -118,14 +106,6 @@ export class Prequal implements Policy {
     return slot;
   }
 
-  finished(slot: number, _nowMs: number, latencyMs: number, failed: boolean): void {
-    if (latencyMs < 0) return;
-    const aversion = this.#aversion[slot] as number;
-    if (aversion === 1 && !failed) return;
-    this.#aversion[slot] = aversion + ((failed ? MAX_AVERSION : 1) - aversion) * 0.2;
-    this.#areCostsStale = true;
-  }
-
   nextProbe(): number {
     if (this.#probesDue < 1 || (this.#targetsLeft === 0 && !this.#drawTargets())) return -1;
     this.#probesDue--;
@@ -140,7 +120,7 @@ export class Prequal implements Policy {
   #updateCosts(): void {
     this.#hotAbove = this.#inFlight.value;
     this.#areCostsStale = false;
-    this.pool.setCriteria(this.#hotAbove, this.#aversion, this.#isCandidate);
+    this.pool.setCriteria(this.#hotAbove, this.#isCandidate);
   }
 
   /** Returns false if there are no candidates to probe. */

@@ -1,0 +1,286 @@
+import type { PickContext } from "../pick.ts";
+import type { Candidates, Chooser } from "./policy.ts";
+import type { Result } from "./result.ts";
+
+/** A kind of bad outcome. */
+interface Symptom {
+  /** The likelihood ratio at which an endpoint is avoided. */
+  readonly threshold: number;
+  readonly description: string;
+}
+
+/**
+ * While the other endpoints show none of it, one failure is enough. Rejections and slow bodies
+ * often depend on the request, so it takes three. Each symptom includes those before it.
+ */
+const SYMPTOMS: readonly Symptom[] = [
+  { threshold: 8, description: "failed or throttled" },
+  { threshold: 500, description: "rejected" },
+  { threshold: 500, description: "rejected or been slow to complete" },
+];
+/** Sets of symptoms, with one bit for each. */
+const FAILED = 0b111;
+const REJECTED = 0b110;
+const SLOW_BODY = 0b100;
+
+/** A cancelled wait or a body is slow if it takes this multiple of the mean latency. */
+const SLOW_FACTOR = 2;
+/** The lowest rate of bad outcomes that is expected of an endpoint. */
+const MIN_RATE = 0.01;
+/** An endpoint's counts are halved at this number of outcomes, so that its rates are recent. */
+const MAX_OUTCOMES = 256;
+/** With this many outcomes, an endpoint's rate has half of its full weight. */
+const HALF_WEIGHT_OUTCOMES = 5;
+/** A trial starts from this fraction of each threshold, so an unusual bad outcome fails it. */
+const PROBATION = 0.2;
+/** Intervals between trials are counted in rounds: one pick per endpoint. */
+const MIN_ROUNDS = 2;
+const MAX_ROUNDS = 1e6;
+const ROUNDS_KEPT_PER_OUTCOME = 0.95;
+/** However often its trials failed, an endpoint gets another after both of these have passed. */
+const RETRIAL_ROUNDS = 20;
+const RETRIAL_MS = 10_000;
+
+class History {
+  outcomes = 0;
+  /** By symptom: the number of outcomes that showed it. */
+  readonly counts: Float64Array = new Float64Array(SYMPTOMS.length);
+  /** By symptom: how much likelier the recent outcomes are if this endpoint is worse. At least 1. */
+  readonly ratios: Float64Array = new Float64Array(SYMPTOMS.length).fill(1);
+  /** The reason why the endpoint is avoided. */
+  symptom: Symptom | undefined;
+  avoidedAtMs = 0;
+  rounds: number = MIN_ROUNDS;
+  waitsSincePick = 0;
+  waitsSinceMs = 0;
+  /** The start of the oldest trial without an outcome. */
+  openTrialAtMs: number = Infinity;
+}
+
+/**
+ * Keeps requests from endpoints whose outcomes are worse than those of the others. A policy that
+ * follows load needs this, because an endpoint that fails quickly looks idle and fast.
+ *
+ * Each endpoint has a CUSUM test per symptom, of its own rate being √p against the best other's rate p.
+ * What all endpoints do alike, such as 404 for missing keys, therefore counts against none. An
+ * avoided endpoint gets single trial requests at growing intervals.
+ *
+ * Source: E. S. Page, "Continuous inspection schemes", Biometrika 41, 1954.
+ */
+export class Avoidance {
+  readonly #histories: (History | undefined)[] = [];
+  #endpoints = 0;
+  #picks = 0;
+  /** Moving average of the latency of successes, in which each new sample weighs 1%. */
+  #meanMs = 0;
+  /** Increases whenever an endpoint is avoided or restored. */
+  version = 0;
+
+  /** Wraps a policy's chooser, so that it picks avoided endpoints only if there are no others. */
+  restrict(chooser: Chooser): Chooser {
+    return new RestrictedChooser(chooser, this);
+  }
+
+  joined(slot: number): void {
+    this.#histories[slot] = new History();
+    this.#endpoints++;
+  }
+
+  left(slot: number): void {
+    this.#histories[slot] = undefined;
+    this.#endpoints--;
+  }
+
+  picked(): void {
+    this.#picks++;
+  }
+
+  /** What the endpoint has done with more requests than the others, if it is avoided. */
+  reasonFor(slot: number): string | undefined {
+    return this.#histories[slot]?.symptom?.description;
+  }
+
+  /** Starts a trial of an avoided endpoint if one is due. Returns whether it did. */
+  startTrial(slot: number, nowMs: number): boolean {
+    const history = this.#histories[slot] as History;
+    // The trial may be a WebSocket or a stream, whose outcome can take hours.
+    if (nowMs - history.openTrialAtMs >= RETRIAL_MS) {
+      this.#restore(history);
+      return false;
+    }
+    const rounds = (this.#picks - history.waitsSincePick) / this.#endpoints;
+    const isOverdue = rounds >= RETRIAL_ROUNDS && nowMs - history.waitsSinceMs >= RETRIAL_MS;
+    if (rounds < history.rounds && !isOverdue) return false;
+    history.openTrialAtMs = Math.min(history.openTrialAtMs, nowMs);
+    this.#backOff(history, nowMs);
+    return true;
+  }
+
+  /** @param latencyMs The wait for the response, without its body, or -1 if it is unknown. */
+  finished(
+    slot: number,
+    nowMs: number,
+    latencyMs: number,
+    result: Result,
+    startedAtMs: number,
+  ): void {
+    const history = this.#histories[slot] as History;
+    const bodyMs = latencyMs < 0 ? 0 : nowMs - startedAtMs - latencyMs;
+    const slowMs = SLOW_FACTOR * this.#meanMs;
+    let symptoms = bodyMs > slowMs ? SLOW_BODY : 0;
+    if (result === "success") {
+      if (latencyMs > 0) this.#meanMs += (latencyMs - this.#meanMs) * (slowMs === 0 ? 1 : 0.01);
+    } else if (result === "rejected") symptoms |= REJECTED;
+    else if (result !== "cancelled") symptoms |= FAILED;
+    else if (bodyMs <= 0) {
+      if (latencyMs <= slowMs) return;
+      symptoms = FAILED;
+    }
+    record(history, symptoms);
+    // A request from before the verdict says nothing new.
+    if (history.symptom !== undefined && startedAtMs < history.avoidedAtMs) return;
+    const symptom = this.#test(history, symptoms);
+    if (symptom !== undefined) {
+      this.#avoid(history, symptom, nowMs, nowMs - startedAtMs);
+    } else if (history.symptom !== undefined) this.#restore(history);
+    else history.rounds = Math.max(MIN_ROUNDS, history.rounds * ROUNDS_KEPT_PER_OUTCOME);
+  }
+
+  /** Adds an outcome to the likelihood ratios. Returns a symptom that has reached its threshold. */
+  #test(history: History, symptoms: number): Symptom | undefined {
+    const { ratios } = history;
+    let reached: Symptom | undefined;
+    for (let index = 0; index < SYMPTOMS.length; index++) {
+      const isBad = (symptoms >> index) & 1;
+      const before = ratios[index] as number;
+      if (!isBad && before === 1) continue;
+      const root = Math.sqrt(this.#expectedRate(history, index));
+      const ratio = isBad ? before / root : Math.max(1, before / (1 + root));
+      ratios[index] = ratio;
+      const symptom = SYMPTOMS[index] as Symptom;
+      if (ratio >= symptom.threshold) reached ??= symptom;
+    }
+    return reached;
+  }
+
+  /**
+   * The rate of a symptom that the other endpoints in use show to be possible. The more endpoints
+   * are avoided, the likelier a common cause, so the harder it becomes to avoid another. The last
+   * one in use is compared with the avoided ones, on all symptoms together, because they may have
+   * been avoided for less.
+   */
+  #expectedRate(own: History, index: number): number {
+    let avoided = 0;
+    for (const other of this.#histories) if (other?.symptom && other !== own) avoided++;
+    const avoidedShare = avoided === this.#endpoints - 1 ? 1 : avoided / (this.#endpoints - 1);
+    if (avoidedShare < 1) {
+      const floor = own.symptom === undefined ? avoidedShare ** 2 : 0;
+      return Math.max(floor, this.#lowestRate(own, index, false));
+    }
+    const isCompared = avoided > 0 && own.symptom === undefined && index === SYMPTOMS.length - 1;
+    return isCompared ? this.#lowestRate(own, index, true) : 1;
+  }
+
+  /** The lowest rate among the others. A rate from few outcomes is drawn toward their mean. */
+  #lowestRate(own: History, index: number, ofAvoided: boolean): number {
+    let sum = 0;
+    let weights = 0;
+    for (const other of this.#histories) {
+      if (!other || other === own || (other.symptom && !ofAvoided)) continue;
+      const weightPerOutcome = 1 / (other.outcomes + HALF_WEIGHT_OUTCOMES);
+      sum += (other.counts[index] as number) * weightPerOutcome;
+      weights += other.outcomes * weightPerOutcome;
+    }
+    const mean = weights === 0 ? 0 : sum / weights;
+    let lowest = mean;
+    for (const other of this.#histories) {
+      if (!other || other === own || (other.symptom && !ofAvoided)) continue;
+      const bad = (other.counts[index] as number) + mean * HALF_WEIGHT_OUTCOMES;
+      lowest = Math.min(lowest, bad / (other.outcomes + HALF_WEIGHT_OUTCOMES));
+    }
+    return Math.max(MIN_RATE, lowest);
+  }
+
+  #avoid(history: History, symptom: Symptom, nowMs: number, lostMs: number): void {
+    if (history.symptom === undefined) this.version++;
+    history.symptom = symptom;
+    history.avoidedAtMs = nowMs;
+    history.openTrialAtMs = Infinity;
+    for (const [index, { threshold }] of SYMPTOMS.entries()) {
+      history.ratios[index] = Math.min(history.ratios[index] as number, PROBATION * threshold);
+    }
+    // A trial that takes as long as many requests must be that much rarer.
+    if (this.#meanMs > 0)
+      history.rounds = Math.max(history.rounds, (MIN_ROUNDS * lostMs) / this.#meanMs);
+    this.#backOff(history, nowMs);
+  }
+
+  #backOff(history: History, nowMs: number): void {
+    history.rounds = Math.min(MAX_ROUNDS, 2 * history.rounds);
+    history.waitsSincePick = this.#picks;
+    history.waitsSinceMs = nowMs;
+  }
+
+  #restore(history: History): void {
+    history.symptom = undefined;
+    history.openTrialAtMs = Infinity;
+    this.version++;
+  }
+}
+
+function record(history: History, symptoms: number): void {
+  const { counts } = history;
+  const kept = history.outcomes < MAX_OUTCOMES ? 1 : 0.5;
+  history.outcomes = history.outcomes * kept + 1;
+  for (let index = 0; index < counts.length; index++) {
+    counts[index] = (counts[index] as number) * kept + ((symptoms >> index) & 1);
+  }
+}
+
+class RestrictedChooser implements Chooser {
+  readonly #chooser: Chooser;
+  readonly #avoidance: Avoidance;
+  #all: Int32Array = new Int32Array();
+  #inUse: Int32Array = new Int32Array();
+  #avoided: Int32Array = new Int32Array();
+  #avoidedCount = 0;
+  #version = -1;
+
+  constructor(chooser: Chooser, avoidance: Avoidance) {
+    this.#chooser = chooser;
+    this.#avoidance = avoidance;
+  }
+
+  update({ slots, count }: Candidates): void {
+    this.#all = slots.subarray(0, count);
+    this.#inUse = new Int32Array(count);
+    this.#avoided = new Int32Array(count);
+    this.#partition();
+  }
+
+  pick(nowMs: number, context: PickContext | undefined): number {
+    if (this.#version !== this.#avoidance.version) this.#partition();
+    const avoided = this.#avoided;
+    // A retry may be the request's last chance, so it is never a trial.
+    for (let index = 0; index < this.#avoidedCount && !context?.exclude?.size; index++) {
+      const slot = avoided[index] as number;
+      if (this.#avoidance.startTrial(slot, nowMs)) return slot;
+    }
+    return this.#chooser.pick(nowMs, context);
+  }
+
+  #partition(): void {
+    const all = this.#all;
+    let count = 0;
+    this.#avoidedCount = 0;
+    for (let index = 0; index < all.length; index++) {
+      const slot = all[index] as number;
+      if (this.#avoidance.reasonFor(slot) === undefined) this.#inUse[count++] = slot;
+      else this.#avoided[this.#avoidedCount++] = slot;
+    }
+    this.#version = this.#avoidance.version;
+    this.#chooser.update(
+      count === 0 ? { slots: all, count: all.length } : { slots: this.#inUse, count },
+    );
+  }
+}
