@@ -8,8 +8,6 @@ import { POLICY_NAMES } from "../src/core/policy-options.ts";
 const BOXED = 16;
 /** The measurement's own allocations, per pick. */
 const SLACK = 3;
-/** Two estimates and the completion of the request. */
-const BOXED_BY_PEAK_EWMA = 3 * BOXED;
 
 describe("allocation", () => {
   it("a pick and its completion allocate no object with any policy", async () => {
@@ -23,9 +21,7 @@ describe("allocation", () => {
     });
     const bytes = JSON.parse(ran.stdout) as Record<string, number>;
     expect(Object.keys(bytes)).toEqual(POLICY_NAMES);
-    const { "peak-ewma": peakEwma, ...others } = bytes;
-    expect(peakEwma).toBeLessThan(BOXED_BY_PEAK_EWMA + SLACK);
-    const above = Object.entries(others).filter(([, each]) => each > BOXED + SLACK);
+    const above = Object.entries(bytes).filter(([, each]) => each > BOXED + SLACK);
     expect(above).toEqual([]);
   });
 });

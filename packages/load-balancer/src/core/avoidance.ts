@@ -165,36 +165,35 @@ export class Avoidance {
 
   /**
    * The rate of a symptom that the other endpoints in use show to be possible. The more endpoints
-   * are avoided, the likelier a common cause, so the harder it becomes to avoid another. The last
-   * one in use is compared with the avoided ones, on all symptoms together, because they may have
-   * been avoided for less.
+   * are avoided, the likelier a common cause, so the harder it becomes to avoid another.
    */
   #expectedRate(own: History, index: number): number {
+    const isInUse = own.symptom === undefined;
+    // An endpoint may have been avoided for less than this one does overall.
+    if (isInUse && index === SYMPTOMS.length - 1) return this.#lowestRate(own, index, true);
     let avoided = 0;
     for (const other of this.#histories) if (other?.symptom && other !== own) avoided++;
-    const avoidedShare = avoided === this.#endpoints - 1 ? 1 : avoided / (this.#endpoints - 1);
-    if (avoidedShare < 1) {
-      const floor = own.symptom === undefined ? avoidedShare ** 2 : 0;
-      return Math.max(floor, this.#lowestRate(own, index, false));
-    }
-    const isCompared = avoided > 0 && own.symptom === undefined && index === SYMPTOMS.length - 1;
-    return isCompared ? this.#lowestRate(own, index, true) : 1;
+    const floor = isInUse && avoided > 0 ? (avoided / (this.#endpoints - 1)) ** 2 : 0;
+    return Math.max(floor, this.#lowestRate(own, index, false));
   }
 
-  /** The lowest rate among the others. A rate from few outcomes is drawn toward their mean. */
-  #lowestRate(own: History, index: number, ofAvoided: boolean): number {
+  /**
+   * The lowest rate among the others, or 1 if there are none. A rate from few outcomes is drawn
+   * toward their mean, and a mean from few outcomes toward 0.
+   */
+  #lowestRate(own: History, index: number, includesAvoided: boolean): number {
     let sum = 0;
-    let weights = 0;
+    let weights = 0.5;
     for (const other of this.#histories) {
-      if (!other || other === own || (other.symptom && !ofAvoided)) continue;
+      if (!other || other === own || (other.symptom && !includesAvoided)) continue;
       const weightPerOutcome = 1 / (other.outcomes + HALF_WEIGHT_OUTCOMES);
       sum += (other.counts[index] as number) * weightPerOutcome;
       weights += other.outcomes * weightPerOutcome;
     }
-    const mean = weights === 0 ? 0 : sum / weights;
-    let lowest = mean;
+    const mean = sum / weights;
+    let lowest = 1;
     for (const other of this.#histories) {
-      if (!other || other === own || (other.symptom && !ofAvoided)) continue;
+      if (!other || other === own || (other.symptom && !includesAvoided)) continue;
       const bad = (other.counts[index] as number) + mean * HALF_WEIGHT_OUTCOMES;
       lowest = Math.min(lowest, bad / (other.outcomes + HALF_WEIGHT_OUTCOMES));
     }
