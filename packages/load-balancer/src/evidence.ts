@@ -159,7 +159,8 @@ export function transportOutcome(error: unknown, sent: boolean): Outcome {
 /** Whether undici's caller caused the error, in which case a retry would fail too. */
 export function isCallerError(error: unknown): boolean {
   const { name, code } = Object(error) as ErrorLike;
-  return name === "AbortError" || CALLER_CODES.has(code);
+  // NotReadableError: the file behind a `Blob` in the body has changed.
+  return name === "AbortError" || name === "NotReadableError" || CALLER_CODES.has(code);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import { isTimeout } from "../evidence.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import { writeHead } from "./response-headers.ts";
 
@@ -12,13 +13,6 @@ export class RefusedRequest extends Error {
     this.status = status;
   }
 }
-
-const TIMEOUT_CODES: ReadonlySet<unknown> = new Set([
-  "ETIMEDOUT",
-  "UND_ERR_BODY_TIMEOUT",
-  "UND_ERR_CONNECT_TIMEOUT",
-  "UND_ERR_HEADERS_TIMEOUT",
-]);
 
 /** Codes with which undici rejects a request that it cannot send. */
 const INVALID_REQUEST_CODES: ReadonlySet<unknown> = new Set([
@@ -36,8 +30,8 @@ const FRAMING_STATUSES: ReadonlySet<number> = new Set([400, 501]);
 export function errorStatus(error: Error): number {
   if (error instanceof RefusedRequest) return error.status;
   if (error instanceof LoadBalancerError) return 503;
+  if (isTimeout(error)) return 504;
   const { code } = error as { readonly code?: unknown };
-  if (TIMEOUT_CODES.has(code)) return 504;
   return INVALID_REQUEST_CODES.has(code) ? 400 : 502;
 }
 

@@ -35,12 +35,15 @@ export interface ExchangeOptions {
   readonly upgrade: UpgradeOffer | undefined;
 }
 
+/** Compression middleware adds `flush`, and holds back small writes until it is called. */
+type FlushableResponse = ServerResponse & { readonly flush?: () => void };
+
 /** Streams an endpoint's response to the client, with backpressure. */
 export class Exchange implements RawHandler {
   /** Position in the proxy's list of exchanges in flight. */
   index = -1;
   readonly #request: IncomingMessage;
-  readonly #response: ServerResponse;
+  readonly #response: FlushableResponse;
   readonly #context: ExchangeContext;
   readonly #options: ExchangeOptions;
   #abort: ((reason?: Error) => void) | undefined;
@@ -52,6 +55,7 @@ export class Exchange implements RawHandler {
   #upstream: Duplex | undefined;
   #isTunnel = false;
   #forwardsTrailers = false;
+  #flushesChunks = false;
   #isUpstreamDone = false;
 
   constructor(
@@ -67,7 +71,9 @@ export class Exchange implements RawHandler {
     const { totalTimeoutMs } = context.settings;
     if (totalTimeoutMs !== undefined && !options.upgrade) {
       this.#totalTimer = context.clock.setTimer(totalTimeoutMs, () => {
-        this.#fail(new RefusedRequest(504, `no complete response within ${totalTimeoutMs} ms`));
+        const message = `no complete response within ${totalTimeoutMs} ms`;
+        const cause = new DOMException(message, "TimeoutError");
+        this.#fail(new RefusedRequest(504, message, { cause }));
       });
     }
     response.once("close", () => this.#onResponseClosed());
@@ -114,6 +120,8 @@ export class Exchange implements RawHandler {
       this.#options.acceptsTrailers && mayHaveTrailers(this.#request, raw, status);
     this.#writeHead(status, statusText, raw);
     this.#resume = resume;
+    this.#flushesChunks =
+      response.flush !== undefined && headerValues(raw, "content-length").length === 0;
     // If the body has already arrived, the head shares a packet with it. Otherwise it goes alone.
     queueMicrotask(() => {
       if (!response.writableEnded) response.flushHeaders();
@@ -123,15 +131,15 @@ export class Exchange implements RawHandler {
 
   onData(chunk: Buffer): boolean {
     const response = this.#response;
-    if (response.write(chunk)) return true;
+    const hasCapacity = response.write(chunk);
+    if (this.#flushesChunks) response.flush?.();
+    if (hasCapacity) return true;
+    if (this.#drainTimer) this.#drainTimer.cancel();
+    // One listener for all pauses: compression middleware cannot remove one that `once` has added.
+    else response.on("drain", () => this.#onDrain());
     // undici's body timeout does not run while it is paused.
     const { clock, settings } = this.#context;
-    this.#drainTimer?.cancel();
     this.#drainTimer = clock.setTimer(settings.idleTimeoutMs, () => response.destroy());
-    response.once("drain", () => {
-      this.#drainTimer?.cancel();
-      this.#resume?.();
-    });
     return false;
   }
 
@@ -229,6 +237,11 @@ export class Exchange implements RawHandler {
   /** Aborts the upstream request, which then reports `reason` to `onError`. */
   #fail(reason?: Error): void {
     if (!this.#isUpstreamDone) this.#abort?.(reason);
+  }
+
+  #onDrain(): void {
+    this.#drainTimer?.cancel();
+    this.#resume?.();
   }
 
   #onResponseClosed(): void {

@@ -14,7 +14,12 @@ import { type RequestParts, runRequestHook } from "./hooks.ts";
 import type { ProxySettings } from "./options.ts";
 import { requestBody } from "./request-body.ts";
 import { parseClientHead, upstreamHeaders } from "./request-headers.ts";
-import { isAddressedToProxy, rejectDotSegments, requestTarget } from "./request-target.ts";
+import {
+  isAddressedToProxy,
+  rejectAmbiguousPath,
+  rejectDotSegments,
+  requestTarget,
+} from "./request-target.ts";
 import { CookieAffinity, headerAffinity } from "./session-affinity.ts";
 import { withReplaceableTraceHeaders } from "./trace-headers.ts";
 import { chooseProtocol, upgradeOffer } from "./upgrade.ts";
@@ -40,6 +45,7 @@ export class Forwarder {
 
   constructor(balancer: LoadBalancer, settings: ProxySettings, clock: Clock) {
     const { isFailure, maxDiscardedBytes, waits, pool, affinity } = settings;
+    const { attemptTimeoutMs, maxRetryBodyBytes } = settings;
     this.#settings = settings;
     this.#dispatcher = createBalancedDispatcher(
       balancer,
@@ -47,6 +53,8 @@ export class Forwarder {
         ...(isFailure && { isFailure: failingWith500(isFailure) }),
         ...(maxDiscardedBytes !== undefined && { maxDiscardedBytes }),
         ...(waits !== undefined && { waits }),
+        ...(attemptTimeoutMs !== undefined && { attemptTimeoutMs }),
+        ...(maxRetryBodyBytes !== undefined && { maxRetryBodyBytes }),
         context: (request) => (request as DispatchOptions).pickContext,
         pool: {
           ...pool,
@@ -154,13 +162,13 @@ export class Forwarder {
       return;
     }
     const { url = "/" } = request;
-    if (!settings.allowDotSegments) rejectDotSegments(url);
+    if (!settings.allowDotSegments) rejectAmbiguousPath(request);
     let parts: RequestParts = {
       path: requestTarget(request, settings.rewritePath),
       headers: upstreamHeaders(request, head, settings),
     };
     if (settings.rewriteRequest) parts = runRequestHook(settings.rewriteRequest, parts, request);
-    // A rewrite can create a dot segment from the client's input, or restore a mount path with one.
+    // A rewrite can create a dot segment from the client's input.
     if (!settings.allowDotSegments && parts.path !== url) rejectDotSegments(parts.path);
     const onStart = sendsContinue ? () => response.writeContinue() : undefined;
     const body = parts.body ?? requestBody(request, head, settings.maxRequestBodyBytes, onStart);

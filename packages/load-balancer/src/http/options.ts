@@ -4,7 +4,7 @@ import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Pool } from "undici";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
-import type { BalanceOptions } from "../undici/index.ts";
+import { type BalanceOptions, MAX_TIMEOUT_MS, TIMEOUT } from "../undici/options.ts";
 import type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
 import type { SessionAffinity } from "./session-affinity.ts";
 
@@ -32,7 +32,7 @@ export interface ForwardingOptions {
  */
 export interface ProxyHandlerOptions extends Pick<
   BalanceOptions,
-  "isFailure" | "maxDiscardedBytes" | "waits"
+  "isFailure" | "maxDiscardedBytes" | "waits" | "attemptTimeoutMs" | "maxRetryBodyBytes"
 > {
   readonly forwarding?: ForwardingOptions;
   /** Returns a request's hash key, priority or other pick context. `affinity` is added to it. */
@@ -46,8 +46,9 @@ export interface ProxyHandlerOptions extends Pick<
    */
   readonly hostHeader?: "request" | "endpoint";
   /**
-   * Whether to forward paths with a "." or ".." segment, in any encoding, instead of responding
-   * with 400. Such a path can bypass the gateway's prefixes and guards.
+   * Whether to forward paths that an endpoint may normalize, instead of responding with 400: those
+   * with a ".", ".." or empty segment, or with a percent-encoded letter, digit, "-" or "_". Such a
+   * path can bypass the gateway's prefixes and guards.
    *
    * @default false
    */
@@ -125,13 +126,6 @@ const DEFAULTS: Defaults = {
   upgrades: ["websocket"],
 };
 
-const MAX_TIMEOUT_MS = 2 ** 31 - 1;
-
-const TIMEOUT: Rule = {
-  expected: `a number greater than 0 and at most ${MAX_TIMEOUT_MS}`,
-  accepts: (value) => typeof value === "number" && value > 0 && value <= MAX_TIMEOUT_MS,
-};
-
 const RULES: OptionRules<ProxyHandlerOptions> = {
   forwarding: is.options<ForwardingOptions>({
     trust: is.either(is.boolean, is.function),
@@ -163,6 +157,8 @@ const RULES: OptionRules<ProxyHandlerOptions> = {
   isFailure: is.function,
   maxDiscardedBytes: is.integer({ min: 0 }),
   waits: is.boolean,
+  attemptTimeoutMs: TIMEOUT,
+  maxRetryBodyBytes: is.integer({ min: 0 }),
 };
 
 /** Validates the options and applies the defaults. */

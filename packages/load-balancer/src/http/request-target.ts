@@ -11,6 +11,12 @@ const ABSOLUTE = /^https?:\/\/(?:[^/?#@]*@)?([^/?#@]+)(.*)$/i;
  */
 const DOT_SEGMENT = /^[^?]*?(?:[/\\]|%2f|%5c)(?:\.|%2e){1,2}(?:[/\\;?#]|%2f|%5c|$)/i;
 
+/** Matches "//" before the query, except after the scheme of an absolute or embedded URL. */
+const EMPTY_SEGMENT = /^[^?]*?(?<!:)\/\//;
+
+/** Matches an encoded letter, digit, "-" or "_" before the query. None of them needs encoding. */
+const NEEDLESS_ESCAPE = /^[^?]*?%(?:2d|5f|3\d|[46][1-9a-f]|[57][\da])/i;
+
 /**
  * Returns the path and query to request from the endpoint. The authority of an absolute target
  * (RFC 9112 §3.2.2) is removed, because only the balancer chooses the destination.
@@ -34,13 +40,32 @@ export function requestTarget(
 }
 
 /**
- * An endpoint that resolves dot segments would serve another path than the one that the gateway's
- * routes and guards have seen.
+ * An endpoint that normalizes the path would serve another one than the gateway's routes and guards
+ * have seen.
  *
- * @throws {RefusedRequest} 400 if the target's path has a dot segment.
+ * @throws {RefusedRequest} 400 if the path has a dot segment, an empty segment or a needless escape.
  */
+export function rejectAmbiguousPath(request: IncomingMessage): void {
+  const { url = "/", originalUrl } = request as IncomingMessage & { originalUrl?: unknown };
+  rejectAmbiguousTarget(url);
+  // Express removes the mount path from `url`, and with it one slash of "/api//admin".
+  if (typeof originalUrl === "string" && originalUrl !== url) rejectAmbiguousTarget(originalUrl);
+}
+
+/** @throws {RefusedRequest} 400 if the target's path has a dot segment. */
 export function rejectDotSegments(target: string): void {
-  if (DOT_SEGMENT.test(target)) throw new RefusedRequest(400, 'the path has a "." or ".." segment');
+  if (DOT_SEGMENT.test(target)) throw ambiguous('a "." or ".." segment');
+}
+
+function rejectAmbiguousTarget(target: string): void {
+  rejectDotSegments(target);
+  if (EMPTY_SEGMENT.test(target)) throw ambiguous('an empty segment ("//")');
+  if (NEEDLESS_ESCAPE.test(target)) throw ambiguous('a percent-encoded letter, digit, "-" or "_"');
+}
+
+function ambiguous(cause: string): RefusedRequest {
+  const remedy = "the proxy forwards such paths only with allowDotSegments";
+  return new RefusedRequest(400, `the path has ${cause}; ${remedy}`);
 }
 
 /**

@@ -1,12 +1,13 @@
 import type { AsyncResource } from "node:async_hooks";
 import type { Duplex } from "node:stream";
+import type { Timer } from "@quorate/runtime";
 import { errors } from "undici";
+import { abortOutcome, isTimeout, responseOutcome, transportOutcome } from "../evidence.ts";
 import { CANCELLED, type Outcome, SUCCESS } from "../outcome.ts";
 import type { Pick } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
 import type { BalancedRequest } from "./balanced-request.ts";
-import { bodyErrorOutcome } from "./error-outcome.ts";
-import type { RawHandler, RawHeaders } from "./raw-handler.ts";
+import { headerValue, type RawHandler, type RawHeaders } from "./raw-handler.ts";
 
 /** Responses with these statuses have no body, whatever their Content-Length (RFC 9110 §8.6). */
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 304]);
@@ -28,16 +29,24 @@ export class AttemptHandler implements RawHandler {
   readonly isHedge: boolean;
   /** True once any part of the request may have been written to a connection. */
   sent = false;
+  /** Runs for `attemptTimeoutMs`, while the attempt is waiting. */
+  timer: Timer | undefined;
   readonly #request: BalancedRequest;
   readonly #caller: RawHandler;
   /** Only the first attempt reports upload progress and 1xx responses, so they are not repeated. */
   readonly #isFirst: boolean;
+  readonly #number: number;
   #stage: Stage = "waiting";
   #outcome: Outcome = SUCCESS;
   #abort: ((reason?: Error) => void) | undefined;
   #discardedBytes = 0;
   #status = 0;
   #headers = NO_HEADERS;
+  /** Whether the caller has paused the response. */
+  #isPaused = false;
+  #hasTimedOut = false;
+  /** undici reports an exception of the caller's handler like an error of the connection. */
+  #hasHandlerThrown = false;
 
   constructor(
     request: BalancedRequest,
@@ -50,6 +59,7 @@ export class AttemptHandler implements RawHandler {
     this.#caller = caller;
     this.pick = pick;
     this.#isFirst = number === 1;
+    this.#number = number;
     this.isHedge = isHedge;
   }
 
@@ -58,23 +68,38 @@ export class AttemptHandler implements RawHandler {
     return this.#request.scope;
   }
 
-  /** Abandons the attempt if it has no response yet. The caller is not notified. */
-  cancel(): void {
+  /**
+   * Abandons the attempt if it has no response yet. The caller is not notified.
+   *
+   * @param reason The request's error, which may be the caller's deadline.
+   */
+  cancel(reason: Error | undefined): void {
     if (this.#stage !== "waiting") return;
-    this.#stage = "finished";
-    this.pick.done(CANCELLED);
+    this.#enter("finished");
+    this.pick.done(this.#isAwaitingUpload() ? CANCELLED : abortOutcome(reason, this.#number));
     this.#abort?.(new errors.RequestAbortedError());
+  }
+
+  /** Fails the attempt, which has no response yet, with `error`. */
+  timeOut(error: Error): void {
+    this.#hasTimedOut = true;
+    this.onError(error);
+    this.#abort?.(error);
   }
 
   /** Aborts the response that is being delivered. The caller receives `reason` as the error. */
   abortDelivery(reason: Error): void {
-    this.pick.done(CANCELLED);
+    const outcome = this.#owesBytes() ? abortOutcome(reason, this.#number) : CANCELLED;
+    this.#endEarly(outcome);
     this.#abort?.(reason);
   }
 
   onConnect(abort: (reason?: Error) => void): void {
     if (this.#stage === "finished") {
-      abort(new errors.RequestAbortedError());
+      const error = new errors.RequestAbortedError();
+      // Both fail the attempt, but `abort` also destroys the stream, which a retry may be sending.
+      if (this.#hasTimedOut && this.#request.body?.stream) throw error;
+      abort(error);
       return;
     }
     this.sent = true;
@@ -88,20 +113,36 @@ export class AttemptHandler implements RawHandler {
     statusText: string,
   ): boolean | void {
     if (this.#stage !== "waiting") return true;
-    if (status < 200) {
-      if (this.#isFirst) this.#caller.onHeaders(status, headers, resume, statusText);
-      return true;
+    try {
+      if (status < 200) {
+        if (this.#isFirst) this.#caller.onHeaders(status, headers, resume, statusText);
+        return true;
+      }
+      return this.scope.runInAsyncScope(() => {
+        if (!this.#shouldDeliver(status)) return true;
+        this.#startDelivery(status, headers);
+        this.#caller.onResponseStarted?.();
+        const unpause = (): void => {
+          this.#isPaused = false;
+          resume();
+        };
+        this.#isPaused = this.#caller.onHeaders(status, headers, unpause, statusText) === false;
+        return !this.#isPaused;
+      });
+    } catch (error) {
+      return this.#rethrow(error);
     }
-    return this.scope.runInAsyncScope(() => {
-      if (!this.#shouldDeliver(status)) return true;
-      this.#startDelivery(status, headers);
-      this.#caller.onResponseStarted?.();
-      return this.#caller.onHeaders(status, headers, resume, statusText);
-    });
   }
 
-  onData(chunk: Buffer): boolean | void {
-    if (this.#stage === "delivering") return this.#caller.onData(chunk);
+  onData(chunk: Buffer): boolean {
+    if (this.#stage === "delivering") {
+      try {
+        this.#isPaused = this.#caller.onData(chunk) === false;
+      } catch (error) {
+        this.#rethrow(error);
+      }
+      return !this.#isPaused;
+    }
     this.#discardedBytes += chunk.length;
     if (this.#discardedBytes > this.#request.settings.maxDiscardedBytes) {
       this.#abort?.(new errors.RequestAbortedError());
@@ -111,7 +152,7 @@ export class AttemptHandler implements RawHandler {
 
   onComplete(trailers: RawHeaders | null): void {
     if (this.#stage !== "delivering") return;
-    this.#stage = "finished";
+    this.#enter("finished");
     this.pick.done(this.#outcome);
     this.#caller.onComplete(trailers);
   }
@@ -126,12 +167,15 @@ export class AttemptHandler implements RawHandler {
       return;
     }
     const stage = this.#stage;
-    this.#stage = "finished";
+    this.#enter("finished");
+    const byCaller = this.#hasHandlerThrown || this.#request.isCallersOwn(error);
     if (stage === "waiting") {
-      this.#request.attemptFailed(this, error);
+      const isExcused = byCaller || (isTimeout(error) && this.#isAwaitingUpload());
+      this.pick.done(isExcused ? CANCELLED : transportOutcome(error, this.sent));
+      this.#request.attemptFailed(this, error, byCaller);
     } else if (stage === "delivering") {
-      const hasFailed = this.#outcome.kind === "failure";
-      this.pick.done(hasFailed ? this.#outcome : bodyErrorOutcome(error, this.#headers));
+      const isIdle = Object(error).code === "UND_ERR_BODY_TIMEOUT" && !this.#owesBytes();
+      this.#endEarly(byCaller || isIdle ? CANCELLED : transportOutcome(error, true));
       this.scope.runInAsyncScope(() => this.#caller.onError(error));
     }
   }
@@ -144,7 +188,7 @@ export class AttemptHandler implements RawHandler {
     }
     this.scope.runInAsyncScope(() => {
       this.#startDelivery(status, NO_HEADERS);
-      this.#stage = "finished";
+      this.#enter("finished");
       this.pick.firstByte?.();
       socket.once("close", () => this.pick.done(UPGRADED));
       this.#caller.onUpgrade?.(status, headers, socket);
@@ -152,16 +196,58 @@ export class AttemptHandler implements RawHandler {
   }
 
   onBodySent(chunk: unknown, total?: number): void {
-    if (this.#isFirst) this.#caller.onBodySent?.(chunk, total);
+    try {
+      if (this.#isFirst) this.#caller.onBodySent?.(chunk, total);
+    } catch (error) {
+      this.#rethrow(error);
+    }
   }
 
   onRequestSent(): void {
-    if (this.#isFirst) this.#caller.onRequestSent?.();
+    try {
+      if (this.#isFirst) this.#caller.onRequestSent?.();
+    } catch (error) {
+      this.#rethrow(error);
+    }
+  }
+
+  #rethrow(error: unknown): never {
+    this.#hasHandlerThrown = true;
+    throw error;
+  }
+
+  #enter(stage: Exclude<Stage, "waiting">): void {
+    this.#stage = stage;
+    this.timer?.cancel();
+  }
+
+  /** A caller's slow upload, such as that of a proxy's client, must not eject an endpoint. */
+  #isAwaitingUpload(): boolean {
+    return this.sent && this.#request.body?.isAwaitingCaller === true;
+  }
+
+  /**
+   * Whether the caller is waiting for bytes that the endpoint has announced. A response without
+   * Content-Length, such as an event stream, can be idle while the endpoint is healthy.
+   */
+  #owesBytes(): boolean {
+    return (
+      !this.#isPaused &&
+      !this.#isAwaitingUpload() &&
+      headerValue(this.#headers, "content-length") !== undefined
+    );
+  }
+
+  /** Reports an incomplete response. A failure or a rejection stays one if its body is not read. */
+  #endEarly(outcome: Outcome): void {
+    const isRejection = outcome === CANCELLED && this.#outcome !== SUCCESS;
+    this.pick.done(isRejection || this.#outcome.kind === "failure" ? this.#outcome : outcome);
   }
 
   /** Classifies a response. Returns false if another attempt replaces it or `isFailure` threw. */
   #shouldDeliver(status: number): boolean {
     this.pick.firstByte?.();
+    this.#outcome = responseOutcome(status);
     try {
       if (!synchronous("isFailure", this.#request.settings.isFailure(status))) return true;
     } catch (cause) {
@@ -171,13 +257,13 @@ export class AttemptHandler implements RawHandler {
     }
     this.#outcome = { kind: "failure", reason: "status", status };
     if (!this.#request.replaceAttempt(this)) return true;
-    this.#stage = "discarding";
+    this.#enter("discarding");
     this.pick.done(this.#outcome);
     return false;
   }
 
   #startDelivery(status: number, headers: RawHeaders): void {
-    this.#stage = "delivering";
+    this.#enter("delivering");
     this.#status = status;
     this.#headers = headers;
     this.#request.attemptWon(this, status, headers);

@@ -110,6 +110,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
       send: (request, attempt) => this.#send(request, attempt),
       sendExternal: (request, handler) => this.#sendExternal(request, handler),
       track: (work) => this.#track(work),
+      isDestroyed: () => this.#destroyed,
     };
     this.#unsubscribe = balancer.onChange(({ type, endpoint }) => {
       if (type === "removed") this.#retire(endpoint.id);

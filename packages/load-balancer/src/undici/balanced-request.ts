@@ -1,6 +1,7 @@
 import { AsyncResource } from "node:async_hooks";
 import type { Clock, Timer } from "@quorate/runtime";
 import { type Dispatcher, errors } from "undici";
+import { attemptTimeoutError, isCallerError } from "../evidence.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import { CANCELLED } from "../outcome.ts";
@@ -8,10 +9,10 @@ import type { Pick, PickContext } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
 import { addressError } from "./address-error.ts";
 import { AttemptHandler } from "./attempt-handler.ts";
-import { errorOutcome, isCallerError } from "./error-outcome.ts";
 import type { BalanceSettings } from "./options.ts";
 import type { RawHandler, RawHeaders } from "./raw-handler.ts";
 import type { ServiceOrigins } from "./service-origins.ts";
+import { isReusable, StreamedBody } from "./streamed-body.ts";
 
 /** Work that a dispatcher waits for when it is closed, and aborts when it is destroyed. */
 export interface PendingWork {
@@ -32,11 +33,14 @@ export interface Balancing {
   readonly sendExternal: (request: Dispatcher.DispatchOptions, handler: RawHandler) => boolean;
   /** Called when a request first waits outside any pool: for a retry, or in the pending queue. */
   readonly track?: (request: PendingWork) => void;
+  /** Whether the dispatcher was destroyed, which fails its requests with any error. */
+  readonly isDestroyed?: () => boolean;
 }
 
 /**
  * Runs the attempts of one request, and gives the caller exactly one response or error. A request
- * whose first attempt succeeds creates no promise, and no timer unless hedging is enabled.
+ * whose first attempt succeeds creates no promise, and no timer unless it is hedged or has an
+ * attempt timeout.
  *
  * A request is retried only if nothing was sent, or if it is idempotent and its body can be sent
  * again. The balancer also limits the number of failovers, retries and hedges.
@@ -48,11 +52,13 @@ export class BalancedRequest {
    */
   readonly scope: AsyncResource = new AsyncResource("QuorateBalancedRequest");
   readonly settings: BalanceSettings;
+  /** Undefined if the body is absent, a string or a buffer. */
+  readonly body: StreamedBody | undefined;
   readonly #balancing: Balancing;
   readonly #options: Dispatcher.DispatchOptions;
   readonly #handler: RawHandler;
   readonly #context: PickContext | undefined;
-  readonly #isRepeatable: boolean;
+  readonly #isIdempotent: boolean;
   /** The oldest attempt that is still waiting for a response. */
   #current: AttemptHandler | undefined;
   /** Further attempts that are waiting, while the request is hedged. */
@@ -84,8 +90,11 @@ export class BalancedRequest {
     // The application's callbacks run here, where an exception reaches the caller.
     const context = synchronous("context", settings.context?.(options));
     this.#context = affinity === undefined ? context : { ...context, affinity };
-    this.#isRepeatable =
-      isReplayable(options.body) && synchronous("isIdempotent", settings.isIdempotent(options));
+    this.#isIdempotent = synchronous("isIdempotent", settings.isIdempotent(options));
+    if (!isReusable(options.body)) {
+      const maxBytes = this.#isIdempotent ? settings.maxRetryBodyBytes : 0;
+      this.body = new StreamedBody(options.body, maxBytes);
+    }
   }
 
   /** Sends the first attempt. Returns false if its pool is busy. Errors go to the handler. */
@@ -104,21 +113,29 @@ export class BalancedRequest {
     else if (!this.#isSettled) this.#fail(reason);
   }
 
+  /** Whether an error of an attempt came from the caller's body, arguments or dispatcher. */
+  isCallersOwn(error: unknown): boolean {
+    return (
+      isCallerError(error) ||
+      this.body?.threw(error) === true ||
+      this.#balancing.isDestroyed?.() === true
+    );
+  }
+
   /**
    * Called when an attempt receives a failure status. Returns true if a hedge or a retry will
    * provide the response instead.
    */
   replaceAttempt(failed: AttemptHandler): boolean {
     this.#remove(failed);
-    return this.#hasOtherAttempt() || (this.#isRepeatable && this.#scheduleRetry(failed));
+    return this.#hasOtherAttempt() || (this.#isRepeatable() && this.#scheduleRetry(failed));
   }
 
   /** Called when an attempt fails without a response. */
-  attemptFailed(attempt: AttemptHandler, error: Error): void {
-    attempt.pick.done(errorOutcome(error, attempt.sent));
+  attemptFailed(attempt: AttemptHandler, error: Error, byCaller: boolean): void {
     this.#remove(attempt);
     if (this.#isSettled || this.#hasOtherAttempt()) return;
-    const canRetry = !isCallerError(error) && (!attempt.sent || this.#isRepeatable);
+    const canRetry = !byCaller && (!attempt.sent || this.#isRepeatable());
     if (!canRetry || !this.#scheduleRetry(attempt)) this.#fail(error);
   }
 
@@ -168,13 +185,24 @@ export class BalancedRequest {
       attempt.onError(unusable);
       return true;
     }
+    const { attemptTimeoutMs } = this.settings;
+    if (attemptTimeoutMs !== undefined) {
+      attempt.timer = this.#setTimer(attemptTimeoutMs, () =>
+        attempt.timeOut(attemptTimeoutError(pick.endpoint, attemptTimeoutMs)),
+      );
+    }
+    const options = this.body ? { ...this.#options, body: this.body.content } : this.#options;
     try {
-      return this.#balancing.send(this.#options, attempt);
+      return this.#balancing.send(options as Dispatcher.DispatchOptions, attempt);
     } catch (error) {
       // An interceptor threw. In a retry's timer, that would be an uncaught exception.
       this.abort(error as Error);
       return true;
     }
+  }
+
+  #isRepeatable(): boolean {
+    return this.#isIdempotent && (this.body?.isCopied ?? true);
   }
 
   #hasOtherAttempt(): boolean {
@@ -200,10 +228,11 @@ export class BalancedRequest {
   #scheduleHedge(): void {
     const { attempts } = this.#balancing.balancer;
     const delayMs = attempts.hedgeDelayMs();
-    if (delayMs === undefined || !this.#isRepeatable) return;
+    if (delayMs === undefined || !this.#isIdempotent) return;
     this.#hedgeTimer = this.#setTimer(delayMs, () => {
       this.#hedgeTimer = undefined;
-      if (this.#current === undefined || !attempts.hedge(this.#attemptCount + 1)) return;
+      if (this.#current === undefined || !this.#isRepeatable()) return;
+      if (!attempts.hedge(this.#attemptCount + 1)) return;
       this.#markTried(this.#current);
       this.#attempt(true);
       if (!this.#isSettled) this.#scheduleHedge();
@@ -232,18 +261,23 @@ export class BalancedRequest {
   }
 
   #fail(error: Error): void {
-    this.#settle();
+    this.#settle(error);
     this.scope.runInAsyncScope(() => this.#handler.onError(error));
   }
 
-  /** Cancels all timers, the wait in the queue, and every attempt that has no response yet. */
-  #settle(): void {
+  /**
+   * Cancels all timers, the wait in the queue, and every attempt that has no response yet.
+   *
+   * @param reason The request's error, if it has failed.
+   */
+  #settle(reason?: Error): void {
     this.#isSettled = true;
+    this.body?.release();
     this.#hedgeTimer?.cancel();
     this.#retryTimer?.cancel();
     this.#queueWait?.abort();
-    this.#current?.cancel();
-    if (this.#hedges) for (const attempt of this.#hedges) attempt.cancel();
+    this.#current?.cancel(reason);
+    if (this.#hedges) for (const attempt of this.#hedges) attempt.cancel(reason);
     this.#onSettled?.();
   }
 
@@ -251,14 +285,4 @@ export class BalancedRequest {
     if (this.#current === attempt) this.#current = this.#hedges?.shift();
     else if (this.#hedges) this.#hedges = this.#hedges.filter((other) => other !== attempt);
   }
-}
-
-function isReplayable(body: unknown): boolean {
-  return (
-    body === null ||
-    body === undefined ||
-    typeof body === "string" ||
-    body instanceof ArrayBuffer ||
-    ArrayBuffer.isView(body)
-  );
 }

@@ -1,6 +1,7 @@
 import type { Clock } from "@quorate/runtime";
 import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Dispatcher } from "undici";
+import { isServerFailure } from "../evidence.ts";
 import type { PickContext } from "../pick.ts";
 
 /**
@@ -45,20 +46,46 @@ export interface BalanceOptions {
    * @default 65536
    */
   readonly maxDiscardedBytes?: number;
+  /**
+   * Timeout in ms for each attempt, from picking its endpoint until the response headers arrive.
+   * It includes connecting and uploading. The attempt then fails with a `TimeoutError`, and the
+   * request is retried if that is allowed.
+   *
+   * @default none
+   */
+  readonly attemptTimeoutMs?: number;
+  /**
+   * Largest streamed body, in bytes, that is copied so that an idempotent request can be retried.
+   * `fetch` streams every body. A retry is possible once the whole body has been read. 0 disables
+   * the copy.
+   *
+   * @default 65536
+   */
+  readonly maxRetryBodyBytes?: number;
 }
 
 /** Dependencies of `createBalancedDispatcher` and `balance`. */
 export interface BalanceDependencies {
   /**
-   * Clock for retry delays, hedge delays and the timeout of `stop`.
+   * Clock for retry delays, hedge delays, `attemptTimeoutMs` and the timeout of `stop`.
    *
    * @default systemClock
    */
   readonly clock?: Clock;
 }
 
-export type BalanceSettings = Required<Omit<BalanceOptions, "context" | "origins">> & {
+export type BalanceSettings = Required<
+  Omit<BalanceOptions, "context" | "origins" | "attemptTimeoutMs">
+> & {
   readonly context: BalanceOptions["context"] | undefined;
+  readonly attemptTimeoutMs: number | undefined;
+};
+
+export const MAX_TIMEOUT_MS: number = 2 ** 31 - 1;
+
+export const TIMEOUT: Rule = {
+  expected: `a number greater than 0 and at most ${MAX_TIMEOUT_MS}`,
+  accepts: (value) => typeof value === "number" && value > 0 && value <= MAX_TIMEOUT_MS,
 };
 
 const ORIGIN: Rule = {
@@ -76,6 +103,8 @@ export const BALANCE_RULES: OptionRules<BalanceOptions> = {
   isFailure: is.function,
   waits: is.boolean,
   maxDiscardedBytes: is.integer({ min: 0 }),
+  attemptTimeoutMs: TIMEOUT,
+  maxRetryBodyBytes: is.integer({ min: 0 }),
 };
 
 export const DEPENDENCY_RULES: OptionRules<BalanceDependencies> = {
@@ -98,14 +127,11 @@ export function withDefaults(options: BalanceOptions): BalanceSettings {
     isFailure: options.isFailure ?? isServerFailure,
     waits: options.waits ?? true,
     maxDiscardedBytes: options.maxDiscardedBytes ?? 65_536,
+    attemptTimeoutMs: options.attemptTimeoutMs,
+    maxRetryBodyBytes: options.maxRetryBodyBytes ?? 65_536,
   };
 }
 
 function isIdempotentByMethod({ idempotent, method }: Dispatcher.DispatchOptions): boolean {
   return idempotent ?? IDEMPOTENT_METHODS.has(method);
-}
-
-/** 501 and 505 reject a kind of request, so they do not indicate an unhealthy endpoint. */
-function isServerFailure(status: number): boolean {
-  return status >= 500 && status !== 501 && status !== 505;
 }

@@ -1,6 +1,8 @@
-import type { RequestListener } from "node:http";
+import { createServer, type IncomingMessage, type RequestListener } from "node:http";
+import express from "express";
 import { describe, expect, it } from "vitest";
-import { proxiedServer, rawResponse } from "./proxied.ts";
+import { rejectAmbiguousPath } from "../../src/http/request-target.ts";
+import { listen, proxiedServer, rawResponse } from "./proxied.ts";
 
 const ok: RequestListener = (_, response) => response.end();
 const CLOSE = "Connection: close";
@@ -40,5 +42,52 @@ describe("dot segments", () => {
     const { front, upstream } = await proxiedServer(ok, { allowDotSegments: true });
     await statusOf(front.port, "/a/../%2e/b");
     expect(upstream.requests).toEqual(["GET /a/../%2e/b"]);
+  });
+});
+
+describe("empty segments and needless escapes", () => {
+  it("cannot bypass an Express guard, although mounting removes a slash", async () => {
+    const { proxy, upstream } = await proxiedServer(ok);
+    const app = express().use("/api/admin", (_, response) => response.sendStatus(401));
+    const port = await listen(createServer(app.use("/api", proxy)));
+    for (const path of ["/api//admin", "/api/%61dmin", "/api/a//", "http://x/api//admin"]) {
+      expect([path, await statusOf(port, path)]).toEqual([path, "400"]);
+    }
+    expect(upstream.requests).toEqual([]);
+  });
+
+  it("result in an error that names the cause and the option", async () => {
+    const { front, errors } = await proxiedServer(ok);
+    for (const path of ["//a", "/%5F"]) await statusOf(front.port, path);
+    expect(errors).toEqual([
+      [400, expect.stringMatching(/empty segment.*allowDotSegments/)],
+      [400, expect.stringMatching(/percent-encoded letter.*allowDotSegments/)],
+    ]);
+  });
+
+  it("include exactly the escapes of letters, digits, - and _", () => {
+    for (let code = 0; code < 256; code++) {
+      const url = `/a%${code.toString(16).padStart(2, "0")}b`;
+      let isRejected = false;
+      try {
+        rejectAmbiguousPath({ url } as IncomingMessage);
+      } catch {
+        isRejected = true;
+      }
+      expect([url, isRejected]).toEqual([url, /[\w-]/.test(String.fromCharCode(code))]);
+    }
+  });
+
+  it("do not include an embedded URL, the query, or the result of a rewrite", async () => {
+    const { front, upstream } = await proxiedServer(ok, { rewritePath: (path) => `/v1/${path}` });
+    const paths = ["/resize/https://site.test/a.png", "/a?next=//b&c=%61"];
+    for (const path of paths) await statusOf(front.port, path);
+    expect(upstream.requests).toEqual(paths.map((path) => `GET /v1/${path}`));
+  });
+
+  it("are forwarded unchanged with allowDotSegments", async () => {
+    const { front, upstream } = await proxiedServer(ok, { allowDotSegments: true });
+    await statusOf(front.port, "/a//%61");
+    expect(upstream.requests).toEqual(["GET /a//%61"]);
   });
 });

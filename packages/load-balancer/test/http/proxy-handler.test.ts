@@ -452,7 +452,7 @@ describe("bodies", () => {
         expect([response.statusCode, await text(response)]).toEqual([401, "who is it?"]);
         post.destroy();
       }
-      expect(fake.outcomes).toEqual([{ kind: "success" }, { kind: "success" }]);
+      expect(fake.outcomes).toEqual(Array(2).fill({ kind: "success", status: 401 }));
       expect(errors).toEqual([]);
     },
   );

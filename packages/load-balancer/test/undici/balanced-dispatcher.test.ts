@@ -121,17 +121,6 @@ describe("createBalancedDispatcher", () => {
     expect(other.requests).toEqual([]);
   });
 
-  it("an idempotent request with a stream as its body is not sent twice", async () => {
-    const resets = await serve((incoming) => incoming.socket.destroy());
-    const fake = new FakeBalancer([resets.port, resets.port]);
-    fake.retriesLeft = 5;
-    const put = { method: "PUT", body: Readable.from(["once"]) } as const;
-    const dispatcher = dispatcherOf(fake);
-    const result = request("http://orders/", { dispatcher, ...put });
-    await expect(result).rejects.toBeInstanceOf(Error);
-    expect(resets.requests).toHaveLength(1);
-  });
-
   it("a POST is retried if the caller marks it as idempotent", async () => {
     const resets = await serve((incoming) => incoming.socket.destroy());
     const good = await hello("good")();
@@ -425,6 +414,8 @@ describe("mistakes in the application", () => {
   it.each([
     [{ waits: "no" }, "waits"],
     [{ maxDiscardedBytes: -1 }, "maxDiscardedBytes"],
+    [{ attemptTimeoutMs: 0 }, "attemptTimeoutMs"],
+    [{ maxRetryBodyBytes: -1 }, "maxRetryBodyBytes"],
     [{ origins: ["orders"] }, "origins[0]"],
     [{ origin: ["http://orders"] }, "origins"],
     [{ idempotent: () => false }, "isIdempotent"],

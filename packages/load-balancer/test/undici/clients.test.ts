@@ -50,16 +50,14 @@ function dispatcherFor(...ports: number[]): Dispatcher {
 }
 
 describe.each(Object.entries(clients))("%s", (name, send) => {
-  it("retries a GET after 503, and a PUT only if its body is not a stream", async () => {
+  it("retries a GET and a PUT after 503", async () => {
     const failing = await serve((incoming, response) => {
       incoming.resume().once("end", () => response.writeHead(503).end("busy"));
     });
     const good = await serve((_, response) => response.end("good"));
     const dispatcher = dispatcherFor(failing.port, good.port);
     expect(await send(dispatcher, "/")).toEqual([200, "good"]);
-    // fetch passes every body to the dispatcher as a stream.
-    const expected = name === "undici's request" ? [200, "good"] : [503, "busy"];
-    expect(await send(dispatcher, "/", { method: "PUT", body: "x" })).toEqual(expected);
+    expect(await send(dispatcher, "/", { method: "PUT", body: "x" })).toEqual([200, "good"]);
   });
 
   it("sends a POST to another endpoint after a refused connection", async () => {

@@ -45,9 +45,14 @@ const TABLE: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   },
   "RFC 9110 §4.2.3: a path is forwarded unchanged, encoded or not": {
     GET: [
-      rawRequest("GET /a%20b//%7Ec;d?e=%2F&f=g+h"),
+      rawRequest("GET /a%20b/%7Ec;d?e=%2F&f=g+h"),
       (observed) => target(observed).split(" ")[0] as string,
-      "/a%20b//%7Ec;d?e=%2F&f=g+h",
+      "/a%20b/%7Ec;d?e=%2F&f=g+h",
+    ],
+    "an empty segment": [
+      rawRequest("GET /a//b"),
+      (observed) => target(observed).split(" at ")[0] as string,
+      "/a//b",
     ],
   },
   "RFC 9110 §9.3.7: OPTIONS * gets a successful response": {
@@ -278,10 +283,10 @@ export interface Difference {
 
 export const DIFFERENCES: readonly Difference[] = [
   {
-    title: "RFC 9110 §9.2.2: an idempotent request is retried when a reused connection closes",
-    requests: /^(GET|HEAD|OPTIONS|PUT|DELETE), (chunked )?body/,
-    actual: "502",
-    reason: "bodies are streamed, not buffered, so they cannot be sent twice",
+    title: "RFC 9110 §4.2.3: a path is forwarded unchanged, encoded or not",
+    requests: /empty segment/,
+    actual: "not forwarded",
+    reason: "an empty segment can bypass a guard, so it needs allowDotSegments",
   },
   {
     title: "RFC 9110 §9.1: extension methods are forwarded",
