@@ -117,7 +117,7 @@ export class BalancedRequest {
   isCallersOwn(error: unknown): boolean {
     return (
       isCallerError(error) ||
-      this.body?.threw(error) === true ||
+      this.body?.hasFailed === true ||
       this.#balancing.isDestroyed?.() === true
     );
   }

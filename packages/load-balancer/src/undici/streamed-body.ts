@@ -1,4 +1,4 @@
-import type { Readable } from "node:stream";
+import type { Readable, Writable } from "node:stream";
 import { isUint8Array } from "node:util/types";
 
 type Chunks = Iterable<unknown> | AsyncIterable<unknown>;
@@ -29,7 +29,7 @@ export class StreamedBody {
   #chunks: Buffer[] | undefined;
   #bytes = 0;
   #copy: Buffer | undefined;
-  #error: unknown;
+  #hasFailed = false;
   #isAwaitingChunk = false;
 
   /** @param maxBytes The largest body to copy. With 0, none is copied. */
@@ -57,8 +57,9 @@ export class StreamedBody {
     return stream.readableFlowing === true && !stream.readableEnded;
   }
 
-  threw(error: unknown): boolean {
-    return error === this.#error;
+  /** Whether the body itself has failed, rather than the connection that it was sent on. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
   }
 
   /** Frees the copy and stops copying. */
@@ -68,9 +69,11 @@ export class StreamedBody {
   }
 
   #observe(stream: Readable): void {
-    // `errored` is not enough later on: over HTTP/2, undici sets it to the endpoint's error.
-    this.#error = stream.errored;
-    stream.on("error", (error) => (this.#error = error));
+    const onBroken = (): void => {
+      if (!stream.readableEnded && !hasLostDestination(stream)) this.#hasFailed = true;
+    };
+    stream.on("error", onBroken).on("close", onBroken);
+    if (stream.destroyed) onBroken();
     if (!this.#chunks) return;
     // Unlike `on`, this does not start the flow.
     stream.prependListener("data", (chunk) => this.#record(chunk));
@@ -88,7 +91,7 @@ export class StreamedBody {
       }
       this.#complete();
     } catch (error) {
-      this.#error = error;
+      this.#hasFailed = true;
       throw error;
     } finally {
       this.#isAwaitingChunk = false;
@@ -108,6 +111,15 @@ export class StreamedBody {
     if (this.#chunks) this.#copy = Buffer.concat(this.#chunks);
     this.#chunks = undefined;
   }
+}
+
+/**
+ * Over HTTP/2, undici pipes the body. A reset then destroys the body before undici reports the
+ * endpoint's error. There is no public way to find a stream's destinations.
+ */
+function hasLostDestination(stream: Readable): boolean {
+  const state = Reflect.get(stream, "_readableState") as { readonly pipes?: unknown } | undefined;
+  return Array.isArray(state?.pipes) && state.pipes.some(({ destroyed }: Writable) => destroyed);
 }
 
 /** The same test as undici's. */

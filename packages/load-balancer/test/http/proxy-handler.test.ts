@@ -452,7 +452,8 @@ describe("bodies", () => {
         expect([response.statusCode, await text(response)]).toEqual([401, "who is it?"]);
         post.destroy();
       }
-      expect(fake.outcomes).toEqual(Array(2).fill({ kind: "success", status: 401 }));
+      const rejected = { kind: "success", status: 401 };
+      expect(fake.outcomes).toEqual([rejected, rejected]);
       expect(errors).toEqual([]);
     },
   );

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { constants, createSecureServer } from "node:http2";
+import { constants, createSecureServer, type ServerHttp2Stream } from "node:http2";
 import { Readable } from "node:stream";
 import { createAuthority } from "@quorate/servers/certificates";
 import { fetch, request } from "undici";
@@ -14,6 +14,17 @@ const ERROR = { kind: "failure", reason: "error" };
 
 /** The reason of `AbortSignal.timeout`. */
 const DEADLINE = new DOMException("too late", "TimeoutError");
+
+async function overHttp2(onStream: (stream: ServerHttp2Stream) => void) {
+  const { ca, cert, key } = await (await createAuthority()).issue("localhost");
+  const server = createSecureServer({ cert, key });
+  server.on("stream", (stream) => onStream(stream.on("error", () => {})));
+  const port = await listen(server);
+  const pool = { allowH2: true, connect: { ca, servername: "localhost" } };
+  const { fake, dispatcher } = dispatching([], { pool });
+  fake.endpointsNow = [{ id: "a", host: "127.0.0.1", port, url: `https://127.0.0.1:${port}` }];
+  return { fake, dispatcher };
+}
 
 describe("rejections", () => {
   it.each([404, 429, 501])("status %i is reported as such, and not retried", async (status) => {
@@ -89,15 +100,9 @@ describe("protocol errors count against the endpoint, and are retried", () => {
   });
 
   it("a reset HTTP/2 stream, also during an upload", async () => {
-    const { ca, cert, key } = await (await createAuthority()).issue("localhost");
-    const server = createSecureServer({ cert, key });
-    server.on("stream", (stream) => {
-      stream.on("error", () => {}).close(constants.NGHTTP2_INTERNAL_ERROR);
-    });
-    const port = await listen(server);
-    const pool = { allowH2: true, connect: { ca, servername: "localhost" } };
-    const { fake, dispatcher } = dispatching([], { pool });
-    fake.endpointsNow = [{ id: "a", host: "127.0.0.1", port, url: `https://127.0.0.1:${port}` }];
+    const { fake, dispatcher } = await overHttp2((stream) =>
+      stream.close(constants.NGHTTP2_INTERNAL_ERROR),
+    );
     fake.retriesLeft = 1;
     await expect(request("http://orders/", { dispatcher })).rejects.toThrow(/HTTP2|HTTP\/2/);
     const body = new Readable({ read() {} });
@@ -123,6 +128,15 @@ describe("the caller's own errors are not retried, and do not count against the 
     const { fake, dispatcher } = dispatching([(await serve(() => {})).port]);
     const body = create() as Readable;
     await expect(request("http://orders/", { dispatcher, method: "PUT", body })).rejects.toBe(own);
+    expect(fake.outcomes).toEqual([CANCELLED]);
+  });
+
+  it.each([own, undefined])("a stream body destroyed with %s over HTTP/2", async (error) => {
+    const body = new Readable({ read() {} });
+    body.push("some");
+    const { fake, dispatcher } = await overHttp2(() => body.destroy(error));
+    const result = request("http://orders/", { dispatcher, method: "PUT", body });
+    await expect(result).rejects.toBeInstanceOf(Error);
     expect(fake.outcomes).toEqual([CANCELLED]);
   });
 
