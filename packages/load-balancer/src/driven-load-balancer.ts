@@ -7,6 +7,7 @@ import { BalancerCore } from "./core/balancer-core.ts";
 import type { Result } from "./core/result.ts";
 import type { Endpoint, EndpointStatus } from "./endpoint.ts";
 import { EndpointMeter } from "./endpoint-meter.ts";
+import { EXCUSED } from "./evidence.ts";
 import { Execution } from "./execution.ts";
 import { explain } from "./explain.ts";
 import type { HealthEvent, HealthEventType } from "./health-event.ts";
@@ -205,6 +206,11 @@ export class DrivenLoadBalancer implements LoadBalancer {
     await this.stop();
   }
 
+  /** Called by a pick at the first byte of its response. */
+  responding({ slot }: OpenPick): void {
+    this.#core.fleet.countStream(slot, 1);
+  }
+
   /** Called by a pick when it is done. */
   finished(pick: OpenPick, outcome: Outcome, result: Result): void {
     const nowMs = this.clock.now();
@@ -222,8 +228,9 @@ export class DrivenLoadBalancer implements LoadBalancer {
       meter.record(queueMs + firstByteMs - processingMs, processingMs, transmissionMs);
     }
     // When an upgraded connection closes, the latency of its handshake is long out of date.
-    const waitMs = upgraded ? -1 : firstByteMs;
+    const waitMs = upgraded || outcome === EXCUSED ? -1 : firstByteMs;
     const responseMs = result === "success" || result === "rejected" ? waitMs : -1;
+    if (firstByteAtMs >= 0) this.#core.fleet.countStream(slot, -1);
     this.attempts.finished(result, responseMs);
     this.#core.finish(slot, nowMs, waitMs, result, trial, startedAtMs);
     this.#gate.leave(responseMs);

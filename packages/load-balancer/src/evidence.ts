@@ -81,6 +81,8 @@ const GRPC_STATUSES: ReadonlyMap<unknown, number> = new Map([
   [16, 401],
 ]);
 
+/** A cancellation whose duration says nothing either, because the caller caused the wait. */
+export const EXCUSED: Outcome = { kind: "cancelled" };
 const CONNECT: Outcome = { kind: "failure", reason: "connect" };
 export const TIMEOUT: Outcome = { kind: "failure", reason: "timeout" };
 const RESET: Outcome = { kind: "failure", reason: "reset" };

@@ -9,6 +9,7 @@ import type { Pick } from "./pick.ts";
 /** The balancer that a pick reports to. */
 export interface PickOwner {
   readonly clock: Clock;
+  responding(pick: OpenPick): void;
   finished(pick: OpenPick, outcome: Outcome, result: Result): void;
 }
 
@@ -46,6 +47,7 @@ export class OpenPick implements Pick {
   firstByte(queueMs = 0): void {
     if (this.firstByteAtMs >= 0 || this.result !== undefined) return;
     this.firstByteAtMs = this.#owner.clock.now();
+    this.#owner.responding(this);
     // The value usually comes from a response header, so NaN must not reach the metrics.
     this.serverQueueMs = queueMs > 0 ? queueMs : 0;
   }

@@ -1,6 +1,7 @@
 import { seededRandom } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
+import { EXCUSED } from "../src/evidence.ts";
 import {
   createLoadBalancer,
   type Endpoint,
@@ -63,6 +64,40 @@ describe("latency samples from long responses", () => {
       expect(metrics?.transmission.maxMs).toBe(1_000);
     },
   );
+
+  it("idle WebSockets are spread, and do not send all requests to a new, slow server", async () => {
+    const { balancer, clock } = setUp();
+    const warmUps = [balancer.pick(), balancer.pick()];
+    await clock.advance(10);
+    for (const pick of warmUps) pick.done(SUCCESS);
+    for (let sockets = 0; sockets < 200; sockets++) balancer.pick().firstByte();
+    expect(balancer.endpoints.map(({ inFlight }) => inFlight)).toEqual([100, 100]);
+    balancer.update(["a", "b", "new"].map((id) => ({ id, host: "127.0.0.1", port: 80 })));
+    let toNew = 0;
+    for (let request = 0; request < 50; request++) {
+      const pick = balancer.pick();
+      if (pick.endpoint.id === "new") toNew++;
+      await clock.advance(pick.endpoint.id === "new" ? 50 : 10);
+      pick.done(SUCCESS);
+    }
+    expect(toNew).toBeLessThan(5);
+  });
+
+  it("a wait that the caller's own upload caused does not count against the endpoint", async () => {
+    const { balancer, clock } = setUp();
+    const pick = balancer.pick();
+    await clock.advance(5_000);
+    pick.done(EXCUSED);
+    expect(balancer.explain()).toEqual([]);
+  });
+
+  it("timeouts that all endpoints share eject none of them", () => {
+    const { balancer } = setUp();
+    for (let request = 0; request < 20; request++) {
+      balancer.pick().done({ kind: "failure", reason: "timeout" });
+    }
+    expect(balancer.endpoints.map(({ state }) => state)).toEqual(["healthy", "healthy"]);
+  });
 
   it("a failure never lowers an estimate, and raises it only until the next success", async () => {
     const { balancer, clock } = setUp();

@@ -12,11 +12,14 @@ export class Fleet {
   /** The effective weight: `weightAsCandidate` reduced by slow start, or 0 for a free slot. */
   weight: Float64Array = new Float64Array(INITIAL_CAPACITY);
   inFlight: Int32Array = new Int32Array(INITIAL_CAPACITY);
+  /** The requests in flight whose response has started, such as WebSockets and event streams. */
+  streams: Int32Array = new Int32Array(INITIAL_CAPACITY);
   readonly #free: number[] = [];
   readonly #byId = new Map<string, number>();
 
   /** Number of requests in flight, including those on draining endpoints. */
   totalInFlight = 0;
+  totalStreams = 0;
 
   /** One more than the highest slot that was ever used. */
   get slotLimit(): number {
@@ -48,6 +51,12 @@ export class Fleet {
     this.totalInFlight--;
   }
 
+  /** @param change 1 when a response starts, and -1 before its request ends. */
+  countStream(slot: number, change: 1 | -1): void {
+    this.streams[slot] = (this.streams[slot] as number) + change;
+    this.totalStreams += change;
+  }
+
   /** Releases the ID, which can then be added to another slot while this one drains. */
   unregister(slot: number): void {
     this.#byId.delete((this.endpoints[slot] as Endpoint).id);
@@ -64,6 +73,9 @@ export class Fleet {
     const capacity = this.weight.length * 2;
     const weight = new Float64Array(capacity);
     const inFlight = new Int32Array(capacity);
+    const streams = new Int32Array(capacity);
+    streams.set(this.streams);
+    this.streams = streams;
     weight.set(this.weight);
     inFlight.set(this.inFlight);
     this.weight = weight;

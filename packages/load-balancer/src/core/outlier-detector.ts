@@ -23,7 +23,8 @@ export interface OutlierOptions {
   readonly maxEjectionMs?: number;
   /**
    * No further endpoint is ejected once this percentage is ejected. 0 disables ejection. If you set
-   * this option, it also limits the ejection of unavailable endpoints.
+   * this option, it also limits the ejection of unavailable endpoints, and consecutive errors
+   * eject an endpoint even while all the others are failing too.
    *
    * @default 10, with no limit on unavailable endpoints
    */
@@ -155,6 +156,7 @@ export class OutlierDetector {
   failed(slot: number, nowMs: number): void {
     const tally = this.#tallies.get(slot);
     if (tally === undefined || !this.#countError(tally)) return;
+    if (this.#options.maxEjectionPercent === undefined && this.#areAllFailing()) return;
     this.#ejectOutlier(slot, tally, nowMs, `${tally.consecutiveErrors} consecutive errors`);
   }
 
@@ -210,6 +212,14 @@ export class OutlierDetector {
   #countError(tally: Tally): boolean {
     tally.requests++;
     return ++tally.consecutiveErrors >= (this.#options.consecutiveErrors ?? 5);
+  }
+
+  /** If so, the cause is shared, and an ejection would only remove capacity for the recovery. */
+  #areAllFailing(): boolean {
+    for (const { consecutiveErrors } of this.#tallies.values()) {
+      if (consecutiveErrors === 0) return false;
+    }
+    return this.#tallies.size > 1;
   }
 
   #ejectBySuccessRate(nowMs: number): void {

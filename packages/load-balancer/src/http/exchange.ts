@@ -56,6 +56,8 @@ export class Exchange implements RawHandler {
   #isTunnel = false;
   #forwardsTrailers = false;
   #flushesChunks = false;
+  /** Behind compression middleware, `writableEnded` is set some time after `end`. */
+  #isEnding = false;
   #isUpstreamDone = false;
 
   constructor(
@@ -92,7 +94,8 @@ export class Exchange implements RawHandler {
     } else if (this.#isUpstreamDone) {
       this.#response.destroy();
     } else {
-      if (this.#canEndEarly()) this.#response.end();
+      this.#isEnding = this.#canEndEarly();
+      if (this.#isEnding) this.#response.end();
       // Not 503: the endpoint may have processed the request.
       this.#fail(new RefusedRequest(504, "the proxy closed before the endpoint responded"));
     }
@@ -159,7 +162,7 @@ export class Exchange implements RawHandler {
   onError(error: Error): void {
     this.#isUpstreamDone = true;
     const response = this.#response;
-    if (response.destroyed || response.writableEnded) return;
+    if (response.destroyed || response.writableEnded || this.#isEnding) return;
     if (response.headersSent) {
       const isIdle = (error as { readonly code?: unknown }).code === "UND_ERR_BODY_TIMEOUT";
       // Ending any other response here would make a truncated body look complete.
@@ -202,7 +205,10 @@ export class Exchange implements RawHandler {
     const endpoint = this.#endpoint;
     let status = upstreamStatus;
     let headers = responseHeaders(raw, this.#forwardsTrailers);
-    const cookie = endpoint && cookies?.setCookie(this.#options.stickyId, endpoint);
+    const { stickyId } = this.#options;
+    // A retry that failed too is no reason to move the session.
+    const keepsSession = stickyId !== undefined && upstreamStatus >= 500;
+    const cookie = endpoint && !keepsSession ? cookies?.setCookie(stickyId, endpoint) : undefined;
     if (cookie !== undefined) headers.push("set-cookie", cookie);
     const hook = settings.rewriteResponse;
     if (hook && endpoint) {

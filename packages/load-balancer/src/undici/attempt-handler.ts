@@ -2,7 +2,13 @@ import type { AsyncResource } from "node:async_hooks";
 import type { Duplex } from "node:stream";
 import type { Timer } from "@quorate/runtime";
 import { errors } from "undici";
-import { abortOutcome, isTimeout, responseOutcome, transportOutcome } from "../evidence.ts";
+import {
+  abortOutcome,
+  EXCUSED,
+  isTimeout,
+  responseOutcome,
+  transportOutcome,
+} from "../evidence.ts";
 import { CANCELLED, type Outcome, SUCCESS } from "../outcome.ts";
 import type { Pick } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
@@ -76,7 +82,7 @@ export class AttemptHandler implements RawHandler {
   cancel(reason: Error | undefined): void {
     if (this.#stage !== "waiting") return;
     this.#enter("finished");
-    this.pick.done(this.#isAwaitingUpload() ? CANCELLED : abortOutcome(reason, this.#number));
+    this.pick.done(this.#isAwaitingUpload() ? EXCUSED : abortOutcome(reason, this.#number));
     this.#abort?.(new errors.RequestAbortedError());
   }
 
@@ -171,7 +177,7 @@ export class AttemptHandler implements RawHandler {
     const byCaller = this.#hasHandlerThrown || this.#request.isCallersOwn(error);
     if (stage === "waiting") {
       const isExcused = byCaller || (isTimeout(error) && this.#isAwaitingUpload());
-      this.pick.done(isExcused ? CANCELLED : transportOutcome(error, this.sent));
+      this.pick.done(isExcused ? EXCUSED : transportOutcome(error, this.sent));
       this.#request.attemptFailed(this, error, byCaller);
     } else if (stage === "delivering") {
       const isIdle = Object(error).code === "UND_ERR_BODY_TIMEOUT" && !this.#owesBytes();

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { listen, proxiedServer } from "./proxied.ts";
 
 async function compressed(listener: RequestListener) {
-  const { proxy } = await proxiedServer(listener);
+  const { proxy } = await proxiedServer(listener, { drainTimeoutMs: 0 });
   const events: string[] = [];
   const app = express().use(compression());
   app.use((request, response) => {
@@ -19,7 +19,7 @@ async function compressed(listener: RequestListener) {
   });
   const response = await fetch(`http://127.0.0.1:${await listen(createServer(app))}/`);
   expect(response.headers.get("content-encoding")).toBe("gzip");
-  return { response, events };
+  return { proxy, response, events };
 }
 
 describe("behind Express's compression()", () => {
@@ -30,6 +30,14 @@ describe("behind Express's compression()", () => {
     });
     expect((await response.text()) === text).toBe(true);
     expect(events.filter((event) => event === "drain")).toHaveLength(1);
+  });
+
+  it("an event stream ends cleanly when the proxy closes", async () => {
+    const { proxy, response } = await compressed((_, upstream) => {
+      upstream.setHeader("content-type", "text/event-stream").write("data: 1\n\n");
+    });
+    await proxy.close();
+    expect(await response.text()).toBe("data: 1\n\n");
   });
 
   it("an event arrives before its stream ends", async () => {

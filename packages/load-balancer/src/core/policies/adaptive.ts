@@ -19,6 +19,9 @@ export interface AdaptiveOptions {
  * a moving average of this client's samples. It decays while an endpoint is idle, so a slow
  * endpoint is eventually tried again. An endpoint without samples gets one request immediately.
  *
+ * A request whose response has started may be an idle WebSocket, so it does not count as in flight.
+ * Such streams only double the cost of an endpoint that has its share of them.
+ *
  * The full scan matters. Clients tend to prefer different endpoints, and a client that is an
  * endpoint's main user can infer its queue from its own requests in flight. The square discourages
  * a second request to a busy endpoint. DESIGN.md lists the alternatives that were simulated.
@@ -78,7 +81,8 @@ class AdaptiveChooser implements Chooser {
   }
 
   pick(nowMs: number): number {
-    const { inFlight, weight } = this.#fleet;
+    const { inFlight, streams, totalStreams, weight } = this.#fleet;
+    const perStream = this.#count / (totalStreams + this.#count);
     const { estimatesMs, measuredAtMs } = this.#estimates;
     const unknownMs = this.#estimates.meanMs || 1;
     const forgetMs = this.#forgetMs;
@@ -89,12 +93,14 @@ class AdaptiveChooser implements Chooser {
     let ties = 0;
     for (let index = 0; index < this.#count; index++) {
       const slot = slots[index] as number;
-      const requests = (inFlight[slot] as number) + 1;
+      const open = streams[slot] as number;
+      const requests = (inFlight[slot] as number) - open + 1;
       let expectedMs = estimatesMs[slot] as number;
-      if (expectedMs === 0 && requests > 1) expectedMs = unknownMs;
+      if (expectedMs === 0 && requests + open > 1) expectedMs = unknownMs;
       const busy = requests / (weight[slot] as number);
       let cost = isSquared ? expectedMs * busy * busy : expectedMs * busy;
-      if (requests === 1) {
+      if (open > 0) cost *= 1 + open * perStream;
+      else if (requests === 1) {
         const idle = (nowMs - (measuredAtMs[slot] as number)) / forgetMs;
         cost /= 1 + idle * idle;
       }
