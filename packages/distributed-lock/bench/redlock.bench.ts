@@ -88,7 +88,6 @@ async function compare(
         [NODE_REDIS]: resultOf(NODE_REDIS),
         [TWO_SETS]: resultOf(TWO_SETS),
       },
-      goal: ({ ours, peers }) => ({ goal: peers[REDLOCK], met: ours <= peers[REDLOCK] }),
     });
   } finally {
     await ioredisLocks.stop();

@@ -10,11 +10,6 @@ import type {
 
 type NodeRedisClient = RedisClient | RedisSentinelClient;
 
-interface StandaloneClient extends RedisClient {
-  readonly isReady: boolean;
-  withCommandOptions(options: { readonly timeout: number }): RedisClient;
-}
-
 /** Members that are not in the public `RedisSubscriber`, because the store works without them. */
 interface SubscriberExtras {
   on?(event: "ready" | "error", listener: () => void): unknown;
@@ -23,9 +18,8 @@ interface SubscriberExtras {
 }
 
 export function adaptNodeRedis(client: NodeRedisClient): ClientAdapter {
-  const sender = senderOf(client);
   return {
-    evalSha: (sha, keys, values) => sender().evalSha(sha, { keys, arguments: values }),
+    evalSha: (sha, keys, values) => client.evalSha(sha, { keys, arguments: values }),
     eval: (source, keys, values) => client.eval(source, { keys, arguments: values }),
     closedAdvice: () =>
       client.isOpen === false
@@ -36,18 +30,6 @@ export function adaptNodeRedis(client: NodeRedisClient): ClientAdapter {
         ? ownSubscriber((client as RedisClient).duplicate(), onMessage)
         : sentinelSubscriber(client as RedisSentinelClient, onMessage),
   };
-}
-
-/**
- * node-redis 6 starts a timer for every command, to drop it if it cannot be written in time. That
- * adds a quarter to the time of an uncontended lock, so it is skipped while a standalone client is
- * connected. The store's own request timeout always applies.
- */
-function senderOf(client: NodeRedisClient): () => NodeRedisClient {
-  if (!hasMethods(client, ["withCommandOptions", "withAbortSignal", "legacy"])) return () => client;
-  const standalone = client as StandaloneClient;
-  const withoutTimer = standalone.withCommandOptions({ timeout: 0 });
-  return () => (standalone.isReady ? withoutTimer : client);
 }
 
 function ownSubscriber(

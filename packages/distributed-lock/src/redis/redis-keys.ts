@@ -36,10 +36,6 @@ export class RedisKeys {
     return keys;
   }
 
-  forRelease(queue: string, sessionId: string): string[] {
-    return [this.#order(queue), this.#entries(queue), this.#places(sessionId)];
-  }
-
   record(queue: string): string {
     return `${this.#base}record:${queue}`;
   }

@@ -37,7 +37,6 @@ import {
   OPEN_SESSION,
   READ_CHANNEL_PREFIX,
   READ_RECORD,
-  RELEASE,
   type Script,
   STANDING,
   TIME_LEFT,
@@ -170,13 +169,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     return ref === undefined ? "gone" : { ahead };
   }
 
-  async leave(place: ContenderKey, token: bigint | undefined): Promise<void> {
-    const { queue, sessionId, id, role } = place;
-    if (token !== undefined) {
-      const keys = this.#keys.forRelease(queue, sessionId);
-      const ref = `${token}:${ROLE_LETTERS[role]}:${id}`;
-      if (parseInteger(await this.#run(RELEASE, keys, [queue, id, ref])) === 1) return;
-    }
+  async leave({ queue, sessionId, id }: ContenderKey, token: bigint | undefined): Promise<void> {
     const values = [queue, id, token === undefined ? "" : String(token)];
     await this.#run(LEAVE, this.#keys.forPlace(queue, sessionId), values);
   }

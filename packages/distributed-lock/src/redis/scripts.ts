@@ -232,20 +232,6 @@ return standingOf(ref, ARGV[2], tonumber(ARGV[3]))
 `);
 
 /**
- * The fast path of LEAVE for a caller that knows the ref. Returns 0 and changes nothing if that ref
- * is not in the queue. Takes the keys of `RedisKeys.forRelease`.
- */
-export const RELEASE: Script = script(`
-local call = redis.call
-local order, queue, id, ref = KEYS[1], ARGV[1], ARGV[2], ARGV[3]
-if call('ZREM', order, ref) == 0 then return 0 end
-call('HDEL', KEYS[2], id)
-call('SREM', KEYS[3], id .. '\\n' .. queue)
-call('PUBLISH', string.sub(order, 1, -#queue - ${"order:".length + 1}) .. 'gone:' .. ref, '')
-return 1
-`);
-
-/**
  * Removes the contender at a place if it has the given token. With an empty token, removes any
  * contender there and refuses later joins of that place.
  */
