@@ -72,7 +72,8 @@ export class Aborted extends LockError {
  * The reason a lock was lost.
  *
  * - `expired`: the store expired the session, because no renewal reached it in time.
- * - `revoked`: `forceRelease`, `Locks.stop` or `LockSession.close` was called.
+ * - `revoked`: `forceRelease`, `Locks.stop` or `LockSession.close` was called, or the store lost
+ *   the lock in a failover.
  * - `unreachable`: no renewal was acknowledged in time. The state in the store is unknown.
  */
 export type LossCause = "expired" | "revoked" | "unreachable";

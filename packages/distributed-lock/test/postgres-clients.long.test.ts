@@ -64,7 +64,7 @@ describe.skipIf(noPostgres)(`PostgreSQL clients${skipped(noPostgres)}`, () => {
       await runAsAdmin(server.port, `SELECT pg_terminate_backend(pid) ${STORE_BACKENDS}`);
       await untilCount(STORE_BACKENDS, 0);
       const renewal = await vi.waitFor(() => app.store.keepAlive(place.sessionId), EVENTUALLY);
-      expect(renewal).toEqual({ ttlMs: 600_000 });
+      expect(renewal).toMatchObject({ ttlMs: 600_000 });
       expect(await app.store.writeRecord!(place, token, "done")).toBe("written");
       await app.store.leave(place, token);
       expect(await app.store.contenders("exhausted", 1)).toEqual([]);
@@ -78,7 +78,7 @@ describe.skipIf(noPostgres)(`PostgreSQL clients${skipped(noPostgres)}`, () => {
       const unlock = await holdLock("LOCK quorate_locks.records");
       const reads = Promise.all(Array.from({ length: 10 }, () => app.store.readRecord!("blocked")));
       await untilCount(`${STORE_BACKENDS} AND wait_event_type = 'Lock'`, 3);
-      expect(await app.store.keepAlive(id)).toEqual({ ttlMs: 60_000 });
+      expect(await app.store.keepAlive(id)).toMatchObject({ ttlMs: 60_000 });
       await unlock();
       await reads;
     });
@@ -120,7 +120,7 @@ describe.skipIf(noPostgres)(`PostgreSQL clients${skipped(noPostgres)}`, () => {
       });
       await server.process.start();
       const renewal = await vi.waitFor(() => app.store.keepAlive(place.sessionId), EVENTUALLY);
-      expect(renewal).toEqual({ ttlMs: 600_000 });
+      expect(renewal).toMatchObject({ ttlMs: 600_000 });
     });
 
     it("stores quotes, backslashes and placeholders unchanged", async () => {

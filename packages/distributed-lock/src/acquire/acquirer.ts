@@ -64,11 +64,11 @@ export class Acquirer {
         const result = await acquisition.run();
         // A grant is void if the session has ended since the store sent it.
         if (result.kind === "admitted" && session.isAlive()) {
-          if (!wait.aborted) return new Hold(session, acquisition.numbered, result);
+          if (!wait.aborted) return new Hold(session, acquisition.place, result);
           const token = result.hasUnknownJoin ? undefined : result.token;
           throw await afterLeaving(
             session,
-            session.leave(acquisition.numbered, token),
+            session.leave(acquisition.place, token),
             wait.reason,
           );
         }

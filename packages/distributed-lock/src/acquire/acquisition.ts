@@ -14,8 +14,8 @@ import {
   type StoreBug,
   watch,
 } from "../request.ts";
-import type { DrivenSession, NumberedPlace, SessionMember } from "../session/driven-session.ts";
-import type { Role, StoreCall } from "../store/coordination-store.ts";
+import type { DrivenSession, SessionMember } from "../session/driven-session.ts";
+import type { ContenderKey, Role, StoreCall } from "../store/coordination-store.ts";
 import type { PermitWatchers } from "./permit-watcher.ts";
 import type { Wait } from "./wait.ts";
 
@@ -32,7 +32,7 @@ export interface LockRequest {
 
 /** Runs an `AcquisitionCore`: one attempt to acquire a lock in one session. */
 export class Acquisition implements SessionMember {
-  readonly numbered: NumberedPlace;
+  readonly place: ContenderKey;
   /** After an unsuccessful attempt, the pending removal of the contender. */
   leaving: Promise<StoreBug | undefined> = NOTHING_TO_LEAVE;
   readonly #session: DrivenSession;
@@ -47,7 +47,7 @@ export class Acquisition implements SessionMember {
   #resolve: ((result: AcquisitionResult) => void) | undefined;
 
   constructor(session: DrivenSession, wanted: LockRequest, wait: Wait, watchers: PermitWatchers) {
-    this.numbered = session.takePlace(wanted.queue, wanted.role);
+    this.place = session.takePlace(wanted.queue, wanted.role);
     this.#session = session;
     this.#request = wanted;
     this.#wait = wait;
@@ -71,6 +71,10 @@ export class Acquisition implements SessionMember {
     this.#perform(this.#core.sessionEnded());
   }
 
+  sessionRenewed(missing: ReadonlySet<string>): void {
+    if (missing.has(this.place.id)) this.#perform(this.#core.lost("gone"));
+  }
+
   #perform(effects: readonly AcquisitionEffect[]): void {
     for (const effect of effects) this.#performOne(effect);
   }
@@ -86,9 +90,9 @@ export class Acquisition implements SessionMember {
       case "watch":
         return void this.#watch(effect.ref);
       case "await-permits":
-        return this.#awaitPermits(effect.token, effect.ref);
+        return this.#awaitPermits(effect.token);
       case "leave":
-        this.leaving = this.#session.leave(this.numbered, effect.token);
+        this.leaving = this.#session.leave(this.place, effect.token);
         return;
       case "finish":
         return this.#finish(effect.result);
@@ -105,14 +109,14 @@ export class Acquisition implements SessionMember {
 
   async #join(): Promise<void> {
     const { store } = this.#session.env;
-    const { queue, sessionId, id, role } = this.numbered.place;
+    const { queue, sessionId, id, role } = this.place;
     const { metadata } = this.#request;
     const joining = { queue, sessionId, id, role, metadata, blockers: blockersOf(role) };
     try {
       const standing = await this.#send("join", (call) => store.join(joining, call));
-      this.#succeeded(
-        standing === "refused" ? this.#core.lost("refused") : this.#core.joined(standing),
-      );
+      if (standing === "refused") return this.#succeeded(this.#core.lost("refused"));
+      this.#session.joined(this.place);
+      this.#succeeded(this.#core.joined(standing));
     } catch (error) {
       this.#failed(error);
     }
@@ -120,7 +124,7 @@ export class Acquisition implements SessionMember {
 
   async #read(): Promise<void> {
     const { store } = this.#session.env;
-    const { place } = this.numbered;
+    const { place } = this;
     const blockers = blockersOf(place.role);
     try {
       const standing = await this.#send("read", (call) => store.standing(place, blockers, call));
@@ -180,12 +184,11 @@ export class Acquisition implements SessionMember {
     }
   }
 
-  #awaitPermits(token: bigint, ref: string): void {
+  #awaitPermits(token: bigint): void {
     const { queue, totalPermits, waitMs } = this.#request;
     const remove = this.#watchers.get(queue, totalPermits).add({
-      place: this.numbered.place,
+      place: this.place,
       token,
-      ref,
       mayWait: waitMs > 0,
       wait: this.#wait,
       decide: (verdict) => this.#perform(this.#core.permitsDecided(verdict)),

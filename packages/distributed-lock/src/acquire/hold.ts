@@ -3,7 +3,7 @@ import { Canceller, NOT_NEEDED, pause, toAbortSignal } from "../cancellation.ts"
 import type { Admitted } from "../core/acquisition-core.ts";
 import { LockError, LockLost, type LossCause } from "../lock-error.ts";
 import { request, STORE_BACKOFF, type StoreBug, watch } from "../request.ts";
-import type { DrivenSession, NumberedPlace, SessionMember } from "../session/driven-session.ts";
+import type { DrivenSession, SessionMember } from "../session/driven-session.ts";
 import type { Blockers, ContenderKey, Role } from "../store/coordination-store.ts";
 import type { HeldLock } from "./held-lock.ts";
 
@@ -23,7 +23,7 @@ const MAX_TIMER_DELAY_MS = 100;
 export class Hold implements SessionMember {
   readonly admitted: Admitted;
   readonly session: DrivenSession;
-  readonly numbered: NumberedPlace;
+  readonly place: ContenderKey;
   /** The handle for the caller that acquired the lock. */
   readonly handle: HeldLock = new Handle(this);
   /** Aborts when the lock is released or lost. */
@@ -36,10 +36,10 @@ export class Hold implements SessionMember {
   #hasLeft = false;
   #isWatching = false;
 
-  constructor(session: DrivenSession, numbered: NumberedPlace, admitted: Admitted) {
+  constructor(session: DrivenSession, place: ContenderKey, admitted: Admitted) {
     this.admitted = admitted;
     this.session = session;
-    this.numbered = numbered;
+    this.place = place;
     session.addMember(this);
   }
 
@@ -68,12 +68,9 @@ export class Hold implements SessionMember {
     const { store, clock, requestTimeoutMs } = this.session.env;
     try {
       const standing = await request(clock, requestTimeoutMs, this.#ended, (call) =>
-        store.standing(this.numbered.place, NO_BLOCKERS, call),
+        store.standing(this.place, NO_BLOCKERS, call),
       );
-      if (standing === "gone" && !this.#ended.aborted) {
-        this.lose("revoked");
-        void this.#leave(); // Frees the place for reuse.
-      }
+      if (standing === "gone") this.#removed();
     } finally {
       // The lock may have expired or been released while the request was in flight.
       this.#throwUnlessHeld();
@@ -90,7 +87,7 @@ export class Hold implements SessionMember {
   /** Marks the lock as lost and aborts its signal. The contender stays in the queue. */
   lose(cause: LossCause): void {
     if (this.#ended.aborted) return;
-    const { queue } = this.numbered.place;
+    const { queue } = this.place;
     this.#loss = new LockLost(cause, `lock "${queue}" was lost: ${this.#describeLoss(cause)}`);
     this.#end();
     this.#controller?.abort(this.#loss);
@@ -101,7 +98,8 @@ export class Hold implements SessionMember {
   }
 
   /** Watching starts at the first renewal, so a lock that is held briefly costs no watch. */
-  sessionRenewed(): void {
+  sessionRenewed(missing: ReadonlySet<string>): void {
+    if (missing.has(this.place.id)) return this.#removed();
     if (this.#isWatching) return;
     this.#isWatching = true;
     this.#watchForRevocation().catch(() => {}); // Rejects when the hold ends.
@@ -118,7 +116,7 @@ export class Hold implements SessionMember {
 
   async #watchForRevocation(): Promise<void> {
     const { store, clock, random } = this.session.env;
-    const { queue } = this.numbered.place;
+    const { queue } = this.place;
     const backoff = new Backoff(STORE_BACKOFF, random);
     const call = { signal: toAbortSignal(this.#ended) };
     while (!this.#ended.aborted) {
@@ -128,10 +126,17 @@ export class Hold implements SessionMember {
     }
   }
 
+  /** Handles a contender that is no longer in the store, although its session is. */
+  #removed(): void {
+    if (this.#ended.aborted) return;
+    this.lose("revoked");
+    void this.#leave(); // Frees the place, so that the session can become idle.
+  }
+
   #leave(): Promise<StoreBug | undefined> {
     const { token, hasUnknownJoin } = this.admitted;
     this.#hasLeft = true;
-    return this.session.leave(this.numbered, hasUnknownJoin ? undefined : token);
+    return this.session.leave(this.place, hasUnknownJoin ? undefined : token);
   }
 
   #end(): void {
@@ -143,7 +148,7 @@ export class Hold implements SessionMember {
 
   #throwUnlessHeld(): void {
     if (this.isValid) return;
-    const { queue } = this.numbered.place;
+    const { queue } = this.place;
     throw this.#loss ?? new LockError("invalid-option", `lock "${queue}" was already released`);
   }
 }
@@ -158,11 +163,11 @@ export class Handle implements HeldLock {
   }
 
   static placeOf(held: HeldLock): ContenderKey {
-    return (held as Handle).#hold.numbered.place;
+    return (held as Handle).#hold.place;
   }
 
   get name(): string {
-    return this.#hold.numbered.place.queue;
+    return this.#hold.place.queue;
   }
 
   get token(): bigint {
@@ -170,7 +175,7 @@ export class Handle implements HeldLock {
   }
 
   get role(): Role {
-    return this.#hold.numbered.place.role;
+    return this.#hold.place.role;
   }
 
   get ref(): string {

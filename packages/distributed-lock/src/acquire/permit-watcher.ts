@@ -21,7 +21,6 @@ import type { Wait } from "./wait.ts";
 export interface PermitWaiter {
   readonly place: ContenderKey;
   readonly token: bigint;
-  readonly ref: string;
   /** If false, the waiter gets a verdict from the first read after it was added. */
   readonly mayWait: boolean;
   readonly wait: Pick<Wait, "failure">;
@@ -63,6 +62,7 @@ class PermitWatcher {
   readonly #queue: string;
   readonly #total: number;
   readonly #closed = new Canceller();
+  /** Keyed by contender ID, because a failover can make a store issue a `ref` again. */
   readonly #waiters = new Map<string, PermitWaiter>();
   /** The waiters with `mayWait`, in queue order. */
   readonly #line: PermitWaiter[] = [];
@@ -86,7 +86,7 @@ class PermitWatcher {
   /** Adds a waiter, and returns a function that removes it. */
   add(waiter: PermitWaiter): () => void {
     this.#idleTimer?.cancel();
-    this.#waiters.set(waiter.ref, waiter);
+    this.#waiters.set(waiter.place.id, waiter);
     if (waiter.mayWait) {
       const index = this.#line.findLastIndex(({ token }) => token < waiter.token) + 1;
       this.#line.splice(index, 0, waiter);
@@ -105,7 +105,7 @@ class PermitWatcher {
   }
 
   #remove(waiter: PermitWaiter): void {
-    this.#waiters.delete(waiter.ref);
+    this.#waiters.delete(waiter.place.id);
     if (!this.#triers.delete(waiter)) {
       const index = this.#line.indexOf(waiter);
       this.#line.splice(index, 1);
@@ -150,15 +150,15 @@ class PermitWatcher {
     for (const trier of triers) if (this.#triers.has(trier)) trier.decide("busy");
     const first = this.#line[0];
     if (!first) return;
-    const index = refs.indexOf(first.ref);
+    const index = front.findIndex(({ id }) => id === first.place.id);
     if (index === -1) await this.#locate(first);
     else this.#watchAll(refs.slice(0, index));
   }
 
   #admit(front: readonly Contender[], refs: readonly string[]): void {
-    const holders = refs.slice(0, countPermitHolders(front, this.#total));
-    for (const [index, ref] of holders.entries()) {
-      this.#waiters.get(ref)?.decide({ alongside: holders.slice(0, index).toReversed() });
+    const holders = front.slice(0, countPermitHolders(front, this.#total));
+    for (const [index, { id }] of holders.entries()) {
+      this.#waiters.get(id)?.decide({ alongside: refs.slice(0, index).toReversed() });
     }
   }
 

@@ -10,7 +10,7 @@ export type AcquisitionEffect =
   /** Call `woken` when this contender may have left. */
   | { readonly kind: "watch"; readonly ref: string }
   /** Hand this contender to the semaphore's watcher, and call `permitsDecided` with the verdict. */
-  | { readonly kind: "await-permits"; readonly token: bigint; readonly ref: string }
+  | { readonly kind: "await-permits"; readonly token: bigint }
   /** Remove the contender. Without a token, also block any join that is still in flight. */
   | { readonly kind: "leave"; readonly token: bigint | undefined }
   | { readonly kind: "finish"; readonly result: AcquisitionResult };
@@ -79,7 +79,7 @@ export class AcquisitionCore {
     this.#joined = { token, ref };
     if (!this.#isSemaphore || ahead.length === 0) return this.#decide(ahead);
     this.#state = "waiting";
-    return [{ kind: "await-permits", token, ref }];
+    return [{ kind: "await-permits", token }];
   }
 
   /** A read returned the blocking contenders ahead. */

@@ -55,7 +55,7 @@ export class StoreState {
     const session = this.#sessions.get(sessionId);
     if (!session) return "expired";
     session.deadlineMs = nowMs + session.ttlMs;
-    return { ttlMs: session.ttlMs };
+    return { ttlMs: session.ttlMs, contenders: [...session.contenders.values()] };
   }
 
   closeSession(sessionId: string): void {

@@ -5,7 +5,7 @@ const SHARED = "~shared";
 
 /**
  * The key layout. A contender's key is `<queue>/<lease in hex>`, as in `etcdctl lock` and Go's
- * concurrency package. Further contenders of one session append `.<number>`, and readers append
+ * concurrency package. Later contenders of one session append `.<number>`, and readers append
  * `~shared`. Contenders are ordered by create revision, which is also the token. A key with more
  * path segments, such as `<queue>/a/b`, belongs to another queue.
  */

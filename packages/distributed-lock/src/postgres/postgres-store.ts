@@ -76,10 +76,18 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
   }
 
   async keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
-    const [ttlMs] = await this.#call("keep_alive", [sessionId], isNumberOrNull, call);
-    if (typeof ttlMs !== "number") return "expired";
-    this.#pool.keepOpenFor(ttlMs);
-    return { ttlMs };
+    const id = literal(sessionId);
+    // The schema may be from an earlier release, so this reads the table instead of a new function.
+    const own = `(SELECT queue, id FROM ${this.#schema}.contenders WHERE session_id = ${id})`;
+    const query = selectJson(`(
+      SELECT ttl AS "ttlMs", (${selectJson(own)})::json AS contenders
+      FROM ${this.#schema}.keep_alive(${id}) AS ttl WHERE ttl IS NOT NULL)`);
+    const [renewal] = await this.#calls.run(call, async () =>
+      parseJson(await this.#pool.query(query, "renewal"), isRenewal),
+    );
+    if (!renewal) return "expired";
+    this.#pool.keepOpenFor(renewal.ttlMs);
+    return renewal;
   }
 
   async closeSession(sessionId: string, call?: StoreCall): Promise<void> {
@@ -176,8 +184,7 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
   ): Promise<Item[]> {
     return this.#calls.run(call, async () => {
       const query = selectJson(`${this.#schema}.${name}(${values.map(literal).join(", ")})`);
-      const row = await this.#pool.query(query, name === "keep_alive" ? "renewal" : "normal");
-      return parseJson(row, isItem);
+      return parseJson(await this.#pool.query(query), isItem);
     });
   }
 
@@ -244,10 +251,16 @@ function channelOf(schema: string, { kind, key }: QueueEvent): string {
 }
 
 const hasRef = hasStrings("ref");
+const isPlace = hasStrings("queue", "id");
 const isContender = hasStrings("ref", "id", "session_id", "role", "metadata");
 
 function isStanding(item: unknown): item is { ref: string; ahead: string[] } {
   return hasRef(item) && Array.isArray(Reflect.get(item, "ahead"));
+}
+
+function isRenewal(item: unknown): item is Exclude<Renewal, "expired"> {
+  const { ttlMs, contenders } = Object(item) as Record<string, unknown>;
+  return typeof ttlMs === "number" && Array.isArray(contenders) && contenders.every(isPlace);
 }
 
 function isNumberOrNull(item: unknown): item is number | null {

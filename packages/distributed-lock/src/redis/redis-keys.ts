@@ -18,11 +18,11 @@ export class RedisKeys {
   }
 
   forRenewal(sessionId: string): string[] {
-    return [this.deadlines, `${this.#base}session:${sessionId}`];
+    return [this.deadlines, `${this.#base}session:${sessionId}`, this.#places(sessionId)];
   }
 
   forSession(sessionId: string): string[] {
-    return [...this.forRenewal(sessionId), this.#places(sessionId), this.#refused(sessionId)];
+    return [...this.forRenewal(sessionId), this.#refused(sessionId)];
   }
 
   forQueue(queue: string): string[] {

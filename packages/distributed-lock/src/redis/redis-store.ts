@@ -128,8 +128,10 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
 
   async keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
     const keys = this.#keys.forRenewal(sessionId);
-    const ttlMs = parseInteger(await this.#run(KEEP_ALIVE, keys, [sessionId], call));
-    return ttlMs < 0 ? "expired" : { ttlMs };
+    const [ttl, ...places] = parseStrings(await this.#run(KEEP_ALIVE, keys, [sessionId], call));
+    if (ttl === undefined) return "expired";
+    const contenders = places.map(parsePair).map(([id, queue]) => ({ queue, id }));
+    return { ttlMs: parseInteger(ttl), contenders };
   }
 
   /** The first script makes all contenders of the session count as gone. The rest delete them. */

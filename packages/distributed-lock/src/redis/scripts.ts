@@ -154,17 +154,19 @@ table.insert(reply, 1, policy)
 return reply
 `);
 
-/** Renews a session and returns its TTL, or returns -1 if it has expired. */
+/** Renews a session. Returns its TTL followed by its places, or an empty array if it has expired. */
 export const KEEP_ALIVE: Script = script(`${CLOCK}${SESSION_FUNCTIONS}
 local session = ARGV[1]
 local ttl = redis.call('GET', KEYS[2])
 if not ttl or remainingMs(session) <= 0 then
   redis.call('ZADD', deadlines, 'XX', 0, session)
-  return -1
+  return {}
 end
 redis.call('PEXPIRE', KEYS[2], ttl)
 redis.call('ZADD', deadlines, now + ttl, session)
-return tonumber(ttl)
+local reply = redis.call('SMEMBERS', KEYS[3])
+table.insert(reply, 1, ttl)
+return reply
 `);
 
 /**

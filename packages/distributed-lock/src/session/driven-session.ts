@@ -1,8 +1,8 @@
 import { Backoff, emitWarning, Listeners, type Timer } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
-import { PlaceNumbers } from "../core/place-numbers.ts";
 import type { SessionCore, SessionEffect } from "../core/session-core.ts";
+import { SessionPlaces } from "../core/session-places.ts";
 import type { LockEnv } from "../lock-env.ts";
 import type { LockError, LossCause } from "../lock-error.ts";
 import { validate } from "../options.ts";
@@ -13,13 +13,8 @@ import type { LockSession, SessionEvent } from "./lock-session.ts";
 /** A waiter or holder that depends on a session. */
 export interface SessionMember {
   sessionEnded(cause: LossCause): void;
-  sessionRenewed?(): void;
-}
-
-/** A place in a queue, with the number that makes its ID unique within the session. */
-export interface NumberedPlace {
-  readonly place: ContenderKey;
-  readonly number: number;
+  /** @param missing IDs of the contenders that joined but are no longer in the store. */
+  sessionRenewed?(missing: ReadonlySet<string>): void;
 }
 
 /** Runs a `SessionCore`: sends its renewals, and notifies its members when it ends. */
@@ -29,7 +24,7 @@ export class DrivenSession implements LockSession {
   readonly #core: SessionCore;
   readonly #listeners = new Listeners<[event: SessionEvent]>();
   readonly #members = new Set<SessionMember>();
-  readonly #places = new PlaceNumbers();
+  readonly #places: SessionPlaces;
   /** Cancels the session's pending requests when it ends. */
   readonly #ended = new Canceller();
   /** The session closes itself after this long without a place. */
@@ -44,6 +39,7 @@ export class DrivenSession implements LockSession {
     this.id = id;
     this.env = env;
     this.#core = core;
+    this.#places = new SessionPlaces(id);
     this.#maxIdleMs = maxIdleMs;
     this.#idleSinceMs = env.clock.now();
     this.#tick();
@@ -85,10 +81,13 @@ export class DrivenSession implements LockSession {
     this.#perform(this.#core.refused());
   }
 
-  takePlace(queue: string, role: Role): NumberedPlace {
-    const number = this.#places.take(queue);
-    const id = number === 0 ? this.id : `${this.id}.${number}`;
-    return { place: { queue, sessionId: this.id, id, role }, number };
+  takePlace(queue: string, role: Role): ContenderKey {
+    return this.#places.take(queue, role);
+  }
+
+  /** Called when the store has acknowledged the join of a place. */
+  joined(place: ContenderKey): void {
+    this.#places.joined(place);
   }
 
   /**
@@ -98,8 +97,8 @@ export class DrivenSession implements LockSession {
    * Resolves to `undefined` at that point. If the store has a programming error, it resolves
    * immediately to that error, and the retries continue in the background.
    */
-  leave(numbered: NumberedPlace, token: bigint | undefined): Promise<StoreBug | undefined> {
-    return new Promise((resolve) => void this.#retryLeave(numbered, token, resolve));
+  leave(place: ContenderKey, token: bigint | undefined): Promise<StoreBug | undefined> {
+    return new Promise((resolve) => void this.#retryLeave(place, token, resolve));
   }
 
   /**
@@ -149,7 +148,7 @@ export class DrivenSession implements LockSession {
   }
 
   async #retryLeave(
-    { place, number }: NumberedPlace,
+    place: ContenderKey,
     token: bigint | undefined,
     report: (bug: StoreBug | undefined) => void,
   ): Promise<void> {
@@ -161,8 +160,7 @@ export class DrivenSession implements LockSession {
         await limits.leave.run(ended, () =>
           request(clock, requestTimeoutMs, ended, (call) => store.leave(place, token, call)),
         );
-        if (token === undefined) this.#places.retire();
-        else this.#places.free(place.queue, number);
+        this.#places.left(place, token === undefined);
         this.#idleSinceMs = clock.now();
         break;
       } catch (error) {
@@ -203,14 +201,17 @@ export class DrivenSession implements LockSession {
     for (const limit of Object.values(limits)) limit.throttle(this);
     // A response after the deadline could not save the session.
     const timeoutMs = this.#core.validUntilMs - sentAtMs;
+    const expected = this.#places.joinedIds();
     try {
       const renewal = await request(clock, timeoutMs, this.#ended, (call) =>
         store.keepAlive(this.id, call),
       );
       this.#resumeRequests();
-      if (renewal === "expired") this.refused();
-      else this.#perform(this.#core.renewed(sentAtMs, renewal.ttlMs, clock.now()));
-      for (const member of this.#members) member.sessionRenewed?.();
+      if (renewal === "expired") return this.refused();
+      this.#perform(this.#core.renewed(sentAtMs, renewal.ttlMs, clock.now()));
+      const { missing, orphans } = this.#places.reconcile(expected, renewal.contenders);
+      for (const orphan of orphans) void this.leave(orphan, undefined);
+      for (const member of this.#members) member.sessionRenewed?.(missing);
     } catch (error) {
       this.#core.failed(clock.now());
       if (error instanceof StoreBug) this.#warnOnce(error);

@@ -123,8 +123,20 @@ export interface StoreSession {
   readonly ttlMs: number;
 }
 
-/** The result of a renewal: the new TTL in milliseconds, or `expired`. */
-export type Renewal = { readonly ttlMs: number } | "expired";
+/** The result of a renewal. */
+export type Renewal =
+  | {
+      /** The new TTL, in milliseconds. */
+      readonly ttlMs: number;
+      /**
+       * All contenders of the session, read after the store received the request. A store that can
+       * lose acknowledged writes, as in an asynchronous failover, should return them. The locks
+       * then give up the contenders that are missing, and remove those that they have already
+       * left. The role of those is unknown, so `leave` must not depend on it.
+       */
+      readonly contenders?: readonly Pick<ContenderKey, "queue" | "id">[];
+    }
+  | "expired";
 
 /**
  * The kind of access that a contender requests.
@@ -144,9 +156,9 @@ export interface ContenderKey {
   readonly queue: string;
   readonly sessionId: string;
   /**
-   * Contender ID, unique within the queue. It is the session ID, or `<session>.<number>` for
-   * further concurrent contenders of that session. It is reused only after a `leave` with its token
-   * has resolved.
+   * Contender ID, unique within the queue: the session ID for the session's first contender, and
+   * `<session>.<number>` for later ones. A store must allow an ID to be reused after a `leave` with
+   * its token has resolved.
    */
   readonly id: string;
   readonly role: Role;
