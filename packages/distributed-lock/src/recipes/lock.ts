@@ -87,7 +87,10 @@ export interface ListOptions {
 
 /** Options for `Lock.forceRelease`. */
 export interface ForceOptions extends ListOptions {
-  /** Fencing token of the only holder to revoke. @default all holders */
+  /**
+   * Fencing token of the only holder to revoke. Omit it to revoke all holders. An explicit
+   * `undefined`, as from a lookup that found nothing, is rejected with `invalid-option`.
+   */
   readonly token?: bigint;
 }
 

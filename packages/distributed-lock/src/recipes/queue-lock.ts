@@ -6,7 +6,7 @@ import type { HeldLock } from "../acquire/held-lock.ts";
 import type { Hold } from "../acquire/hold.ts";
 import { sharedSignal } from "../cancellation.ts";
 import { countHolders } from "../core/admission.ts";
-import { AcquireTimeout } from "../lock-error.ts";
+import { AcquireTimeout, LockError } from "../lock-error.ts";
 import { ACQUIRE_RULES, checkMetadata, SIGNAL_RULES, validate, WAIT_RULES } from "../options.ts";
 import { request } from "../request.ts";
 import type { Contender, Role, StoreCall } from "../store/coordination-store.ts";
@@ -73,6 +73,10 @@ export class QueueLock implements Lock {
 
   async forceRelease(options?: ForceOptions): Promise<readonly LockContender[]> {
     const { token, signal } = validate.options("forceRelease", options, FORCE_RULES);
+    if (token === undefined && options && "token" in options) {
+      const message = "forceRelease: token is undefined; omit the option to revoke all holders";
+      throw new LockError("invalid-option", message);
+    }
     const { store } = this.#acquirer.env;
     const contenders = await this.#contenders(signal);
     const revoked = contenders
