@@ -171,16 +171,16 @@ return reply
 
 /**
  * Expires a session permanently and returns places that it still occupies. Once there are none, it
- * deletes the session's remaining keys.
+ * deletes the session's remaining keys. A timeout of 0 deletes a key, so no ACL has to allow `DEL`.
  */
 export const END_SESSION: Script = script(`
 local deadlines, places, refused, session = KEYS[1], KEYS[3], KEYS[4], ARGV[1]
 local occupied = redis.call('SRANDMEMBER', places, ${MAX_PLACES_PER_CALL})
-redis.call('DEL', KEYS[2])
+redis.call('PEXPIRE', KEYS[2], 0)
 if #occupied > 0 then
   redis.call('ZADD', deadlines, 0, session)
 else
-  redis.call('DEL', refused)
+  redis.call('PEXPIRE', refused, 0)
   redis.call('ZREM', deadlines, session)
 end
 return occupied
