@@ -21,7 +21,7 @@ import type { Connection, ConnectionSettings, Driver } from "./connection.ts";
 import { Listener } from "./listener.ts";
 import { DEFAULT_SCHEMA, type PostgresStoreOptions } from "./options.ts";
 import { Poller, type QueueEvent } from "./poller.ts";
-import { isMissingOrForbidden, isRefusal } from "./refusals.ts";
+import { isMissingOrForbidden, isReadOnly, isRefusal } from "./refusals.ts";
 import { schemaOf } from "./schema.ts";
 import { readServerState } from "./server-state.ts";
 import { hasStrings, literal, parseJson, selectJson, type SqlValue } from "./sql.ts";
@@ -49,7 +49,7 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
     const backend = backendTimeouts(options);
     const label = `/* quorate-locks ${randomUUID()} */`;
     this.#settings = { driver, clock, timeoutMs: backend.requestTimeoutMs, label };
-    this.#calls = new BackendCalls(clock, backend, isRefusal);
+    this.#calls = new BackendCalls(clock, backend, isRefusal, isReadOnly);
     this.#pool = new ConnectionPool(this.#settings, maxConnections, (it) => this.#initialize(it));
     this.#poller = new Poller(this.#pool, schema, clock);
     this.#schema = schema;

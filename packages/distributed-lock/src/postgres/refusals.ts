@@ -1,11 +1,11 @@
 /**
  * Error codes that a retry cannot fix. The SQLSTATEs are unsupported features (class 0A), invalid
- * data (22), a read-only server (25006), missing or forbidden roles, databases and schemas (28, 3D,
- * 3F, 42), exceeded limits (54) and exceptions raised by the store's functions (P0001). The other
- * codes are Node.js's for untrusted certificates.
+ * data (22), missing or forbidden roles, databases and schemas (28, 3D, 3F, 42), exceeded limits
+ * (54) and exceptions raised by the store's functions (P0001). The other codes are Node.js's for
+ * untrusted certificates.
  */
 const PERMANENT_CODES =
-  /^(0A|22|25006|28|3D|3F|42|54|P0001|ERR_TLS_CERT_|CERT_|UNABLE_TO_(GET|VERIFY)_)|SELF_SIGNED/;
+  /^(0A|22|28|3D|3F|42|54|P0001|ERR_TLS_CERT_|CERT_|UNABLE_TO_(GET|VERIFY)_)|SELF_SIGNED/;
 
 /** Permanent errors of `pg`, which have no code. */
 const PG_MESSAGES =
@@ -20,6 +20,11 @@ export function isRefusal(error: unknown): boolean {
   const code = codeOf(error);
   if (code === undefined) return PG_MESSAGES.test(message);
   return code === "08P01" ? PGBOUNCER_MESSAGES.test(message) : PERMANENT_CODES.test(code);
+}
+
+/** Returns whether the server is a standby, or its transactions are read-only. */
+export function isReadOnly(error: unknown): boolean {
+  return codeOf(error) === "25006";
 }
 
 /** Returns whether a function or table is missing, or the role has no privilege on it. */

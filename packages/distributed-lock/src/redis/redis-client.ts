@@ -84,7 +84,11 @@ export interface SubscriberAdapter {
  * cluster. "Can't execute" and "subscriber mode" mean that the client has subscriptions.
  */
 const PERMANENT_ERROR =
-  /^(NOPERM|NOAUTH|WRONGPASS|READONLY|NOPROTO|WRONGTYPE|MOVED|CROSSSLOT|ERR unknown command|ERR Can't execute|(ERR |NOPERM )?(ACL failure|The user executing the script can't)|The client is closed|Connection in subscriber mode)/;
+  /^(NOPERM|NOAUTH|WRONGPASS|NOPROTO|WRONGTYPE|MOVED|CROSSSLOT|ERR unknown command|ERR Can't execute|(ERR |NOPERM )?(ACL failure|The user executing the script can't)|The client is closed|Connection in subscriber mode)/;
+
+export function isReadOnly(error: unknown): boolean {
+  return messageOf(error).startsWith("READONLY");
+}
 
 export function isRefusal(error: unknown): boolean {
   return PERMANENT_ERROR.test(messageOf(error));

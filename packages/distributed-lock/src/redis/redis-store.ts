@@ -25,7 +25,7 @@ import { type ErrorEmitter, outliveErrors } from "../store/outlive-errors.ts";
 import { StoreError } from "../store/store-error.ts";
 import { adaptClient } from "./adapt-client.ts";
 import { EvictionCheck } from "./eviction-check.ts";
-import { type ClientAdapter, isRefusal } from "./redis-client.ts";
+import { type ClientAdapter, isReadOnly, isRefusal } from "./redis-client.ts";
 import { RedisKeys } from "./redis-keys.ts";
 import { parseInteger, parsePair, parseRef, parseString, parseStrings } from "./replies.ts";
 import {
@@ -102,7 +102,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     const checked = validate.options("createRedisStore", options, OPTION_RULES);
     const clock = validatedClock("createRedisStore", dependencies);
     outliveErrors(client);
-    this.#calls = new BackendCalls(clock, backendTimeouts(checked), isRefusal);
+    this.#calls = new BackendCalls(clock, backendTimeouts(checked), isRefusal, isReadOnly);
     this.#keys = new RedisKeys(checked.prefix ?? "quorate:locks");
     this.#eviction = new EvictionCheck(checked.eviction ?? "warn");
     this.#subscriptions = new Subscriptions(this.#client, async () =>

@@ -3,6 +3,7 @@ import type { Clock } from "@quorate/runtime";
 import type { BackendOptions } from "./backend-options.ts";
 import { boundedCall, type CallBounds } from "./bounded-call.ts";
 import type { StoreCall } from "./coordination-store.ts";
+import { ReadOnlyPeriod } from "./read-only-period.ts";
 import { StoreError } from "./store-error.ts";
 import { type ChangeWait, waitForChange } from "./wait-for-change.ts";
 
@@ -14,15 +15,18 @@ export class BackendCalls {
   readonly #clock: Clock;
   readonly #timeoutMs: number;
   readonly #isRefusal: CallBounds["isRefusal"];
+  readonly #readOnly = new ReadOnlyPeriod();
   readonly #closing = new AbortController();
 
   constructor(
     clock: Clock,
     { requestTimeoutMs, pollMs }: Required<BackendOptions>,
     isRefusal: CallBounds["isRefusal"],
+    isReadOnly?: (error: unknown) => boolean,
   ) {
     this.#clock = clock;
-    this.#isRefusal = isRefusal;
+    this.#isRefusal = (error) =>
+      isReadOnly?.(error) ? this.#readOnly.isPermanent(clock.now()) : isRefusal(error);
     this.#timeoutMs = requestTimeoutMs;
     this.pollMs = pollMs;
     // Each pending wait adds a listener.
@@ -36,7 +40,9 @@ export class BackendCalls {
 
   async run<T>(call: StoreCall | undefined, operate: () => Promise<T>): Promise<T> {
     this.checkOpen();
-    return boundedCall(this.#bounds(call), operate);
+    const result = await boundedCall(this.#bounds(call), operate);
+    this.#readOnly.succeeded();
+    return result;
   }
 
   async wait(call: StoreCall | undefined, wait: ChangeWait): Promise<void> {
