@@ -20,6 +20,8 @@ export interface Clock {
 export interface Timer {
   /** Prevents the timer from firing. Has no effect if it has already fired or been cancelled. */
   cancel(): void;
+  /** Sets whether the timer keeps the process alive, as it does at first. Only real timers have it. */
+  setKeepsAlive?(keepsAlive: boolean): void;
 }
 
 export const CLOCK: Rule = is.clock("setTimer");

@@ -31,10 +31,17 @@ class SystemTimer implements Timer {
     clearTimeout(this.#timeout);
   }
 
+  setKeepsAlive(keepsAlive: boolean): void {
+    if (keepsAlive) this.#timeout.ref();
+    else this.#timeout.unref();
+  }
+
   #wait(delayMs: number, fire: () => void): NodeJS.Timeout {
     if (delayMs <= MAX_TIMEOUT_MS) return setTimeout(fire, delayMs);
     return setTimeout(() => {
+      const keepsAlive = this.#timeout.hasRef();
       this.#timeout = this.#wait(delayMs - MAX_TIMEOUT_MS, fire);
+      this.setKeepsAlive(keepsAlive);
     }, MAX_TIMEOUT_MS);
   }
 }

@@ -30,9 +30,10 @@ export interface PermitWaiter {
 
 /**
  * Time for which a watcher without waiters retains its watches. Without it, a process with one
- * waiter at a time would subscribe to every holder again for each acquisition.
+ * waiter at a time would subscribe to every holder again for each acquisition. The watches keep
+ * the process alive, so this also delays its exit.
  */
-const MAX_IDLE_MS = 5_000;
+const MAX_IDLE_MS = 500;
 
 /** The watchers of one `Locks`, one for each semaphore in use. */
 export class PermitWatchers {

@@ -42,6 +42,10 @@ export class StoreState {
     return this.#nextDeadlineMs;
   }
 
+  get hasContenders(): boolean {
+    return this.#queues.size > 0;
+  }
+
   openSession(ttlMs: number, nowMs: number): StoreSession {
     const id = `s${(++this.#sessionsOpened).toString(36)}`;
     const deadlineMs = nowMs + ttlMs;

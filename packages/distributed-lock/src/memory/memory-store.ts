@@ -107,9 +107,10 @@ export class MemoryStore implements CoordinationStore {
       else this.#gone.wake(`${change.queue}\0${change.ref}`);
     }
     this.#setTimer();
+    this.#timer?.setKeepsAlive?.(this.#state.hasContenders);
   }
 
-  /** Expires sessions between calls. Without a session there is no timer, so the process can exit. */
+  /** Expires sessions between calls. */
   #setTimer(): void {
     const atMs = this.#state.nextDeadlineMs;
     if (atMs >= this.#timerAtMs && atMs < Infinity) return;

@@ -141,6 +141,7 @@ export class ConnectionPool {
       if (isLast && clock.now() < this.#keepOpenUntil) this.#addIdle(connection);
       else connection.close();
     });
+    timer.setKeepsAlive?.(false);
     this.#idle.push({ connection, timer });
   }
 

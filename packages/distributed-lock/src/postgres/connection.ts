@@ -6,7 +6,10 @@ import { isMissingOrForbidden } from "./refusals.ts";
 export interface Driver {
   /** Set if connections come from the application's pool. The store then uses one by default. */
   readonly isBorrowing?: boolean;
-  /** Returns immediately. The first query waits for the connection, and reports a failure. */
+  /**
+   * Returns immediately. The first query waits for the connection, and reports a failure. Unless it
+   * is borrowed, the connection does not keep the process alive; the timeout of a query does.
+   */
   connect(events: ConnectionEvents): DriverConnection;
 }
 

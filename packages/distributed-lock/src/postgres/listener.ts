@@ -82,6 +82,7 @@ export class Listener {
         () => this.close(),
       );
     });
+    this.#heartbeat.setKeepsAlive?.(false);
   }
 
   #wake(channel: string): void {

@@ -13,7 +13,7 @@ export interface PgPool extends PostgresPool {
 interface PgClient extends Pick<PostgresClient, "on"> {
   readonly processID?: unknown;
   /** Absent with `pg-native`. */
-  readonly connection?: { readonly stream?: { destroy?(): void } };
+  readonly connection?: { readonly stream?: { destroy?(): void; unref?(): void } };
   connect(): Promise<unknown>;
   query(query: { text: string; types: object }): Promise<PostgresResult>;
   end(): Promise<void>;
@@ -37,6 +37,7 @@ export function createPgDriver(pool: PgPool): Driver {
       subscribe(client, events);
       const connected = (async () => {
         await client.connect();
+        client.connection?.stream?.unref?.();
         await pool.options.onConnect?.(client);
         pool.emit("connect", client);
         client.on("end", () => pool.emit("remove", client));

@@ -17,7 +17,10 @@ export interface ServerState {
 
 const isState = hasStrings("schema", "pid", "standbys", "active");
 
-/** Needs no privileges. `label` is the comment that starts the store's queries. */
+/**
+ * Needs no privileges. Fails on a standby, whose reads may be stale, because only a primary assigns
+ * transaction IDs. `label` is the comment that starts the store's queries.
+ */
 export async function readServerState(
   connection: Connection,
   schema: string,
@@ -29,6 +32,7 @@ export async function readServerState(
   const query = `(SELECT
     CASE WHEN ${hasFunction(NEWEST_FUNCTION)} THEN 'current'
       WHEN ${hasFunction(OLDEST_FUNCTION)} THEN 'outdated' ELSE 'missing' END AS schema,
+    pg_current_xact_id()::text AS transaction,
     pg_backend_pid()::text AS pid,
     current_setting('synchronous_standby_names') AS standbys,
     (SELECT count(*)::text FROM pg_stat_activity WHERE state = 'active'

@@ -30,6 +30,8 @@ export function adaptIoredis(client: IoredisSubscriber): ClientAdapter {
       client.status === "end"
         ? "ioredis was disconnected, or its retryStrategy stopped reconnecting"
         : undefined,
+    // A client that is closed while it reconnects never gets the status "end".
+    isConnected: () => client.status === "ready",
     createSubscriber: (onMessage) => {
       const subscriber = client.isCluster
         ? client.duplicate([], IOREDIS_SUBSCRIBER_OPTIONS)

@@ -25,6 +25,7 @@ export function adaptNodeRedis(client: NodeRedisClient): ClientAdapter {
       client.isOpen === false
         ? "call connect() on a node-redis client before using the locks, and close it last"
         : undefined,
+    isConnected: () => client.isOpen !== false,
     createSubscriber: (onMessage) =>
       hasMethods(client, ["duplicate"])
         ? ownSubscriber((client as RedisClient).duplicate(), onMessage)

@@ -60,6 +60,8 @@ export interface ClientAdapter {
   eval(source: string, keys: string[], values: string[]): Promise<unknown>;
   /** Explains how to open the client if it is closed and will not reconnect on its own. */
   closedAdvice(): string | undefined;
+  /** `false` once the application has closed the client, and possibly while it reconnects. */
+  isConnected(): boolean;
   /** Creates an unconnected subscriber that calls `onMessage` for every message. */
   createSubscriber(onMessage: (channel: string) => void): SubscriberAdapter;
 }

@@ -105,7 +105,7 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     this.#calls = new BackendCalls(clock, backendTimeouts(checked), isRefusal, isReadOnly);
     this.#keys = new RedisKeys(checked.prefix ?? "quorate:locks");
     this.#eviction = new EvictionCheck(checked.eviction ?? "warn");
-    this.#subscriptions = new Subscriptions(this.#client, async () =>
+    this.#subscriptions = new Subscriptions(this.#client, clock, async () =>
       parseString(await this.#run(READ_CHANNEL_PREFIX, [this.#keys.deadlines], [])),
     );
   }

@@ -1,3 +1,4 @@
+import type { Clock, Timer } from "@quorate/runtime";
 import { StoreError } from "../store/store-error.ts";
 import type { ClientAdapter, SubscriberAdapter } from "./redis-client.ts";
 
@@ -7,6 +8,9 @@ import type { ClientAdapter, SubscriberAdapter } from "./redis-client.ts";
  */
 const IDLE_CHANNEL = "gone:";
 
+/** Interval at which the application's client is checked. Not every client emits an event on close. */
+const CLIENT_CHECK_INTERVAL_MS = 250;
+
 /** The waiters of one channel, which share one subscription. */
 interface Subscription {
   readonly waiters: Set<() => void>;
@@ -15,16 +19,20 @@ interface Subscription {
 
 /**
  * Wakes waiters through one extra connection. It is opened for the first waiter, and replaced if
- * it fails to connect or stops reconnecting.
+ * it fails to connect or stops reconnecting. Once it has no waiters, it closes with the
+ * application's client, so that the process can exit.
  */
 export class Subscriptions {
   readonly #client: ClientAdapter;
+  readonly #clock: Clock;
   readonly #readChannelPrefix: () => Promise<string>;
   #connection: SubscriberConnection | undefined;
+  #timer: Timer | undefined;
 
   /** @param readChannelPrefix Resolves with the prefix that the scripts give to every channel. */
-  constructor(client: ClientAdapter, readChannelPrefix: () => Promise<string>) {
+  constructor(client: ClientAdapter, clock: Clock, readChannelPrefix: () => Promise<string>) {
     this.#client = client;
+    this.#clock = clock;
     this.#readChannelPrefix = readChannelPrefix;
   }
 
@@ -34,14 +42,26 @@ export class Subscriptions {
    */
   listen(channel: string, wake: () => void): Promise<() => void> {
     if (this.#connection?.isClosed) this.close();
-    this.#connection ??= new SubscriberConnection(this.#client, this.#readChannelPrefix);
+    if (!this.#connection) {
+      this.#connection = new SubscriberConnection(this.#client, this.#readChannelPrefix);
+      this.#followClient(this.#connection);
+    }
     return this.#connection.listen(channel, wake);
   }
 
   /** Closes the connection, even if it is still connecting to a server that is down. */
   close(): void {
+    this.#timer?.cancel();
     this.#connection?.close();
     this.#connection = undefined;
+  }
+
+  #followClient(connection: SubscriberConnection): void {
+    this.#timer = this.#clock.setTimer(CLIENT_CHECK_INTERVAL_MS, () => {
+      if (connection.hasWaiters || this.#client.isConnected()) this.#followClient(connection);
+      else this.close();
+    });
+    this.#timer.setKeepsAlive?.(false);
   }
 }
 
@@ -61,6 +81,10 @@ class SubscriberConnection {
 
   get isClosed(): boolean {
     return this.#state === "closed" || (this.#state === "open" && this.#subscriber.isClosed());
+  }
+
+  get hasWaiters(): boolean {
+    return this.#subscriptions.size > 0;
   }
 
   async listen(name: string, wake: () => void): Promise<() => void> {
@@ -113,7 +137,7 @@ class SubscriberConnection {
   }
 
   #checkOpening(): void {
-    if (this.#state === "closed") throw new StoreError("stopped", "the store was closed");
+    if (this.#state === "closed") throw new StoreError("unreachable", "the subscriber connection was closed");
   }
 
   #wake(channel: string): void {

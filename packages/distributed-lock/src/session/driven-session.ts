@@ -82,6 +82,7 @@ export class DrivenSession implements LockSession {
   }
 
   takePlace(queue: string, role: Role): ContenderKey {
+    this.#timer?.setKeepsAlive?.(true);
     return this.#places.take(queue, role);
   }
 
@@ -162,6 +163,7 @@ export class DrivenSession implements LockSession {
         );
         this.#places.left(place, token === undefined);
         this.#idleSinceMs = clock.now();
+        this.#timer?.setKeepsAlive?.(this.#isNeeded);
         break;
       } catch (error) {
         if (error instanceof StoreBug) report(error);
@@ -184,6 +186,12 @@ export class DrivenSession implements LockSession {
     if (this.state === "ended") return;
     const delayMs = Math.max(0, this.#core.nextMs - this.env.clock.now());
     this.#timer = this.env.clock.setTimer(delayMs, () => this.#tick());
+    this.#timer.setKeepsAlive?.(this.#isNeeded);
+  }
+
+  /** Whether the session keeps the process alive. One that its user must close always does. */
+  get #isNeeded(): boolean {
+    return this.#places.inUse > 0 || this.#maxIdleMs === Infinity;
   }
 
   #perform(effects: readonly SessionEffect[]): void {

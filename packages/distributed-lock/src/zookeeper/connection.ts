@@ -36,6 +36,8 @@ export class Connection {
     client.on("connected", () => {
       this.#timer?.cancel();
       this.#isConnected = true;
+      // The timers of requests, waits and locks keep the process alive; an idle session does not.
+      client.connectionManager?.socket?.unref?.();
       if (this.#isOver) client.close();
     });
     client.on("expired", () => {

@@ -2,7 +2,7 @@ import type { ZooKeeperClient } from "./zookeeper-client.ts";
 
 /** Internals of npm `node-zookeeper-client`, which the workarounds for its bugs need. */
 export interface ConnectionManager {
-  readonly socket?: { destroy(): void } | undefined;
+  readonly socket?: { destroy(): void; unref?(): void } | undefined;
   xid: number;
   pendingBuffer: Buffer | null;
   readonly pendingQueue: readonly { readonly callback?: (error: unknown) => void }[];

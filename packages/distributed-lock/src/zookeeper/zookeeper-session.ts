@@ -53,6 +53,7 @@ export class ZooKeeperSession {
     this.#timer?.cancel();
     if (this.connection.isOver) return;
     this.#timer = this.#clock.setTimer(this.ttlMs, () => this.connection.abandon());
+    this.#timer.setKeepsAlive?.(false);
   }
 
   /** Closes the session locally. The ensemble may not have received the request. */
