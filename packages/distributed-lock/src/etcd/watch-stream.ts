@@ -17,8 +17,9 @@ interface Watch {
 type Stream = IDuplexStream<IWatchRequest, IWatchResponse>;
 
 /**
- * Multiplexes all watches of a store on one gRPC stream, which is opened on first use. If the
- * stream breaks, every waiter is woken, checks its condition, and watches again on a new stream.
+ * Multiplexes all watches of a store on one gRPC stream. The stream is open only while there are
+ * watches, because it would outlive `client.close()` and keep the process alive. If it breaks, every
+ * waiter is woken, checks its condition, and watches again on a new stream.
  */
 export class WatchStream {
   readonly #client: Pick<Etcd3, "watchClient">;
@@ -35,55 +36,62 @@ export class WatchStream {
    * has created it.
    */
   async listen(keys: WatchedKeys, wake: (changed: readonly string[]) => void): Promise<() => void> {
-    const stream = await this.#opened();
+    const opening = (this.#stream ??= this.#open());
     const watchId = String(++this.#lastId);
+    const send = (request: IWatchRequest): void =>
+      void opening.then(
+        (stream) => this.#stream === opening && stream.write(request),
+        () => {},
+      );
     await new Promise<void>((created, failed) => {
       this.#watches.set(watchId, { wake, created, failed });
-      stream.write({ create_request: { ...keys, watch_id: watchId } });
+      send({ create_request: { ...keys, watch_id: watchId } });
     });
     return () => {
-      if (!this.#watches.delete(watchId)) return;
-      stream.write({ cancel_request: { watch_id: watchId } });
+      if (this.#remove(watchId)) send({ cancel_request: { watch_id: watchId } });
     };
   }
 
   /** Cancels the stream. Does not wait for one that is still connecting. */
   close(): void {
     this.#stream?.then(
-      (stream) => stream.cancel(),
+      (stream) => {
+        // The client resets all its connections if a stream is cancelled before it has ended.
+        stream.end();
+        stream.cancel();
+      },
       () => {},
     );
+    this.#break(new Error("the watch stream was closed"));
   }
 
-  async #opened(): Promise<Stream> {
-    this.#stream ??= this.#open();
-    return this.#stream;
-  }
-
-  async #open(): Promise<Stream> {
-    try {
-      const stream = await this.#client.watchClient.watch();
-      let isBroken = false;
-      // A stream can emit both events. The second must not affect the stream that replaced it.
-      const onBroken = (error: Error): void => {
-        if (!isBroken) this.#break(error);
-        isBroken = true;
-      };
+  #open(): Promise<Stream> {
+    // A stream can emit several of these events, which must not affect the one that replaced it.
+    const onBroken = (error: Error): void => {
+      if (this.#stream === opening) this.#break(error);
+    };
+    const opening = this.#client.watchClient.watch().then((stream) => {
       stream.on("data", (response) => this.#receive(response));
       stream.on("error", onBroken);
       stream.on("end", () => onBroken(new Error("etcd closed the watch stream")));
       return stream;
-    } catch (error) {
-      this.#stream = undefined;
-      throw error;
-    }
+    });
+    opening.catch(onBroken);
+    return opening;
+  }
+
+  /** Returns whether the watch existed. */
+  #remove(watchId: string): boolean {
+    const existed = this.#watches.delete(watchId);
+    if (this.#watches.size === 0) this.close();
+    return existed;
   }
 
   #receive({ watch_id, created, canceled, events }: IWatchResponse): void {
     const watch = this.#watches.get(watch_id);
     if (!watch) return;
     if (canceled) {
-      this.#watches.delete(watch_id);
+      this.#remove(watch_id);
       watch.failed(new Error("etcd canceled the watch"));
       watch.wake([]);
     } else if (created) {
