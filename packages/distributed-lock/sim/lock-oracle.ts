@@ -97,6 +97,10 @@ export class LockOracle {
 
   /** The holder has finished with the lock, or has learned that it was lost. */
   ended(held: HeldLock): void {
+    // While clock drift is within its bound, a session ends locally before the store ends it.
+    if ((held.signal.reason as Error | undefined)?.cause === "expired") {
+      throw new Error(`${held.name} was lost in the store first`);
+    }
     this.#grants.delete(key(held));
   }
 
@@ -282,7 +286,7 @@ function checkAdmitted({ held, client }: Grant, contenders: readonly Contender[]
 }
 
 /** The admission rules, implemented independently of the locks. */
-function mayHold(contender: Contender, ahead: readonly Contender[]): boolean {
+export function mayHold(contender: Contender, ahead: readonly Contender[]): boolean {
   if (contender.queue === "s") {
     return [...ahead, contender].reduce((sum, each) => sum + permitsOf(each), 0) <= PERMITS;
   }

@@ -4,19 +4,22 @@ import type { Transport } from "@quorate/transport";
 import type { StoreState } from "../src/core/store-state.ts";
 import type { Blockers, JoinRequest, ContenderKey } from "../src/index.ts";
 import type { StoreObserver } from "./store-observer.ts";
-import { type Call, decode, encode, PROTOCOL } from "./wire.ts";
+import { type Call, decode, encode, PROTOCOL, READ_ONLY } from "./wire.ts";
 
 /** Interval between checks for expired sessions. */
 const EXPIRE_EVERY_MS = 50;
 
 /** The state that survives a crash, as a replicated store's state survives a failover. */
 export interface Durable {
-  readonly state: StoreState;
+  /** A failover that loses writes replaces it. */
+  state: StoreState;
   /** The calls that have been executed, so that a duplicated message is ignored. */
   readonly done: Set<string>;
   readonly observe: StoreObserver;
   /** The simulator's clock, which has no skew. */
   readonly worldMs: () => number;
+  /** Whether to reply `READ_ONLY` to this call instead of executing it. */
+  readonly isReadOnly?: (call: Call) => boolean;
 }
 
 interface Waiter {
@@ -54,6 +57,7 @@ export class LockServer {
     const key = `${call.incarnation}/${call.id}`;
     if (done.has(key)) return;
     done.add(key);
+    if (this.#durable.isReadOnly?.(call)) return this.#reply({ from, call }, READ_ONLY);
     state.expire(this.clock.now());
     this.#changed();
     if (call.method === "whenGone" || call.method === "whenJoined") return this.#wait(from, call);

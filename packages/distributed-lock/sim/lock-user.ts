@@ -166,9 +166,7 @@ export class LockUser {
   async #release(held: HeldLock): Promise<void> {
     if (held.signal.aborted) {
       const { cause } = held.signal.reason as LockLost;
-      // While clock drift is within its bound, a session ends locally before the store ends it.
-      if (cause === "expired") throw new Error(`${held.name} was lost in the store first`);
-      this.#world.cover(`locks lost: ${cause}`);
+      if (cause !== "expired") this.#world.cover(`locks lost: ${cause}`);
     }
     this.#world.ended(held);
     const outcome = await held.release().then(

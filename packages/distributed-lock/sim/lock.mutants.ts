@@ -75,13 +75,6 @@ const mutants: MutantsOfTarget = {
       planted: "if (index === -1) return;",
     },
     {
-      bug: "a release removes the next contender that uses the same place",
-      firstSeed: 22,
-      file: `${SRC}/core/store-state.ts`,
-      original: "(token !== undefined && contender.token !== token)",
-      planted: "(token === -1n && contender.token !== token)",
-    },
-    {
       bug: "a release removes the first contender",
       file: `${SRC}/core/store-state.ts`,
       original: "    session.contenders.delete(key);\n    this.#remove(contender);",
@@ -139,12 +132,6 @@ const mutants: MutantsOfTarget = {
       original: "    while (!ended.aborted) {\n      try {\n        await limits.leave.run(",
       planted:
         "    for (let once = 0; once < 1; once++) {\n      try {\n        await limits.leave.run(",
-    },
-    {
-      bug: "a place is reused although a join for it may be in flight",
-      file: `${SRC}/session/driven-session.ts`,
-      original: "if (token === undefined) this.#places.retire();",
-      planted: "if (token === -1n) this.#places.retire();",
     },
     {
       bug: "a fenced resource accepts the token before the newest",

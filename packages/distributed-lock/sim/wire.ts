@@ -15,6 +15,9 @@ export interface Reply {
 
 export const PROTOCOL = "lock";
 
+/** The result of a write that a read-only server has rejected. */
+export const READ_ONLY = "READONLY";
+
 /** Encodes a message as JSON, with support for bigints and `undefined`. */
 export function encode(message: Call | Reply): Uint8Array {
   const text = JSON.stringify(message, (_, value: unknown) => {

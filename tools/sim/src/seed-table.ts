@@ -49,6 +49,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   synod: { count: 2000 },
   "leaderless-core": { count: 350 },
   "lock-once": { count: 40 },
+  "lock-failover": { count: 10 },
   "register-identity": { count: 5 },
   "register-core": { count: 75 },
   "queue-core": { count: 50 },

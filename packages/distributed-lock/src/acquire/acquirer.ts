@@ -66,11 +66,7 @@ export class Acquirer {
         if (result.kind === "admitted" && session.isAlive()) {
           if (!wait.aborted) return new Hold(session, acquisition.place, result);
           const token = result.hasUnknownJoin ? undefined : result.token;
-          throw await afterLeaving(
-            session,
-            session.leave(acquisition.place, token),
-            wait.reason,
-          );
+          throw await afterLeaving(session, session.leave(acquisition.place, token), wait.reason);
         }
         if (result.kind === "busy") {
           await session.confirmLeave(acquisition.leaving, requestTimeoutMs);

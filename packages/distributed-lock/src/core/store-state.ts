@@ -79,7 +79,7 @@ export class StoreState {
     if (!contender) {
       const { queue, sessionId, id, role, metadata } = request;
       const token = ++this.#lastToken;
-      contender = { queue, sessionId, id, role, metadata, token, ref: `${id}@${token}` };
+      contender = { queue, sessionId, id, role, metadata, token, ref: String(token) };
       session.contenders.set(place, contender);
       const others = this.#queues.get(queue);
       if (others) others.push(contender);

@@ -56,7 +56,11 @@ export function createPostgresJsDriver(sql: PostgresJsSql, postgres?: PostgresJs
 }
 
 /** Keeps the address, credentials and TLS settings. Drops whatever affects results or lifetime. */
-function connectionOptions(sql: PostgresJsSql, firstHost: number, events: ConnectionEvents): object {
+function connectionOptions(
+  sql: PostgresJsSql,
+  firstHost: number,
+  events: ConnectionEvents,
+): object {
   const given = sql.options as Address;
   const order = given.host.map((_, index) => (firstHost + index) % given.host.length);
   const address = {

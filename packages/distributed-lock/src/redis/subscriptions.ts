@@ -137,7 +137,8 @@ class SubscriberConnection {
   }
 
   #checkOpening(): void {
-    if (this.#state === "closed") throw new StoreError("unreachable", "the subscriber connection was closed");
+    if (this.#state === "closed")
+      throw new StoreError("unreachable", "the subscriber connection was closed");
   }
 
   #wake(channel: string): void {
