@@ -6,6 +6,7 @@ import { createEtcdStore } from "../src/etcd/index.ts";
 import { caveatOf } from "../src/etcd/server-version.ts";
 import { type CoordinationStore, createLocks } from "../src/index.ts";
 import { ETCD } from "./servers/etcd.ts";
+import { exitCase } from "./servers/exit-case.ts";
 import { onServer } from "./servers/on-server.ts";
 import { hasProgram } from "@quorate/servers";
 import type { Workbench } from "./servers/workbench.ts";
@@ -25,6 +26,8 @@ describe("etcd version", () => {
 });
 
 onServer(ETCD, (bench) => {
+  exitCase("etcd", () => bench.server.port);
+
   describe.skipIf(noEtcdctl !== "")(`with etcdctl lock${noEtcdctl}`, () => {
     it("waits while etcdctl holds the lock, and then acquires it", async () => {
       const locks = await bench.locks({ ttlMs: 5_000 });

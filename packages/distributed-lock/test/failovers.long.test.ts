@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { systemClock } from "@quorate/runtime";
 import {
   freePort,
   noPostgres,
@@ -9,17 +11,30 @@ import { Etcd3 } from "etcd3";
 import { createClient } from "node-zookeeper-client";
 import { afterEach, describe, expect, it } from "vitest";
 import { createEtcdStore } from "../src/etcd/index.ts";
-import { type CoordinationStore, createLocks, type HeldLock, type Locks } from "../src/index.ts";
+import {
+  type CoordinationStore,
+  createLocks,
+  type HeldLock,
+  type Lock,
+  type Locks,
+} from "../src/index.ts";
 import { createPostgresStore } from "../src/postgres/index.ts";
+import { createRedisStore } from "../src/redis/index.ts";
 import { createZooKeeperStore } from "../src/zookeeper/index.ts";
+import { PausedClock } from "./paused-clock.ts";
+import { LIBRARIES } from "./redis-clients.ts";
 import { EtcdCluster } from "./servers/etcd-cluster.ts";
-import { poolOf } from "./servers/postgres.ts";
+import { hostsOf, poolOf, POSTGRES_JS_3, POSTGRES_JS_4, runAsAdmin } from "./servers/postgres.ts";
+import { REDIS, startSentinel } from "./servers/redis.ts";
 import { modeOf, startZooKeeper, ZOOKEEPER } from "./servers/zookeeper.ts";
 
 const TTL_MS = 3_000;
 /** ZooKeeper's tick. The shortest session timeout is two ticks. */
 const TICK_MS = TTL_MS / 2;
 const SESSIONS = 25;
+/** Exceeds the test timeout, so that no session expires and no waiter polls. */
+const HOUR_MS = 3_600_000;
+const EVENTUALLY = { timeout: 60_000, interval: 20 };
 
 let closing: (() => Promise<void> | void)[] = [];
 
@@ -119,7 +134,94 @@ describe.skipIf(noPostgres !== undefined)(`PostgreSQL${skipNote(noPostgres)}`, (
     await acquiring;
     expect(late).toEqual([]);
   });
+
+  it("locks recover at their next renewal from a promotion that loses writes", async () => {
+    const primary = await startPostgres();
+    closing.push(() => primary.stop());
+    const standby = await startStandbyOf(primary.port);
+    closing.push(() => standby.stop());
+    const stores = [POSTGRES_JS_3, POSTGRES_JS_4].map((client) => {
+      const app = client.open(hostsOf([standby.port, primary.port]), { pollMs: HOUR_MS });
+      closing.push(() => app.close());
+      return app.store;
+    });
+    // The standby is the first host, and must not serve a read that may be stale.
+    await expect(stores[0]!.readRecord!("job")).rejects.toThrow("during recovery");
+    await expectRecovery(stores, async (unreplicated) => {
+      const [written] = await runAsAdmin(primary.port, "SELECT pg_current_wal_lsn() AS lsn");
+      const replayed = `SELECT WHERE pg_last_wal_replay_lsn() >= '${String(written!["lsn"])}'`;
+      await expect.poll(() => runAsAdmin(standby.port, replayed), EVENTUALLY).toHaveLength(1);
+      await runAsAdmin(standby.port, "SELECT pg_promote()");
+      await unreplicated();
+      await primary.process.kill();
+    });
+  });
 });
+
+describe.skipIf(REDIS.missing !== undefined)(`Redis${skipNote(REDIS.missing)}`, () => {
+  it("locks recover at their next renewal from a Sentinel failover that loses writes", async () => {
+    const sentinel = await startSentinel();
+    closing.push(() => sentinel.stop());
+    const stores: CoordinationStore[] = [];
+    for (const connects of Object.values(LIBRARIES)) {
+      const opened = await connects.Sentinel(sentinel.port, "");
+      const store = createRedisStore(opened.client, { pollMs: HOUR_MS });
+      closing.push(async () => {
+        await store.stop();
+        await opened.close();
+      });
+      stores.push(store);
+    }
+    const tokens = await expectRecovery(stores, (unreplicated) => sentinel.failOver(unreplicated));
+    for (const { before, after } of tokens) expect(after).toBeGreaterThan(before);
+  });
+});
+
+/**
+ * Each store's process releases one lock, acquires one and waits for one, and the failover loses
+ * these writes. Returns the last token of the released lock before the failover, and the next one.
+ */
+async function expectRecovery(
+  stores: readonly CoordinationStore[],
+  failOver: (unreplicated: () => Promise<void>) => Promise<void>,
+): Promise<readonly { before: bigint; after: bigint }[]> {
+  const clock = new PausedClock(systemClock);
+  const processes = await Promise.all(
+    stores.map(async (store, index) => {
+      const locks = createLocks(store, { ttlMs: HOUR_MS, onRetry: () => {} }, { clock });
+      closing.push(() => locks.stop());
+      const lock = (name: string): Lock => locks.mutex(`${name}-${index}`);
+      const kept = await lock("kept").acquire();
+      return { lock, kept, released: await lock("released").acquire() };
+    }),
+  );
+  const checks: (() => Promise<{ before: bigint; after: bigint }>)[] = [];
+  await failOver(async () => {
+    for (const { lock, kept, released } of processes) {
+      await released.release();
+      const before = await lock("released").run(({ token }) => token);
+      const lost = await lock("lost").acquire();
+      const aborted = once(lost.signal, "abort");
+      const waiting = lock("kept").acquire();
+      await expect.poll(() => lock("kept").list(), EVENTUALLY).toHaveLength(2);
+      checks.push(async () => {
+        const again = lock("released").run(({ token }) => token);
+        await aborted;
+        const after = await again;
+        await expect.poll(() => lock("kept").list(), EVENTUALLY).toHaveLength(2);
+        await kept.check();
+        await kept.release();
+        await waiting;
+        return { before, after };
+      });
+    }
+  });
+  for (const { lock } of processes) {
+    await expect.poll(() => lock("released").list(), EVENTUALLY).toHaveLength(1);
+  }
+  clock.pause(HOUR_MS / 3); // The next use of each session starts its renewal.
+  return Promise.all(checks.map((check) => check()));
+}
 
 function postgresLocks(port: number): Locks {
   const pool = poolOf(port);

@@ -1,23 +1,30 @@
 import {
+  freePort,
   noPostgres,
   type StartedServer,
   startPostgres,
   noPgBouncer,
   startPgBouncer,
 } from "@quorate/servers";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { coordinationStoreCompliance } from "../src/compliance/index.ts";
 import { createLocks } from "../src/index.ts";
 import { createPostgresStore, type PostgresStoreOptions } from "../src/postgres/index.ts";
 import { CuttableProxy } from "./servers/cuttable-proxy.ts";
+import { exitCase } from "./servers/exit-case.ts";
 import {
   type Application,
   type ClientKind,
   CLIENTS,
   configOf,
+  hostsOf,
   joinQueue,
   PG,
+  POSTGRES_JS_3,
+  POSTGRES_JS_4,
   runAsAdmin,
 } from "./servers/postgres.ts";
 
@@ -52,6 +59,7 @@ describe.skipIf(noPostgres)(`PostgreSQL clients${skipped(noPostgres)}`, () => {
   describe.each(CLIENTS)("$name", (client) => {
     // `postgres-store.long.test.ts` runs the suite with pg.
     if (client !== PG) compliance(client, () => server.port);
+    exitCase(client.name, () => server.port);
 
     it.each([1, 2])("renews, writes and releases while a pool of %i is exhausted", async (max) => {
       await using app = client.open({ port: server.port, max });
@@ -141,6 +149,25 @@ describe.skipIf(noPostgres)(`PostgreSQL clients${skipped(noPostgres)}`, () => {
         code: "refused",
         cause: { message: expect.stringContaining(text) as string },
       });
+    });
+  });
+
+  describe.each([POSTGRES_JS_3, POSTGRES_JS_4])("$name with several hosts", (client) => {
+    it("reaches the second host at the first attempt if the first is down", async () => {
+      await using app = client.open(hostsOf([await freePort(), server.port]));
+      await expect(app.store.contenders("hosts", 1)).resolves.toEqual([]);
+    });
+
+    it("reaches the second host if the first accepts connections but never responds", async () => {
+      const silent = createServer((socket) => socket.on("error", () => {}).resume());
+      await once(silent.listen(0, "127.0.0.1"), "listening");
+      onTestFinished(() => void silent.close());
+      const hosts = hostsOf([(silent.address() as AddressInfo).port, server.port]);
+      await using app = client.open(hosts, { requestTimeoutMs: 500 });
+      await using locks = createLocks(app.store, { onRetry: () => {} });
+      // The first host would time out in postgres.js itself only after 30 s.
+      const acquired = locks.mutex("hosts").run(() => "held", { waitMs: 25_000 });
+      await expect(acquired).resolves.toBe("held");
     });
   });
 

@@ -145,6 +145,24 @@ onServer(POSTGRES, (bench) => {
     },
   );
 
+  it("a server that is briefly read-only delays an acquisition", async () => {
+    const setReadOnly = (value: string): Promise<unknown> =>
+      admin(`ALTER ROLE switching SET default_transaction_read_only TO ${value}`);
+    await admin("CREATE ROLE switching LOGIN SUPERUSER");
+    await using app = PG.open({ port: bench.server.port, user: "switching" });
+    let recovering: Promise<unknown> | undefined;
+    const onRetry = ({ message }: Error): void => {
+      if (message.includes("read-only")) recovering ??= setReadOnly("off");
+    };
+    await using locks = createLocks(app.store, { onRetry });
+    await locks.mutex("switchover").run(() => {});
+    await setReadOnly("on");
+    await admin(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+      WHERE usename = 'switching'`);
+    while (!recovering) await locks.mutex("switchover").run(() => {});
+    await expect(locks.mutex("switchover").run(() => "held")).resolves.toBe("held");
+  });
+
   it("an acquisition fails if the pool has been ended", async () => {
     const pool = poolOf(bench.server.port);
     await using store = createPostgresStore(pool);

@@ -6,10 +6,13 @@ import { freePort } from "@quorate/servers";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createLocks } from "../src/index.ts";
 import { createQuorateStore, type QuorateCoordinationStore } from "../src/quorate/index.ts";
+import { exitCase } from "./servers/exit-case.ts";
 import { onServer } from "./servers/on-server.ts";
 import { QUORATE } from "./servers/quorate.ts";
 
 onServer(QUORATE, (bench) => {
+  exitCase("kv", () => bench.server.port);
+
   describe("lock names", () => {
     it("may contain any character, and one may be a prefix of another", async () => {
       const locks = await bench.locks({ ttlMs: 5_000 });

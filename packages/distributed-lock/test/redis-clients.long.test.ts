@@ -6,6 +6,7 @@ import { coordinationStoreCompliance } from "../src/compliance/index.ts";
 import { createLocks, type Locks } from "../src/index.ts";
 import { createRedisStore } from "../src/redis/index.ts";
 import { CONFIGURED_CLIENTS, type Connect, LIBRARIES, type Topology } from "./redis-clients.ts";
+import { exitCase } from "./servers/exit-case.ts";
 import { REDIS, type SentinelDeployment, startSentinel } from "./servers/redis.ts";
 
 /** Both exceed the test timeout, so only a notification can wake a waiter in time. */
@@ -95,6 +96,10 @@ describe.skipIf(skipReason !== "")(`Redis clients${skipReason}`, () => {
       }
     });
   });
+
+  for (const library of ["ioredis", "node-redis"]) {
+    for (const topology of TOPOLOGIES) exitCase(`${library} ${topology}`, () => ports[topology]);
+  }
 
   it("a Sentinel client without duplicate(), as in node-redis 5, wakes its waiters", async () => {
     const connect: Connect = async (port, keyPrefix) => {

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { Redis } from "ioredis";
 import { createClient, createCluster, createSentinel } from "redis";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -25,6 +26,7 @@ const HOUR_MS = 3_600_000;
 onServer(REDIS, (bench) => {
   layoutCases(bench);
   permissionCases(bench);
+  aclCases(bench);
   evictionCases(bench);
   connectionCases(bench);
 });
@@ -96,9 +98,17 @@ function layoutCases(bench: Workbench): void {
 }
 
 function permissionCases(bench: Workbench): void {
-  it("a read-only server fails the acquire with Redis's message", async () => {
+  it("a server that is briefly read-only delays the acquire", async () => {
     const admin = connect(bench);
-    const locks = await bench.locks({});
+    const locks = await bench.locks({ onRetry: () => void admin.replicaof("NO", "ONE") });
+    await locks.mutex("m").run(() => {});
+    await admin.replicaof(host, bench.server.port);
+    await expect(locks.mutex("m").run(() => "held")).resolves.toBe("held");
+  });
+
+  it("a server that stays read-only fails the acquire with Redis's message", async () => {
+    const admin = connect(bench);
+    const locks = await bench.locks({ onRetry: () => {} });
     await admin.replicaof(host, bench.server.port);
     try {
       await expect(locks.mutex("m").acquire()).rejects.toMatchObject(refusal("READONLY"));
@@ -124,6 +134,35 @@ function permissionCases(bench: Workbench): void {
     await expect(denied).rejects.toMatchObject({ code: "refused" });
     const others = await bench.locks({});
     await expect(others.mutex("silent").tryAcquire()).resolves.not.toBeNull();
+  });
+}
+
+function aclCases(bench: Workbench): void {
+  const page = new URL("../../../docs/reference/distributed-lock-redis.md", import.meta.url);
+  const documented = /^ACL SETUSER locks on >PASSWORD (.*)$/m.exec(readFileSync(page, "utf8"))![1]!;
+  const categories = "+@scripting +@pubsub +@string +@hash +@set +@sortedset +pexpire +time +info";
+
+  it.each([
+    ["the documented ACL", documented],
+    ["an ACL of command categories without DEL", `~${BASE}:* &${BASE}:* ${categories}`],
+  ])("%s is enough for every operation", async (_, rules) => {
+    const admin = connect(bench);
+    await admin.call("ACL", "SETUSER", "locks", "reset", "on", ">secret", ...rules.split(" "));
+    await admin.acl("LOG", "RESET");
+    const store = openStore(connect(bench, { username: "locks", password: "secret" }));
+    const locks = createLocks(store);
+    const { read, write } = locks.readWriteLock("acl");
+    const held = await write.acquire();
+    const reading = read.acquire();
+    await untilSubscribed(admin, held.ref);
+    await store.keepAlive((await write.list())[0]!.sessionId);
+    await held.release();
+    await reading;
+    await locks.once("acl-job", 1, () => {});
+    await locks.stop();
+    expect(await store.contenders("acl", 1)).toEqual([]);
+    const denied = (await admin.acl("LOG")) as unknown[];
+    expect(denied.filter((entry) => JSON.stringify(entry).includes('"lua"'))).toEqual([]);
   });
 }
 

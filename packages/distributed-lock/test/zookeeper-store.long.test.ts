@@ -2,10 +2,13 @@ import { createClient } from "node-zookeeper-client";
 import { expect, it } from "vitest";
 import { createLocks } from "../src/index.ts";
 import { createZooKeeperStore } from "../src/zookeeper/index.ts";
+import { exitCase } from "./servers/exit-case.ts";
 import { onServer } from "./servers/on-server.ts";
 import { connectZooKeeper, ZOOKEEPER } from "./servers/zookeeper.ts";
 
 onServer(ZOOKEEPER, (bench) => {
+  exitCase("ZooKeeper", () => bench.server.port);
+
   it("requests a timeout of 4/3 of the TTL, because the leader learns of renewals late", async () => {
     const requested: number[] = [];
     const store = createZooKeeperStore((sessionTimeoutMs) => {

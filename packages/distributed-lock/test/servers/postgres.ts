@@ -93,6 +93,11 @@ export const POSTGRES_JS_4: ClientKind = {
 
 export const CLIENTS: readonly ClientKind[] = [PG, POSTGRES_JS_3, POSTGRES_JS_4];
 
+/** Settings of postgres.js for several hosts. Its types do not allow the arrays that it accepts. */
+export function hostsOf(ports: readonly number[]): ClientSettings {
+  return { host: ports.map(() => "127.0.0.1"), port: ports } as unknown as ClientSettings;
+}
+
 export function poolOf(port: number, database = "postgres"): pg.Pool {
   return new pg.Pool({ ...configOf(port), database, max: 4 });
 }

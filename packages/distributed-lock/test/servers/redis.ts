@@ -43,8 +43,11 @@ export const SENTINEL_GROUP = "locks";
 /** A primary, one replica and one Sentinel. */
 export interface SentinelDeployment {
   readonly port: number;
-  /** Promotes the replica once it has every write, and kills the old primary. Works once. */
-  failOver(): Promise<void>;
+  /**
+   * Promotes the replica and kills the old primary. The replica has every write except those of
+   * `unreplicated`. Works once.
+   */
+  failOver(unreplicated?: () => Promise<void>): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -61,10 +64,16 @@ export async function startSentinel(): Promise<SentinelDeployment> {
   await untilReply(sentinel, ["SENTINEL", "REPLICAS", SENTINEL_GROUP], /master-link-status,ok/);
   return {
     port: sentinel.port,
-    failOver: async () => {
+    failOver: async (unreplicated) => {
       const admin = new Redis(primary.port, "127.0.0.1");
       await admin.set("replicated", "1");
       await admin.wait(1, 0);
+      if (unreplicated) {
+        // With a wrong password, the replica cannot reconnect.
+        await untilReply(replica, ["CONFIG", "SET", "masteruser", "x", "masterauth", "x"], /OK/);
+        await admin.client("KILL", "TYPE", "REPLICA");
+        await unreplicated();
+      }
       admin.disconnect();
       await untilReply(sentinel, ["SENTINEL", "FAILOVER", SENTINEL_GROUP], /OK/);
       await untilReply(replica, ["ROLE"], /^master/);
