@@ -37,6 +37,7 @@ describe("an invalid argument", () => {
     ["body must be a function", (locks) => locks.mutex("m").run({} as never)],
     ["signal must be an AbortSignal", (locks) => locks.mutex("m").list({ signal: {} as never })],
     ["token must be a bigint", (locks) => locks.mutex("m").forceRelease({ token: 1 as never })],
+    ["token is undefined", (locks) => locks.mutex("m").forceRelease({ token: undefined as never })],
     ['did you mean "token"?', (locks) => locks.mutex("m").forceRelease({ tokn: 1n } as never)],
     ["waitMs must be a number", (locks) => locks.barrier("b").wait({ waitMs: NaN })],
     ["leadership must be", (locks) => locks.election("e").resign(undefined as never)],

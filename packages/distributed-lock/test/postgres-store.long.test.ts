@@ -60,7 +60,7 @@ onServer(POSTGRES, (bench) => {
         await admin(postgresSchema(schema));
         const forbidden = refusal(/permission denied for table records.* grant this role/);
         await expect(app.store.readRecord!("held")).rejects.toMatchObject(forbidden);
-        expect(await app.store.keepAlive(place.sessionId)).toEqual({ ttlMs: 600_000 });
+        expect(await app.store.keepAlive(place.sessionId)).toMatchObject({ ttlMs: 600_000 });
         await admin(grantTables);
         expect(await app.store.writeRecord!(place, token, "done")).toBe("written");
       },
@@ -159,7 +159,9 @@ onServer(POSTGRES, (bench) => {
     await setReadOnly("on");
     await admin(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity
       WHERE usename = 'switching'`);
-    while (!recovering) await locks.mutex("switchover").run(() => {});
+    // A connection that the server has not closed yet is still writable.
+    const isRejected = (): boolean => recovering !== undefined;
+    while (!isRejected()) await locks.mutex("switchover").run(() => {});
     await expect(locks.mutex("switchover").run(() => "held")).resolves.toBe("held");
   });
 

@@ -49,9 +49,17 @@ const CLIENTS = {
     return [(await storeOf("zookeeper")).createZooKeeperStore(connect), () => {}];
   },
   async kv() {
-    const { connectKv } = await import("@quorate/kv");
-    const client = await connectKv({ nodes: `127.0.0.1:${port}`, clusterName: "locks" });
-    return [(await storeOf("quorate")).createQuorateStore(client), () => client.stop()];
+    const { createKvClient } = await import("@quorate/kv");
+    const { createTcpTransport } = await import("@quorate/transport/tcp");
+    const transport = createTcpTransport({
+      nodeId: "script",
+      clusterId: "locks",
+      peers: { n1: node },
+    });
+    await transport.start();
+    const client = createKvClient({ nodes: ["n1"] }, { transport });
+    const close = () => client.stop().then(() => transport.stop());
+    return [(await storeOf("quorate")).createQuorateStore(client), close];
   },
 };
 

@@ -1,0 +1,3 @@
+import { exitCase } from "./servers/exit-case.ts";
+
+exitCase("memory", () => 0);
