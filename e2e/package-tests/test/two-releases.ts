@@ -7,7 +7,16 @@ import { ROOT } from "@quorate/packaging/workspace";
 import { build } from "esbuild";
 import { onTestFinished } from "vitest";
 
-const PACKAGES = ["runtime", "transport", "wal", "replication", "raft", "paxos", "kv"];
+const PACKAGES = [
+  "runtime",
+  "transport",
+  "wal",
+  "replication",
+  "raft",
+  "paxos",
+  "kv",
+  "distributed-lock",
+];
 
 /** Bundles a program with the sources of the packages under `root`. */
 async function bundle(program, root, outfile) {
