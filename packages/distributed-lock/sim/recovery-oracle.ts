@@ -7,6 +7,8 @@ import type { Queues, StoreObserver } from "./store-observer.ts";
 
 /** Allowed in addition to one TTL, for a read-only period and for requests that time out. */
 const SLACK_MS = 1_000;
+/** A user's last acquisitions have the default TTL. */
+const USED_TTLS_MS = [...TTLS_MS, 10_000];
 
 interface Session {
   readonly client: string;
@@ -57,7 +59,7 @@ export class RecoveryOracle implements StoreObserver {
   called(...[client, { method, values }, result, atMs]: Parameters<StoreObserver["called"]>): void {
     if (method === "openSession") {
       const ttlMs = values[0] as number;
-      const withoutDelayMs = TTLS_MS.includes(ttlMs) ? ttlMs : ttlMs - LOCK_DELAY_MS;
+      const withoutDelayMs = USED_TTLS_MS.includes(ttlMs) ? ttlMs : ttlMs - LOCK_DELAY_MS;
       this.#sessions.set((result as { id: string }).id, {
         client,
         ttlMs: withoutDelayMs,
