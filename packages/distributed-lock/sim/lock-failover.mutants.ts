@@ -32,13 +32,6 @@ const mutants: MutantsOfTarget = {
         "let number = 1 + 100 * this.#retired;\n    while (this.#inUse.has(`${sessionId}.${number}`)) number++;",
     },
     {
-      bug: "semaphore: a waiter is recognized by a token that the store has issued again",
-      file: `${SRC}/acquire/permit-watcher.ts`,
-      original: "this.#waiters.get(id)?.decide(",
-      planted:
-        "(this.#waiters.get(id) ?? this.#line.find((it) => it.token === front[index]!.token))?.decide(",
-    },
-    {
       bug: "a read-only server is a permanent error",
       file: `${SRC}/store/read-only-period.ts`,
       original: "return nowMs - this.#firstErrorAtMs >= this.#limitMs;",

@@ -1,9 +1,10 @@
 import { setImmediate as settle } from "node:timers/promises";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { FencedResource, type HeldLock, type Semaphore } from "../src/index.ts";
+import { createLocks, FencedResource, type HeldLock, type Semaphore } from "../src/index.ts";
 import { StoreError } from "../src/store/store-error.ts";
-import { LockWorld } from "./lock-world.ts";
+import { FlakyStore } from "./flaky-store.ts";
+import { LockWorld, TTL_MS } from "./lock-world.ts";
 
 /** Returns each contender's permits, in parentheses if it is waiting. */
 async function queueOf(semaphore: Semaphore): Promise<string> {
@@ -117,6 +118,29 @@ describe("a semaphore", () => {
     await world.store.leave(entry, entry.token);
     await held.release();
     expect((await waiting).token).toBeGreaterThan(entry.token);
+  });
+
+  it("does not admit a waiter whose token a failover has given to another holder", async () => {
+    const [primary, replica] = [new LockWorld(), new LockWorld()];
+    let { store } = primary;
+    const failingOver = new Proxy(store, {
+      get: (_, name) => Reflect.get(new FlakyStore().to(store), name) as unknown,
+    });
+    const semaphore = createLocks(failingOver, {}, { clock: primary.clock }).semaphore("s", 2);
+    await semaphore.acquire({ permits: 2 });
+    const waiting = semaphore.acquire();
+    await settle();
+
+    await replica.store.openSession(TTL_MS); // The replica has the session, but neither join.
+    const other = replica.process().locks.semaphore("s", 2);
+    await other.acquire();
+    const reissued = await other.acquire();
+    store = replica.store;
+    await primary.process().locks.semaphore("s", 2).forceRelease(); // Wakes the waiter.
+    await settle();
+    expect(await queueOf(other)).toBe("1 1 (1)");
+    await reissued.release();
+    expect((await waiting).token).toBeGreaterThan(reissued.token);
   });
 
   it("retries a failed read for waiters, and rejects them if it is permanent", async () => {
