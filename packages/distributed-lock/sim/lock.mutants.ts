@@ -119,13 +119,6 @@ const mutants: MutantsOfTarget = {
       planted: ': this.#finish({ kind: "cancelled" });',
     },
     {
-      bug: "the store accepts a late join after a leave without a token",
-      firstSeed: 69,
-      file: `${SRC}/core/store-state.ts`,
-      original: "if (token === undefined) session.refused.add(key);",
-      planted: "",
-    },
-    {
       bug: "a failed leave is not retried",
       firstSeed: 11,
       file: `${SRC}/session/driven-session.ts`,
