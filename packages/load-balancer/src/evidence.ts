@@ -1,4 +1,4 @@
-// What errors, statuses and aborts say about an endpoint, for `execute`, the dispatcher and the proxy.
+// Classifies errors, statuses and aborts for `execute`, the dispatcher and the proxy.
 import type { Endpoint } from "./endpoint.ts";
 import { CANCELLED, type Outcome, SUCCESS } from "./outcome.ts";
 

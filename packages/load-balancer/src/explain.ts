@@ -12,7 +12,7 @@ export interface ExplainedState {
   readonly nowMs: number;
   readonly policy: PolicyName;
   readonly endpoints: readonly EndpointStatus[];
-  /** What an endpoint has done with more requests than the others, if it is avoided. */
+  /** The description of the symptom for which an endpoint is avoided, if it is. */
   readonly avoidedFor: (id: string) => string | undefined;
   /** Problems with the source of snapshots. */
   readonly sourceProblems: readonly (string | undefined)[];

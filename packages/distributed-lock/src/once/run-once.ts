@@ -105,7 +105,8 @@ async function runUnlessRecorded<R>(
     throw new LockError(
       "invalid-option",
       `tick ${tick} of "${held.name}" is older than its last ${REMEMBERED_TICKS} recorded ticks, ` +
-        "so it may already have run. Check this machine's clock, or use a new name for the job",
+        "so it may already have run. Either this clock is behind, or that of another instance was " +
+        "ahead. In that case, correct it and use a new name for the job",
     );
   }
   if (atMostOnce) await writeTicks(env, held, ticks.with(tick, "unfinished"));

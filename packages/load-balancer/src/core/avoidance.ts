@@ -95,7 +95,7 @@ export class Avoidance {
     this.#picks++;
   }
 
-  /** What the endpoint has done with more requests than the others, if it is avoided. */
+  /** The description of the symptom for which an endpoint is avoided, if it is. */
   reasonFor(slot: number): string | undefined {
     return this.#histories[slot]?.symptom?.description;
   }
