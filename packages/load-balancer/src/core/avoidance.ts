@@ -61,8 +61,8 @@ class History {
  * Keeps requests from endpoints whose outcomes are worse than those of the others. A policy that
  * follows load needs this, because an endpoint that fails quickly looks idle and fast.
  *
- * Each endpoint has a CUSUM test per symptom, of its own rate being √p against the best other's rate p.
- * What all endpoints do alike, such as 404 for missing keys, therefore counts against none. An
+ * Each endpoint has a CUSUM test per symptom: is its rate √p rather than p, the lowest rate among the
+ * others? A symptom that all share, such as 404 for missing keys, therefore counts against none. An
  * avoided endpoint gets single trial requests at growing intervals.
  *
  * Source: E. S. Page, "Continuous inspection schemes", Biometrika 41, 1954.
@@ -209,8 +209,8 @@ export class Avoidance {
       history.ratios[index] = Math.min(history.ratios[index] as number, PROBATION * threshold);
     }
     // A trial that takes as long as many requests must be that much rarer.
-    if (this.#meanMs > 0)
-      history.rounds = Math.max(history.rounds, (MIN_ROUNDS * lostMs) / this.#meanMs);
+    const lostRequests = this.#meanMs > 0 ? lostMs / this.#meanMs : 0;
+    history.rounds = Math.max(history.rounds, MIN_ROUNDS * lostRequests);
     this.#backOff(history, nowMs);
   }
 
