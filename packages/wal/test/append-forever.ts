@@ -1,4 +1,3 @@
-import { writeSync } from "node:fs";
 import { openWal } from "@quorate/wal";
 
 /** Run by system.long.test.ts: appends numbered records and prints each index once it is durable. */
@@ -8,7 +7,9 @@ async function append(): Promise<never> {
   for (;;) {
     const record = Buffer.alloc(4 + ((wal.lastIndex * 37) % 3_000));
     record.writeUInt32LE(wal.lastIndex + 1, 0);
-    writeSync(1, `${await wal.append([record])}\n`);
+    const index = await wal.append([record]);
+    // A full pipe must make this process wait. A synchronous write would throw EAGAIN.
+    await new Promise((resolve) => process.stdout.write(`${index}\n`, resolve));
   }
 }
 
