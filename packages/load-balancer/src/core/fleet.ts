@@ -74,11 +74,11 @@ export class Fleet {
     const weight = new Float64Array(capacity);
     const inFlight = new Int32Array(capacity);
     const streams = new Int32Array(capacity);
-    streams.set(this.streams);
-    this.streams = streams;
     weight.set(this.weight);
     inFlight.set(this.inFlight);
+    streams.set(this.streams);
     this.weight = weight;
     this.inFlight = inFlight;
+    this.streams = streams;
   }
 }

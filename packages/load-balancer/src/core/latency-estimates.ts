@@ -2,12 +2,13 @@ import type { Fleet } from "./fleet.ts";
 
 /** Options for `LatencyEstimates`. */
 export interface LatencyEstimateOptions {
-  /** The time in which a sample's weight decays to 1/e, in ms. Greater than 0. */
-  readonly decayMs: number;
+  /** The time in which a sample's weight decays to 1/e, in ms. Greater than 0. @default 10000 */
+  readonly decayMs: number | undefined;
   /** Whether a sample above the estimate replaces it immediately. */
   readonly peak: boolean;
 }
 
+const DECAY_MS = 10_000;
 /** A quick rejection counts as this multiple of the mean, so that any success is preferred. */
 const MIN_BOUND_FACTOR = 2;
 /**
@@ -27,7 +28,8 @@ const MAX_BOUND_FACTOR = 4;
  */
 export class LatencyEstimates {
   readonly #fleet: Fleet;
-  readonly #options: LatencyEstimateOptions;
+  readonly #decayMs: number;
+  readonly #isPeak: boolean;
   /** By slot. 0 means that there is no sample yet. */
   #estimateMs: Float64Array = new Float64Array();
   /** By slot: the estimate without lower bounds. */
@@ -38,7 +40,8 @@ export class LatencyEstimates {
 
   constructor(fleet: Fleet, options: LatencyEstimateOptions) {
     this.#fleet = fleet;
-    this.#options = options;
+    this.#decayMs = options.decayMs ?? DECAY_MS;
+    this.#isPeak = options.peak;
   }
 
   get meanMs(): number {
@@ -54,7 +57,6 @@ export class LatencyEstimates {
 
   finished(slot: number, nowMs: number, latencyMs: number, failed: boolean): void {
     if (latencyMs < 0) return;
-    const { peak, decayMs } = this.#options;
     const meanMs = this.#meanMs;
     const beforeMs = (failed ? this.#estimateMs : this.#averageMs)[slot] as number;
     let sampleMs = latencyMs;
@@ -62,10 +64,10 @@ export class LatencyEstimates {
       const boundMs = Math.max(latencyMs, MIN_BOUND_FACTOR * meanMs);
       sampleMs = Math.max(beforeMs, Math.min(boundMs, MAX_BOUND_FACTOR * meanMs));
     }
-    const isReplaced = beforeMs === 0 || (peak && sampleMs > beforeMs);
+    const isReplaced = beforeMs === 0 || (this.#isPeak && sampleMs > beforeMs);
     const retained = isReplaced
       ? 0
-      : decay((nowMs - (this.#measuredAtMs[slot] as number)) / decayMs);
+      : decay((nowMs - (this.#measuredAtMs[slot] as number)) / this.#decayMs);
     const afterMs = beforeMs * retained + sampleMs * (1 - retained);
     this.#estimateMs[slot] = afterMs;
     if (!failed) {
@@ -88,7 +90,7 @@ export class LatencyEstimates {
   /** The estimate, decayed by the time since the last sample. */
   decayedMs(slot: number, nowMs: number): number {
     const idleMs = nowMs - (this.#measuredAtMs[slot] as number);
-    return (this.#estimateMs[slot] as number) * decay(idleMs / this.#options.decayMs);
+    return (this.#estimateMs[slot] as number) * decay(idleMs / this.#decayMs);
   }
 
   /** By slot: the time of the last sample, or at which the endpoint was added. */

@@ -70,8 +70,6 @@ export const POLICY_NAMES: readonly PolicyName[] = [
   "bounded-load",
 ];
 
-const DECAY_MS = 10_000;
-
 /** Creates a policy from options that have been validated. */
 export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Random): Policy {
   const random = new BufferedRandom(source);
@@ -91,7 +89,7 @@ export function createPolicy(options: PolicyOptions, fleet: Fleet, source: Rando
     case "two-choices":
       return new TwoChoices(fleet, random, options.bias ?? 1);
     case "peak-ewma":
-      return new PeakEwma(fleet, random, options.decayMs ?? DECAY_MS);
+      return new PeakEwma(fleet, random, options.decayMs);
     case "least-response-time":
       return new Adaptive(fleet, random, options, false);
     case "prequal":

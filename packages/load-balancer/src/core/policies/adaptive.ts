@@ -33,7 +33,7 @@ export class Adaptive extends LatencyPolicy {
   readonly #isSquared: boolean;
 
   constructor(fleet: Fleet, random: Random, options: AdaptiveOptions, isSquared: boolean) {
-    const { decayMs = 10_000, forgetMs = 10_000 } = options;
+    const { decayMs, forgetMs = 10_000 } = options;
     super(fleet, random, { decayMs, peak: false });
     this.#forgetMs = forgetMs;
     this.#isSquared = isSquared;

@@ -16,7 +16,7 @@ const UNKNOWN_MS = 1_000;
  * Source: Finagle, com.twitter.finagle.loadbalancer.PeakEwma.
  */
 export class PeakEwma extends LatencyPolicy {
-  constructor(fleet: Fleet, random: Random, decayMs: number) {
+  constructor(fleet: Fleet, random: Random, decayMs: number | undefined) {
     super(fleet, random, { decayMs, peak: true });
   }
 
