@@ -2,7 +2,7 @@ import { Inputs } from "./core/inputs.ts";
 import { outputTag } from "./core/output-tag.ts";
 import { type DeadLetter, deadLetter } from "./core/record-location.ts";
 import type { Sink } from "./connector.ts";
-import type { Graph, GraphNode } from "./graph.ts";
+import type { Graph, GraphInput, GraphNode } from "./graph.ts";
 
 /** The sink for the dead letters of a whole pipeline. */
 export interface DeadLetterSink {
@@ -22,6 +22,18 @@ export function withDeadLetters(graph: Graph, { sink, id }: DeadLetterSink): Gra
   if (inputs.length === 0) return graph;
   return [
     ...graph.map((node) => (usesSink(node) ? { ...node, onError: deadLetter(TAG) } : node)),
+    ...gathering(inputs, graph.length, id, sink),
+  ];
+}
+
+/** Returns the two nodes, from index `at` on, that write the records of all inputs to one sink. */
+export function gathering(
+  inputs: readonly GraphInput[],
+  at: number,
+  id: string,
+  sink: Sink<never>,
+): Graph {
+  return [
     {
       role: "operator",
       kind: "deadLetters",
@@ -38,8 +50,8 @@ export function withDeadLetters(graph: Graph, { sink, id }: DeadLetterSink): Gra
       role: "sink",
       kind: "sink",
       id,
-      inputs: [{ from: graph.length }],
-      sink: sink as unknown as Sink<never>,
+      inputs: [{ from: at }],
+      sink,
     },
   ];
 }

@@ -53,4 +53,5 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   "register-identity": { count: 5 },
   "register-core": { count: 75 },
   "queue-core": { count: 50 },
+  "stream-tasks": { count: 50 },
 };

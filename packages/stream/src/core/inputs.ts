@@ -65,9 +65,10 @@ export class Inputs {
    *
    * If all inputs are idle, the highest watermark applies, so that the order in which they became
    * idle does not matter. An input that has ended holds nothing back, but the watermark becomes
-   * infinite only when all have ended, because an idle input may resume.
+   * infinite only when all have ended, because an idle input may resume. When one does, the
+   * watermark is repeated, so that the reader stops treating this operator as idle.
    */
-  advance(): void {
+  advance(hasResumed = false): void {
     let leastActiveMs = Infinity;
     let highestMs = -Infinity;
     let isIdle = true;
@@ -82,9 +83,9 @@ export class Inputs {
     }
     const reachedMs = isIdle ? highestMs : leastActiveMs;
     const watermarkMs = isComplete ? Infinity : reachedMs;
-    if (watermarkMs > this.#watermarkMs) {
-      this.#watermarkMs = watermarkMs;
-      this.#control.watermark(watermarkMs);
+    if (watermarkMs > this.#watermarkMs || hasResumed) {
+      this.#watermarkMs = Math.max(this.#watermarkMs, watermarkMs);
+      this.#control.watermark(this.#watermarkMs);
     }
     if (isIdle && !isComplete) this.#control.idle();
   }
@@ -144,10 +145,11 @@ export class Port implements Channel<never> {
   }
 
   watermark(ms: number): void {
+    const wasIdle = this.isIdle;
     this.isIdle = false;
     this.isComplete = ms === Infinity;
     if (!this.isComplete) this.watermarkMs = Math.max(this.watermarkMs, ms);
-    this.#inputs.advance();
+    this.#inputs.advance(wasIdle && !this.isComplete);
   }
 
   idle(): void {

@@ -144,17 +144,20 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const position = Math.min(Number(fetched.nextOffset), endOffset);
     const placeOf = (record: KafkaRecord): string =>
       `${splitName(cursor)} at offset ${record.offset}`;
-    const records = decodeAll(
-      recordsBefore(fetched, endOffset),
-      decode,
-      placeOf,
-      invalid.onInvalid,
-    );
+    const offsets: number[] = [];
+    const decodeOne = (record: KafkaRecord): T => {
+      const value = decode(record);
+      offsets.push(record.offset);
+      return value;
+    };
+    const raws = recordsBefore(fetched, endOffset);
+    const records = decodeAll(raws, decodeOne, placeOf, invalid.onInvalid);
     const dropped = fetched.dropped ?? (await invalid.take());
     return {
       records,
       split: splitName(cursor),
       position,
+      positionBefore: (index) => offsets[index],
       isLast: position >= endOffset,
       ...(dropped && { dropped }),
     };

@@ -13,7 +13,7 @@ import {
 } from "./kafka-options.ts";
 import { KafkaReader } from "./kafka-reader.ts";
 import type { KafkaRecord } from "./kafka-record.ts";
-import { OwnPartitions } from "./own-partitions.ts";
+import { OwnPartitions, type TaskShare } from "./own-partitions.ts";
 
 /** Options for `kafkaSource`. */
 export interface KafkaSourceOptions<
@@ -130,24 +130,29 @@ export class KafkaSource<T> implements Source<T> {
   /** Private, so that inspecting a pipeline does not print credentials. */
   readonly #options: KafkaSourceOptions<T, BrokerAddress>;
   readonly #clock: Clock | undefined;
+  readonly #share: TaskShare | undefined;
 
-  constructor(options: KafkaSourceOptions<T, BrokerAddress>, clock: Clock | undefined) {
+  constructor(
+    options: KafkaSourceOptions<T, BrokerAddress>,
+    clock: Clock | undefined,
+    share?: TaskShare,
+  ) {
     this.topics = options.topics;
     this.partitions = options.partitions;
     this.#options = options;
     this.#clock = clock;
+    this.#share = share;
   }
 
-  /** Returns a copy that reads only this partition of each topic, and discovers no others. */
-  restrictedTo(partition: number): KafkaSource<T> {
-    const partitions = (this.partitions ?? [partition]).includes(partition) ? [partition] : [];
-    return new KafkaSource({ ...this.#options, partitions }, this.#clock);
+  /** Returns a copy that reads only one task's partitions. */
+  restrictedTo(share: TaskShare): KafkaSource<T> {
+    return new KafkaSource(this.#options, this.#clock, share);
   }
 
   async open(context: SourceContext): Promise<SourceReader<T>> {
     const client = new KafkaClient(this.#options, this.#clock);
     try {
-      const partitions = new OwnPartitions(client, this.#options, context);
+      const partitions = new OwnPartitions(client, this.#options, context, this.#share);
       const cursors = await partitions.discover();
       return new KafkaReader(this.#options, context, client, partitions, cursors, this.#clock);
     } catch (error) {

@@ -1,7 +1,7 @@
-import { compatibilityPartitioner } from "@platformatic/kafka";
 import { describeValue } from "@quorate/runtime/options";
 import { encodeRecord } from "../failures.ts";
 import type { KafkaClient } from "./kafka-client.ts";
+import { partitionOf } from "./partitioner.ts";
 import type { OutgoingRecord } from "./producer.ts";
 
 /** A message to write to Kafka. Strings are encoded as UTF-8. */
@@ -56,7 +56,7 @@ export class Outgoing<T> {
     const key = message.key === undefined || message.key === null ? null : bytesOf(message.key);
     const record = {
       topic,
-      partition: (message.partition ?? this.#choosePartition(topic, key)) % partitions,
+      partition: (message.partition ?? this.#choosePartition(key, partitions)) % partitions,
       // The wire format allows a null value, although the library's type does not.
       value: (message.value === null ? null : bytesOf(message.value)) as Buffer,
       ...(key && { key }),
@@ -70,9 +70,8 @@ export class Outgoing<T> {
     };
   }
 
-  #choosePartition(topic: string, key: Buffer | null): number {
-    if (!key) return this.#roundRobin++;
-    return compatibilityPartitioner({ topic, value: key }, key);
+  #choosePartition(key: Buffer | null, partitions: number): number {
+    return key ? partitionOf(key, partitions) : this.#roundRobin++;
   }
 }
 

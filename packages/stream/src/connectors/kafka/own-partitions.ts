@@ -10,6 +10,12 @@ type Options = Pick<
   "topics" | "partitions" | "from" | "group" | "until" | "isolation"
 >;
 
+/** A task of `runOnKafka` reads the partitions whose number modulo `tasks` is its own. */
+export interface TaskShare {
+  readonly task: number;
+  readonly tasks: number;
+}
+
 /**
  * Discovers the partitions that one subtask reads. The assignment depends only on the topic and the
  * partition number, so subtasks that check at different times agree.
@@ -18,6 +24,7 @@ export class OwnPartitions {
   readonly #client: KafkaClient;
   readonly #options: Options;
   readonly #context: Pick<SourceContext, "positions" | "subtask" | "subtasks">;
+  readonly #share: TaskShare;
   readonly #found = new Set<string>();
   /** Each topic's number of partitions when the pipeline first started. */
   readonly #initialCounts = new Map<string, number>();
@@ -26,7 +33,9 @@ export class OwnPartitions {
     client: KafkaClient,
     options: Options,
     context: Pick<SourceContext, "positions" | "subtask" | "subtasks">,
+    share: TaskShare = { task: 0, tasks: 1 },
   ) {
+    this.#share = share;
     this.#client = client;
     this.#options = options;
     this.#context = context;
@@ -44,6 +53,7 @@ export class OwnPartitions {
       for (const [number, partition] of (await this.#partitionsOf(topic)).entries()) {
         const split = { topic, partition };
         if ((at + number) % this.#context.subtasks !== this.#context.subtask) continue;
+        if (partition % this.#share.tasks !== this.#share.task) continue;
         if (!this.#found.has(splitName(split))) own.push(split);
       }
     }

@@ -1,5 +1,9 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { systemClock } from "@quorate/runtime";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   type KafkaMessage,
   type KafkaProgram,
@@ -9,16 +13,22 @@ import {
   type KafkaSourceOptions,
   runOnKafka,
 } from "../../../src/connectors/kafka/index.ts";
-import type { KafkaSource } from "../../../src/connectors/kafka/kafka-source.ts";
+import { EARLIEST, offsetAt } from "../../../src/connectors/kafka/offsets.ts";
+import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
+import { taskOf } from "../../../src/connectors/kafka/tasks/repartition.ts";
 import {
   boundedDisorder,
   createPipeline,
   type DataStream,
+  fromArray,
+  MemorySink,
   type Pipeline,
+  runPipeline,
   tumbling,
 } from "../../../src/index.ts";
+import { lmdbState } from "../../../src/lmdb/index.ts";
 import { Broker } from "./broker.ts";
-import { batchesOf, contentOf, fill, textsOf } from "./topics.ts";
+import { contentOf, fill } from "./topics.ts";
 
 interface Order {
   readonly id: string;
@@ -27,7 +37,6 @@ interface Order {
 }
 
 const COUNT = { create: () => 0, add: (sum: number) => sum + 1, result: (sum: number) => sum };
-const SPLIT = /^operator total received the key "north" from partitions \d and \d.*second pipeline/;
 const WAIT = { timeout: 60_000, interval: 20 };
 const north = (id: string): Order => ({ id, district: "north" });
 
@@ -87,7 +96,8 @@ async function application(build: (pipeline: Pipeline) => DataStream<string>) {
   return {
     name,
     output,
-    start: (options?: Partial<KafkaProgramOptions>) => start(pipeline, name, options),
+    start: (options?: Partial<KafkaProgramOptions>, clock = systemClock) =>
+      start(pipeline, name, options, clock),
     committed: async () => (await contentOf(broker.address, output)).toSorted(),
   };
 }
@@ -96,185 +106,230 @@ async function start(
   pipeline: Pipeline,
   name: string,
   options?: Partial<KafkaProgramOptions>,
+  clock = systemClock,
 ): Promise<KafkaProgram> {
   const connection = { brokers: [broker.address], application: name };
-  const program = await runOnKafka(pipeline, { ...connection, commitEveryMs: 20, ...options });
+  const settings = { ...connection, commitEveryMs: 20, ...options };
+  const program = await runOnKafka(pipeline, settings, { clock });
   programs.push(program);
   return program;
 }
 
-function splitKey(message = SPLIT): object {
-  return { code: "invalid-graph", message: expect.stringMatching(message) };
+const timed = (idleAfterMs = Infinity) => ({
+  watermarks: boundedDisorder(({ atMs = 0 }: Order) => atMs, 0, { idleAfterMs }),
+});
+
+function countPerTen(orders: DataStream<Order>): DataStream<string> {
+  return orders
+    .keyBy(({ district }) => district)
+    .window(tumbling(10))
+    .aggregate(COUNT, (count, { key, startMs }) => `${key} ${startMs} ${count}`)
+    .named("total");
 }
 
-describe("a key that reaches an operator in two partitions", () => {
-  it("fails the program before anything is committed, and at every restart", async () => {
-    const input = await topicOf([north("a")], [north("b")], [north("c")], [north("d")]);
-    const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
-    await expect((await app.start({ commitEveryMs: 1 })).done).rejects.toMatchObject(splitKey());
-    await expect(app.start()).rejects.toMatchObject(splitKey());
-    expect(await app.committed()).toEqual([]);
-  });
+const byDistrict = ({ district }: Order): string => district;
+const pair = (one: Order, other: Order): string => `${one.id} ${other.id}`;
 
-  it("keeps a fast task from committing while another has not read its first records", async () => {
-    const input = await topicOf([north("a")], [north("b")]);
-    let release = (): void => {};
-    const released = new Promise<void>((resolve) => (release = resolve));
-    const orders = source(input) as KafkaSource<Order>;
-    const slow = orders.restrictedTo(1);
-    const fast = orders.restrictedTo(0);
-    const open = slow.open.bind(slow);
-    slow.open = (context) => released.then(() => open(context));
-    orders.restrictedTo = (partition) => (partition === 0 ? fast : slow);
-    const app = await application((pipeline) => countByDistrict(pipeline.from(orders)));
-    const program = await app.start({ commitEveryMs: 1, sessionTimeoutMs: 30_000 });
-    const written = async (): Promise<unknown[]> => {
-      const batches = await batchesOf(textsOf(broker.address, app.output, "uncommitted"));
-      return batches.flatMap(({ records }) => records);
-    };
-    try {
-      await expect.poll(written, WAIT).toEqual(["north 1"]);
-      // Each read takes several round trips, in which the fast task would have committed.
-      for (let read = 0; read < 5; read++) expect(await app.committed()).toEqual([]);
-    } finally {
-      release();
-    }
-    await expect(program.done).rejects.toMatchObject(splitKey());
-    // The marker is visible only if the fast task has aborted its transaction.
-    await fill(broker.address, app.output, ["marker"]);
-    expect(await app.committed()).toEqual(["marker"]);
-  });
+const PROGRAMS: Record<string, (a: DataStream<Order>, b: DataStream<Order>) => DataStream<string>> =
+  {
+    "a running count": (a, b) => countByDistrict(a.union(b)),
+    "a window over a union": (a, b) => countPerTen(a.union(b)),
+    "a window after a window with another key": (a, b) =>
+      a
+        .union(b)
+        .keyBy(({ id }) => id.slice(-1))
+        .window(tumbling(5))
+        .aggregate(COUNT, (count) => count)
+        .keyBy((count) => count)
+        .window(tumbling(50))
+        .aggregate(COUNT, (count, { key, startMs }) => `${key} ${startMs} ${count}`),
+    "an interval join": (a, b) =>
+      a.keyBy(byDistrict).intervalJoin(b.keyBy(byDistrict), { fromMs: -10, toMs: 10 }, pair),
+    "a window join": (a, b) =>
+      a.keyBy(byDistrict).join(b.keyBy(byDistrict)).window(tumbling(20)).apply(pair),
+  };
 
-  it("stops the commits of a process that has seen no new key itself", async () => {
-    const input = await topicOf([north("a")], [{ id: "b", district: "south" }]);
-    const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
-    const program = await app.start();
-    await expect.poll(app.committed, WAIT).toHaveLength(2);
-    // Write the claim that another process would write. This also pins the topic's format.
-    const claims = sink(`${app.name}-key-claims`, (key: string) => ({ key, value: "1" }));
-    const writer = await claims.open({ id: "claims", subtask: 0, subtasks: 1 });
-    await writer.write(['["key",1,"total","string","north"]']);
-    await writer.close?.();
-    await append(input, 0, [north("c")]);
-    await expect(program.done).rejects.toMatchObject(splitKey());
-    expect(await app.committed()).toEqual(["north 1", "south 1"]);
+describe("keys that are spread over the partitions", () => {
+  const orders = Array.from({ length: 300 }, (_, atMs) => {
+    return { id: `${atMs * 7}`, district: `d${atMs % 11}`, atMs };
   });
+  const end: Order = { id: "end", district: "end", atMs: 10_000 };
+  /** Each partition has its own period of event time, so a fast task is far ahead of the others. */
+  const spread = (count: number): Order[][] =>
+    Array.from({ length: count }, (_, at) => [
+      ...orders.slice((at * 300) / count, ((at + 1) * 300) / count),
+      end,
+    ]);
 
-  it("fails when the partitions belong to different processes", async () => {
-    const input = await topicOf([], []);
-    const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
-    const both = [
-      await app.start({ sessionTimeoutMs: 1_500 }),
-      await app.start({ sessionTimeoutMs: 1_500 }),
-    ];
-    await expect.poll(() => both.map(({ partitions }) => partitions.length), WAIT).toEqual([1, 1]);
-    await append(input, 0, [north("a")]);
-    await expect.poll(app.committed, WAIT).toEqual(["north 1"]);
-    await append(input, 1, [north("b")]);
-    for (const { done } of both) await expect(done).rejects.toMatchObject(splitKey());
-    expect(await app.committed()).toEqual(["north 1"]);
-  });
-
-  it("fails at a second keyBy", async () => {
-    const input = await topicOf([north("a")], [north("b")]);
-    const app = await application((pipeline) => {
-      const byId = pipeline.from(source(input)).keyBy(({ id }) => id);
-      return countByDistrict(byId.reduce((_, latest) => latest));
-    });
-    await expect((await app.start()).done).rejects.toMatchObject(splitKey());
-    expect(await app.committed()).toEqual([]);
-  });
-
-  it.each(["union", "intervalJoin", "window join"])(
-    "fails when differently partitioned topics are combined by %s",
-    async (kind) => {
-      const topicA = await topicOf([north("a")], []);
-      const topicB = await topicOf([], [north("b")]);
-      const app = await application((pipeline) => combine(kind, pipeline, topicA, topicB));
-      await expect((await app.start()).done).rejects.toMatchObject(splitKey());
-      expect(await app.committed()).toEqual([]);
+  it.each(Object.entries(PROGRAMS))(
+    "give the result of runPipeline for %s, on topics with 4 and 3 partitions",
+    async (_, build) => {
+      const local = createPipeline();
+      const expected = new MemorySink<string>();
+      build(local.from(fromArray(orders), timed()), local.from(fromArray(orders), timed())).to(
+        expected,
+        "out",
+      );
+      await runPipeline(local).done;
+      const [a, b] = [await topicOf(...spread(4)), await topicOf(...spread(3))];
+      const app = await application((pipeline) =>
+        build(pipeline.from(source(a), timed()), pipeline.from(source(b), timed())),
+      );
+      const program = await app.start();
+      const results = async () => (await app.committed()).filter((one) => !one.startsWith("end"));
+      await expect.poll(results, WAIT).toEqual(expected.committed.toSorted());
+      expect(program.dropped.total).toBe(0);
     },
   );
 
-  it("fails when the key is in state that was stored without claims", async () => {
-    const input = await topicOf([north("a")], []);
-    const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
-    const unchecked = await app.start({ perPartition: ["total"] });
-    await expect.poll(app.committed, WAIT).toEqual(["north 1"]);
-    await unchecked.stop();
-    await append(input, 1, [north("b")]);
-    await expect((await app.start()).done).rejects.toMatchObject(splitKey());
-    expect(await app.committed()).toEqual(["north 1"]);
-  });
-
-  it("is counted correctly after a first pipeline has written a topic with that key", async () => {
-    const orders = Array.from({ length: 12 }, (_, id) => ({ id: `${id}`, district: `d${id % 3}` }));
-    const input = await topicOf(orders.slice(0, 4), orders.slice(4, 8), orders.slice(8));
-    const byDistrict = await topicOf([], []);
-    const encode = (order: Order) => ({ key: order.district, value: JSON.stringify(order) });
-    const rekey = createPipeline().from(source(input)).to(sink(byDistrict, encode), "by district");
-    await start(rekey, `rekeys-${input}`);
-    const app = await application((pipeline) => countByDistrict(pipeline.from(source(byDistrict))));
+  it("close their windows although a partition is empty, once it is idle", async () => {
+    const input = await topicOf([{ ...north("a"), atMs: 1 }, end], []);
+    const app = await application((pipeline) =>
+      countPerTen(pipeline.from(source(input), timed(500))),
+    );
     await app.start();
-    const expected = ["d0", "d1", "d2"].flatMap((key) => [1, 2, 3, 4].map((n) => `${key} ${n}`));
-    await expect.poll(app.committed, WAIT).toEqual(expected);
+    await expect.poll(app.committed, WAIT).toEqual(["north 0 1"]);
   });
 
-  it("is allowed in the operators that perPartition lists", async () => {
-    const input = await topicOf([north("a"), north("b")], [north("c")]);
+  it("name the empty partition that holds event time back", async () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const input = await topicOf([{ ...north("a"), atMs: 1 }], []);
+    let aheadMs = 0;
+    let seen = 0;
+    const app = await application((pipeline) =>
+      countPerTen(pipeline.from(source(input), timed()).filter(() => ++seen > 0)),
+    );
+    const clock = Object.assign(Object.create(systemClock), {
+      wallTime: () => systemClock.wallTime() + aheadMs,
+    });
+    await app.start({}, clock);
+    await expect.poll(() => seen, WAIT).toBe(1);
+    aheadMs = 61_000;
+    await append(input, 0, [end]);
+    await expect
+      .poll(() => warn.mock.calls.join(), WAIT)
+      .toMatch(/operator total has waited a minute for partition 1.*idleAfterMs/);
+  });
+
+  it("are counted on when the topic gets more partitions", async () => {
+    const input = await topicOf([north("a")], [north("b")]);
+    const app = await application((pipeline) =>
+      countByDistrict(pipeline.from(source(input, { discoverEveryMs: 20 }))),
+    );
+    await app.start();
+    await expect.poll(app.committed, WAIT).toHaveLength(2);
+    await broker.admin.createPartitions({ topics: [{ name: input, count: 3 }] });
+    await append(input, 2, [north("c")]);
+    await expect.poll(app.committed, WAIT).toEqual(["north 1", "north 2", "north 3"]);
+  });
+
+  it("are deleted from the repartition topic once they are processed", async () => {
+    const input = await topicOf([north("a")], [north("b")]);
     const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
-    await expect(app.start({ perPartition: ["totl"] })).rejects.toThrow(/"totl".*\["total"\]/);
-    await app.start({ perPartition: ["total"] });
-    await expect.poll(app.committed, WAIT).toEqual(["north 1", "north 1", "north 2"]);
+    const first = await app.start();
+    await expect.poll(app.committed, WAIT).toHaveLength(2);
+    await first.stop();
+    await app.start();
+    const client = new KafkaClient({ brokers: [broker.address] });
+    const split = { topic: `${app.name}-repartition`, partition: taskOf("north", 2) };
+    await expect.poll(() => offsetAt(client, split, EARLIEST), WAIT).toBeGreaterThan(0);
+    await client.close();
+  });
+
+  it("may be in records of any size, and in objects with methods while they need not move", async () => {
+    class Large {
+      readonly padding = "x".repeat(200_000);
+    }
+    class Named {
+      name(): string {
+        return "north";
+      }
+    }
+    const home = taskOf("north", 2);
+    const input = await topicOf([], []);
+    const app = await application((pipeline) =>
+      pipeline
+        .from(source(input))
+        .map(({ id }) => (id === "large" ? new Large() : new Named()))
+        .keyBy(() => "north")
+        .aggregate(COUNT, String)
+        .named("total"),
+    );
+    await append(input, home, [north("named")]);
+    await append(input, 1 - home, Array(8).fill(north("large")));
+    const program = await app.start();
+    await expect.poll(app.committed, WAIT).toHaveLength(9);
+    await append(input, 1 - home, [north("named")]);
+    await expect(program.done).rejects.toThrow(
+      /total.*an instance of Named would lose its methods/,
+    );
   });
 });
 
-function combine(kind: string, pipeline: Pipeline, a: string, b: string): DataStream<string> {
-  const left = pipeline.from(source(a));
-  const right = pipeline.from(source(b));
-  if (kind === "union") return countByDistrict(left.union(right));
-  const lefts = left.keyBy(({ district }) => district);
-  const rights = right.keyBy(({ district }) => district);
-  const pair = (one: Order, other: Order): string => `${one.id}${other.id}`;
-  if (kind === "window join")
-    return lefts.join(rights).window(tumbling(10)).apply(pair).named("total");
-  return lefts.intervalJoin(rights, { fromMs: -10, toMs: 10 }, pair).named("total");
-}
+describe("perPartition", () => {
+  const districts = Array.from({ length: 12 }, (_, at) => ({ id: "", district: `d${at}` }));
 
-describe("keys that stay in their partitions", () => {
-  const south: Order = { id: "s", district: "south" };
-
-  it("keep their state when the check is first applied, with any partitioner", async () => {
-    const input = await topicOf([south], [north("a")]);
+  it("keeps an operator's records in their partitions", async () => {
+    const input = await topicOf([north("a"), north("b")], [north("c")]);
     const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
-    const unchecked = await app.start({ perPartition: ["total"] });
-    await expect.poll(app.committed, WAIT).toEqual(["north 1", "south 1"]);
-    await unchecked.stop();
-    await append(input, 0, [south]);
-    await append(input, 1, [north("b")]);
-    await app.start();
-    await expect.poll(app.committed, WAIT).toEqual(["north 1", "north 2", "south 1", "south 2"]);
+    await expect(app.start({ perPartition: ["totl"] })).rejects.toThrow(/"totl".*\["total"\]/);
+    await app.start({ perPartition: ["total"], maxCheckedKeys: 10 });
+    await expect.poll(app.committed, WAIT).toEqual(["north 1", "north 1", "north 2"]);
   });
 
-  it("are joined across co-partitioned topics", async () => {
-    const topicA = await topicOf([south], [north("a")]);
-    const topicB = await topicOf([south], [north("b")]);
-    const app = await application((pipeline) => combine("intervalJoin", pipeline, topicA, topicB));
-    await app.start();
-    await expect.poll(app.committed, WAIT).toEqual(["ab", "ss"]);
+  it.each(["memory", "LMDB"])(
+    "can be removed, which moves the state in %s to the task of each key, but not added",
+    async (backend) => {
+      const directory = await mkdtemp(join(tmpdir(), "quorate-handover-"));
+      onTestFinished(() => rm(directory, { recursive: true }));
+      const state = backend === "LMDB" && { state: lmdbState({ directory, maxRowsInMemory: 2 }) };
+      const input = await topicOf(districts.slice(0, 6), districts.slice(6), []);
+      const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
+      const local = await app.start({ perPartition: ["total"], ...state });
+      await expect.poll(app.committed, WAIT).toHaveLength(12);
+      await local.stop();
+      for (const count of [2, 3]) {
+        await append(input, count - 1, districts);
+        const program = await app.start({ ...state });
+        await expect.poll(app.committed, WAIT).toHaveLength(12 * count);
+        await program.stop();
+      }
+      const expected = districts.flatMap(({ district }) =>
+        [1, 2, 3].map((n) => `${district} ${n}`),
+      );
+      expect(await app.committed()).toEqual(expected.toSorted());
+      await expect(app.start({ perPartition: ["total"] })).rejects.toThrow(
+        /stored without "total"/,
+      );
+    },
+  );
+
+  it("cannot be removed while a key has state in two partitions", async () => {
+    const input = await topicOf([north("a")], [north("b")]);
+    const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
+    const local = await app.start({ perPartition: ["total"] });
+    await expect.poll(app.committed, WAIT).toHaveLength(2);
+    await local.stop();
+    await expect((await app.start()).done).rejects.toMatchObject({
+      code: "incompatible-state",
+      message: expect.stringMatching(/^operator total has state for the key "north" in partitions/),
+    });
   });
 
-  it("are sampled beyond maxCheckedKeys, with one warning", async () => {
-    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
-    const orders = Array.from({ length: 40 }, (_, id) => ({ id: "", district: `d${id}` }));
-    const input = await topicOf(orders.slice(0, 20), orders.slice(20));
+  it("fails when its topic gets more partitions, and at every restart", async () => {
+    const input = await topicOf([north("a")], [{ id: "b", district: "south" }]);
     const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
-    await app.start({ maxCheckedKeys: 10 });
-    await expect.poll(app.committed, WAIT).toHaveLength(40);
-    expect(warn).toHaveBeenCalledExactlyOnceWith(
-      expect.stringContaining("more than maxCheckedKeys (10) keys"),
-      expect.objectContaining({ code: "QUORATE_KAFKA_KEY_SAMPLE" }),
-    );
+    const program = await app.start({ perPartition: ["total"] });
+    await expect.poll(app.committed, WAIT).toHaveLength(2);
+    await broker.admin.createPartitions({ topics: [{ name: input, count: 3 }] });
+    await append(input, 0, [north("c")]);
+    const failure = {
+      code: "incompatible-state",
+      message: expect.stringContaining("has 3 partitions, but the application needs 2"),
+    };
+    await expect(program.done).rejects.toMatchObject(failure);
+    await expect(app.start({ perPartition: ["total"] })).rejects.toMatchObject(failure);
+    expect(await app.committed()).toEqual(["north 1", "south 1"]);
   });
 });
 
@@ -313,10 +368,15 @@ describe("a broadcast stream", () => {
     await expect.poll(app.committed, WAIT).toEqual(["rule", "rule", "second", "second"]);
   });
 
-  it("from several partitions is rejected, or gets a warning if the operator has state", async () => {
+  it("from several partitions reaches every task once", async () => {
+    const app = await withRules(await topicOf([rule], [{ ...rule, id: "second" }]));
+    await app.start();
+    await expect.poll(app.committed, WAIT).toEqual(["rule", "rule", "second", "second"]);
+  });
+
+  it("stays per partition, with a warning, if the operator has state from such a run", async () => {
     const app = await withRules(await topicOf([rule], [rule]));
-    const message = /^each task of operator rules would receive only one partition/;
-    await expect(app.start()).rejects.toMatchObject(splitKey(message));
+    const message = /^each task of operator rules receives only one partition/;
     const allowed = await app.start({ perPartition: ["rules"] });
     await expect.poll(app.committed, WAIT).toEqual(["rule", "rule"]);
     await allowed.stop();
@@ -327,22 +387,6 @@ describe("a broadcast stream", () => {
 });
 
 describe("runOnKafka", () => {
-  it("fails when an input topic gets more partitions, and at every restart", async () => {
-    const input = await topicOf([north("a")], [{ id: "b", district: "south" }]);
-    const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
-    const program = await app.start();
-    await expect.poll(app.committed, WAIT).toHaveLength(2);
-    await broker.admin.createPartitions({ topics: [{ name: input, count: 3 }] });
-    await append(input, 0, [north("c")]);
-    const failure = {
-      code: "incompatible-state",
-      message: expect.stringContaining("has 3 partitions, but the application started with 2"),
-    };
-    await expect(program.done).rejects.toMatchObject(failure);
-    await expect(app.start()).rejects.toMatchObject(failure);
-    expect(await app.committed()).toEqual(["north 1", "south 1"]);
-  });
-
   it("counts late, invalid and skipped records, and warns of them", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     const input = await topicOf([100, 1, 2].map((atMs) => ({ ...north("a"), atMs })));

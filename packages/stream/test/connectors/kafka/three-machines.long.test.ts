@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kafkaSink, kafkaSource } from "../../../src/connectors/kafka/index.ts";
-import { Broker } from "./broker.ts";
+import { Broker, BROKERS } from "./broker.ts";
 import { contentOf } from "./topics.ts";
 
 const PARTITIONS = 6;
@@ -21,14 +21,14 @@ interface Event {
   readonly partition: number;
 }
 
-describe("a program on three machines", () => {
+describe.each(BROKERS)("a program on three machines with the broker %s", (kind) => {
   let broker: Broker;
   const started: Machine[] = [];
   let directory = "";
   beforeAll(async () => {
-    broker = await Broker.start();
+    broker = await Broker[kind]();
     directory = await mkdtemp(join(tmpdir(), "quorate-machines-"));
-    for (const topic of ["events", "counts", "windows"])
+    for (const topic of ["events", "counts", "windows", "totals"])
       await broker.createTopic(topic, PARTITIONS);
   });
   afterAll(async () => {
@@ -47,8 +47,8 @@ describe("a program on three machines", () => {
     await Promise.all(started.map((machine) => machine.has(PARTITIONS / 3)));
     await waitForRecords("counts", EVENTS / 3);
     await write(events.slice(EVENTS / 3, (2 * EVENTS) / 3));
-    // Wait until all results are written. The second process has its own in an open transaction.
-    await waitForRecords("counts", (2 * EVENTS) / 3, "uncommitted");
+    // The second process now has results and records for the others in an open transaction.
+    await waitForRecords("counts", EVENTS / 3 + EVENTS / 3 / PARTITIONS, "uncommitted");
     started[1]?.kill();
     await Promise.all([0, 2].map(async (machine) => started[machine]?.has(PARTITIONS / 2)));
     // Another process hangs until its session expires, and then resumes.
@@ -63,12 +63,15 @@ describe("a program on three machines", () => {
 
     const windows = windowsOf(events);
     await waitForRecords("windows", windows.length);
+    const totals = totalsOf(events);
+    await waitForRecords("totals", totals.length);
     // A graceful stop commits all work, without duplicates.
     expect(await started[0]?.stop()).toBe(0);
     await started[2]?.has(PARTITIONS);
     expect(await started[2]?.stop()).toBe(0);
     expect(sorted(await contentOf(broker.address, "counts"))).toEqual(sorted(countsOf(events)));
     expect(sorted(await contentOf(broker.address, "windows"))).toEqual(sorted(windows));
+    expect(sorted(await contentOf(broker.address, "totals"))).toEqual(sorted(totals));
   });
 
   async function write(events: readonly Event[]): Promise<void> {
@@ -100,10 +103,10 @@ describe("a program on three machines", () => {
   }
 });
 
-/** Each key stays in one partition, and event times increase. */
+/** Each key is in all partitions, and event times increase. */
 function eventOf(at: number): Event {
   const key = at % KEYS;
-  return { key: `key ${key}`, atMs: at * 7, partition: key % PARTITIONS };
+  return { key: `key ${key}`, atMs: at * 7, partition: Math.floor(at / 7) % PARTITIONS };
 }
 
 function endOf(partition: number): Event {
@@ -127,6 +130,14 @@ function windowsOf(events: readonly Event[]): readonly string[] {
     counts.set(window, (counts.get(window) ?? 0) + 1);
   }
   return [...counts].map(([window, count]) => `${window}: ${count}`);
+}
+
+/** The number of keys in each second. */
+function totalsOf(events: readonly Event[]): readonly string[] {
+  const seconds = windowsOf(events).map((window) => /in (\d+):/.exec(window)![1]!);
+  return [...new Set(seconds)].map((second) => {
+    return `${second}: ${seconds.filter((one) => one === second).length}`;
+  });
 }
 
 function sorted(texts: readonly string[]): readonly string[] {

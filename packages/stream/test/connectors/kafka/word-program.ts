@@ -1,5 +1,5 @@
 /**
- * Counts events by key, and by key and second of event time. A test runs several instances.
+ * Counts events by key and by key and second of event time, and then the keys in each second.
  * Prints `partitions 0,2` when its assignment changes, and stops on SIGTERM.
  *
  * Arguments: broker, application name, commit interval in ms, and optionally a state directory.
@@ -33,14 +33,20 @@ keyed
   .aggregate(count, (sum, key) => ({ key, value: `${key} ${sum}` }))
   .named("counts")
   .to(kafkaSink({ brokers, topic: "counts", encode: (message) => message }), "to counts");
-keyed
+const bySecond = keyed
   .window(tumbling(1_000))
   .aggregate(
     { ...count, merge: (one: number, other: number) => one + other },
-    (sum, { key, startMs }) => ({ key, value: `${key} in ${startMs / 1_000}: ${sum}` }),
+    (sum, { key, startMs }) => ({ key, startMs, value: `${key} in ${startMs / 1_000}: ${sum}` }),
   )
-  .named("by second")
-  .to(kafkaSink({ brokers, topic: "windows", encode: (message) => message }), "to windows");
+  .named("by second");
+bySecond.to(kafkaSink({ brokers, topic: "windows", encode: (message) => message }), "to windows");
+bySecond
+  .keyBy(({ startMs }) => startMs / 1_000)
+  .window(tumbling(1_000))
+  .aggregate(count, (sum, { key }) => ({ value: `${key}: ${sum}` }))
+  .named("keys by second")
+  .to(kafkaSink({ brokers, topic: "totals", encode: (message) => message }), "to totals");
 
 const program = await runOnKafka(pipeline, {
   brokers,

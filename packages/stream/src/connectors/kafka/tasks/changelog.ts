@@ -43,9 +43,9 @@ export async function* changesFrom(
   for (let fetched = await reader.next(); fetched; fetched = await reader.next()) {
     yield fetched.flatMap((one) =>
       one.batches.flatMap((batch) =>
-        Array.from(recordsOf(split, batch, one.fromOffset), ({ key, value }) => {
-          return { key: String(key), value };
-        }),
+        [...recordsOf(split, batch, one.fromOffset)]
+          .filter(({ offset }) => offset < endOffset)
+          .map(({ key, value }) => ({ key: String(key), value })),
       ),
     );
   }

@@ -4,28 +4,35 @@ import type { KafkaClient } from "../kafka-client.ts";
 import { hasProtocolError, kafkaError } from "../kafka-errors.ts";
 import { type BrokerAddress, clientOptions, type KafkaOptions } from "../kafka-options.ts";
 
-/** Creates a compacted topic, unless it exists. -1 replicas selects the brokers' default. */
-export async function createCompactedTopic(
-  connection: KafkaOptions<BrokerAddress>,
-  topic: string,
+const CONFIGS = {
+  changelog: { "cleanup.policy": "compact" },
+  // Tasks delete what they have processed. Small segments let the brokers free that space soon.
+  repartition: { "cleanup.policy": "delete", "retention.ms": "-1", "segment.bytes": "52428800" },
+};
+
+/** Creates a topic unless it exists, and returns its name. -1 replicas is the brokers' default. */
+export async function createInternalTopic(
+  connection: KafkaOptions<BrokerAddress> & { readonly application: string },
+  kind: keyof typeof CONFIGS,
   partitions: number,
   replicas: number,
-): Promise<void> {
+): Promise<string> {
+  const topic = `${connection.application}-${kind}`;
   const admin = new Admin(clientOptions(connection));
   try {
-    const configs = [{ name: "cleanup.policy", value: "compact" }];
+    const configs = Object.entries(CONFIGS[kind]).map(([name, value]) => ({ name, value }));
     await admin.createTopics({ topics: [topic], partitions, replicas, configs });
   } catch (error) {
-    if (hasProtocolError(error, ["TOPIC_ALREADY_EXISTS"])) return;
-    throw kafkaError(`create topic ${topic}`, error);
+    const exists = hasProtocolError(error, ["TOPIC_ALREADY_EXISTS"]);
+    if (!exists) throw kafkaError(`create topic ${topic}`, error);
   } finally {
     await admin.close();
   }
+  return topic;
 }
 
 /**
- * Verifies that the input topics have as many partitions as the state has. Otherwise producers send
- * a key's records to another partition than the one with its state, and no task reads added ones.
+ * Verifies the partition counts that `perPartition` and shared broadcast topics depend on.
  *
  * @throws {StreamError} `incompatible-state`
  */
@@ -38,9 +45,9 @@ export async function checkPartitionCounts(
     const count = await client.partitionCount(topic, metadata);
     if (count === expected) continue;
     const message =
-      `topic ${topic} has ${count} partitions, but the application started with ${expected}. ` +
-      "Its tasks and their state cannot be redistributed. Use a new application name, or read a " +
-      "topic with the original number of partitions";
+      `topic ${topic} has ${count} partitions, but the application needs ${expected}, because it ` +
+      "feeds a broadcast or an operator in perPartition. Use a new application name, or read a " +
+      "topic with that number of partitions";
     throw new StreamError("incompatible-state", message);
   }
 }

@@ -1,7 +1,8 @@
 import { type Change, isUnkeyed, lastOwn, rowsByOperator } from "../../../core/state/changelog.ts";
 import type { RowLog, StateCodec, StoredLayer } from "../../../core/state/layer.ts";
+import { v8Codec } from "../../../v8-codec.ts";
 import type { KafkaClient } from "../kafka-client.ts";
-import { type ChangelogRange, changesFrom } from "./changelog.ts";
+import { type ChangelogRange, changelogRange, changesFrom } from "./changelog.ts";
 
 /** Offsets at the end of a changelog to search for the last commit. Each retry quadruples it. */
 const TAIL_OFFSETS = 64;
@@ -34,6 +35,32 @@ export function positionText(position: Position): string {
   return JSON.stringify(position);
 }
 
+/** Returns each operator's unkeyed state at a task's last commit. Empty if there is none. */
+export async function lastCommit(
+  client: KafkaClient,
+  changelog: string,
+  partition: number,
+): Promise<ReadonlyMap<string, Uint8Array>> {
+  return lastCommitIn(client, await changelogRange(client, changelog, partition), v8Codec);
+}
+
+async function lastCommitIn(
+  client: KafkaClient,
+  range: ChangelogRange,
+  codec: StateCodec,
+): Promise<ReadonlyMap<string, Uint8Array>> {
+  const { beginOffset, endOffset } = range;
+  for (let back = TAIL_OFFSETS; ; back *= 4) {
+    const fromOffset = Math.max(beginOffset, endOffset - back);
+    const changes: Change[] = [];
+    for await (const some of changesFrom(client, range, fromOffset)) {
+      for (const change of some) if (isUnkeyed(change)) changes.push(change);
+    }
+    const own = lastOwn(changes, codec);
+    if (own || fromOffset === beginOffset) return own ?? new Map();
+  }
+}
+
 /**
  * Replays a changelog to operators that store their rows on disk. The changelog is read once, from
  * the position of the operator that is furthest behind. All operators consume a chunk before any
@@ -55,21 +82,10 @@ export class LoggedRows {
   /** Returns the last commit as a layer whose rows are read lazily. Empty if there is none. */
   async layers(): Promise<readonly StoredLayer[]> {
     const { client, range, codec } = this.#options;
-    const { beginOffset, endOffset } = range;
-    for (let back = TAIL_OFFSETS; ; back *= 4) {
-      const fromOffset = Math.max(beginOffset, endOffset - back);
-      const changes: Change[] = [];
-      for await (const some of changesFrom(client, range, fromOffset)) {
-        for (const change of some) if (isUnkeyed(change)) changes.push(change);
-      }
-      const own = lastOwn(changes, codec);
-      if (!own && fromOffset > beginOffset) continue;
-      if (!own) return [];
-      const operators = [...own].map(([id, bytes]) => {
-        return [id, { groups: new Map(), own: [bytes], log: this.#rowLog(id) }] as const;
-      });
-      return [{ id: 1, operators: new Map(operators) }];
-    }
+    const operators = [...(await lastCommitIn(client, range, codec))].map(([id, bytes]) => {
+      return [id, { groups: new Map(), own: [bytes], log: this.#rowLog(id) }] as const;
+    });
+    return operators.length === 0 ? [] : [{ id: 1, operators: new Map(operators) }];
   }
 
   #rowLog(operator: string): RowLog {

@@ -1,11 +1,10 @@
-import { CleanupStack, type Clock, emitWarning, systemClock } from "@quorate/runtime";
+import { type Clock, emitWarning, systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { StateBackend } from "../../../core/state/state-backend.ts";
 import type { Graph } from "../../../graph.ts";
 import type { Pipeline } from "../../../pipeline.ts";
 import { type DropReport, warnOfDropped } from "../../../run/dropped-records.ts";
 import { StreamError, validate } from "../../../stream-error.ts";
-import { v8Codec } from "../../../v8-codec.ts";
 import { KafkaClient } from "../kafka-client.ts";
 import {
   type BrokerAddress,
@@ -13,11 +12,10 @@ import {
   CONNECTION_RULES,
   type KafkaOptions,
 } from "../kafka-options.ts";
-import { changelogRange } from "./changelog.ts";
-import { checkPartitionCounts, createCompactedTopic } from "./internal-topics.ts";
-import { KeyCheck } from "./key-check.ts";
-import { LoggedRows } from "./logged-rows.ts";
+import { checkPartitionCounts, createInternalTopic } from "./internal-topics.ts";
+import { lastCommit } from "./logged-rows.ts";
 import { Membership } from "./membership.ts";
+import { edgeId, RECEIVED_ID } from "./repartitioned-graph.ts";
 import { type KafkaProgram, RunningProgram } from "./running-program.ts";
 import { inputTopics, planTasks, type TaskPlan } from "./task-plan.ts";
 
@@ -28,7 +26,7 @@ export interface KafkaProgramOptions<
   /**
    * The application's name. It must be the same on all machines and unique in the Kafka cluster. It
    * names the consumer group, the transactional IDs (`NAME/3`) and the topics `NAME-changelog` and
-   * `NAME-key-claims`.
+   * `NAME-repartition`.
    */
   readonly application: string;
   /** Interval between commits, in ms. Output is delayed by up to this long. @default 1000 */
@@ -48,19 +46,13 @@ export interface KafkaProgramOptions<
    */
   readonly state?: StateBackend;
   /**
-   * IDs of keyed operators that are meant to work on each partition separately, such as a partial
-   * sum that a later pipeline combines. Their keys and broadcast inputs are not checked.
+   * IDs of keyed operators that work on each partition separately, such as a partial sum that a
+   * later operator combines. Their records stay in their task, and they follow its watermark alone.
    *
    * @default none
    */
   readonly perPartition?: readonly string[];
-  /**
-   * Maximum number of keys, summed over all operators, that are checked for being split across
-   * partitions. Every process holds them in memory. Beyond this limit, a sample of at most this
-   * size is checked, and a process warning is emitted. At most 16,000,000.
-   *
-   * @default 1000000
-   */
+  /** @deprecated Has no effect. */
   readonly maxCheckedKeys?: number;
   /**
    * Called with this process's totals before the commit that includes an operator's first late,
@@ -84,8 +76,7 @@ const RULES: OptionRules<KafkaProgramOptions<BrokerAddress>> = {
   ]),
   state: is.object("a state backend, such as the result of lmdbState", ["open"]),
   perPartition: is.arrayOf(is.nonEmptyString),
-  // A Map holds at most 2 ** 24 entries.
-  maxCheckedKeys: is.integer({ min: 1, max: 16_000_000 }),
+  maxCheckedKeys: is.integer({ min: 1 }),
   onDropped: is.function,
 };
 
@@ -95,7 +86,6 @@ const DEFAULTS = {
   transactionTimeoutMs: 60_000,
   changelogReplicas: -1,
   perPartition: [],
-  maxCheckedKeys: 1_000_000,
   onDropped: warnOfDropped,
 };
 
@@ -109,12 +99,9 @@ type Settings = KafkaProgramOptions<BrokerAddress> &
  * transaction commits output, state changes and positions, so consumers with `read_committed` see
  * the effect of each record exactly once, even after a crash.
  *
- * All sources and sinks must be Kafka's. All input topics must have the same number of partitions,
- * and keep it. A topic that feeds only a broadcast needs one partition, which every task reads.
- *
- * Records do not move between tasks, so all records of a `keyBy` key must have the same partition
- * number. If they do not, `done` rejects with `invalid-graph`. To group by another key, write the
- * records to a topic with that key and read it in a second pipeline.
+ * All sources and sinks must be Kafka's. At each `keyBy`, records move to the task of their key
+ * through an internal topic, so they must be plain data. The number of tasks is the highest number
+ * of partitions among the input topics at the application's first start.
  *
  * @throws {StreamError} `invalid-option`, `invalid-graph`, `incompatible-state`, `unavailable`
  */
@@ -128,39 +115,32 @@ export async function runOnKafka(
   const clock = clockOf("runOnKafka", dependencies) ?? systemClock;
   const { application, commitEveryMs, transactionTimeoutMs, sessionTimeoutMs, state } = settings;
   const graph = pipeline.checkedGraph();
-  const changelog = `${application}-changelog`;
-  const plan = await prepareApplication(graph, settings, changelog);
-  const cleanup = new CleanupStack();
-  try {
-    const keyCheck = await startKeyCheck(plan, settings, clock, cleanup);
-    const { topics, partitions } = plan;
-    const group = { group: application, topics, partitions, sessionTimeoutMs };
-    const membership = new Membership(settings, group);
-    cleanup.add(() => membership.leave());
-    const taskOptions = {
+  const { plan, changelog, repartition } = await prepareApplication(graph, settings);
+  const { topics, partitions } = plan;
+  const group = { group: application, topics, partitions, sessionTimeoutMs };
+  const membership = new Membership(settings, group);
+  const program = new RunningProgram({
+    membership,
+    taskOptions: {
       connection: settings,
       graph,
       plan,
       application,
       changelog,
+      repartition,
       state,
-      keyCheck,
       commitEveryMs,
       transactionTimeoutMs,
-      startTimeoutMs: Math.min(sessionTimeoutMs, transactionTimeoutMs / 2),
       clock,
-    };
-    const program = new RunningProgram({
-      membership,
-      taskOptions,
-      fencedDelayMs: sessionTimeoutMs,
-      onDropped: settings.onDropped,
-      cleanup,
-    });
+    },
+    fencedDelayMs: sessionTimeoutMs,
+    onDropped: settings.onDropped,
+  });
+  try {
     await program.start();
     return program;
   } catch (error) {
-    await cleanup.run().catch(() => {}); // The first error is the one to report.
+    await program.stop();
     throw error;
   }
 }
@@ -173,65 +153,60 @@ function settingsOf(options: KafkaProgramOptions<BrokerAddress>): Settings {
   throw new StreamError("invalid-option", message);
 }
 
-/** Plans the tasks, creates the changelog if it is missing, and checks that the two match. */
+/** Plans the tasks, and creates the internal topics that are missing. */
 async function prepareApplication(
   graph: Graph,
   settings: Settings,
-  changelog: string,
-): Promise<TaskPlan> {
+): Promise<{ readonly plan: TaskPlan; readonly changelog: string; readonly repartition: string }> {
+  const { application, perPartition, changelogReplicas: replicas } = settings;
   const topics = inputTopics(graph);
   const client = new KafkaClient(settings);
   try {
     const counts = new Map<string, number>();
     for (const topic of topics) counts.set(topic, await client.partitionCount(topic));
-    const plan = planTasks(graph, counts, settings.perPartition);
-    await createCompactedTopic(settings, changelog, plan.partitions, settings.changelogReplicas);
-    const storedCount = await client.partitionCount(changelog);
-    const expected = new Map(plan.topics.map((topic) => [topic, storedCount]));
-    await checkPartitionCounts(client, expected, "cached");
-    await checkBroadcasts(client, changelog, plan);
-    return plan;
+    const wanted = planTasks(graph, counts, Math.max(...counts.values()), perPartition);
+    const changelog = await createInternalTopic(settings, "changelog", wanted.partitions, replicas);
+    const tasks = await client.partitionCount(changelog);
+    const stored = await lastCommit(client, changelog, 0);
+    const local = localOperators(graph, planTasks(graph, counts, tasks, perPartition), stored);
+    const plan = planTasks(graph, counts, tasks, [...perPartition, ...local]);
+    await checkPartitionCounts(client, plan.watchedTopics, "cached");
+    if (plan.edges.size > 0) await createInternalTopic(settings, "repartition", tasks, replicas);
+    return { plan, changelog, repartition: `${application}-repartition` };
   } finally {
     await client.close();
   }
 }
 
 /**
- * Rejects a broadcast of which each task would see only one partition. An operator that already has
- * state gets a warning instead, because its producers may write every record to all partitions.
+ * Compares the plan with the stored state, and returns the operators that must stay per partition:
+ * those that have seen one partition of a broadcast, whose producers may write to all partitions.
+ *
+ * @throws {StreamError} `incompatible-state` if `perPartition` has changed for stored state
  */
-async function checkBroadcasts(
-  client: KafkaClient,
-  changelog: string,
-  { partialBroadcasts }: TaskPlan,
-): Promise<void> {
-  if (partialBroadcasts.length === 0) return;
-  const range = await changelogRange(client, changelog, 0);
-  const rows = new LoggedRows({ client, range, topicId: "", codec: v8Codec, nowMs: 0 });
-  const [lastCommit] = await rows.layers();
-  for (const id of partialBroadcasts) {
+function localOperators(
+  graph: Graph,
+  { edges }: TaskPlan,
+  stored: ReadonlyMap<string, unknown>,
+): readonly string[] {
+  return graph.flatMap(({ id, inputs }) => {
+    const changed = inputs.filter((_, input) => {
+      return stored.has(id) && edges.has(edgeId(id, input)) !== stored.has(edgeId(id, input));
+    });
+    const wasLocal = !stored.has(edgeId(id, 0));
+    const name = JSON.stringify(id);
+    if (wasLocal && changed.some(({ exchange }) => exchange?.by === "broadcast")) {
+      const message =
+        `each task of operator ${id} receives only one partition of its broadcast stream, as it ` +
+        `did when its state was stored. If that is intended, set perPartition: [${name}]`;
+      emitWarning("QUORATE_KAFKA_BROADCAST", message);
+      return [id];
+    }
+    // Without a repartition topic so far, a handover moves the state.
+    if (changed.length === 0 || !stored.has(RECEIVED_ID)) return [];
     const message =
-      `each task of operator ${id} would receive only one partition of its broadcast stream. ` +
-      "Read that stream from a topic with one partition, in a source that feeds nothing else. If " +
-      `each partition has all the records that its task needs, set perPartition: [${JSON.stringify(id)}]`;
-    if (!lastCommit?.operators.has(id)) throw new StreamError("invalid-graph", message);
-    emitWarning("QUORATE_KAFKA_BROADCAST", message);
-  }
-}
-
-/** Returns undefined if no key can be split. */
-async function startKeyCheck(
-  { checkedOperators: operators, partitions }: TaskPlan,
-  connection: Settings,
-  clock: Clock,
-  cleanup: CleanupStack,
-): Promise<KeyCheck | undefined> {
-  if (operators.length === 0) return undefined;
-  const { application, changelogReplicas, maxCheckedKeys: maxKeys } = connection;
-  const topic = `${application}-key-claims`;
-  await createCompactedTopic(connection, topic, 1, changelogReplicas);
-  const keyCheck = new KeyCheck({ connection, topic, operators, partitions, maxKeys, clock });
-  cleanup.add(() => keyCheck.close());
-  await keyCheck.start();
-  return keyCheck;
+      `the state of operator ${id} was stored ${wasLocal ? "with" : "without"} ${name} in ` +
+      "perPartition, or with other inputs. Undo that change, or use a new application name";
+    throw new StreamError("incompatible-state", message);
+  });
 }

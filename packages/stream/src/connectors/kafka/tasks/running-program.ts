@@ -1,4 +1,4 @@
-import { type CleanupStack, pause } from "@quorate/runtime";
+import { emitWarning, pause } from "@quorate/runtime";
 import { DropReporter } from "../../../run/drop-reporter.ts";
 import {
   type DroppedByOperator,
@@ -35,9 +35,10 @@ export interface ProgramParts {
   /** Delay before a fenced task restarts, in ms. */
   readonly fencedDelayMs: number;
   readonly onDropped: (dropped: DropReport) => unknown;
-  /** Runs after all tasks have stopped. */
-  readonly cleanup: CleanupStack;
 }
+
+/** One fencing is normal during a rebalance. */
+const FENCINGS_TO_WARN = 2;
 
 interface RunningTask {
   readonly abort: AbortController;
@@ -121,7 +122,7 @@ export class RunningProgram implements KafkaProgram {
 
   async #runTask(partition: number, signal: AbortSignal): Promise<void> {
     const { taskOptions, fencedDelayMs } = this.#parts;
-    while (!signal.aborted) {
+    for (let fencings = 1; !signal.aborted; fencings++) {
       try {
         return await this.#runCounted(partition, signal);
       } catch (error) {
@@ -129,6 +130,12 @@ export class RunningProgram implements KafkaProgram {
         // The group is about to revoke the partition, or the other owner had it only briefly.
         await pause(taskOptions.clock, fencedDelayMs, [signal]);
       }
+      if (fencings !== FENCINGS_TO_WARN || signal.aborted) continue;
+      const message =
+        `partition ${partition} was fenced ${fencings} times while this process owned it, and ` +
+        "repeated its uncommitted work. A transaction probably took longer than " +
+        `transactionTimeoutMs (${taskOptions.transactionTimeoutMs})`;
+      emitWarning("QUORATE_KAFKA_FENCED", message);
     }
   }
 
@@ -162,7 +169,7 @@ export class RunningProgram implements KafkaProgram {
     for (const { abort } of this.#tasks.values()) abort.abort();
     await Promise.all([...this.#tasks.values()].map(({ stopped }) => stopped));
     // If leaving the group fails, the session timeout reassigns the partitions.
-    await this.#parts.cleanup.run().catch(() => {});
+    await this.#parts.membership.leave().catch(() => {});
     await this.#drops.finish(this.dropped);
     this.#isSettled = true;
     if (this.#failure) this.#reject(this.#failure.error);

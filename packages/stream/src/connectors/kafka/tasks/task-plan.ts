@@ -1,22 +1,25 @@
-import type { Graph, GraphNode } from "../../../graph.ts";
+import { type Graph, type GraphNode, upstreamSources } from "../../../graph.ts";
 import { StreamError } from "../../../stream-error.ts";
 import { KafkaSink } from "../kafka-sink.ts";
 import { KafkaSource } from "../kafka-source.ts";
+import { edgeId } from "./repartitioned-graph.ts";
 
 /** How a pipeline is divided into tasks. */
 export interface TaskPlan {
-  /** Number of tasks, which is the number of partitions of each topic in `topics`. */
+  /** Number of tasks, which is the number of partitions of the changelog. */
   readonly partitions: number;
-  /** The topics of which each task reads its own partition. */
+  /** The topics whose partitions are divided among the tasks. */
   readonly topics: readonly string[];
-  /** The topics that must not get more partitions while tasks run, with their current number. */
+  /** The topics that must have a certain number of partitions, with that number. */
   readonly watchedTopics: ReadonlyMap<string, number>;
   /** IDs of the sources that every task reads in full, because they feed only broadcasts. */
   readonly sharedSources: ReadonlySet<string>;
-  /** IDs of the keyed operators that must receive each key in only one task. */
-  readonly checkedOperators: readonly string[];
-  /** IDs of the operators that would receive only one partition of a broadcast stream. */
-  readonly partialBroadcasts: readonly string[];
+  /** The `edgeId` of each input whose records move between tasks. */
+  readonly edges: ReadonlySet<string>;
+  /** IDs of the operators that have such an input. */
+  readonly repartitioned: ReadonlySet<string>;
+  /** IDs of those operators, and of the nodes that they feed. */
+  readonly downstream: ReadonlySet<string>;
 }
 
 /**
@@ -41,30 +44,45 @@ export function inputTopics(graph: Graph): readonly string[] {
 /**
  * @param counts The number of partitions of each input topic.
  * @param perPartition IDs of the operators that are meant to see only their own partition.
- * @throws {StreamError} `invalid-graph`, `invalid-option`
+ * @throws {StreamError} `invalid-option`
  */
 export function planTasks(
   graph: Graph,
   counts: ReadonlyMap<string, number>,
+  partitions: number,
   perPartition: readonly string[],
 ): TaskPlan {
-  const replicated = replicatedNodes(graph, counts);
-  const partitioned = graph.filter((_, at) => !replicated.has(at));
-  const topics = [...new Set(partitioned.flatMap(topicsOf))];
-  const partitions = commonCount(topics, counts);
   checkOperatorIds(graph, perPartition);
-  const checked = partitioned.filter(({ id }) => partitions > 1 && !perPartition.includes(id));
-  const hasPartialBroadcast = ({ inputs }: GraphNode): boolean =>
-    inputs.some(({ exchange, from }) => exchange?.by === "broadcast" && !replicated.has(from));
+  const replicated = replicatedNodes(graph, counts);
+  const edges = new Set<string>();
+  const repartitioned = new Set<string>();
+  const downstream = new Set<string>();
+  const pinned = new Set<GraphNode>();
+  for (const [at, { id, inputs }] of graph.entries()) {
+    const isLocal = perPartition.includes(id);
+    if (isLocal) for (const source of upstreamSources(graph, at)) pinned.add(source);
+    for (const [input, { from, exchange }] of inputs.entries()) {
+      if (downstream.has((graph[from] as GraphNode).id)) downstream.add(id);
+      if (!exchange || partitions === 1 || isLocal || replicated.has(from)) continue;
+      edges.add(edgeId(id, input));
+      repartitioned.add(id);
+      downstream.add(id);
+    }
+  }
   const shared = graph.filter(({ role }, at) => role === "source" && replicated.has(at));
-  const fullyRead = graph.filter((node) => !kafkaSourceOf(node)?.partitions).flatMap(topicsOf);
+  const divided = graph.filter((_, at) => !replicated.has(at));
+  const watch = (nodes: readonly GraphNode[], count: number): (readonly [string, number])[] =>
+    nodes
+      .filter((node) => !kafkaSourceOf(node)?.partitions)
+      .flatMap((node) => topicsOf(node).map((topic) => [topic, count] as const));
   return {
     partitions,
-    topics,
-    watchedTopics: new Map([...counts].filter(([topic]) => fullyRead.includes(topic))),
+    topics: [...new Set(divided.flatMap(topicsOf))],
+    watchedTopics: new Map([...watch([...pinned], partitions), ...watch(shared, 1)]),
     sharedSources: new Set(shared.map(({ id }) => id)),
-    checkedOperators: checked.filter(isKeyed).map(({ id }) => id),
-    partialBroadcasts: checked.filter(hasPartialBroadcast).map(({ id }) => id),
+    edges,
+    repartitioned,
+    downstream,
   };
 }
 
@@ -91,16 +109,6 @@ function replicatedNodes(graph: Graph, counts: ReadonlyMap<string, number>): Rea
       replicated.add(at);
   }
   return replicated;
-}
-
-function commonCount(topics: readonly string[], counts: ReadonlyMap<string, number>): number {
-  const [count, ...others] = new Set(topics.map((topic) => counts.get(topic)));
-  if (count !== undefined && others.length === 0) return count;
-  const list = topics.map((topic) => `${topic} has ${counts.get(topic)}`).join(", ");
-  const message =
-    `all topics of a pipeline must have the same number of partitions, but ${list}. ` +
-    "Copy the records to a topic with the right number in a separate pipeline";
-  throw new StreamError("invalid-graph", message);
 }
 
 function checkOperatorIds(graph: Graph, perPartition: readonly string[]): void {

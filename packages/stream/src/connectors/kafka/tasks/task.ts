@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { type Clock, pause } from "@quorate/runtime";
 import type { Sink } from "../../../connector.ts";
 import { type Change, changesOf, layersOf } from "../../../core/state/changelog.ts";
@@ -14,11 +15,14 @@ import type { KafkaSink } from "../kafka-sink.ts";
 import type { KafkaSource } from "../kafka-source.ts";
 import { LATEST, offsetAt, type TopicPartition } from "../offsets.ts";
 import { Outgoing } from "../outgoing.ts";
-import { Producer } from "../producer.ts";
+import { type OutgoingRecord, Producer } from "../producer.ts";
 import { changelogRange, changelogRecord, changesFrom, PRODUCER_LIMITS } from "./changelog.ts";
+import { Handover } from "./handover.ts";
 import { checkPartitionCounts } from "./internal-topics.ts";
-import type { KeyCheck } from "./key-check.ts";
 import { LoggedRows, positionText } from "./logged-rows.ts";
+import type { MessagePosition } from "./repartition-messages.ts";
+import { RepartitionTopic, writeOnly } from "./repartition-topic.ts";
+import { repartitioned } from "./repartitioned-graph.ts";
 import type { TaskPlan } from "./task-plan.ts";
 
 export interface TaskOptions {
@@ -26,17 +30,14 @@ export interface TaskOptions {
   readonly graph: Graph;
   readonly plan: TaskPlan;
   readonly application: string;
-  /** Name of the changelog topic. */
+  /** Names of the internal topics. */
   readonly changelog: string;
+  readonly repartition: string;
   readonly partition: number;
   /** Undefined if state is in memory. */
   readonly state: StateBackend | undefined;
-  /** Shared by the tasks of this process. Undefined if no key can be split. */
-  readonly keyCheck: KeyCheck | undefined;
   readonly commitEveryMs: number;
   readonly transactionTimeoutMs: number;
-  /** Maximum time that an application's first commit waits for the other tasks to start, in ms. */
-  readonly startTimeoutMs: number;
   /** Called after each commit, with the records that the task has dropped since it started. */
   readonly onCommitted: (dropped: DroppedByOperator) => void;
   /** Called with the same counts just before the commit. */
@@ -46,9 +47,7 @@ export interface TaskOptions {
 
 /** The changelog does not store key groups, so any number works. */
 const KEY_GROUPS = 128;
-/** A source that has returned no record for this long after the task's start counts as empty. */
-const FIRST_FETCH_MS = 1_000;
-/** Interval for conditions that send no notification: other tasks' start, and call timeouts. */
+/** Longest time between two ticks, which fire timers, idle timeouts and call timeouts. */
 const POLL_INTERVAL_MS = 50;
 
 /**
@@ -59,24 +58,30 @@ const POLL_INTERVAL_MS = 50;
 export class Task {
   readonly #options: TaskOptions;
   readonly #client: KafkaClient;
-  readonly #producer: Producer;
+  #producer: Producer;
   /** A separate client, so that fetching the changelog does not block other requests. */
   readonly #restoreClient: KafkaClient;
   #subtask: Subtask | undefined;
-  #startedAtMs = 0;
   #checkpoints = 0;
   /** Whether anything was read or written since the last commit. */
   #isChanged = false;
+  /** The sources' progress at the last commit. Idle timeouts change it without any input. */
+  #progress = "";
   /** Whether a source or an asynchronous call has delivered something since the last step. */
   #isReady = false;
   #wake: () => void = () => {};
 
   constructor(options: TaskOptions) {
-    const { connection, application, partition, transactionTimeoutMs, clock } = options;
+    const { connection, clock } = options;
     this.#options = options;
     this.#client = new KafkaClient(connection, clock);
     this.#restoreClient = new KafkaClient(connection, clock);
-    this.#producer = new Producer(this.#client, {
+    this.#producer = this.#newProducer();
+  }
+
+  #newProducer(): Producer {
+    const { application, partition, transactionTimeoutMs } = this.#options;
+    return new Producer(this.#client, {
       ...PRODUCER_LIMITS,
       transactionTimeoutMs,
       transactionalId: `${application}/${partition}`,
@@ -91,6 +96,8 @@ export class Task {
    */
   async run(signal: AbortSignal): Promise<void> {
     try {
+      await this.#takeOver(signal);
+      if (signal.aborted) return;
       const subtask = await this.#restore();
       this.#subtask = subtask;
       await subtask.open();
@@ -114,10 +121,21 @@ export class Task {
     await this.#producer.end("abort").catch(() => {});
   }
 
+  /** Fences the previous owner, so that the end of the changelog is the task's final state. */
+  async #takeOver(signal: AbortSignal): Promise<void> {
+    await this.#producer.start();
+    const client = this.#restoreClient;
+    const handover = new Handover({ ...this.#options, client, producer: this.#producer });
+    if (!(await handover.isNeeded())) return;
+    await handover.run(signal);
+    if (signal.aborted) return;
+    // A commit returns before it is visible. Starting a producer waits for that.
+    this.#producer = this.#newProducer();
+    await this.#producer.start();
+  }
+
   async #restore(): Promise<Subtask> {
     const { partition, plan, clock, state } = this.#options;
-    // Fence the previous owner first, so that the end of the changelog is its final state.
-    await this.#producer.start();
     const restored = await this.#readChangelog();
     return new Subtask(this.#graph(), {
       codec: v8Codec,
@@ -137,12 +155,9 @@ export class Task {
   }
 
   async #readChangelog(): Promise<readonly StoredLayer[]> {
-    const { changelog, partition, clock, state, keyCheck } = this.#options;
+    const { changelog, partition, clock, state } = this.#options;
     const client = this.#restoreClient;
     const range = await changelogRange(client, changelog, partition);
-    if (keyCheck && !keyCheck.hasStarted(partition)) {
-      await keyCheck.claimStoredKeys(changesFrom(client, range, range.beginOffset), partition);
-    }
     if (state) {
       const { id: topicId } = await client.topic(changelog);
       const nowMs = clock.wallTime();
@@ -155,68 +170,56 @@ export class Task {
     return layersOf(changes, v8Codec);
   }
 
-  /** Adapts the pipeline to read this task's partition and to write in its transaction. */
+  /** Adapts the pipeline to read this task's partitions and to write in its transaction. */
   #graph(): Graph {
-    const { graph, plan, partition, keyCheck } = this.#options;
-    return graph.map((node) => {
+    const { graph, plan, partition: task, connection, repartition: topic, clock } = this.#options;
+    const share = { task, tasks: plan.partitions };
+    const own = graph.map((node) => {
       if (node.role === "sink") return { ...node, sink: this.#inTransaction(node.sink) };
-      if (node.role === "operator") return keyCheck?.observe(node, partition) ?? node;
-      const source = node.source as KafkaSource<never>;
-      return {
-        ...node,
-        source: source.restrictedTo(plan.sharedSources.has(node.id) ? 0 : partition),
-      };
+      if (node.role === "operator" || plan.sharedSources.has(node.id)) return node;
+      return { ...node, source: (node.source as KafkaSource<never>).restrictedTo(share) };
     });
+    const send = (records: readonly OutgoingRecord[]): Promise<void> => this.#send(records);
+    const client = this.#client;
+    const link = new RepartitionTopic({ ...share, connection, client, topic, send, clock });
+    return repartitioned(own, plan.edges, link);
   }
 
   #inTransaction(sink: Sink<never>): Sink<never> {
     const { encode, topic } = (sink as unknown as KafkaSink<unknown>).options;
     const outgoing = new Outgoing(this.#client, topic, encode);
-    return {
-      recover: () => {},
-      open: () => ({
-        write: async (records) => {
-          this.#isChanged = true;
-          await this.#producer.send(await outgoing.records(records));
-        },
-        prepare: () => undefined,
-        commit: () => {},
-      }),
-    };
+    return writeOnly(async (records) => this.#send(await outgoing.records(records)));
+  }
+
+  #send(records: readonly OutgoingRecord[]): Promise<void> {
+    this.#isChanged = true;
+    return this.#producer.send(records);
   }
 
   async #work(subtask: Subtask, signal: AbortSignal): Promise<void> {
     const { clock, commitEveryMs } = this.#options;
-    this.#startedAtMs = clock.now();
     for (let commitAtMs = clock.now() + commitEveryMs; !signal.aborted;) {
       subtask.job.tick(clock.wallTime());
       const isBusy = await this.#excludeFromIdleTime(subtask, this.#step(subtask));
       this.#isChanged ||= isBusy;
       const waitMs = commitAtMs - clock.now();
       if (waitMs <= 0) {
-        const isDone = await this.#excludeFromIdleTime(subtask, this.#commitIfAllStarted(subtask));
-        commitAtMs = clock.now() + (isDone ? commitEveryMs : POLL_INTERVAL_MS);
+        await this.#excludeFromIdleTime(subtask, this.#commit(subtask, false));
+        commitAtMs = clock.now() + commitEveryMs;
       } else if (!isBusy) {
-        await this.#waitUntilReady(waitMs, signal);
+        await this.#waitUntilReady(Math.min(waitMs, POLL_INTERVAL_MS), signal);
       }
     }
   }
 
-  /** Processes one batch, publishes its new keys and writes its output. Returns false if idle. */
+  /** Processes one batch and writes its output. Returns false if there was nothing to do. */
   async #step(subtask: Subtask): Promise<boolean> {
-    const { keyCheck, partition } = this.#options;
     this.#isReady = false;
     const isBusy = subtask.workOn();
-    if (keyCheck && !keyCheck.hasStarted(partition) && this.#hasSeenInput(subtask)) {
-      keyCheck.markStarted(partition);
-    }
-    if (keyCheck?.hasUnpublished) await keyCheck.synchronize();
-    return subtask.isWriteDue ? subtask.drain() : isBusy;
-  }
-
-  #hasSeenInput({ job }: Subtask): boolean {
-    if (this.#options.clock.now() - this.#startedAtMs >= FIRST_FETCH_MS) return true;
-    return [...job.sources.values()].every(({ records }) => records > 0);
+    if (subtask.isWriteDue) return subtask.drain();
+    // Let the other tasks and the group's heartbeat run.
+    if (isBusy) await setImmediate();
+    return isBusy;
   }
 
   async #waitUntilReady(maxMs: number, signal?: AbortSignal): Promise<void> {
@@ -234,41 +237,27 @@ export class Task {
     return result;
   }
 
-  /**
-   * Returns false if the commit is postponed. Without this, the first task to start could commit
-   * partial results before a slower task reveals that their keys are split.
-   */
-  async #commitIfAllStarted(subtask: Subtask): Promise<boolean> {
-    const { keyCheck, clock, startTimeoutMs } = this.#options;
-    if (keyCheck && !keyCheck.haveAllStarted && clock.now() - this.#startedAtMs < startTimeoutMs) {
-      await keyCheck.synchronize();
-      if (!keyCheck.haveAllStarted) return false;
-    }
-    await this.#commit(subtask, false);
-    return true;
-  }
-
   /** Commits output, state and positions atomically. */
   async #commit(subtask: Subtask, isFinal: boolean): Promise<void> {
-    const { changelog, partition, application, keyCheck, onCommitting, onCommitted } =
-      this.#options;
-    if (!this.#isChanged) {
+    const { changelog, partition, application, plan, onCommitting, onCommitted } = this.#options;
+    const progress = progressOf(subtask);
+    if (!this.#isChanged && progress === this.#progress) {
       // An idle task must notice added partitions too, because all new records may go to them.
       if (!isFinal) await this.#checkPartitionCounts("cached");
       return;
     }
+    this.#progress = progress;
     const id = ++this.#checkpoints;
     const { layer } = await this.#checkpoint(subtask, id, isFinal);
     this.#isChanged = false;
     const changes = changesOf(layer, v8Codec);
     await this.#producer.send(changes.map((one) => changelogRecord(changelog, partition, one)));
     // A restart takes its positions from the changelog. These are for tools that monitor lag.
-    await this.#producer.sendOffsets(application, offsetsOf(subtask, partition));
+    await this.#producer.sendOffsets(application, offsetsOf(subtask, partition, plan));
     // Read the position while the transaction is open. After the commit, a new owner may already
     // append.
     const position = await this.#changelogPosition();
     await this.#checkPartitionCounts("fresh");
-    await keyCheck?.synchronize();
     onCommitting(subtask.job.dropped());
     await this.#producer.end("commit");
     onCommitted(subtask.job.dropped());
@@ -317,14 +306,23 @@ function hasCode(error: unknown, code: StreamError["code"]): boolean {
   return error instanceof StreamError && (error.code === code || hasCode(error.cause, code));
 }
 
+function progressOf({ job }: Subtask): string {
+  return [...job.sources.values()].map(({ watermarkMs, isIdle }) => [watermarkMs, isIdle]).join();
+}
+
 /** Returns the task's positions. Those of shared sources are reported by task 0 only. */
-function offsetsOf({ job }: Subtask, partition: number): ReadonlyMap<TopicPartition, number> {
+function offsetsOf(
+  { job }: Subtask,
+  task: number,
+  plan: TaskPlan,
+): ReadonlyMap<TopicPartition, number> {
   const offsets = new Map<TopicPartition, number>();
-  const suffix = `/${partition}`;
   for (const source of job.sources.values()) {
     for (const [split, position] of source.ownPositions) {
-      if (!split.endsWith(suffix)) continue;
-      offsets.set({ topic: split.slice(0, -suffix.length), partition }, position as number);
+      const [topic = "", partition] = split.split("/");
+      if (Number(partition) % plan.partitions !== task) continue;
+      const offset = (position as Partial<MessagePosition>).offset ?? (position as number);
+      offsets.set({ topic, partition: Number(partition) }, offset);
     }
   }
   return offsets;

@@ -1,0 +1,60 @@
+import type { MutantsOfTarget } from "@quorate/sim";
+
+const TASKS = "packages/stream/src/connectors/kafka/tasks";
+
+const mutants: MutantsOfTarget = {
+  target: "stream-tasks",
+  maxSeeds: 200,
+  mutants: [
+    {
+      bug: "the watermark leaves out tasks that have reported to be idle",
+      file: `${TASKS}/repartition.ts`,
+      original: "      if (writer.watermarkMs === Infinity) continue;\n",
+      planted: "      if (writer.isIdle && this.#writers.some((one) => !one.isIdle)) continue;\n",
+    },
+    {
+      bug: "an edge is idle although a task has not caught up with the others",
+      file: `${TASKS}/repartition.ts`,
+      original: " && (leastMs === Infinity || leastMs === writer.watermarkMs);",
+      planted: ";",
+    },
+    {
+      bug: "an idle task does not follow the others",
+      file: `${TASKS}/repartition.ts`,
+      original: "    if (this.#own.isIdle) this.#follow();\n",
+      planted: "",
+    },
+    {
+      bug: "a task reports the end of its idleness only with its next watermark",
+      file: `${TASKS}/repartition.ts`,
+      original: "      this.#own.isIdle = false;\n      this.#report();\n",
+      planted: "      this.#own.isIdle = false;\n",
+    },
+    {
+      bug: "a restarted task still counts as idle",
+      file: `${TASKS}/repartition.ts`,
+      original: "    this.#report(true);\n",
+      planted: "",
+    },
+    {
+      bug: "a watermark overtakes the records of its commit",
+      file: `${TASKS}/repartition-messages.ts`,
+      original: "  return [...moved, ...reports];\n",
+      planted: "  return [...reports, ...moved];\n",
+    },
+    {
+      bug: "a message that was processed in part is repeated in full",
+      file: `${TASKS}/repartition-messages.ts`,
+      original: "{ offset, index: index - at }",
+      planted: "{ offset, index: 0 }",
+    },
+    {
+      bug: "an operator with two inputs stays idle until its watermark rises",
+      file: "packages/stream/src/core/inputs.ts",
+      original: " || hasResumed) {",
+      planted: ") {",
+    },
+  ],
+};
+
+export default mutants;

@@ -1,0 +1,213 @@
+import { integerBetween, pick, type Random } from "@quorate/runtime";
+import assert from "node:assert/strict";
+import {
+  eventsOf,
+  type MessagePosition,
+  messagesOf,
+} from "../src/connectors/kafka/tasks/repartition-messages.ts";
+import type { Sent } from "../src/connectors/kafka/tasks/repartition.ts";
+import { RECEIVED_ID, repartitioned } from "../src/connectors/kafka/tasks/repartitioned-graph.ts";
+import { planTasks } from "../src/connectors/kafka/tasks/task-plan.ts";
+import type { SourceInput } from "../src/core/source-input.ts";
+import { type Change, changesOf, layersOf } from "../src/core/state/changelog.ts";
+import type { Graph } from "../src/graph.ts";
+import { boundedDisorder, createPipeline, fromArray, MemorySink, tumbling } from "../src/index.ts";
+import { Job } from "../src/job.ts";
+import { v8Codec } from "../src/v8-codec.ts";
+
+export const TASK_COVERAGE = ["crashes", "idle sources", "commits within a message"] as const;
+
+interface Event {
+  readonly side: (typeof SIDES)[number];
+  readonly key: number;
+  readonly atMs: number;
+  readonly partition: number;
+}
+
+interface Task {
+  readonly number: number;
+  /** The probability that the task does a step when it is chosen. */
+  speed: number;
+  /** Undefined while the task is down. */
+  job?: Job | undefined;
+  readonly changelog: Change[];
+  /** The task's partition of the repartition topic. It has only committed messages. */
+  readonly inbox: Buffer[];
+}
+
+const SIDES = ["left", "right"] as const;
+const EVENTS = 150;
+const END_MS = 100_000;
+/** Rounds without faults in which all tasks must finish. */
+const FINAL_ROUNDS = 20;
+const COUNT = { create: () => 0, add: (sum: number) => sum + 1, result: (sum: number) => sum };
+
+/** One seed of `stream-tasks`. */
+export class TasksRun {
+  readonly coverage: Record<(typeof TASK_COVERAGE)[number], number> = {
+    crashes: 0,
+    "idle sources": 0,
+    "commits within a message": 0,
+  };
+  readonly output: string[] = [];
+  steps = 0;
+  readonly #random: Random;
+  readonly #graph: Graph = program();
+  readonly #tasks: readonly Task[];
+  readonly #events: Event[] = [];
+
+  constructor(random: Random) {
+    this.#random = random;
+    this.#tasks = Array.from({ length: integerBetween(random, 2, 4) }, (_, number) => {
+      return { number, speed: 1, changelog: [], inbox: [] };
+    });
+  }
+
+  all(): void {
+    const random = this.#random;
+    const partitions = { left: [0], right: [0] };
+    const stepsPerEvent = pick(random, [0, 3, 20]);
+    for (let atMs = 0; atMs < EVENTS; atMs++) {
+      for (const side of SIDES) {
+        if (random.next() > 0.1) continue;
+        partitions[side] = this.#tasks.flatMap(({ number }) => (random.next() < 0.5 ? number : []));
+      }
+      for (const side of SIDES) {
+        if (partitions[side].length === 0) continue;
+        const partition = pick(random, partitions[side]);
+        this.#events.push({ side, key: integerBetween(random, 0, 5), atMs, partition });
+      }
+      for (let step = 0; step < stepsPerEvent; step++) this.#step(pick(random, this.#tasks));
+    }
+    this.#events.push({ side: "left", key: -1, atMs: END_MS, partition: 0 });
+    for (let step = 0; step < 300; step++) this.#step(pick(random, this.#tasks));
+    for (let round = 0; round < FINAL_ROUNDS; round++) {
+      for (const task of this.#tasks) {
+        task.job ??= this.#start(task);
+        for (const side of SIDES) this.#read(task, side, Infinity, true);
+        this.#receive(task, Infinity);
+        this.#commit(task);
+      }
+    }
+    assert.deepEqual(this.output.toSorted(), this.#expected(), "the output differs");
+  }
+
+  #step(task: Task): void {
+    const random = this.#random;
+    if (random.next() < 0.02) task.speed = pick(random, [0.05, 1, 1]);
+    if (random.next() > task.speed) return;
+    this.steps++;
+    task.job ??= this.#start(task);
+    // An idle source is waiting for records, so it gets them as soon as they are written.
+    for (const side of SIDES) if (sourceOf(task, side).isIdle) this.#read(task, side, 1, false);
+    const choice = random.next();
+    if (choice < 0.4) {
+      this.#read(task, pick(random, SIDES), integerBetween(random, 1, 20), random.next() < 0.5);
+    } else if (choice < 0.7) this.#receive(task, integerBetween(random, 1, 40));
+    else if (choice < 0.98) this.#commit(task);
+    else {
+      this.coverage.crashes++;
+      // The sinks' buffers stand for the open transaction.
+      task.job = undefined;
+      task.speed = 0.05;
+    }
+  }
+
+  #start({ number: task, changelog }: Task): Job {
+    const tasks = this.#tasks.length;
+    const { edges } = planTasks(this.#graph, new Map(), tasks, []);
+    const link = { task, tasks, source: fromArray([]), sink: new MemorySink<Sent>() };
+    return jobOf(repartitioned(this.#graph, edges, link), changelog);
+  }
+
+  #read(task: Task, side: Event["side"], limit: number, mayGoIdle: boolean): void {
+    const source = sourceOf(task, side);
+    const own = this.#events.filter((one) => one.side === side && one.partition === task.number);
+    const from = (source.positions.get("") as number | undefined) ?? 0;
+    const records = own.slice(from, from + limit);
+    const position = from + records.length;
+    if (records.length > 0) task.job?.push(source, { records, position });
+    if (mayGoIdle && position === own.length && !source.isIdle) {
+      this.coverage["idle sources"]++;
+      task.job?.push(source, { records: [], position, isIdle: true });
+    }
+  }
+
+  /** Processes up to `limit` events from other tasks. */
+  #receive(task: Task, limit: number): void {
+    const source = sourceOf(task, RECEIVED_ID);
+    const start = source.positions.get("") as MessagePosition | undefined;
+    const messages = task.inbox.map((value, offset) => ({ key: null, value, offset }));
+    const fetched = messages.slice(start?.offset ?? 0, (start?.offset ?? 0) + limit);
+    const next = (start?.offset ?? 0) + fetched.length;
+    const batch = eventsOf({ records: fetched, split: "", position: next }, start);
+    const position = limit < batch.records.length ? batch.positionBefore?.(limit) : batch.position;
+    task.job?.push(source, { records: batch.records.slice(0, limit), position });
+  }
+
+  #commit(task: Task): void {
+    const job = task.job as Job;
+    const position = sourceOf(task, RECEIVED_ID).positions.get("") as MessagePosition | undefined;
+    if (position?.index) this.coverage["commits within a message"]++;
+    task.changelog.push(...changesOf(job.checkpoint(this.steps), v8Codec));
+    assert.deepEqual([...job.dropped().keys()], [], "records were late");
+    for (const [id, sink] of job.sinks) {
+      if (id === "out") this.output.push(...(sink.drain() as string[]));
+      else {
+        for (const { partition, value } of messagesOf(sink.drain() as Sent[])) {
+          this.#tasks[partition]?.inbox.push(value);
+        }
+      }
+    }
+  }
+
+  #expected(): readonly string[] {
+    const job = jobOf(this.#graph, []);
+    for (const side of SIDES) {
+      const records = this.#events.filter((one) => one.side === side && one.atMs < END_MS);
+      const source = job.sources.get(side) as SourceInput<unknown>;
+      job.push(source, { records, position: 0 });
+      job.end(source);
+    }
+    const output = job.sinks.get("out")?.drain() as readonly string[];
+    return output.toSorted();
+  }
+}
+
+/** A join whose right side has changed its key once already, and a window by a third key. */
+function program(): Graph {
+  const pipeline = createPipeline();
+  const watermarks = boundedDisorder(({ atMs }: Event) => atMs, 0);
+  const keyed = (side: string) =>
+    pipeline
+      .from(fromArray<Event>([]), { watermarks })
+      .named(side)
+      .filter(({ key }) => key >= 0)
+      .keyBy(({ key }) => key);
+  const [left, right] = [keyed("left"), keyed("right")];
+  const rekeyed = right.reduce((_, latest) => latest).keyBy(({ key }) => 5 - key);
+  const pairs = left.intervalJoin(rekeyed, { fromMs: -10, toMs: 10 }, (one, other) => {
+    return `${one.atMs}/${other.atMs}`;
+  });
+  const perDigit = pairs
+    .keyBy((pair) => pair.slice(-1))
+    .window(tumbling(20))
+    .aggregate(COUNT, (sum, { key, startMs }) => `${key} from ${startMs}: ${sum}`);
+  pairs.union(perDigit).to(new MemorySink<string>(), "out");
+  return pipeline.checkedGraph();
+}
+
+function jobOf(graph: Graph, changelog: readonly Change[]): Job {
+  const restored = layersOf(changelog, v8Codec);
+  return new Job(graph, {
+    codec: v8Codec,
+    keyGroups: 8,
+    nowMs: 0,
+    restored,
+    sinkRecords: Infinity,
+  });
+}
+
+function sourceOf({ job }: Task, id: string): SourceInput<unknown> {
+  return job?.sources.get(id) as SourceInput<unknown>;
+}

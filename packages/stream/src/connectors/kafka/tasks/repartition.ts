@@ -1,0 +1,211 @@
+import type { Channel } from "../../../core/channel.ts";
+import type { Exchange } from "../../../core/exchange/exchange-output.ts";
+import { Inputs } from "../../../core/inputs.ts";
+import type { OperatorContext } from "../../../core/operator-context.ts";
+import type { OutputTag } from "../../../core/output-tag.ts";
+import { isKey, type Key } from "../../../core/state/key-groups.ts";
+import { NO_GROUPS } from "../../../core/state/layer.ts";
+import { resumedWatermarkMs } from "../../../core/time/resumed-watermark.ts";
+import { partitionOf } from "../partitioner.ts";
+
+/** A record on its way to another task. */
+export interface MovedRecord {
+  readonly value: unknown;
+  readonly timestampMs: number;
+}
+
+/** How far in event time one task has written its records. */
+export interface Progress {
+  readonly writer: number;
+  readonly watermarkMs: number;
+  readonly isIdle: boolean;
+  /** Set in a task's first report, which the other tasks answer by repeating theirs. */
+  readonly isFirst: boolean;
+}
+
+/** An event for the `Repartition` with the ID `edge`. */
+export type Received = (MovedRecord | Progress) & { readonly edge: string };
+/** An event for the task `target`. */
+export type Sent = Received & { readonly target: number };
+
+/** The side output for events that go to other tasks. */
+export const SENT: OutputTag<Sent> = { name: "sent" };
+
+export interface RepartitionOptions {
+  readonly exchange: Exchange;
+  readonly task: number;
+  readonly tasks: number;
+  /** Called once if this task's input advances for `HELD_MS` while the watermark does not. */
+  readonly onHeld: (slowestTask: number) => void;
+}
+
+interface Writer {
+  watermarkMs: number;
+  isIdle: boolean;
+}
+
+const HELD_MS = 60_000;
+
+/**
+ * Returns the task that has a key's state. This must never change. It is the partition that a Java
+ * producer chooses for the key's text, so records that have it as their message key do not move.
+ */
+export function taskOf(key: Key, tasks: number): number {
+  return partitionOf(Buffer.from(String(key)), tasks);
+}
+
+/**
+ * One task's part of a keyed or broadcast edge. Its first input is the task's own records, which it
+ * forwards or sends to their task. Its second input is what the other tasks have sent.
+ *
+ * The watermark is the minimum over all tasks, including idle ones. An idle task instead raises its
+ * own watermark to that of the others. Only it knows whether it is still idle: if the others left
+ * it out, they would pass the records that it has not committed yet, or that wait while it is down.
+ */
+export class Repartition {
+  readonly channels: readonly Channel<never>[];
+  readonly #context: OperatorContext;
+  readonly #next: Channel<unknown>;
+  readonly #sent: Channel<Sent>;
+  readonly #options: RepartitionOptions;
+  /** The latest progress of each task. */
+  readonly #writers: Writer[];
+  readonly #own: Writer;
+  /** This task's last report. Undefined if the next one must be sent even without a change. */
+  #reported: Progress | undefined;
+  #watermarkMs = -Infinity;
+  #isIdle = false;
+  /** Processing time since which the watermark has not followed this task's input. */
+  #heldSinceMs: number | undefined;
+
+  constructor(context: OperatorContext, next: Channel<unknown>, options: RepartitionOptions) {
+    this.#context = context;
+    this.#next = next;
+    this.#sent = context.sideOutput(SENT);
+    this.#options = options;
+    const [stored] = context.restored.at(-1)?.own ?? [];
+    const watermarksMs = stored ? (context.codec.decode(stored) as readonly number[]) : [];
+    this.#writers = Array.from({ length: options.tasks }, (_, task) => ({
+      watermarkMs: resumedWatermarkMs(watermarksMs[task] ?? -Infinity),
+      isIdle: false,
+    }));
+    this.#own = this.#writers[options.task] as Writer;
+    const control = {
+      watermark: (ms: number) => this.#ownWatermark(ms),
+      idle: () => {
+        this.#own.isIdle = true;
+        this.#advance();
+      },
+      barrier: (checkpointId: number) => this.#barrier(checkpointId),
+      end: () => next.end(),
+    };
+    this.channels = new Inputs(control, [
+      (value, timestampMs) => this.#route(value, timestampMs),
+      (event: Received) => this.#receive(event),
+    ]).channels;
+    // The second input carries watermarks as records, so `control` follows the first one alone.
+    this.channels[1]?.watermark(Infinity);
+    this.#report(true);
+  }
+
+  #route(value: never, timestampMs: number): void {
+    const { exchange, task, tasks } = this.#options;
+    if (exchange.by === "key") {
+      this.#deliver(this.#ownerOf(value, exchange.keyOf), value, timestampMs);
+    } else {
+      for (let step = 1; step <= tasks; step++) {
+        this.#deliver((task + step) % tasks, value, timestampMs);
+      }
+    }
+  }
+
+  #ownerOf(value: never, keyOf: (value: never) => Key): number {
+    try {
+      const key = keyOf(value);
+      if (isKey(key)) return taskOf(key, this.#options.tasks);
+    } catch {}
+    // The local reader hits the same error, and applies its error policy to the record.
+    return this.#options.task;
+  }
+
+  #deliver(target: number, value: unknown, timestampMs: number): void {
+    if (target === this.#options.task) this.#next.record(value, timestampMs);
+    else this.#sent.record({ edge: this.#context.id, target, value, timestampMs }, 0);
+  }
+
+  #receive(event: Received): void {
+    if (event.edge !== this.#context.id) return;
+    if (!("writer" in event)) return this.#next.record(event.value, event.timestampMs);
+    const { writer, watermarkMs, isIdle, isFirst } = event;
+    this.#writers[writer] = { watermarkMs, isIdle };
+    if (isFirst) this.#reported = undefined;
+    this.#advance();
+  }
+
+  #ownWatermark(ms: number): void {
+    const { nowMs } = this.#context.processingTime;
+    if (this.#own.isIdle) {
+      // Report this before the commit's watermarks, or a join could advance by its other input.
+      this.#own.isIdle = false;
+      this.#report();
+    }
+    this.#own.watermarkMs = Math.max(this.#own.watermarkMs, ms);
+    this.#heldSinceMs ??= nowMs;
+    this.#advance();
+    if (nowMs - (this.#heldSinceMs ?? nowMs) < HELD_MS) return;
+    this.#heldSinceMs = Infinity;
+    const slowest = this.#writers.findIndex(({ watermarkMs }) => watermarkMs <= this.#watermarkMs);
+    if (slowest !== this.#options.task) this.#options.onHeld(slowest);
+  }
+
+  #advance(): void {
+    if (this.#own.isIdle) this.#follow();
+    let leastMs = Infinity;
+    let isIdle = true;
+    for (const writer of this.#writers) {
+      if (writer.watermarkMs === Infinity) continue;
+      // An idle task that is behind may not have seen the records that the others have seen.
+      isIdle &&= writer.isIdle && (leastMs === Infinity || leastMs === writer.watermarkMs);
+      leastMs = Math.min(leastMs, writer.watermarkMs);
+    }
+    isIdle &&= leastMs < Infinity;
+    const hasRisen = leastMs > this.#watermarkMs;
+    if (!hasRisen && isIdle === this.#isIdle) return;
+    this.#isIdle = isIdle;
+    if (hasRisen) {
+      this.#watermarkMs = leastMs;
+      this.#heldSinceMs = undefined;
+    }
+    this.#next.watermark(this.#watermarkMs);
+    if (isIdle) this.#next.idle();
+  }
+
+  /** As in `Inputs`, the highest watermark applies if all are idle. */
+  #follow(): void {
+    const open = this.#writers.filter(({ watermarkMs }) => watermarkMs < Infinity);
+    const activeMs = open.filter(({ isIdle }) => !isIdle).map(({ watermarkMs }) => watermarkMs);
+    const othersMs =
+      activeMs.length > 0
+        ? Math.min(...activeMs)
+        : Math.max(...open.map(({ watermarkMs }) => watermarkMs));
+    this.#own.watermarkMs = Math.max(this.#own.watermarkMs, othersMs);
+  }
+
+  #barrier(checkpointId: number): void {
+    this.#report();
+    const own = this.#context.codec.encode(this.#writers.map(({ watermarkMs }) => watermarkMs));
+    this.#context.keep(checkpointId, { groups: NO_GROUPS, own: [own] });
+    this.#next.barrier(checkpointId);
+  }
+
+  #report(isFirst = false): void {
+    const { task, tasks } = this.#options;
+    const { watermarkMs, isIdle } = this.#own;
+    if (this.#reported?.watermarkMs === watermarkMs && this.#reported.isIdle === isIdle) return;
+    const progress = { edge: this.#context.id, writer: task, watermarkMs, isIdle, isFirst };
+    this.#reported = progress;
+    for (let target = 0; target < tasks; target++) {
+      if (target !== task) this.#sent.record({ ...progress, target }, 0);
+    }
+  }
+}

@@ -1,0 +1,82 @@
+import { emitWarning } from "@quorate/runtime";
+import type { Sink, Source } from "../../../connector.ts";
+import type { Exchange } from "../../../core/exchange/exchange-output.ts";
+import { gathering } from "../../../dead-letters.ts";
+import { noEventTime } from "../../../core/time/watermarks.ts";
+import type { Graph, GraphInput, GraphNode } from "../../../graph.ts";
+import { type Received, Repartition, SENT, type Sent } from "./repartition.ts";
+
+/** The ID of the source that reads what other tasks have sent. Changelogs store it. */
+export const RECEIVED_ID = "repartition topic";
+
+/** One task's connection to the others. */
+export interface TaskLink {
+  readonly task: number;
+  readonly tasks: number;
+  readonly source: Source<Received>;
+  readonly sink: Sink<Sent>;
+}
+
+/** The ID of the `Repartition` in front of an operator's input. Changelogs store it. */
+export function edgeId(operator: string, input: number): string {
+  return `${operator} (repartitioned input ${input + 1})`;
+}
+
+/** Inserts a `Repartition` into each edge that `edges` lists. */
+export function repartitioned(graph: Graph, edges: ReadonlySet<string>, link: TaskLink): Graph {
+  if (edges.size === 0) return graph;
+  const nodes: GraphNode[] = [
+    {
+      role: "source",
+      kind: "source",
+      id: RECEIVED_ID,
+      inputs: [],
+      source: link.source as Source<never>,
+      watermarks: noEventTime(),
+    },
+  ];
+  const senders: GraphInput[] = [];
+  const newIndexes: number[] = [];
+  for (const [at, node] of graph.entries()) {
+    const inputs = node.inputs.map((input, number): GraphInput => {
+      const id = edgeId(node.id, number);
+      const shifted = { ...input, from: newIndexes[input.from] as number };
+      if (!edges.has(id)) return shifted;
+      const from = nodes.push(repartitionNode(id, node.id, shifted, link)) - 1;
+      senders.push({ from, tag: SENT.name });
+      return { from };
+    });
+    newIndexes.push(nodes.push({ ...withNaming(node, at), inputs }) - 1);
+  }
+  // One sink for all edges keeps their reports in order.
+  return [...nodes, ...gathering(senders, nodes.length, `${RECEIVED_ID} sink`, link.sink)];
+}
+
+function repartitionNode(
+  id: string,
+  operator: string,
+  input: GraphInput,
+  { task, tasks }: TaskLink,
+): GraphNode {
+  const onHeld = (slowest: number): void =>
+    emitWarning(
+      "QUORATE_KAFKA_WATERMARK",
+      `the event time of operator ${operator} has waited a minute for partition ${slowest}. If ` +
+        "partitions may have no records, set idleAfterMs in the watermark strategy",
+    );
+  const options = { exchange: input.exchange as Exchange, task, tasks, onHeld };
+  return {
+    role: "operator",
+    kind: "repartition",
+    id,
+    inputs: [input, { from: 0 }],
+    create: (context, next) => new Repartition(context, next, options).channels,
+  };
+}
+
+/** A job recognizes a generated ID by the node's index, which the inserted nodes change. */
+function withNaming(node: GraphNode, originalIndex: number): GraphNode {
+  if (node.role !== "operator") return node;
+  const isNamed = node.id !== `${node.kind}-${originalIndex}`;
+  return { ...node, create: (context, next) => node.create({ ...context, isNamed }, next) };
+}
