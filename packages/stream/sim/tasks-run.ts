@@ -6,8 +6,11 @@ import {
   messagesOf,
 } from "../src/connectors/kafka/tasks/repartition-messages.ts";
 import type { Sent } from "../src/connectors/kafka/tasks/repartition.ts";
-import { RECEIVED_ID, repartitioned } from "../src/connectors/kafka/tasks/repartitioned-graph.ts";
-import { planTasks } from "../src/connectors/kafka/tasks/task-plan.ts";
+import {
+  edgeId,
+  RECEIVED_ID,
+  repartitioned,
+} from "../src/connectors/kafka/tasks/repartitioned-graph.ts";
 import type { SourceInput } from "../src/core/source-input.ts";
 import { type Change, changesOf, layersOf } from "../src/core/state/changelog.ts";
 import type { Graph } from "../src/graph.ts";
@@ -115,9 +118,11 @@ export class TasksRun {
 
   #start({ number: task, changelog }: Task): Job {
     const tasks = this.#tasks.length;
-    const { edges } = planTasks(this.#graph, new Map(), tasks, []);
+    const edges = this.#graph.flatMap(({ id, inputs }) =>
+      inputs.flatMap(({ exchange }, input) => (exchange ? edgeId(id, input) : [])),
+    );
     const link = { task, tasks, source: fromArray([]), sink: new MemorySink<Sent>() };
-    return jobOf(repartitioned(this.#graph, edges, link), changelog);
+    return jobOf(repartitioned(this.#graph, new Set(edges), link), changelog);
   }
 
   #read(task: Task, side: Event["side"], limit: number, mayGoIdle: boolean): void {

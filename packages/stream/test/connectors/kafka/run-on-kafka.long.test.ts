@@ -207,7 +207,7 @@ describe("keys that are spread over the partitions", () => {
     aheadMs = 61_000;
     await append(input, 0, [end]);
     await expect
-      .poll(() => warn.mock.calls.join(), WAIT)
+      .poll(() => JSON.stringify(warn.mock.calls), WAIT)
       .toMatch(/operator total has waited a minute for partition 1.*idleAfterMs/);
   });
 
