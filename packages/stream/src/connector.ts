@@ -11,6 +11,14 @@ export interface Batch<T> {
   /** Where to resume the split after these records: any plain value. Checkpoints store it. */
   readonly position: unknown;
   /**
+   * Returns the position from which the split resumes at `records[index]`, so that a checkpoint can
+   * fall inside the batch. Without it, such a checkpoint stores the remaining records instead.
+   *
+   * `dropped` is counted at the end of the batch, so reading from this position must report all of
+   * it again. A source that resumes exactly at the record ends its batch after dropped input.
+   */
+  positionBefore?(index: number): unknown;
+  /**
    * Marks the last batch of the split, which then no longer holds the watermark back.
    *
    * @default false

@@ -17,12 +17,13 @@ import type { LayerPieces, OperatorLayer } from "./core/state/layer.ts";
 import { gateId, layersOf } from "./core/state/restored-layers.ts";
 import type { Filling, PagedRows } from "./core/state/row-store.ts";
 import type { OpenState } from "./core/state/state-backend.ts";
+import { TimeSlice } from "./core/time-slice.ts";
 import { TickedTime } from "./core/time/ticked-time.ts";
 import { type ExchangeEdge, Wiring } from "./core/wiring.ts";
 import type { Graph, GraphNode } from "./graph.ts";
 import type { JobOptions } from "./job.ts";
 
-/** An operator that backpressure interrupted while it was firing timers. */
+/** An operator that had to pause while it was firing timers. */
 export interface Stopped {
   readonly flow: Flow;
   /** Pauses the operator's input. */
@@ -48,6 +49,7 @@ export interface JobHooks {
 /** Creates one instance of each operator of a graph and connects them. */
 export class JobParts {
   readonly time: TickedTime;
+  readonly slice: TimeSlice;
   readonly sources: Map<string, SourceInput<unknown>> = new Map();
   readonly sinks: Map<string, SinkBuffer<unknown>> = new Map();
   readonly outputs: ExchangeOutput[] = [];
@@ -79,7 +81,8 @@ export class JobParts {
     const { isObserved = false, onError = "fail" } = options;
     this.#wrapsInputs = isObserved || graph.some((node) => (node.onError ?? onError) !== "fail");
     this.time = new TickedTime(options.nowMs);
-    this.#wiring = new Wiring(graph, options.subtasks ?? 1);
+    this.slice = new TimeSlice(options.clock);
+    this.#wiring = new Wiring(graph, options.subtasks ?? 1, this.slice);
     for (const { id } of graph) this.counters.set(id, new OperatorCounter());
     const { subtask = 0, subtasks = 1, keyGroups, codec } = options;
     this.#state = options.state?.open({ subtask, subtasks, keyGroups, codec });

@@ -1,3 +1,4 @@
+import type { Clock } from "@quorate/runtime";
 import type { Batch } from "./connector.ts";
 import { recordFailed } from "./core/error-policy.ts";
 import type { ExchangeBatch } from "./core/exchange/exchange-batch.ts";
@@ -26,6 +27,8 @@ export interface JobOptions {
   readonly keyGroups: number;
   /** Processing time at the start. */
   readonly nowMs: number;
+  /** Limits how long one call processes records or timers. @default no limit */
+  readonly clock?: Pick<Clock, "now">;
   /** The layers of the checkpoint to resume from, oldest first. */
   readonly restored?: readonly StoredLayer[];
   /** IDs of removed operators whose state may be discarded. @default none */
@@ -64,8 +67,8 @@ export interface ExchangeOptions {
 
 /**
  * One subtask of every operator in a graph, fused into chains of function calls. A job is
- * synchronous and has no clock or I/O. Its driver pushes batches into `sources` and `gates`, drains
- * `sinks`, calls `tick`, and calls `resume` when backpressure ends.
+ * synchronous and has no I/O. Its driver pushes batches into `sources` and `gates`, drains `sinks`,
+ * calls `tick`, and calls `resume` for work that backpressure or the time limit has interrupted.
  */
 export class Job {
   readonly sources: ReadonlyMap<string, SourceInput<unknown>>;
@@ -129,10 +132,24 @@ export class Job {
     return this.#stopped.length === 0 && this.gates.every((gate) => gate.isEnded);
   }
 
-  /** Whether no batch or timer run is half done, so that a barrier would overtake nothing. */
-  get isBetweenBatches(): boolean {
-    for (const source of this.sources.values()) if (source.isBusy) return false;
-    return this.#stopped.length === 0;
+  /**
+   * Whether a barrier can be sent now.
+   *
+   * @param mayStore Whether the checkpoint may store these records unprocessed. @default never
+   */
+  canCheckpoint(mayStore?: (records: readonly unknown[]) => boolean): boolean {
+    for (const source of this.sources.values()) if (!source.canCheckpoint(mayStore)) return false;
+    return true;
+  }
+
+  /** Whether the barrier in flight has reached the end of every chain. */
+  get isBarrierThrough(): boolean {
+    return this.#arrived >= this.#parts.ends;
+  }
+
+  /** The processing time of the last tick. */
+  get nowMs(): number {
+    return this.#parts.time.nowMs;
   }
 
   /** Whether records are waiting for asynchronous calls. */
@@ -157,6 +174,7 @@ export class Job {
 
   /** Advances processing time, never backwards. Due timers and idle timeouts fire immediately. */
   tick(nowMs: number): void {
+    this.#parts.slice.start();
     this.#parts.time.tick(nowMs);
   }
 
@@ -182,28 +200,49 @@ export class Job {
    * Continues interrupted work and emits completed asynchronous results, as far as
    * backpressure allows.
    *
-   * @returns Whether an asynchronous result was emitted.
+   * @param isReading Whether sources may continue their batches.
+   * @returns Whether there was anything to do.
    * @throws {StreamError} `record-failed`
    */
-  resume(): boolean {
-    let isFlushed = false;
+  resume(isReading = true): boolean {
+    const { slice } = this.#parts;
+    let isAny = false;
     for (const { flow, deferred } of this.#parts.deferred) {
-      if (flow.blocked === 0 && deferred.flush()) isFlushed = true;
+      slice.start();
+      if (flow.blocked === 0 && deferred.flush()) isAny = true;
     }
+    if (this.#stopped.length > 0) slice.start();
     for (let at = 0; at < this.#stopped.length; at++) {
       const { flow, backpressure, resume } = this.#stopped[at] as Stopped;
-      if (flow.blocked > 0 || !resume()) continue;
+      if (flow.blocked > 0) continue;
+      isAny = true;
+      if (!resume()) continue;
       this.#stopped.splice(at, 1);
       backpressure.set(false);
       at = -1;
     }
     for (const source of this.sources.values()) {
-      if (source.isBusy) this.#guarded(source, () => source.resume());
+      if (!isReading || !source.canResume) continue;
+      this.#guarded(source, () => source.resume());
+      isAny = true;
     }
-    return isFlushed;
+    return isAny;
   }
 
-  /** Sends a barrier from all sources. Call it only while `isBetweenBatches`. */
+  /** Forwards one batch from each gate. Returns false if no gate has one ready. */
+  forward(): boolean {
+    let isAny = false;
+    for (const gate of this.gates) {
+      const ready = gate.ready();
+      if (ready.length === 0) continue;
+      this.#parts.slice.start();
+      gate.forward(ready);
+      isAny = true;
+    }
+    return isAny;
+  }
+
+  /** Sends a barrier from all sources. Call it only if `canCheckpoint`. */
   barrier(id: number): void {
     for (const source of this.sources.values()) source.barrier(id);
   }
@@ -245,7 +284,7 @@ export class Job {
    * barrier has reached every chain end and everything is encoded.
    */
   takeLayer(id: number): CheckpointLayer | undefined {
-    if (this.#arrived < this.#parts.ends || this.#encoding.size > 0) return undefined;
+    if (!this.isBarrierThrough || this.#encoding.size > 0) return undefined;
     const operators = this.#layer;
     this.#arrived = 0;
     this.#layer = new Map();
@@ -268,6 +307,7 @@ export class Job {
 
   #guarded(source: SourceInput<unknown>, push: () => void): void {
     this.#pushing = source;
+    this.#parts.slice.start();
     try {
       push();
     } catch (error) {

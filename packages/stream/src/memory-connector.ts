@@ -75,7 +75,8 @@ function* readRoundRobin<T>(
       const { split, values, at } = cursor;
       const records = values.slice(at, at + batchSize);
       cursor.at += records.length;
-      yield { records, split, position: cursor.at, isLast: isLast(cursor) };
+      const positionBefore = (index: number): number => at + index;
+      yield { records, split, position: cursor.at, positionBefore, isLast: isLast(cursor) };
     }
   }
 }

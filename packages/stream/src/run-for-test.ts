@@ -273,7 +273,7 @@ class Attempt {
     const isDrained = await subtask.drain();
     const isFlushed = subtask.job.resume();
     for (const output of subtask.job.outputs) output.flush();
-    return subtask.forward() || isDrained || isFlushed;
+    return subtask.job.forward() || isDrained || isFlushed;
   }
 
   /**

@@ -1,3 +1,10 @@
+import type { TimeSlice } from "./time-slice.ts";
+
+/** Reading the clock costs as much as a fast record, so it is read about this often, in ms. */
+const CHECK_INTERVAL_MS = 0.004;
+/** Most events between two readings. A loop that suddenly becomes slow overruns by this many. */
+const MAX_STRIDE = 32;
+
 /** The backpressure state of one node or gate in a subtask. */
 export class Flow {
   /**
@@ -5,6 +12,30 @@ export class Flow {
    * that are aligning a barrier. Records sent while it is above 0 exceed the buffer limits.
    */
   blocked = 0;
+  readonly #slice: TimeSlice;
+  #checkedAtMs = 0;
+  #stride = 1;
+  /** Events until the clock is read again. */
+  #left = 0;
+
+  constructor(slice: TimeSlice) {
+    this.#slice = slice;
+  }
+
+  /** Whether a loop must pause before its next event, for backpressure or because time is up. */
+  mustPause(): boolean {
+    return this.blocked > 0 || (--this.#left < 0 && this.#isTimeUp());
+  }
+
+  #isTimeUp(): boolean {
+    const nowMs = this.#slice.now();
+    const fitting = Math.ceil((this.#stride * CHECK_INTERVAL_MS) / (nowMs - this.#checkedAtMs));
+    const isUp = nowMs >= this.#slice.endMs;
+    this.#checkedAtMs = nowMs;
+    this.#stride = isUp ? 1 : Math.max(1, Math.min(fitting, 2 * this.#stride, MAX_STRIDE));
+    this.#left = this.#stride - 1;
+    return isUp;
+  }
 }
 
 /** A switch that blocks everything upstream of one point in a subtask. */

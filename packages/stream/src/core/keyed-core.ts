@@ -23,9 +23,11 @@ export abstract class KeyedCore<K extends Key, Out> {
   protected readonly next: Channel<Out>;
   protected watermarkMs: number = -Infinity;
   #tickMs = -Infinity;
-  /** True while backpressure has paused the firing of timers. Only ticks arrive in that time. */
+  /** True while the firing of timers is paused. No records arrive in that time, but barriers do. */
   #isStopped = false;
   #isWatermarkHeld = false;
+  /** Whether idleness must follow the held watermark. */
+  #isIdleHeld = false;
   readonly #fire: (timer: KeyTimer<K>) => void = (timer) => this.onTimer(timer);
   readonly #resume = (): boolean => this.#continue();
 
@@ -47,6 +49,8 @@ export abstract class KeyedCore<K extends Key, Out> {
     if (this.watermarkMs === -Infinity) warnIfNotMilliseconds(this.context.id, ms);
     // After rescaling, an input may be behind the operator's restored watermark.
     this.watermarkMs = Math.max(this.watermarkMs, ms);
+    this.#isIdleHeld = false;
+    if (this.#isWatermarkHeld) return;
     if (this.timers.fire("event", this.watermarkMs, this.#fire, this.context.flow)) {
       this.next.watermark(this.watermarkMs);
       return;
@@ -56,11 +60,13 @@ export abstract class KeyedCore<K extends Key, Out> {
   }
 
   idle(): void {
-    this.next.idle();
+    if (this.#isWatermarkHeld) this.#isIdleHeld = true;
+    else this.next.idle();
   }
 
   barrier(checkpointId: number): void {
-    const layer = keyedLayer(this.rows, this.watermarkMs, this.context, this.own());
+    const { rows, watermarkMs, context } = this;
+    const layer = keyedLayer(rows, watermarkMs, context, this.own(), this.#isWatermarkHeld);
     this.context.keepPieces(checkpointId, layer, this.rows.paged);
     this.next.barrier(checkpointId);
   }
@@ -95,6 +101,8 @@ export abstract class KeyedCore<K extends Key, Out> {
         this.context.restoring(filled(filling, () => this.#checkFits(own[0])));
       });
       this.watermarkMs = resumedWatermarkMs(checkpointedMs);
+      this.#isWatermarkHeld = this.watermarkMs > -Infinity && own.some((one) => one.isFiring);
+      if (this.#isWatermarkHeld) this.#stop();
       if (!isFilling) this.#checkFits(own[0]);
       if (own.some(({ more }) => more !== undefined)) this.restoreOwn(own.map(({ more }) => more));
     } catch (cause) {
@@ -132,6 +140,7 @@ export abstract class KeyedCore<K extends Key, Out> {
   }
 
   #stop(): void {
+    if (this.#isStopped) return;
     this.#isStopped = true;
     this.context.stop(this.#resume);
   }
@@ -143,6 +152,7 @@ export abstract class KeyedCore<K extends Key, Out> {
       if (!this.timers.fire("event", this.watermarkMs, this.#fire, flow)) return false;
       this.#isWatermarkHeld = false;
       this.next.watermark(this.watermarkMs);
+      if (this.#isIdleHeld) this.next.idle();
     }
     if (!this.timers.fire("processing", this.#tickMs, this.#fire, flow)) return false;
     this.#isStopped = false;

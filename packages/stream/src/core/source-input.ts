@@ -5,7 +5,13 @@ import type { OperatorContext } from "./operator-context.ts";
 import { NO_GROUPS } from "./state/layer.ts";
 import type { OnRecordError } from "./operator-input.ts";
 import type { RecordLocation } from "./record-location.ts";
-import { type SlowestSplit, type SourceState, type Split, SourceSplits } from "./source-splits.ts";
+import {
+  type Rest,
+  type SlowestSplit,
+  type SourceState,
+  type Split,
+  SourceSplits,
+} from "./source-splits.ts";
 import type { WatermarkStrategy } from "./time/watermarks.ts";
 
 /**
@@ -29,7 +35,15 @@ export class SourceInput<T> {
   /** The current batch. While `isBusy`, only a part of it has been pushed. */
   #batch: Batch<T> = { records: [], position: undefined };
   #split: Split | undefined;
+  /** The position before the current batch. */
+  #startPosition: unknown;
+  /** The drops of the current batch, until they are counted. */
+  #dropped: DroppedInput | undefined;
   #at = 0;
+  /** Records from the checkpoint, which precede any batch. `#at` is an index into the first. */
+  readonly #rests: Rest[];
+  /** Whether the codec can store the rest of the current batch. `undefined` until it is needed. */
+  #isStorable: boolean | undefined;
   #isEnding = false;
 
   constructor(
@@ -39,7 +53,7 @@ export class SourceInput<T> {
     onError: OnRecordError,
     onDropped: (dropped: DroppedInput) => void,
   ) {
-    const { codec, restored, subtask, processingTime } = context;
+    const { codec, restored, subtask, subtasks, processingTime } = context;
     this.#context = context;
     this.#next = next;
     this.#strategy = strategy;
@@ -47,6 +61,13 @@ export class SourceInput<T> {
     this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs);
+    this.#rests = states.flatMap(({ rests = [] }, at) => {
+      if (at % subtasks !== subtask) return [];
+      // After rescaling, this subtask may have other splits, whose watermarks are unknown.
+      return rests.map((rest) =>
+        states.length === subtasks ? rest : { ...rest, othersMs: -Infinity },
+      );
+    });
     this.#tickedAtMs = processingTime.nowMs;
     processingTime.onTick((nowMs) => this.#tick(nowMs));
   }
@@ -75,9 +96,14 @@ export class SourceInput<T> {
     return this.#isIdle;
   }
 
-  /** Whether backpressure interrupted a batch or the end of the input. */
+  /** Whether a batch or the end of the input was interrupted. */
   get isBusy(): boolean {
-    return this.#split !== undefined || this.#isEnding;
+    return this.#split !== undefined || this.#isEnding || this.#rests.length > 0;
+  }
+
+  /** Whether `resume` would make progress. */
+  get canResume(): boolean {
+    return this.isBusy && this.#context.flow.blocked === 0;
   }
 
   /** Whether the source can take a batch: it is not busy and is under no backpressure. */
@@ -87,14 +113,13 @@ export class SourceInput<T> {
 
   /** The location of the current record, or of the last one. */
   get place(): RecordLocation {
-    const name = this.#batch.split ?? "";
-    const { position } = this.#splits.of(name, this.#context.processingTime.nowMs);
-    return { source: this.#context.id, split: name, position, index: this.#at };
+    const split = this.#rests[0]?.split ?? this.#batch.split ?? "";
+    return { source: this.#context.id, split, position: this.#startPosition, index: this.#at };
   }
 
   /**
-   * Pushes a batch through the chain. Backpressure can interrupt it, and `resume` then pushes the
-   * rest. Call it only while `isReady`.
+   * Pushes a batch through the chain. Backpressure or the time limit can interrupt it, and `resume`
+   * then pushes the rest. Call it only while `isReady`.
    *
    * @throws {StreamError} `record-failed`, or another error that the error policy rethrows.
    */
@@ -106,6 +131,9 @@ export class SourceInput<T> {
     const split = this.#splits.of(name, nowMs);
     this.#batch = batch;
     this.#split = split;
+    this.#startPosition = split.position;
+    this.#dropped = batch.dropped;
+    this.#isStorable = undefined;
     this.#at = 0;
     const isActive = records.length > 0 || hasMore;
     if (records.length > 0) split.lastRecordAtMs = nowMs;
@@ -142,28 +170,69 @@ export class SourceInput<T> {
       this.isEnded = true;
       this.#next.end();
     }
-    if (split && this.#pushRecords(split)) this.#finish(split);
+    for (let rest = this.#rests[0]; rest; rest = this.#rests[0]) {
+      const records = rest.records as readonly T[];
+      if (!this.#pushRecords(records, this.#splits.restored(rest.split), rest.othersMs)) return;
+      this.records += records.length;
+      this.#rests.shift();
+      this.#at = 0;
+    }
+    if (!split) return;
+    const { records } = this.#batch;
+    if (records.length === 0 || this.#pushRecords(records, split, this.#splits.othersMs(split))) {
+      this.#finish(split);
+    }
   }
 
+  /** Whether a barrier can be sent. With `mayStore`, it may store the rest of the batch. */
+  canCheckpoint(mayStore?: (records: readonly unknown[]) => boolean): boolean {
+    if (!this.#split || this.#batch.positionBefore) return true;
+    return (this.#isStorable ??= mayStore?.(this.#batch.records.slice(this.#at))) ?? false;
+  }
+
+  /** Call it only if `canCheckpoint`. */
   barrier(checkpointId: number): void {
-    const own = this.#context.codec.encode(this.#splits.state());
-    this.#context.keep(checkpointId, { groups: NO_GROUPS, own: [own] });
+    const split = this.#split;
+    const batch = this.#batch;
+    const rests = [...this.#rests];
+    if (split && batch.positionBefore) split.position = batch.positionBefore(this.#at);
+    else if (split) {
+      split.position = batch.position;
+      this.#countDropped();
+      rests.push({
+        split: split.name,
+        records: batch.records,
+        othersMs: this.#splits.othersMs(split),
+      });
+    }
+    if (rests[0]) rests[0] = { ...rests[0], records: rests[0].records.slice(this.#at) };
+    const state: SourceState = { ...this.#splits.state(), ...(rests[0] && { rests }) };
+    this.#context.keep(checkpointId, {
+      groups: NO_GROUPS,
+      own: [this.#context.codec.encode(state)],
+    });
     this.#next.barrier(checkpointId);
   }
 
-  /** Returns whether it reached the end of the batch. */
-  #pushRecords(split: Split): boolean {
-    const { records } = this.#batch;
-    if (records.length === 0) return true;
+  #countDropped(): void {
+    if (this.#dropped) this.#onDropped(this.#dropped);
+    this.#dropped = undefined;
+  }
+
+  /** Returns whether it reached the end of the records. */
+  #pushRecords(
+    records: readonly T[],
+    split: Pick<Split, "watermarkMs">,
+    othersMs: number,
+  ): boolean {
     const { timestampOf, after } = this.#strategy;
     const { flow } = this.#context;
     const next = this.#next;
-    const othersMs = this.#splits.othersMs(split);
     let splitMs = split.watermarkMs;
     let { watermarkMs } = this.#splits;
     for (let at = this.#at; at < records.length; at++) {
       this.#at = at;
-      if (flow.blocked > 0) return false;
+      if (flow.mustPause()) return false;
       const value = records[at] as T;
       let timestampMs: number;
       let aheadMs: number;
@@ -190,10 +259,10 @@ export class SourceInput<T> {
   }
 
   #finish(split: Split): void {
-    const { records, position, isLast = false, isIdle = false, dropped } = this.#batch;
+    const { records, position, isLast = false, isIdle = false } = this.#batch;
     this.#split = undefined;
     this.records += records.length;
-    if (dropped) this.#onDropped(dropped);
+    this.#countDropped();
     split.position = position;
     // A split's first batch must not advance the watermark: others may not be announced yet.
     const mayAdvance = split.isKnown;

@@ -30,7 +30,7 @@ export interface SlowestSplit {
 interface SplitState {
   readonly name: string;
   readonly position: unknown;
-  readonly watermarkMs: number;
+  watermarkMs: number;
   /** True if this subtask reads the split; false if it was copied from the previous checkpoint. */
   readonly isOwn: boolean;
 }
@@ -39,6 +39,15 @@ interface SplitState {
 export interface SourceState {
   readonly watermarkMs: number;
   readonly splits: readonly SplitState[];
+  readonly rests?: readonly Rest[];
+}
+
+/** The unprocessed records of a batch without `positionBefore`. They precede the split's position. */
+export interface Rest {
+  readonly split: string;
+  readonly records: readonly unknown[];
+  /** The lowest watermark of the subtask's other splits, which a restore has not seen yet. */
+  readonly othersMs: number;
 }
 
 /**
@@ -90,6 +99,11 @@ export class SourceSplits {
     this.#known.set(name, split);
     this.#open.add(split);
     return split;
+  }
+
+  /** Returns a split's checkpointed state, without making this subtask its reader. */
+  restored(name: string): Pick<Split, "watermarkMs"> {
+    return this.#restored.get(name) ?? { watermarkMs: -Infinity };
   }
 
   /** Records whether a split has ended. A later batch can reopen it. */

@@ -1,6 +1,7 @@
 import type { Graph, GraphInput } from "../graph.ts";
 import type { Exchange } from "./exchange/exchange-output.ts";
 import { Backpressure, Flow } from "./flow.ts";
+import type { TimeSlice } from "./time-slice.ts";
 
 /** An edge that routes records between subtasks. */
 export interface ExchangeEdge {
@@ -21,15 +22,16 @@ export class Wiring {
   readonly #upstream: readonly Set<Flow>[];
   readonly #graph: Graph;
 
-  constructor(graph: Graph, subtasks: number) {
+  constructor(graph: Graph, subtasks: number, slice: TimeSlice) {
     this.#graph = graph;
-    this.flows = graph.map(() => new Flow());
+    this.flows = graph.map(() => new Flow(slice));
     this.#upstream = graph.map(() => new Set<Flow>());
     const edges: ExchangeEdge[] = [];
     this.edges = edges;
     graph.forEach(({ inputs }, to) => {
       inputs.forEach(({ from, exchange }, input) => {
-        if (exchange && subtasks > 1) edges.push({ from, to, input, exchange, gate: new Flow() });
+        if (exchange && subtasks > 1)
+          edges.push({ from, to, input, exchange, gate: new Flow(slice) });
         for (const flow of this.#upstreamOfInput(to, input)) this.#upstream[to]?.add(flow);
       });
     });

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import type { CheckpointLayer } from "../core/state/layer.ts";
 import type { Graph } from "../graph.ts";
 import { Job, type JobOptions } from "../job.ts";
@@ -14,6 +15,17 @@ export interface CheckpointPart {
   readonly transactions: ReadonlyMap<string, unknown>;
   /** The records that the subtask dropped between its start and the barrier. */
   readonly dropped: DroppedByOperator;
+}
+
+/** Time that a barrier waits for records before the checkpoint stores them unprocessed. */
+const BARRIER_WAIT_MS = 250;
+
+interface Barrier {
+  readonly id: number;
+  readonly isFinal: boolean;
+  /** Processing time from which the checkpoint may store unprocessed records. */
+  readonly overdueAtMs: number;
+  isSent: boolean;
 }
 
 /** Waits for connectors to close, possibly with a deadline. */
@@ -45,7 +57,7 @@ export class Subtask {
   #readings: Reading[] = [];
   readonly #opened: Reading[] = [];
   /** The barrier that was requested or is in flight. */
-  #barrier: { readonly id: number; readonly isFinal: boolean; isSent: boolean } | undefined;
+  #barrier: Barrier | undefined;
   #lastBarrier = -Infinity;
   /** ID of the checkpoint whose part was taken last. */
   #takenId = -Infinity;
@@ -113,7 +125,7 @@ export class Subtask {
   barrier(id: number, isFinal: boolean): void {
     if (id <= this.#lastBarrier) return;
     this.#lastBarrier = id;
-    this.#barrier = { id, isFinal, isSent: false };
+    this.#barrier = { id, isFinal, overdueAtMs: this.job.nowMs + BARRIER_WAIT_MS, isSent: false };
   }
 
   /** Whether a sink has anything to write or to prepare. */
@@ -132,40 +144,31 @@ export class Subtask {
   }
 
   /**
-   * Does one step: resumes interrupted work, forwards a batch from each gate, and sends the barrier
-   * or reads a batch. Returns whether there was anything to do.
+   * Does one step: sends the barrier, or else resumes interrupted work, forwards a batch from each
+   * gate and reads a batch. Returns whether there was anything to do.
    *
    * @throws {StreamError} `record-failed`, `source-failed`
    */
   workOn(): boolean {
-    const isFlushed = this.job.resume();
-    const isForwarded = this.forward();
-    return this.sendBarrier() || this.read() || isForwarded || isFlushed;
+    if (this.sendBarrier()) return true;
+    // Output after the final checkpoint would be repeated by the next run.
+    if (this.#isStopped && (!this.#barrier || this.job.isBarrierThrough)) return false;
+    const isResumed = this.job.resume(!this.#isStopped);
+    const isForwarded = this.job.forward();
+    return this.sendBarrier() || this.read() || isForwarded || isResumed;
   }
 
-  /** Forwards one batch from each gate. Returns false if no gate has one ready. */
-  forward(): boolean {
-    let isAny = false;
-    for (const gate of this.job.gates) {
-      const ready = gate.ready();
-      if (ready.length === 0) continue;
-      gate.forward(ready);
-      isAny = true;
-    }
-    return isAny;
-  }
-
-  /** Sends the requested barrier. Returns false if there is none or a batch is half done. */
+  /** Sends the requested barrier. Returns false if there is none or it has to wait. */
   sendBarrier(): boolean {
     const barrier = this.#barrier;
-    if (!barrier || barrier.isSent || !this.job.isBetweenBatches) return false;
+    if (!barrier || barrier.isSent) return false;
+    const isOverdue = this.job.nowMs >= barrier.overdueAtMs;
+    if (!this.job.canCheckpoint(isOverdue ? this.#survivesCodec : undefined)) return false;
     barrier.isSent = true;
     this.#isStopped ||= barrier.isFinal;
     this.#positionsId = barrier.id;
-    for (const reading of this.#opened) {
-      this.#positions.set(reading, new Map(reading.input.ownPositions));
-    }
     this.job.barrier(barrier.id);
+    for (const reading of this.#opened) this.#positions.set(reading, reading.input.ownPositions);
     return true;
   }
 
@@ -258,6 +261,16 @@ export class Subtask {
     await wait(Promise.all(this.#opened.map((reading) => reading.close())));
     await wait(Promise.all(this.#writings.map((writing) => writing.close())));
   }
+
+  /** A source may yield any value, while the codec was chosen for the state. */
+  readonly #survivesCodec = (records: readonly unknown[]): boolean => {
+    const { codec } = this.#options;
+    try {
+      return isDeepStrictEqual(codec.decode(codec.encode(records)), records);
+    } catch {
+      return false;
+    }
+  };
 
   get #isBarrierDue(): boolean {
     return this.#barrier !== undefined && !this.#barrier.isSent;

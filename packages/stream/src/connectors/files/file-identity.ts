@@ -32,6 +32,8 @@ export interface FilePosition {
   readonly anchor?: TextPosition["anchor"];
   /** Start of a last record that was read without a line end. It is reread if the file grows. */
   readonly last?: TextPosition;
+  /** Set inside a batch: reading resumes at `from`, and leaves out the first `skip` records. */
+  readonly inside?: { readonly from: TextPosition; readonly skip: number };
   /** Set once the file has been renamed, which means that its writer is about to finish. */
   readonly isRotated?: boolean;
   /** Checksums of the log's old rotated files, which are not selected and must not be read. */
@@ -155,13 +157,13 @@ export class Fingerprint {
     file: InputFile,
     position: FilePosition,
   ): Promise<FilePosition | undefined> {
-    const { at, sum, decodedBytes } = position;
+    const { at, sum, decodedBytes, inside } = position;
     const hasSum = this.#bytes.length >= (sum?.bytes ?? 0);
     const startsAlike = hasSum
       ? this.matchesStart({ ...position, decodedBytes: 0 })
       : this.overlaps(position);
     if (!startsAlike || (await isLongerThan(file, (decodedBytes ?? at) - 1))) return undefined;
-    const end = { ...this.identity(SUM_BYTES), isEnd: true };
+    const end = { ...this.identity(SUM_BYTES), isEnd: !inside, ...(inside && { inside }) };
     // An offset in decoded text may lie beyond the end, where reading finds nothing.
     const isPlain = !this.isCompressed && decodedBytes === undefined;
     return isPlain ? { ...end, at: this.size } : { ...end, at, decodedBytes: this.size };

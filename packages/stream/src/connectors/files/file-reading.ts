@@ -1,5 +1,5 @@
 import { type ByteSource, RecordsError, type TextPosition, TextReading } from "@quorate/records";
-import type { DroppedInput } from "../../connector.ts";
+import type { Batch } from "../../connector.ts";
 import { InvalidRecords, onInvalidOf, sourceError } from "../decoding.ts";
 import {
   type FilePosition,
@@ -18,10 +18,8 @@ import type { InputFile } from "./input-disk.ts";
 const QUIET_MS = 1_000;
 
 /** The result of one read. */
-export interface Read<T> {
-  readonly records: readonly T[];
+export interface Read<T> extends Pick<Batch<T>, "records" | "positionBefore" | "dropped"> {
   readonly position: FilePosition;
-  readonly dropped?: DroppedInput | undefined;
   /** Whether to read again. Otherwise the file has to grow first, or reach `retryAtQuietMs`. */
   readonly hasMore: boolean;
   /** Set if more can be read once the file has not changed for this long. */
@@ -42,6 +40,8 @@ export class FileReading<T> {
   #isComplete = false;
   /** The highest file offset that has been read. */
   #offset = 0;
+  /** Where the current read started. */
+  #from: TextPosition = { at: 0 };
 
   constructor(
     name: string,
@@ -101,6 +101,9 @@ export class FileReading<T> {
     const { follow, lastLine, settledAfterMs } = this.#settings;
     const text = this.#text ?? (await this.#open(quietMs, isRemoved));
     if (!(text instanceof TextReading)) return text;
+    // Titles above a header are counted by the read that starts at 0.
+    const isFirst = (this.#position.inside?.from ?? this.#position).at === 0;
+    this.#from = isFirst ? { at: 0 } : text.position;
     const records = await text.read();
     if (records) return { ...(await this.#advance(text, records, false)), hasMore: true };
     if (!follow) return lastLine === "wait" ? this.#advance(text, [], true) : this.#finish(text);
@@ -136,13 +139,13 @@ export class FileReading<T> {
 
   /** Returns where to resume, or `undefined` if an unterminated last line has not grown. */
   async #start(): Promise<TextPosition | undefined> {
-    const { at, head, last, decodedBytes } = this.#position;
-    if (last) {
+    const { at, head, last, inside, decodedBytes } = this.#position;
+    if (last && !inside) {
       const bytes = decodedBytes ?? at;
       const isSameSize = (await this.#file.size()) === bytes;
       if (isSameSize || !(await isLongerThan(this.#file, bytes))) return undefined;
     }
-    const start = last ?? this.#position;
+    const start = inside?.from ?? last ?? this.#position;
     // Offsets in a plain file include the byte-order mark, but those in decompressed text do not.
     const hadMark = decodedBytes === undefined && head.startsWith("efbbbf");
     const shift = hadMark && this.#fingerprint.isCompressed ? 3 : 0;
@@ -174,9 +177,11 @@ export class FileReading<T> {
     return { ...read, position: this.#position };
   }
 
-  async #advance(text: TextReading<T>, records: readonly T[], isEnd: boolean): Promise<Read<T>> {
+  async #advance(text: TextReading<T>, read: readonly T[], isEnd: boolean): Promise<Read<T>> {
+    const from = this.#from;
+    const skip = this.#position.inside?.skip ?? 0;
     const { at, line, anchor } = text.position;
-    if (this.#position.at === 0) this.#invalid.skipTitles(this.#name, text.skippedRows);
+    if (from.at === 0) this.#invalid.skipTitles(this.#name, text.skippedRows);
     if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
     const { archives } = this.#position;
     const tail = await this.#tail(at, text.isPlain ? at : this.#offset);
@@ -191,9 +196,16 @@ export class FileReading<T> {
       ...(anchor && { anchor }),
       ...(!text.isPlain && { decodedBytes: this.#offset }),
       ...(this.#position.isRotated && { isRotated: true }),
+      ...(skip > read.length &&
+        !isEnd && { inside: { from: text.position, skip: skip - read.length } }),
     };
+    const position = this.#position;
     const dropped = await this.#invalid.take();
-    return { records, position: this.#position, dropped, hasMore: false };
+    const positionBefore = (index: number): FilePosition => {
+      return { ...position, isEnd: false, inside: { from, skip: skip + index } };
+    };
+    const records = skip > 0 ? read.slice(skip) : read;
+    return { records, position, positionBefore, dropped, hasMore: false };
   }
 
   /** @param end The file offset that corresponds to the text offset `at`. */

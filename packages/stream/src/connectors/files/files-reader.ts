@@ -113,14 +113,14 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
 
   async #read(file: TrackedFile, reading: FileReading<T>, isRemoved = false): Promise<Batch<T>> {
     const read = await reading.read(this.#clock.now() - file.changedAtMs, isRemoved);
-    const { records, position, dropped, retryAtQuietMs } = read;
-    file.position = position;
+    const { retryAtQuietMs, ...batch } = read;
+    file.position = read.position;
     file.retryAtQuietMs = retryAtQuietMs;
     if (!read.hasMore) this.#queue.delete(file);
     const isLast = !read.hasMore && !this.#settings.follow;
     if (isLast) await this.#close(file);
     const hasMore = read.hasMore || retryAtQuietMs !== undefined;
-    return { records, split: file.name, position, dropped, hasMore, isLast };
+    return { ...batch, split: file.name, hasMore, isLast };
   }
 
   /** Returns `undefined` if the name no longer belongs to the file. */

@@ -1,4 +1,5 @@
 import type { Channel } from "../channel.ts";
+import type { Flow } from "../flow.ts";
 import type { StateCodec } from "../state/layer.ts";
 
 /** Records and control events, in order, that one subtask sends to another over one edge. */
@@ -98,10 +99,10 @@ export class BatchCursor {
     this.#marks = marks;
   }
 
-  /** Returns true when all events are forwarded, or false as soon as `isHeld` returns true. */
-  forward(to: Channel<never>, isHeld: () => boolean): boolean {
+  /** Returns true when all events are forwarded, or false as soon as `flow` must pause. */
+  forward(to: Channel<never>, flow: Flow): boolean {
     while (this.#at < this.#values.length || this.#mark < this.#marks.length) {
-      if (isHeld()) return false;
+      if (flow.mustPause()) return false;
       if (this.#marks[this.#mark] === this.#at) this.#control(to);
       else {
         const at = this.#at++;

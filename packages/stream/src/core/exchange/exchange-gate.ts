@@ -27,7 +27,6 @@ export class ExchangeGate {
   #current: { readonly writer: number; readonly cursor: BatchCursor } | undefined;
   #next = 0;
   #isEnded = false;
-  readonly #isHeld = (): boolean => this.#flow.blocked > 0;
 
   /** `flow` is this gate's backpressure state. */
   constructor(
@@ -70,7 +69,7 @@ export class ExchangeGate {
 
   /** Returns the writers that have a batch, or the rest of one, that can be forwarded now. */
   ready(): readonly number[] {
-    if (this.#isHeld()) return [];
+    if (this.#flow.blocked > 0) return [];
     if (this.#current) return [this.#current.writer];
     return this.#queues.flatMap((queue, writer) => {
       return queue.length > 0 && this.#ports[writer]?.isBlocked === false ? [writer] : [];
@@ -84,7 +83,7 @@ export class ExchangeGate {
     this.#current ??= this.#startBatch(writer);
     const port = this.#ports[writer] as Port;
     const { cursor } = this.#current;
-    if (!cursor.forward(port, this.#isHeld)) return;
+    if (!cursor.forward(port, this.#flow)) return;
     this.#current = undefined;
     if (cursor.usesCredit) this.#onForwarded(writer);
   }

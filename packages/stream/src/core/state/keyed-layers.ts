@@ -27,6 +27,8 @@ export interface RowForm {
 /** The unkeyed part of a keyed operator's layer. */
 export interface OwnState extends RowForm {
   readonly watermarkMs: number;
+  /** Set if timers of `watermarkMs` were still due, so that it had not been forwarded. */
+  readonly isFiring?: boolean;
   /** Identifies the layer to a state backend. Absent for state in memory. */
   readonly stamp?: string;
   /** Additional state of the operator. */
@@ -44,6 +46,7 @@ export function keyedLayer<K extends Key>(
   watermarkMs: number,
   options: EncodingOptions,
   more?: unknown,
+  isFiring = false,
 ): LayerPieces {
   const versions = versionsOf(rows.migrations);
   const paged = rows.paged?.freeze((options.pieces ?? PIECES).rows);
@@ -53,6 +56,7 @@ export function keyedLayer<K extends Key>(
     watermarkMs,
     versions,
     more,
+    ...(isFiring && { isFiring }),
     ...(paged && { stamp: paged.stamp }),
     ...(definition && { definition }),
   };

@@ -66,7 +66,7 @@ export class KeyTimers<K> {
 
   /**
    * Fires the timers that are due at `nowMs`, including any that `onTimer` sets. Each timer's key
-   * becomes the current key. Returns false if backpressure on `flow` left some unfired.
+   * becomes the current key. Returns false if `flow` paused it with some unfired.
    */
   fire(
     domain: TimeDomain,
@@ -76,7 +76,7 @@ export class KeyTimers<K> {
   ): boolean {
     const heap = this.#heaps[domain];
     for (let timer = heap.earliest; timer && timer.timeMs <= nowMs; timer = heap.earliest) {
-      if (flow && flow.blocked > 0) return false;
+      if (flow?.mustPause()) return false;
       const row = timer.row ?? this.#rows.select(timer.key);
       if (timer.row) this.#rows.enter(row);
       this.#remove(row, timer);
