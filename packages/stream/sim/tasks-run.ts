@@ -41,8 +41,8 @@ interface Task {
 const SIDES = ["left", "right"] as const;
 const EVENTS = 150;
 const END_MS = 100_000;
-/** Rounds without faults in which all tasks must finish. */
-const FINAL_ROUNDS = 20;
+/** Each of the three stages needs a few commits of every task. */
+const SETTLING_ROUNDS = 10;
 const COUNT = { create: () => 0, add: (sum: number) => sum + 1, result: (sum: number) => sum };
 
 /** One seed of `stream-tasks`. */
@@ -69,8 +69,10 @@ export class TasksRun {
   all(): void {
     const random = this.#random;
     const partitions = { left: [0], right: [0] };
-    const stepsPerEvent = pick(random, [0, 3, 20]);
+    let stepsPerEvent = 0;
     for (let atMs = 0; atMs < EVENTS; atMs++) {
+      if (random.next() < 0.1) stepsPerEvent = pick(random, [0, 0, 3, 20]);
+      if (random.next() < 0.03) this.#settle(pick(random, [["left"], ["right"], SIDES]));
       for (const side of SIDES) {
         if (random.next() > 0.1) continue;
         partitions[side] = this.#tasks.flatMap(({ number }) => (random.next() < 0.5 ? number : []));
@@ -84,15 +86,20 @@ export class TasksRun {
     }
     this.#events.push({ side: "left", key: -1, atMs: END_MS, partition: 0 });
     for (let step = 0; step < 300; step++) this.#step(pick(random, this.#tasks));
-    for (let round = 0; round < FINAL_ROUNDS; round++) {
+    this.#settle(SIDES);
+    assert(String(this.output.toSorted()) === String(this.#expected()), "the output differs");
+  }
+
+  /** Lets all tasks catch up, without faults. The sources in `idle` then become idle. */
+  #settle(idle: readonly Event["side"][]): void {
+    for (let round = 0; round < SETTLING_ROUNDS; round++) {
       for (const task of this.#tasks) {
         task.job ??= this.#start(task);
-        for (const side of SIDES) this.#read(task, side, Infinity, true);
+        for (const side of SIDES) this.#read(task, side, Infinity, idle.includes(side));
         this.#receive(task, Infinity);
         this.#commit(task);
       }
     }
-    assert.deepEqual(this.output.toSorted(), this.#expected(), "the output differs");
   }
 
   #step(task: Task): void {
@@ -155,7 +162,7 @@ export class TasksRun {
     const position = sourceOf(task, RECEIVED_ID).positions.get("") as MessagePosition | undefined;
     if (position?.index) this.coverage["commits within a message"]++;
     task.changelog.push(...changesOf(job.checkpoint(this.steps), v8Codec));
-    assert.deepEqual([...job.dropped().keys()], [], "records were late");
+    assert(job.dropped().size === 0, "records were late");
     for (const [id, sink] of job.sinks) {
       if (id === "out") this.output.push(...(sink.drain() as string[]));
       else {

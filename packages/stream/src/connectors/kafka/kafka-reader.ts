@@ -116,7 +116,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     let discoverAtMs = nextDiscoveryMs();
     while (!this.#client.isClosed) {
       const fetched = await reader.next();
-      for (const one of fetched ?? []) yield await this.#batch(one);
+      for (const one of fetched ?? []) yield* this.#decoded(one);
       if (!fetched) {
         if (!this.#discoversPartitions) return;
         await pause(this.#clock, discoverAtMs - this.#clock.now(), [this.#signal]);
@@ -136,31 +136,45 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     await this.#commitClient?.close();
   }
 
-  async #batch(fetched: Fetched): Promise<Batch<T>> {
+  /** Ends a batch after invalid records, so that resuming inside one does not miss their count. */
+  async *#decoded(fetched: Fetched): AsyncGenerator<Batch<T>> {
     const { decode } = this.#options;
-    const invalid = this.#invalid;
     const { cursor } = fetched;
     const { endOffset = Infinity } = cursor;
-    const position = Math.min(Number(fetched.nextOffset), endOffset);
-    const placeOf = (record: KafkaRecord): string =>
-      `${splitName(cursor)} at offset ${record.offset}`;
+    const split = splitName(cursor);
     const offsets: number[] = [];
+    /** The number of invalid records before a record, by its index. */
+    const gaps = new Map<number, number>();
     const decodeOne = (record: KafkaRecord): T => {
-      const value = decode(record);
-      offsets.push(record.offset);
-      return value;
+      try {
+        const value = decode(record);
+        offsets.push(record.offset);
+        return value;
+      } catch (error) {
+        gaps.set(offsets.length, (gaps.get(offsets.length) ?? 0) + 1);
+        throw error;
+      }
     };
+    const placeOf = (record: KafkaRecord): string => `${split} at offset ${record.offset}`;
     const raws = recordsBefore(fetched, endOffset);
-    const records = decodeAll(raws, decodeOne, placeOf, invalid.onInvalid);
-    const dropped = fetched.dropped ?? (await invalid.take());
-    return {
-      records,
-      split: splitName(cursor),
-      position,
-      positionBefore: (index) => offsets[index],
-      isLast: position >= endOffset,
-      ...(dropped && { dropped }),
-    };
+    const records = decodeAll(raws, decodeOne, placeOf, this.#invalid.onInvalid);
+    const { reason } = (await this.#invalid.take()) ?? {};
+    const next = Math.min(Number(fetched.nextOffset), endOffset);
+    let from = 0;
+    for (const to of new Set([...gaps.keys(), records.length])) {
+      const start = from;
+      const position = offsets[to] ?? next;
+      const dropped = gaps.has(to) ? { invalid: gaps.get(to) as number, reason } : fetched.dropped;
+      yield {
+        records: records.slice(start, to),
+        split,
+        position,
+        positionBefore: (index) => offsets[start + index],
+        isLast: position >= endOffset,
+        ...(dropped && { dropped }),
+      };
+      from = to;
+    }
   }
 }
 

@@ -26,6 +26,7 @@ import {
   runPipeline,
   tumbling,
 } from "../../../src/index.ts";
+import { startProducer } from "../../../src/connectors/kafka/transactions.ts";
 import { lmdbState } from "../../../src/lmdb/index.ts";
 import { Broker } from "./broker.ts";
 import { contentOf, fill } from "./topics.ts";
@@ -411,13 +412,66 @@ describe("runOnKafka", () => {
     );
   });
 
-  it("commits while a batch waits for asynchronous calls", async () => {
-    const input = await topicOf(Array.from({ length: 50 }, (_, id) => north(`${id}`)));
+  it("commits in the middle of a batch whose calls do not return, and resumes there", async () => {
+    const ids = Array.from({ length: 50 }, (_, id) => `${id}`);
+    const input = await topicOf(ids.map(north), []);
+    let allowed = 20;
+    const calls: string[] = [];
+    const call = ({ id }: Order): Promise<string> => {
+      calls.push(id);
+      return allowed-- > 0 ? setImmediate(id) : new Promise(() => {});
+    };
     const app = await application((pipeline) =>
-      pipeline.from(source(input)).asyncMap(({ id }) => setImmediate(id), { maxInFlight: 1 }),
+      pipeline
+        .from(source(input))
+        // The key belongs to the other task, so the records arrive there in one message.
+        .keyBy(() => ids.find((id) => taskOf(id, 2) === 1) as string)
+        .reduce((_, latest) => latest)
+        .asyncMap(call, { maxInFlight: 1 }),
     );
-    await app.start({ commitEveryMs: 0.001 });
-    await expect.poll(app.committed, WAIT).toHaveLength(50);
+    const first = await app.start();
+    await expect.poll(app.committed, WAIT).toHaveLength(20);
+    await first.stop();
+    allowed = Infinity;
+    await app.start();
+    await expect.poll(app.committed, WAIT).toEqual(ids.toSorted());
+    expect(calls).toEqual(ids.toSpliced(20, 0, "20"));
+  });
+
+  it("counts each invalid record once although it stops in the middle of a batch", async () => {
+    const input = await topicOf([]);
+    const [a, b] = [JSON.stringify(north("a")), JSON.stringify(north("b"))];
+    await fill(broker.address, input, ["{", a, "{", "{", b, a, a, a, "{", a, "{"]);
+    let isStuck = true;
+    const call = async ({ id }: Order) =>
+      id === "b" && isStuck ? new Promise<string>(() => {}) : id;
+    const app = await application((pipeline) =>
+      pipeline.from(source(input, { onInvalid() {} })).asyncMap(call, { maxInFlight: 1 }),
+    );
+    const first = await app.start({ onDropped() {} });
+    await expect.poll(() => first.dropped.invalid, WAIT).toBe(3);
+    await first.stop();
+    isStuck = false;
+    const second = await app.start({ onDropped() {} });
+    await expect.poll(app.committed, WAIT).toEqual(["a", "a", "a", "a", "a", "b"]);
+    await expect.poll(() => second.dropped.invalid, WAIT).toBe(2);
+  });
+
+  it("warns when a task that it owns is fenced repeatedly", async () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const input = await topicOf([]);
+    const app = await application((pipeline) => countByDistrict(pipeline.from(source(input))));
+    await app.start({ sessionTimeoutMs: 1_000 });
+    const client = new KafkaClient({ brokers: [broker.address] });
+    onTestFinished(() => client.close());
+    const fence = async (): Promise<string> => {
+      await startProducer(client, `${app.name}/0`, 10_000);
+      await append(input, 0, [north("a")]);
+      return JSON.stringify(warn.mock.calls);
+    };
+    await expect
+      .poll(fence, { ...WAIT, interval: 200 })
+      .toMatch(/partition 0 was fenced 2 times while this process owned it.*transactionTimeoutMs/);
   });
 
   it("rejects done if the commit at stop fails", async () => {

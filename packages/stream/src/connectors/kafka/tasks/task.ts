@@ -140,6 +140,7 @@ export class Task {
     return new Subtask(this.#graph(), {
       codec: v8Codec,
       keyGroups: KEY_GROUPS,
+      clock,
       nowMs: clock.wallTime(),
       restored,
       // State files are named by subtask, so each partition acts as one.
@@ -270,16 +271,12 @@ export class Task {
   async #checkpoint(subtask: Subtask, id: number, isFinal: boolean): Promise<CheckpointPart> {
     subtask.barrier(id, isFinal);
     for (;;) {
-      const isBusy = await this.#step(subtask);
+      await this.#step(subtask);
       // Encode without pausing. Output of records read meanwhile would be in this transaction,
       // although their state would not.
       while (subtask.encode());
       const part = subtask.takePart();
       if (part) return part;
-      if (isBusy) continue;
-      // The barrier waits for the current batch, which waits for asynchronous calls.
-      await this.#waitUntilReady(POLL_INTERVAL_MS);
-      subtask.job.tick(this.#options.clock.wallTime());
     }
   }
 
