@@ -289,6 +289,8 @@ describe("perPartition", () => {
       const local = await app.start({ perPartition: ["total"], ...state });
       await expect.poll(app.committed, WAIT).toHaveLength(12);
       await local.stop();
+      // These runs stop during the handover, so the next one repeats it.
+      for (let run = 0; run < 2; run++) await (await app.start({ ...state })).stop();
       for (const count of [2, 3]) {
         await append(input, count - 1, districts);
         const program = await app.start({ ...state });
@@ -304,6 +306,38 @@ describe("perPartition", () => {
       );
     },
   );
+
+  it("can be removed from a join and a window whose tasks are at different event times", async () => {
+    const at = (atMs: number, orders: readonly Order[]): Order[] =>
+      orders.map((order) => ({ ...order, id: `${atMs}`, atMs }));
+    const [slow, fast] = [districts.slice(0, 6), districts.slice(6)];
+    const [a, b] = [await topicOf(at(11, slow), at(91, fast)), await topicOf([], [])];
+    await append(b, 0, at(12, slow));
+    await append(b, 1, at(92, fast));
+    const app = await application((pipeline) => {
+      const left = pipeline.from(source(a), timed());
+      const right = pipeline.from(source(b), timed());
+      const near = { fromMs: -5, toMs: 5 };
+      const pairs = left.keyBy(byDistrict).intervalJoin(right.keyBy(byDistrict), near, pair);
+      return countPerTen(left.union(right)).union(pairs.named("pairs"));
+    });
+    const local = await app.start({ perPartition: ["total", "pairs"] });
+    await expect.poll(app.committed, WAIT).toHaveLength(12);
+    await local.stop();
+    const end = at(1_000, [north("")]);
+    await append(a, 0, end);
+    await append(a, 1, end);
+    await append(b, 0, [...at(13, slow), ...end]);
+    await append(b, 1, [...at(93, fast), ...end]);
+    const program = await app.start();
+    const expected = [
+      ...slow.flatMap(({ district }) => ["11 12", "11 13", `${district} 10 3`]),
+      ...fast.flatMap(({ district }) => ["91 92", "91 93", `${district} 90 3`]),
+      ...Array(4).fill("1000 1000"),
+    ];
+    await expect.poll(app.committed, WAIT).toEqual(expected.toSorted());
+    expect(program.dropped.total).toBe(0);
+  });
 
   it("cannot be removed while a key has state in two partitions", async () => {
     const input = await topicOf([north("a")], [north("b")]);
