@@ -97,7 +97,7 @@ export async function replicateInMemoryWith<State extends object, A extends Acti
     throw error;
   }
   return {
-    nodes: nodes as unknown as TestCluster<State, A>["nodes"],
+    nodes: nodes as [Replicated<State, A>, Replicated<State, A>, Replicated<State, A>],
     isolate(position) {
       validate.argument("position", position, POSITION);
       const isolated = ADDRESSES[position]!;
