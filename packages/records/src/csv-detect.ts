@@ -22,6 +22,8 @@ export interface Hints {
   readonly headerRows: number;
   readonly isDelimiterKnown: boolean;
   readonly hasDecimalComma: boolean;
+  /** Whether the format has no option with which to correct a wrong guess. */
+  readonly isLenient: boolean;
   /** The number of columns, if known. */
   readonly width: number | undefined;
   /** Names that the header must contain. May be empty. */
@@ -150,13 +152,14 @@ function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
   const width = first.cells.length;
   const names = header.cells.filter((cell) => cell !== "");
   const mayBeOneColumn = width === 1 && delimiter !== "," && !hints.isDelimiterKnown;
-  if (first.cells[0] !== "" && !names.some(isData) && new Set(names).size === names.length) {
+  const areNames = !names.some(isData) && new Set(names).size === names.length;
+  // In a single column, the rows above the first delimiter are ordinary values.
+  if (first.cells[0] !== "" && areNames && (index === 1 || !mayBeOneColumn)) {
     const next = rows.at(index + 1);
     const isEven = !next || next.cells.length === header.cells.length;
-    // In a single column, a blank row can be a missing value.
-    const isSetApart = followsBlankRow(rows, index) && (index === 1 || !mayBeOneColumn);
-    const isHeading = !mayBeOneColumn && PHRASE.test(first.cells[0]!) && hasDataBelow(header, next);
-    if (isEven && (isSetApart || isHeading)) return index;
+    const isAboveData = hasDataBelow(header, next, isValue) && !hasFloatColumn(header, next);
+    const mayBeTitle = !hints.isLenient || PHRASE.test(first.cells[0]!);
+    if (isEven && (followsBlankRow(rows, index) || (isAboveData && mayBeTitle))) return index;
   }
   if (mayBeOneColumn) throw singleColumnOr(first, delimiter, header);
   // Directly above a record, the first row is a header that lacks names.
@@ -173,7 +176,8 @@ function rejectLaterHeader(rows: HeadRows, index: number): void {
   if (!row) return;
   // The unnamed index column of a data frame may hold years.
   const isRecord =
-    row.cells.some(isDataButNoYear) || (header.cells[0] === "" && isData(row.cells[0]!));
+    row.cells.some((cell) => isValue(cell) && !YEAR.test(cell)) ||
+    (header.cells[0] === "" && isData(row.cells[0]!));
   const isSetApart = followsBlankRow(rows, later);
   const suppliesNames = inGaps !== undefined;
   const isComment = header.cells[0]!.startsWith("# ");
@@ -225,7 +229,8 @@ function rejectDataAsHeader(rows: HeadRows, index: number): void {
     belowDates.length > 0 &&
     (belowDates.some((cell) => DATE.test(cell)) || belowDates.every((cell) => cell === ""));
   const numbers = cells.filter((cell) => isDataButNoYear(cell) && !DATE.test(cell));
-  if (!hasYear && !hasDate && (numbers.length === 0 || countsColumns(numbers, cells))) return;
+  const hasNumber = numbers.length > 0 && !countsColumns(numbers, cells);
+  if (!hasYear && !hasDate && !hasNumber && !hasFloatColumn(header, rows.at(index + 1))) return;
   throw new AmbiguousCsv(
     header,
     `whether ${describeRow(header)} is a header or a record, because it contains numbers or dates`,
@@ -281,9 +286,23 @@ const DATE = /\d[-/:]\d|^\d\d?\.\d\d?\.(\d\d|\d{4})(\s|$)/;
 const YEAR = /^(19|20)\d\d$/;
 /** A number, amount, percentage, date or time. */
 const DATA = /^[\p{Sc}+\u2212(-]*\s?\p{Nd}[\p{Nd}\s.,:/'TZ+-]*[%\p{Sc})]?$/u;
+/** Programs write the exponent's sign, which codes such as `1E5` do not have. */
+const SCIENTIFIC = /^[+-]?\d+([.,]\d+)?e[+-]\d+$/i;
 
 function isData(cell: string): boolean {
   return DATA.test(cell);
+}
+
+/** Numbers such as `1e-06` indicate a record, but are also column names, for example of doses. */
+function isValue(cell: string): boolean {
+  return isData(cell) || SCIENTIFIC.test(cell);
+}
+
+/** Whether a number such as `1.5e-06` has another below it, and so is no column name. */
+function hasFloatColumn({ cells }: HeadRow, below: HeadRow | undefined): boolean {
+  return cells.some(
+    (cell, at) => SCIENTIFIC.exec(cell)?.[1] && SCIENTIFIC.test(below?.cells[at] ?? ""),
+  );
 }
 
 /** Years are common both as values and as column names. */
@@ -292,8 +311,12 @@ function isDataButNoYear(cell: string): boolean {
 }
 
 /** Whether `below` has data in a column in which `row` has a name. */
-function hasDataBelow(row: HeadRow, below: HeadRow | undefined, isValue = isData): boolean {
-  return row.cells.some((cell, at) => cell !== "" && isValue(below?.cells[at] ?? ""));
+function hasDataBelow(
+  row: HeadRow,
+  below: HeadRow | undefined,
+  matches: (cell: string) => boolean,
+): boolean {
+  return row.cells.some((cell, at) => cell !== "" && matches(below?.cells[at] ?? ""));
 }
 
 function filledCount({ cells }: HeadRow): number {

@@ -151,6 +151,7 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     headerRows,
     isDelimiterKnown: known !== undefined,
     hasDecimalComma: options.decimal === ",",
+    isLenient: options.isLenient ?? false,
     width: columns?.length,
     names: columns ? [] : (options.expectedNames ?? []),
   };

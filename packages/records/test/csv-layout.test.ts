@@ -64,6 +64,12 @@ describe("the layout of a CSV file", () => {
     ["a title over two columns", "Sales of May,\r\ncity,n\r\nRome,1\r\n", ROME],
     ["a title and a unit", "五月销售,,\n,,单位：元\na,b,c\nx,y,1\n", ["a/b/c", "x/y/1"]],
     ["the index of a data frame", ",name\n0,Ann\n", ["column_1/name", "0/Ann"]],
+    [
+      "a data frame of small numbers",
+      ",x,y\na,-1.1e-06,2E+30\nb,1,2\n",
+      ["column_1/x/y", "a/-1.1e-06/2E+30", "b/1/2"],
+    ],
+    ["powers of ten as names", "rate,1e-06,1E5\nx,3.2e-05,1\n", ["rate/1e-06/1E5", "x/3.2e-05/1"]],
     ["years as names", "city,2024,2025\nRome,1,2\n", ["2024/2025/city", "1/2/Rome"]],
     ["dates as names", "c,2025-01,2025-02\nx,,2\n", ["c/2025-01/2025-02", "x//2"]],
     ["the numbered columns of a data frame", ",0,1\n0,5,7\n", ["0/1/column_1", "5/7/0"]],
@@ -90,6 +96,12 @@ describe("the layout of a CSV file", () => {
     ["a,b;c\nd,e;f\n", 'delimiter to "," or ";"', { delimiter: ";" }, ["a,b/c", "d,e/f"]],
     ["name,\nAnn,x\nBob,y\n", "skipRows: 0", { skipRows: 0 }, ["name/column_2", "Ann/x", "Bob/y"]],
     ["Staff\nname,city\nAnn,Rome\n", "skipRows: 1", { skipRows: 1 }, ["name/city", "Ann/Rome"]],
+    [
+      "id,\nx,1.5e-06\ny,2e-06\n",
+      "skipRows: 0",
+      { skipRows: 0 },
+      ["id/column_2", "x/1.5e-06", "y/2e-06"],
+    ],
     ["Sales,,\nc,2024,2025\nx,1,2\n", "skipRows: 1", { skipRows: 1 }, ["2024/2025/c", "1/2/x"]],
     ["Sales,May,\na,b,c\nx,y,1\n", "skipRows: 1", { skipRows: 1 }, ["a/b/c", "x/y/1"]],
     [
@@ -102,7 +114,7 @@ describe("the layout of a CSV file", () => {
     ["size,1.5\nS,2\n", "header: true", { header: true }, ["size/1.5", "S/2"]],
     ["t\nx\na|b\nc|4\n", 'delimiter: ","', { delimiter: "," }, ["t", "x", "a|b", "c|4"]],
     ["t\nx\n\na|b\nc|4\n", 'delimiter: ","', { delimiter: "," }, ["t", "x", "a|b", "c|4"]],
-    ["my t\na;b\nc;4\n", 'delimiter: ","', { delimiter: "," }, ["my t", "a;b", "c;4"]],
+    ["my t\na;b\nc;d\n", 'delimiter: ","', { delimiter: "," }, ["my t", "a;b", "c;d"]],
     ["n\n1,50\n2\n", 'delimiter: ";"', { delimiter: ";" }, ["n", "1,50", "2"]],
     [
       ",,n\na,b,\nc,d,3\n",
@@ -111,10 +123,10 @@ describe("the layout of a CSV file", () => {
       ["column_1/column_2/n", "a/b/", "c/d/3"],
     ],
     [
-      "Ann,,\nBo,x,y\nCy,z,3\n",
+      "Ann,,\nBo,x,y\nCy,z,w\n",
       "columns",
       { columns: ["a", "b", "c"] },
-      ["a/b/c", "Ann//", "Bo/x/y", "Cy/z/3"],
+      ["a/b/c", "Ann//", "Bo/x/y", "Cy/z/w"],
     ],
     ["By;Ann;\nSum;1,5;\n;;\na;b;c\nx;y;1\n", "skipRows: 3", { skipRows: 3 }, ["a/b/c", "x/y/1"]],
     ["By,Ann,\nTo,Bo,\n\na,b,c\nx,y,z\n", "skipRows: 3", { skipRows: 3 }, ["a/b/c", "x/y/z"]],
@@ -144,6 +156,7 @@ describe("the layout of a CSV file", () => {
     ["$1.50", "$2.50"],
     ["1.50 €", "2.50 €"],
     ["15%", "25%"],
+    ["1.000e+00", "2.500e-01"],
     ["2024", "2025"],
     ["1", "NA"],
     ["1\t2", "3\t4"],
@@ -160,6 +173,29 @@ describe("the layout of a CSV file", () => {
       expect(rows).toEqual(["n", "7", "1,50", "1.002,75"]);
     },
   );
+
+  it.each([",", ";", "\t", "|"])(
+    "skips a title directly above a header with %j",
+    async (delimiter) => {
+      for (const title of ["Sales", "Sales of May", "销售"]) {
+        for (const padding of ["", delimiter]) {
+          for (const value of ["1", "2026-05-01", "-1.1e-06"]) {
+            const text = `${title}${padding}\ncity${delimiter}n\nRome${delimiter}${value}\n`;
+            expect(await table(text), text).toEqual(["city/n", `Rome/${value}`]);
+          }
+        }
+      }
+    },
+  );
+
+  it("a custom format keeps a header of one word, because it has no skipRows", async () => {
+    const format = {
+      hasHeader: true,
+      decode: (record, header) => (record ? `${header}>${record}` : undefined),
+    };
+    const rows = readRecords(chunks("name,\nAnn,x\nBob,3\n"), format);
+    expect((await rows.next()).value).toBe("name,>Ann,x");
+  });
 
   it("a derived format keeps quoting: false", async () => {
     const format = { ...csvRows({ quoting: false }) };
