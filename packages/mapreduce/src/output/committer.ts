@@ -1,11 +1,18 @@
 import { dirname, join, relative, resolve } from "node:path";
+import { isHiddenFileName } from "@quorate/records";
 import type { Disk } from "../disk/disk.ts";
 import { rejectUrl } from "../disk/local-path.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { rejectNameCollision } from "./name-collisions.ts";
 import { writing } from "./output-error.ts";
-import { JOB_ID, outputNames, type OutputNames, SUCCESS_NAME } from "./output-names.ts";
+import {
+  JOB_ID,
+  jobMarkerName,
+  outputNames,
+  type OutputNames,
+  SUCCESS_NAME,
+} from "./output-names.ts";
 import { finishReplacement, isOutputOf, recoverOutput, writeIntent } from "./recover-output.ts";
 
 export interface CommitterOptions {
@@ -206,12 +213,15 @@ export class OutputCommitter {
 
   /** Moves the parts of all tasks to the top of the staging directory, which becomes the output. */
   #gather(tasks: number): void {
-    const success = join(this.#staging, SUCCESS_NAME);
-    if (!this.#disk.exists(success)) {
+    if (!this.#disk.exists(join(this.#staging, SUCCESS_NAME))) {
       const directories = new Set([this.#staging]);
       for (let task = 0; task < tasks; task += 1) this.#moveParts(task, directories);
+      // Polars rejects a directory of Parquet files unless all its other files are empty.
+      const isParquet = hasParquetFiles(this.#disk, this.#staging);
+      if (isParquet) this.#writeMarker(jobMarkerName(this.#job), "");
       this.#syncFolders(this.#staging);
-      this.#writeSuccess(success, tasks);
+      const text = isParquet ? "" : `${JSON.stringify({ job: this.#job, tasks })}\n`;
+      this.#writeMarker(SUCCESS_NAME, text);
     }
     this.#disk.remove(this.#attempts);
     this.#disk.remove(this.#committed);
@@ -234,17 +244,17 @@ export class OutputCommitter {
   /**
    * Writes the marker under a temporary name first, because recovery trusts any marker it finds.
    */
-  #writeSuccess(path: string, tasks: number): void {
-    const temporary = join(this.#attempts, SUCCESS_NAME);
+  #writeMarker(name: string, text: string): void {
+    const temporary = join(this.#attempts, name);
     this.#disk.remove(temporary);
     const file = this.#disk.create(temporary);
     try {
-      file.append(Buffer.from(`${JSON.stringify({ job: this.#job, tasks })}\n`));
+      file.append(Buffer.from(text));
       file.sync();
     } finally {
       file.close();
     }
-    this.#disk.rename(temporary, path);
+    this.#disk.rename(temporary, join(this.#staging, name));
     this.#disk.syncFolder(this.#staging);
   }
 
@@ -256,6 +266,16 @@ export class OutputCommitter {
     }
     this.#disk.syncFolder(folder);
   }
+}
+
+function hasParquetFiles(disk: Disk, folder: string): boolean {
+  return disk.list(folder).some((name) => {
+    if (isHiddenFileName(name)) return false;
+    const path = join(folder, name);
+    return name.includes("=") && disk.isFolder(path)
+      ? hasParquetFiles(disk, path)
+      : name.endsWith(".parquet");
+  });
 }
 
 function filesBelow(disk: Disk, folder: string): string[] {

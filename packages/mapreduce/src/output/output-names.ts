@@ -40,5 +40,10 @@ export function partName(part: number, piece = 0): string {
 /** The marker of a complete output, as in Hadoop. It is written last. */
 export const SUCCESS_NAME = "_SUCCESS";
 
+/** The empty file that identifies the job of an output whose `_SUCCESS` is empty. */
+export function jobMarkerName(job: string): string {
+  return `_job-${job}`;
+}
+
 /** The form of a job ID, which becomes part of file names. */
 export const JOB_ID: RegExp = /^[\w-]{1,64}$/;

@@ -1,7 +1,13 @@
 import { join, resolve } from "node:path";
 import { FileSystemError } from "@quorate/runtime";
 import type { Disk } from "../disk/disk.ts";
-import { JOB_ID, outputNames, type OutputNames, SUCCESS_NAME } from "./output-names.ts";
+import {
+  JOB_ID,
+  jobMarkerName,
+  outputNames,
+  type OutputNames,
+  SUCCESS_NAME,
+} from "./output-names.ts";
 
 /**
  * Completes an output replacement that a crash interrupted, and otherwise does nothing. Every job
@@ -86,6 +92,7 @@ function renameIfExists(disk: Disk, from: string, to: string): void {
 /** Whether `folder` is the output that `job` committed. */
 export function isOutputOf(disk: Disk, folder: string, job: string): boolean {
   const success = readIfExists(disk, join(folder, SUCCESS_NAME));
+  if (success === "") return disk.exists(join(folder, jobMarkerName(job)));
   return success !== undefined && parseJobId(success) === job;
 }
 

@@ -147,6 +147,16 @@ describe("OutputCommitter", () => {
     expect(() => new OutputCommitter(options)).toThrow("the output is a URL (s3://...)");
   });
 
+  it("recognizes and replaces a Parquet output whose _SUCCESS names its job", () => {
+    const disk = diskWith(undefined);
+    disk.makeFolder(OUTPUT);
+    write(disk, `${OUTPUT}/part-00000.parquet`, "old");
+    write(disk, `${OUTPUT}/_SUCCESS`, '{"job":"old","tasks":1}\n');
+    expect(new OutputCommitter({ output: OUTPUT, job: "old" }, { disk }).isCommitted()).toBe(true);
+    runJob(disk, "new", true);
+    expect(outputOf(disk)).toBe("new");
+  });
+
   it("does not build paths from a corrupt intent file", () => {
     const disk = diskWith("first");
     write(disk, "/data/.out.replacing", '{"job":"x/../other"}');
@@ -273,6 +283,35 @@ describe("OutputCommitter", () => {
           );
         }
         expect(recoveries).toBeGreaterThan(0);
+      });
+
+      it("identifies the job of a Parquet output, whose _SUCCESS is empty", () => {
+        const committer = (disk: MemoryDisk, job: string) =>
+          new OutputCommitter({ output: OUTPUT, job, overwrite: true }, { disk });
+        const writeParquet = (disk: MemoryDisk): void => {
+          const id = { task: 0, attempt: 0 };
+          const own = committer(disk, "new");
+          own.begin();
+          write(disk, `${own.makeAttemptFolder(id)}/part-00000.parquet`, "new");
+          own.commitTask(id);
+          own.commitJob(1);
+        };
+        crashingEverywhere(
+          () => diskWith("old"),
+          writeParquet,
+          survival,
+          (disk) => {
+            const isNew = committer(disk, "new").isCommitted();
+            expect(committer(disk, "old").isCommitted()).toBe(!isNew);
+            if (!isNew) writeParquet(disk);
+            expect(filesIn(disk, OUTPUT)).toEqual({
+              _SUCCESS: "",
+              "_job-new": "",
+              "part-00000.parquet": "new",
+            });
+            expect(disk.list("/data")).toEqual(["out"]);
+          },
+        );
       });
 
       it("lets the same job resume from its committed tasks", () => {
