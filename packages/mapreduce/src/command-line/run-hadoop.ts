@@ -1,6 +1,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { finished } from "node:stream/promises";
 import { messageOf } from "@quorate/runtime/options";
 import { systemDisk } from "../disk/system-disk.ts";
 import { inputFiles } from "../input/input-files.ts";
@@ -8,6 +10,7 @@ import { MapReduceError } from "../mapreduce-error.ts";
 import { parseHadoopPath } from "../streaming/job-conf.ts";
 
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+const DRAIN_TIMEOUT_MS = 1_000;
 
 /**
  * Runs the `hadoop` program, forwards the signals that ask it to stop, and waits until it exits.
@@ -26,7 +29,12 @@ export async function runHadoop(
     child.kill(signal);
   };
   for (const name of STOP_SIGNALS) process.on(name, forward);
-  const child = spawn(program, args, { stdio: "inherit" });
+  const child = spawn(program, args, { stdio: ["inherit", "inherit", "pipe"] });
+  let application: string | undefined;
+  child.stderr.pipe(process.stderr, { end: false });
+  createInterface(child.stderr).on("line", (line) => {
+    application ??= /\bapplication_\d+_\d+/.exec(line)?.[0];
+  });
   const [code, signal] = await once(child, "exit")
     .catch((cause: unknown) => {
       const message = `cannot start ${program}: ${messageOf(cause)}; pass its path with --hadoop`;
@@ -35,13 +43,19 @@ export async function runHadoop(
     .finally(() => {
       for (const name of STOP_SIGNALS) process.off(name, forward);
     });
+  // A background process of a wrapper, such as a shared SSH connection, may keep the pipe open.
+  await finished(child.stderr, { signal: AbortSignal.timeout(DRAIN_TIMEOUT_MS) }).catch(() =>
+    child.stderr.destroy(),
+  );
   if (code === 0) return;
   if (stoppedBy) {
-    const advice = 'a job that was submitted to a cluster runs until "mapred job -kill" stops it';
+    const kill = application ? `yarn application -kill ${application}` : "mapred job -kill";
+    const advice = `a job that was submitted to a cluster runs until "${kill}" stops it`;
     throw new MapReduceError("aborted", `${program} was stopped by ${stoppedBy}; ${advice}`);
   }
   // These only explain a failure: the program may be a wrapper that runs Hadoop on another machine.
   const reason =
+    (application && `for the cause, run "yarn logs -applicationId ${application}"`) ??
     inputProblem(inputs) ??
     (existingOutput && `the output ${existingOutput} already exists`) ??
     "check that the inputs exist and the output does not; a failed task's stderr log has its cause";

@@ -51,6 +51,7 @@ export async function mapRecords(
   for await (const batch of batches) {
     record.useBatch(batch);
     for (let index = 0; index < batch.count; index++) {
+      reporter.progress(records++);
       record.moveTo(index);
       try {
         // Throws for bytes that the encoding rejects, even if the job never decodes the record.
@@ -64,7 +65,5 @@ export async function mapRecords(
       if (limit > 0) counters.keep();
       if (mapper.commit()) await output.flush();
     }
-    records += batch.count;
-    reporter.progress(records);
   }
 }

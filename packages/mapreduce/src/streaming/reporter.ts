@@ -1,8 +1,8 @@
 import type { Writable } from "node:stream";
 import { TaskCounters } from "../task/task.ts";
 
-/** Records between two status reports. Hadoop kills a task that is silent for ten minutes. */
-const STATUS_RECORDS = 1_000_000;
+/** Hadoop kills a task that is silent for `mapreduce.task.timeout`, by default ten minutes. */
+const STATUS_INTERVAL_MS = 1_000;
 /** Skipped records that are described in the task's log. All of them are counted. */
 const MAX_LOGGED_RECORDS = 100;
 
@@ -12,7 +12,7 @@ export class Reporter {
   readonly #stream: Writable;
   readonly #group: string;
   readonly #reported = new Map<string, number>();
-  #reportedAt = 0;
+  #reportedAt = performance.now();
   #skipped = 0;
 
   /** @param isStaged Whether a record's counts wait for `counters.keep()`. */
@@ -28,10 +28,16 @@ export class Reporter {
     this.#stream.write(`quorate-mapreduce: skipped: ${message.replace(/[\r\n]/g, " ")}\n`);
   }
 
-  /** Reports the status if it is due. @param records The number of records read so far. */
+  /**
+   * Reports the status if it is due. A timer would not fire during a batch, and would hide a task
+   * that hangs, so tasks call this for each record.
+   *
+   * @param records The number of records read so far.
+   */
   progress(records: number): void {
-    if (records - this.#reportedAt < STATUS_RECORDS) return;
-    this.#reportedAt = records;
+    const now = performance.now();
+    if (now - this.#reportedAt < STATUS_INTERVAL_MS) return;
+    this.#reportedAt = now;
     this.#stream.write(`reporter:status:${records} records\n`);
     this.reportCounters();
   }

@@ -48,6 +48,7 @@ class LineReducer {
   readonly #partitionField: PartitionField | undefined;
   readonly #watch: MistakeWatch;
   #hasOutput = false;
+  #records = 0;
 
   constructor(job: ReduceJob, task: StreamingTask) {
     const { conf, output } = task;
@@ -67,7 +68,6 @@ class LineReducer {
   async run(): Promise<void> {
     const { output, reporter } = this.#task;
     const hasOrder = this.#job.sort !== undefined;
-    let records = 0;
     for await (const { bytes, starts, ends, count } of readPairLines(this.#task)) {
       for (let index = 0; index < count; index++) {
         const start = starts[index]!;
@@ -75,13 +75,13 @@ class LineReducer {
         const line = pairLine(bytes, start, end, hasOrder);
         if (!this.#group.continues(bytes, start, line)) {
           this.#reduceGroup();
+          reporter.progress(this.#records);
           this.#group.start(bytes, start, line);
           if (output.isFull) await output.flush();
         }
         this.#spool.add(bytes, line.valueStart, end);
+        this.#records++;
       }
-      records += count;
-      reporter.progress(records);
     }
     this.#reduceGroup();
     this.#writer.close();
@@ -130,8 +130,11 @@ class LineReducer {
     );
   }
 
-  readonly #decode = (bytes: Uint8Array): unknown =>
-    this.#fields.value(this.#job.value, bytes, 0, bytes.length);
+  readonly #decode = (bytes: Uint8Array): unknown => {
+    // One group can take longer than the task timeout.
+    this.#task.reporter.progress(this.#records);
+    return this.#fields.value(this.#job.value, bytes, 0, bytes.length);
+  };
 }
 
 /** The values of one group. As in a local run, a loop that stops early leaves the rest readable. */

@@ -289,6 +289,12 @@ describe("quorate-mapreduce hadoop", () => {
     expect(await exited).toMatchObject({ code: 130, stdout: "ready\nstopped\n" });
   });
 
+  it("forwards Hadoop's log, and names the YARN application that failed", async () => {
+    const script = "echo Submitted application application_17_0002 >&2; exit 5";
+    const { stderr } = await run([...withHadoop(setUp().folder, script), "--run"]);
+    expect(stderr).toMatch(/Submitted application.*yarn logs -applicationId application_17_0002/s);
+  });
+
   it("names a missing local input when Hadoop fails", async () => {
     const { folder } = setUp();
     const ran = await run([...withHadoop(folder, "exit 5"), "--run", "-i", `file://${folder}/no`]);

@@ -1,6 +1,6 @@
 import { PassThrough, Readable, Writable } from "node:stream";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { descending } from "../../src/codec/tuple.ts";
 import { float64, uint } from "../../src/codec/numbers.ts";
 import { json, utf8 } from "../../src/codec/text.ts";
@@ -28,6 +28,11 @@ function sorted(lines: Buffer): Buffer {
 }
 
 const linesOf = (text: string): string[] => text.split("\n").slice(0, -1);
+
+function useFakeClock(): void {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+}
 
 describe("a job on Hadoop Streaming", () => {
   it("map writes lines of key, TAB and value that other programs can read", async () => {
@@ -186,17 +191,19 @@ describe("a job on Hadoop Streaming", () => {
   });
 
   it("counters and status are reported on stderr, and nothing is counted twice", async () => {
+    useFakeClock();
     const job = defineMapJob<string>({
       name: "a, job",
       input,
       map: (record, write, context) => {
+        vi.advanceTimersByTime(10);
         context.count("seen");
         if (record.text() === "b") context.count("b, c", 5);
         write("");
       },
       output: textFiles(),
     });
-    const { error } = await runPart(streamingMap, job, "a\nb\n".repeat(600_000));
+    const { error } = await runPart(streamingMap, job, "a\nb\n".repeat(600));
     const counters = new Map<string, number>();
     for (const line of linesOf(error)) {
       if (line.startsWith("reporter:status:")) continue;
@@ -204,10 +211,37 @@ describe("a job on Hadoop Streaming", () => {
       counters.set(name, (counters.get(name) ?? 0) + Number(by));
     }
     expect(Object.fromEntries(counters)).toEqual({
-      "a  job,seen": 1_200_000,
-      "a  job,b  c": 3_000_000,
+      "a  job,seen": 1_200,
+      "a  job,b  c": 3_000,
     });
-    expect(error).toMatch(/^reporter:status:\d+ records$/m);
+    expect(error.match(/^reporter:status:\d+ records$/gm)).toHaveLength(11);
+  });
+
+  it.each([
+    ["one key", "a\na\na\na\n"],
+    ["several keys", "a\nb\nc\nd\n"],
+  ])("a slow reducer of %s reports its status", async (_, text) => {
+    useFakeClock();
+    const job = defineJob({
+      name: "slow",
+      input,
+      key: utf8,
+      value: utf8,
+      map: (record, pairs) => pairs.emit(record.text(), "x"),
+      reduce(_key, values, write) {
+        for (const value of values) {
+          vi.advanceTimersByTime(1_000);
+          write(value);
+        }
+      },
+      output: textFiles(),
+    });
+    const { error } = await runPart(
+      streamingReduce,
+      job,
+      (await runPart(streamingMap, job, text)).out,
+    );
+    expect(error.match(/^reporter:status:/gm)).toHaveLength(3);
   });
 
   it("a failure is exit code 1, with the record's place on stderr", async () => {
