@@ -13,7 +13,7 @@ import {
   textFiles,
   utf8,
 } from "@quorate/mapreduce";
-import { parquetFiles, parquetOutput } from "@quorate/mapreduce/parquet";
+import { parquetFiles, parquetOutput, type ParquetOutputOptions } from "@quorate/mapreduce/parquet";
 
 const directory = mkdtempSync(join(tmpdir(), "parquet-"));
 const duckdb = await (await DuckDBInstance.create()).connect();
@@ -104,6 +104,63 @@ describe("parquetFiles", () => {
   });
 });
 
+describe("a job that copies rows", () => {
+  async function copied(input: string, columns: ParquetOutputOptions["columns"]): Promise<string> {
+    const job = defineMapJob<object>({
+      name: "copy",
+      input: parquetFiles(input, { largeIntegers: "bigint" }),
+      map: (row, write) => write(row.json() as object),
+      output: parquetOutput({ columns }),
+    });
+    const output = newPath();
+    await runJob(job, { output });
+    return `'${output}/*.parquet'`;
+  }
+
+  it("reads a partitioned table that gained a column as DuckDB does", async () => {
+    const table = newPath();
+    const rows = `(VALUES (1, 'São Paulo/SP', 2026, '09', DATE '2026-05-01'), (2, NULL, NULL, '10', NULL),
+      (3, '100% a=b', -1, '11', DATE '2026-05-02')) AS t(n, city, y, m, d)`;
+    const options = "FORMAT parquet, PARTITION_BY (city, y, m, d), APPEND";
+    await duckdb.run(`COPY (FROM ${rows}) TO '${table}' (${options})`);
+    await duckdb.run(`COPY (SELECT *, 'new' AS note FROM ${rows}) TO '${table}' (${options})`);
+    const columns = {
+      n: "integer",
+      note: "text?",
+      city: "text?",
+      y: "integer?",
+      m: "text",
+      d: "date?",
+    } as const;
+    const select = "SELECT n::BIGINT, note, city, y, m, d FROM";
+    expect(await query(`${select} ${await copied(table, columns)} ORDER BY ALL`)).toEqual(
+      await query(
+        `${select} read_parquet('${table}/**/*.parquet', union_by_name = true) ORDER BY ALL`,
+      ),
+    );
+  });
+
+  it.each([
+    ["TIMESTAMP_MS", "timestamp", ["1969-12-31 23:59:59.999", "infinity", "-infinity"]],
+    ["TIMESTAMP", "timestamp(6)", ["2026-05-01 12:00:00.000001", "0001-01-01", "infinity"]],
+    ["DATE", "date", ["2026-05-01", "0044-03-15 (BC)", "infinity", "-infinity"]],
+    ["DECIMAL(12, 2)", "decimal(12,2)", ["-0.07", "9999999999.99"]],
+    ["DECIMAL(38, 10)", "decimal(38,10)", ["-1234567890123456789012345678.0000000001", "0"]],
+    ["UBIGINT", "decimal(20,0)", ["18446744073709551615"]],
+    ["DOUBLE", "number", ["nan", "-inf", "1e300"]],
+    ["BLOB", "bytes", ["\\xFF\\x00", ""]],
+    ["BIGINT[]", "json", ["[9223372036854775807, NULL]", "[]"]],
+  ] as const)("preserves %s as %s", async (sqlType, type, values) => {
+    const input = newPath();
+    const source = `SELECT unnest(['${values.join("', '")}', NULL])::${sqlType} AS v`;
+    await duckdb.run(`SET TimeZone = 'UTC'; COPY (${source}) TO '${input}' (FORMAT parquet)`);
+    const output = await copied(input, { v: `${type}?` });
+    expect(await query(`SELECT v::${sqlType}::VARCHAR FROM ${output}`)).toEqual(
+      await query(`SELECT v::VARCHAR FROM (${source})`),
+    );
+  });
+});
+
 describe("parquetOutput", () => {
   async function written(
     rows: readonly object[],
@@ -158,12 +215,12 @@ describe("parquetOutput", () => {
   });
 
   it.each([
-    [{ v: 1.5 }, "integer", /"v" must be a safe integer .*not 1\.5/],
-    [{ v: 2n ** 63n }, "integer", /must be a safe integer/],
+    [{ v: 1.5 }, "integer", /"v" must be an integer .*not 1\.5/],
+    [{ v: 2n ** 63n }, "integer", /must be an integer of 64 bits/],
     [{ v: "1" }, "number", /must be a number, not "1"/],
     [{ v: new Date(NaN) }, "timestamp", /valid Date/],
     [{ v: { a: new Map() } }, "json", /"v" must be a value that JSON can represent/],
-    [{ v: [1n] }, "json", /"v" must be a value that JSON can represent/],
+    [{ v: "2026-05-01T12:00:00.000001Z" }, "timestamp", /use "timestamp\(6\)"/],
     [{}, "text", /end its type with "\?"/],
   ] as const)("rejects %o as %s", async (row, type, message) => {
     await expect(written([row], { columns: { v: type } })).rejects.toThrow(message);

@@ -19,6 +19,7 @@ import {
   type RecordBatch,
   type Split,
   type SplitOptions,
+  type TablePart,
 } from "./input.ts";
 import { standardInput } from "./standard-input.ts";
 
@@ -51,9 +52,21 @@ export interface FileFormat {
   /** Whether reading can start in the middle of the file, given its path and first bytes. */
   canSplit(path: string, head: Uint8Array): boolean;
   /** Returns human-readable lines about the file's format. */
-  describe?(file: OpenedFile, path: string): Promise<readonly string[]>;
+  describe?(file: OpenedFile, path: string, table?: TablePart): Promise<readonly string[]>;
+  /** Returns `Split.table` for each file, if the records of one file depend on the others. */
+  table?(files: TableFiles): Promise<ReadonlyMap<string, TablePart>>;
   /** Reads the records that start within the split. */
   read(file: OpenedFile, split: Split, options: ReadOptions): AsyncIterable<RecordBatch>;
+}
+
+/** The files of a table, and access to their file system. */
+export interface TableFiles {
+  /** The files, directories and globs, as they were given. */
+  readonly paths: readonly string[];
+  readonly files: readonly string[];
+  readonly exists: (path: string) => boolean;
+  /** Calls `use` while the file is open. */
+  readonly read: <T>(file: string, use: (opened: OpenedFile) => Promise<T>) => Promise<T>;
 }
 
 /** A file that stays open until the format has finished reading it. */
@@ -108,25 +121,53 @@ export class FileInput implements Input {
   }
 
   /** Describes the first file. Standard input is not described, because that would consume it. */
-  async describe({ file }: Split): Promise<readonly string[]> {
+  async describe({ file, table }: Split): Promise<readonly string[]> {
     if (file === STANDARD_INPUT || !this.#format.describe) return [];
-    const reader = this.#open(file);
-    try {
-      return await this.#format.describe(openedFile(reader), file);
-    } finally {
-      reader.close();
-    }
+    return this.#withFile(file, (opened) => this.#format.describe!(opened, file, table));
   }
 
-  async splits({ splitBytes }: SplitOptions): Promise<readonly Split[]> {
-    return inputFiles(this.#disk, this.paths).flatMap((file) => {
-      if (file === STANDARD_INPUT) return [{ file, start: 0, end: null, once: true }];
-      const { size, canSplit, blocks } = this.#inspect(file);
-      if (!canSplit) return withHosts([{ file, start: 0, end: null, bytes: size }], blocks);
-      const blockBytes =
-        blocks.reduce((largest, { length }) => Math.max(largest, length), 0) || Infinity;
-      return withHosts(this.#cut(file, size, Math.min(splitBytes, blockBytes)), blocks);
+  async splits({ splitBytes, tablePaths }: SplitOptions): Promise<readonly Split[]> {
+    const files = inputFiles(this.#disk, this.paths);
+    const parts = await this.#format.table?.(this.#tableFiles(files, tablePaths));
+    return files.flatMap((file) => {
+      const splits = this.#splitsOf(file, splitBytes);
+      const table = parts?.get(file);
+      return table ? splits.map((split) => ({ ...split, table })) : splits;
     });
+  }
+
+  #tableFiles(own: readonly string[], paths: readonly string[] | undefined): TableFiles {
+    const others = paths?.flatMap((path) => {
+      try {
+        return inputFiles(this.#disk, [path]);
+      } catch {
+        // Hadoop has checked these paths, and also accepts one that has no files.
+        return [];
+      }
+    });
+    const files = new Set([...(others ?? []), ...own]);
+    files.delete(STANDARD_INPUT);
+    return {
+      paths: paths ?? this.paths,
+      files: [...files],
+      exists: (path) => {
+        const dfsPath = inDfs(path);
+        return dfsPath === undefined ? this.#disk.exists(path) : dfsDisk.exists(dfsPath);
+      },
+      read: (file, use) =>
+        this.#withFile(file, use).catch((error: unknown) => {
+          throw invalidInput(file, error, { file, offset: 0 });
+        }),
+    };
+  }
+
+  #splitsOf(file: string, splitBytes: number): Split[] {
+    if (file === STANDARD_INPUT) return [{ file, start: 0, end: null, once: true }];
+    const { size, canSplit, blocks } = this.#inspect(file);
+    if (!canSplit) return withHosts([{ file, start: 0, end: null, bytes: size }], blocks);
+    const blockBytes =
+      blocks.reduce((largest, { length }) => Math.max(largest, length), 0) || Infinity;
+    return withHosts(this.#cut(file, size, Math.min(splitBytes, blockBytes)), blocks);
   }
 
   read(split: Split, options: ReadOptions): AsyncIterable<RecordBatch> {
@@ -150,6 +191,15 @@ export class FileInput implements Input {
       }
     } catch (error) {
       throw invalidInput(file, error, { file, offset: start });
+    }
+  }
+
+  async #withFile<T>(file: string, use: (opened: OpenedFile) => Promise<T>): Promise<T> {
+    const reader = this.#open(file);
+    try {
+      return await use(openedFile(reader));
+    } finally {
+      reader.close();
     }
   }
 

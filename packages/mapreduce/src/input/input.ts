@@ -60,6 +60,12 @@ export interface CsvLines {
 export interface SplitOptions {
   /** Target size of one split. */
   readonly splitBytes: number;
+  /**
+   * The paths of the whole table, if the input reads only some of its files.
+   *
+   * @internal
+   */
+  readonly tablePaths?: readonly string[];
 }
 
 export interface ReadOptions {
@@ -101,6 +107,20 @@ export interface Split {
   readonly bytes?: number;
   /** Further splits that `read` must read after this one. Their batches must set `file`. */
   readonly more?: readonly Split[];
+  /** @internal */
+  readonly table?: TablePart;
+}
+
+/**
+ * Describes how the rows of one file become rows of a table of several files.
+ *
+ * @internal
+ */
+export interface TablePart {
+  /** The columns that the file does not store, each with the JSON text of its value. */
+  readonly constants: readonly (readonly [name: string, json: string])[];
+  /** The table's columns, unless they are the file's followed by the constants. */
+  readonly columns?: readonly string[];
 }
 
 /** Records that share one buffer. */

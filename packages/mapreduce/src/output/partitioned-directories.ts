@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { join, sep } from "node:path";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import { rejectNameCollision } from "./name-collisions.ts";
@@ -142,6 +142,26 @@ function folderName(fields: PartitionFields): string {
     throw unwritable("partitionedDirectories needs an object with at least one field", fields);
   }
   return entries.map(([field, value]) => `${escaped(field)}=${valueName(field, value)}`).join("/");
+}
+
+/** Returns the partition fields in the path of a directory, outermost first. */
+export function parsePartitions(directory: string): ReadonlyMap<string, string | null> {
+  const fields = new Map<string, string | null>();
+  for (const name of directory.replaceAll(sep, "/").split("/")) {
+    const [, field, value = ""] = /^([^=]+)=([^=]*)$/.exec(name) ?? [];
+    if (field) fields.set(unescaped(field), value === NO_VALUE ? null : unescaped(value));
+  }
+  return fields;
+}
+
+/** A `%` that starts no escape sequence is literal. */
+function unescaped(text: string): string {
+  try {
+    return text.replace(/(%[\da-f]{2})+/gi, (sequence) => decodeURIComponent(sequence));
+  } catch (cause) {
+    const message = `the partition ${text} is not percent-encoded UTF-8; rename its directory`;
+    throw new MapReduceError("invalid-input", message, { cause });
+  }
 }
 
 function valueName(field: string, value: PartitionFields[string] | undefined): string {

@@ -7,10 +7,12 @@ import {
   FileInput,
   type FileInputDependencies,
   type OpenedFile,
+  type TableFiles,
 } from "../input/file-input.ts";
 import { STANDARD_INPUT } from "../input/input-files.ts";
-import type { Input, ReadOptions, RecordBatch, Split } from "../input/input.ts";
+import type { Input, ReadOptions, RecordBatch, Split, TablePart } from "../input/input.ts";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
+import { parquetTable } from "./parquet-table.ts";
 
 /** Options for {@link parquetFiles}. */
 export interface ParquetFilesOptions extends ParquetOptions, JsonOptions {}
@@ -21,6 +23,9 @@ const RULES: OptionRules<ParquetFilesOptions> = { ...PARQUET_RULES, ...JSON_OPTI
  * Reads the rows of Parquet files, directories or globs. Each record is a row as a JSON object:
  * access it with `record.field(name)`, `record.number(name)` or `record.json()`. Files are split
  * between row groups. Set `columns`, so that the other columns are not read.
+ *
+ * The files are one table. Hive-style directories such as `day=2026-05-01` are columns, and a column
+ * that only some files have is null in the others.
  */
 export function parquetFiles(
   paths: string | readonly string[],
@@ -46,8 +51,12 @@ class ParquetFormat implements FileFormat {
     return head.length > 0;
   }
 
-  async describe(file: OpenedFile): Promise<readonly string[]> {
-    const { rowGroups } = await ParquetFile.open(file, this.#options);
+  table(files: TableFiles): Promise<ReadonlyMap<string, TablePart>> {
+    return parquetTable(files, this.#options.columns);
+  }
+
+  async describe(file: OpenedFile, _path: string, table?: TablePart): Promise<readonly string[]> {
+    const { rowGroups } = await this.#open(file, table);
     return [`Parquet, row groups: ${rowGroups.length}`];
   }
 
@@ -57,7 +66,7 @@ class ParquetFormat implements FileFormat {
       const message = "parquetFiles cannot read standard input; save the data to a file first";
       throw new MapReduceError("invalid-input", message);
     }
-    const parquet = await ParquetFile.open(file, this.#options);
+    const parquet = await this.#open(file, split.table);
     for (const rowGroup of parquet.rowGroups) {
       if (rowGroup.offset < split.start || rowGroup.offset >= (split.end ?? Infinity)) continue;
       const batches = readBatches(chunkSource(parquet.lines(rowGroup)), {
@@ -72,5 +81,10 @@ class ParquetFormat implements FileFormat {
         yield { ...batch, ...this.ofRecords, lineOf: (index) => batch.line + index + 1 };
       }
     }
+  }
+
+  #open(file: OpenedFile, table: TablePart | undefined): Promise<ParquetFile> {
+    const columns = this.#options.columns ?? table?.columns;
+    return ParquetFile.open(file, { ...this.#options, columns }, table?.constants);
   }
 }

@@ -1,10 +1,11 @@
-import { describeValue, is, type OptionRules, required } from "@quorate/runtime/options";
+import { describeValue, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
 import { ByteWriter, ParquetWriter } from "hyparquet-writer";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { Output, RecordWriter } from "../output/output.ts";
 import { PartFile } from "../output/part-file.ts";
 import {
   COLUMN_TYPES,
+  columnType,
   type ColumnType,
   type ParquetColumnType,
   type StoredValue,
@@ -35,7 +36,10 @@ const ROW_GROUP_BYTES = 8 * 2 ** 20;
 /** The size of a number, and the overhead of a string. */
 const VALUE_BYTES = 8;
 
-const TYPE_NAME = is.oneOf(...Object.keys(COLUMN_TYPES));
+const TYPE_NAME: Rule = {
+  expected: is.oneOf(...Object.keys(COLUMN_TYPES), "decimal(PRECISION,SCALE)").expected,
+  accepts: (name) => typeof name === "string" && columnType(name) !== undefined,
+};
 const RULES: OptionRules<ParquetOutputOptions> = {
   columns: required({
     expected: 'an object of column types, such as { city: "text", total: "number" }',
@@ -59,7 +63,7 @@ export function parquetOutput<R extends object>(options: ParquetOutputOptions): 
     const isOptional = typeof type === "string" && type.endsWith("?");
     const typeName = isOptional ? type.slice(0, -1) : type;
     validate.argument(`columns.${name}`, typeName, TYPE_NAME);
-    return { ...COLUMN_TYPES[typeName as ParquetColumnType], name, isOptional };
+    return { ...columnType(typeName)!, name, isOptional };
   });
   return {
     open: (target) => new RowWriter(new PartFile(target, ".parquet", {}), columns, rowGroupBytes),
@@ -71,6 +75,7 @@ class RowWriter implements RecordWriter<object> {
   readonly #columns: readonly Column[];
   readonly #rowGroupBytes: number;
   readonly #buffer = new ByteWriter();
+  readonly #schema: ParquetWriter["schema"];
   readonly #parquet: ParquetWriter;
   #rows: (StoredValue | null)[][] = [];
   #pendingBytes = 0;
@@ -84,7 +89,13 @@ class RowWriter implements RecordWriter<object> {
       name,
       repetition_type: isOptional ? ("OPTIONAL" as const) : ("REQUIRED" as const),
     }));
-    const schema = [{ name: "root", num_children: columns.length }, ...fields];
+    this.#schema = [{ name: "root", num_children: columns.length }, ...fields];
+    // The library would serialize JSON itself and round large integers, so it writes these columns
+    // as bytes, and only the footer annotates them.
+    const schema = this.#schema.map((field) => {
+      const { converted_type: annotation, ...bytes } = field;
+      return annotation === "JSON" ? bytes : field;
+    });
     this.#parquet = new ParquetWriter({ writer: this.#buffer, schema });
   }
 
@@ -110,6 +121,7 @@ class RowWriter implements RecordWriter<object> {
 
   close(): void {
     if (this.#rows.length > 0) this.#writeRowGroup();
+    this.#parquet.schema = this.#schema;
     void this.#parquet.finish();
     this.#drain();
     this.#file.close();
@@ -121,9 +133,9 @@ class RowWriter implements RecordWriter<object> {
 
   #writeRowGroup(): void {
     const rows = this.#rows;
-    const columnData = this.#columns.map(({ name, prepare }, index) => ({
+    const columnData = this.#columns.map(({ name }, index) => ({
       name,
-      data: rows.map(({ [index]: value }) => (prepare && value ? prepare(value) : value)),
+      data: rows.map((row) => row[index]),
     }));
     // The library returns a promise only if its writer has a `flush` method.
     void this.#parquet.write({ columnData, rowGroupSize: rows.length });

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import picomatch from "picomatch";
 import type { Job } from "../job/job.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -12,7 +13,9 @@ import { type JobConf, parseHadoopPath } from "./job-conf.ts";
  */
 export function findSource({ sources, name }: Job, conf: JobConf): number {
   if (sources.length === 1) return 0;
-  const matching = [...sources.keys()].filter((source) => matchesSource(source, conf));
+  const matching = [...sources.keys()].filter((source) =>
+    matchesSource(source, conf, conf.inputFile),
+  );
   if (matching.length === 1) return matching[0]!;
   const problem =
     matching.length === 0
@@ -26,13 +29,28 @@ export function findSource({ sources, name }: Job, conf: JobConf): number {
   );
 }
 
-function matchesSource(source: number, conf: JobConf): boolean {
+/** Returns the local paths from which the whole job reads a source, as globs for `inputFiles`. */
+export function localSourcePaths(source: number, conf: JobConf): string[] {
+  const isOnly = ["", ".paths"].every((key) => !conf.get(`quorate.source.${source}${key}`));
+  // Hadoop joins the absolute URIs with commas, and escapes commas and backslashes in them.
+  const uris = conf.get("mapreduce.input.fileinputformat.inputdir")?.match(/(\\.|[^,])+/g) ?? [];
+  return (
+    uris
+      .map((uri) => uri.replace(/\\(.)/g, "$1"))
+      .filter((uri) => uri.startsWith("file:") && (isOnly || matchesSource(source, conf, uri)))
+      .map((uri) => parseHadoopPath(uri).path)
+      // Hadoop's globs also match directories.
+      .map((path) => (existsSync(path) ? path : `${path}{,/**}`))
+  );
+}
+
+function matchesSource(source: number, conf: JobConf, uri: string): boolean {
   const paths = conf.get(`quorate.source.${source}.paths`);
   if (paths !== undefined) {
-    return (JSON.parse(paths) as string[]).some((path) => contains(path, conf.inputFile));
+    return (JSON.parse(paths) as string[]).some((path) => contains(path, uri));
   }
   const part = conf.get(`quorate.source.${source}`);
-  return part !== undefined && part !== "" && conf.inputFile.includes(part);
+  return part !== undefined && part !== "" && uri.includes(part);
 }
 
 /** Whether `file` is found by the input path `pattern`: a file, a directory or a glob. */

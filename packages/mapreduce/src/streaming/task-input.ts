@@ -14,6 +14,7 @@ import { MapReduceError } from "../mapreduce-error.ts";
 import { type JobConf, parseHadoopPath } from "./job-conf.ts";
 import { configuredColumns, readPartialFile, withColumns } from "./partial-file.ts";
 import { isDecompressedByHadoop, readRemoteFile } from "./remote-file.ts";
+import { localSourcePaths } from "./sources.ts";
 
 /** The input of one mapper. */
 export interface TaskInput {
@@ -64,7 +65,7 @@ export function openTaskInput(task: TaskInput): {
 }
 
 async function* readLocalFile(
-  { input, conf, stdin, options }: TaskInput,
+  { input, source, conf, stdin, options }: TaskInput,
   path: string,
   size: number,
 ): AsyncIterable<RecordBatch> {
@@ -75,7 +76,9 @@ async function* readLocalFile(
   const file = input.at!([path]);
   // Every task of the file computes the same pieces, so each piece starts in exactly one split.
   const splitBytes = Math.min(MAX_PIECE_BYTES, Math.ceil((size + 1) / MIN_PIECES));
-  for (const piece of await file.splits({ splitBytes })) {
+  const tablePaths = localSourcePaths(source, conf);
+  const pieces = await file.splits({ splitBytes, ...(tablePaths.length > 0 && { tablePaths }) });
+  for (const piece of pieces) {
     if (piece.start >= start && (piece.start < end || end >= size)) {
       yield* file.read(piece, options);
     }

@@ -61,9 +61,12 @@ export interface ParquetRowGroup {
   readonly values: number;
 }
 
+/** Columns that the file does not store, each with the JSON text of its value in every row. */
+type Constants = readonly (readonly [name: string, json: string])[];
+
 interface Column {
-  /** The name in the file. */
-  readonly name: string;
+  /** The name in the file. Undefined for a constant. */
+  readonly name: string | undefined;
   /** The JSON text before the column's value: `{"name":` or `,"name":`. */
   readonly prefix: string;
   readonly encode: JsonEncoder;
@@ -95,16 +98,27 @@ export class ParquetFile {
   readonly #metadata: FileMetaData;
   readonly #columns: readonly Column[];
 
-  private constructor(bytes: AsyncBuffer, metadata: FileMetaData, options: ParquetOptions) {
+  private constructor(
+    bytes: AsyncBuffer,
+    metadata: FileMetaData,
+    options: ParquetOptions,
+    constants: Constants,
+  ) {
     const { binaryAsString = false, maxRowGroupBytes = MAX_ROW_GROUP_BYTES } = options;
     const { children } = parquetSchema(metadata);
     const names = children.map(({ element }) => element.name);
+    names.push(...constants.map(([name]) => name));
     this.#columns = [...new Set(options.columns ?? names)].map((name, index) => {
-      const column = children[columnIndex(names, name)]!;
+      const prefix = `${index === 0 ? "{" : ","}${JSON.stringify(name)}:`;
+      const at = columnIndex(names, name);
+      const column = children[at];
+      if (!column) {
+        const [, json] = constants[at - children.length]!;
+        return { name: undefined, prefix, encode: () => json };
+      }
       if (names.filter((other) => other === column.element.name).length > 1) {
         throw invalid(`the Parquet file has several columns named ${describeValue(name)}`);
       }
-      const prefix = `${index === 0 ? "{" : ","}${JSON.stringify(name)}:`;
       return { name: column.element.name, prefix, encode: jsonEncoder(column, binaryAsString) };
     });
     this.#bytes = bytes;
@@ -114,7 +128,7 @@ export class ParquetFile {
     let firstRow = 0;
     this.rowGroups = groups.map((group) => {
       const all = group.columns.flatMap((chunk) => chunk.meta_data ?? []);
-      const chunks = all.filter((chunk) => selected.has(chunk.path_in_schema[0]!));
+      const chunks = all.filter((chunk) => selected.has(chunk.path_in_schema[0]));
       checkChunks(chunks, maxRowGroupBytes);
       const offset = Number(all[0]!.data_page_offset);
       const values = chunks.reduce((sum, chunk) => sum + Number(chunk.num_values), 0);
@@ -125,20 +139,25 @@ export class ParquetFile {
   }
 
   /** Reads the footer. @throws {RecordsError} `invalid-input` */
-  static async open(file: RandomAccess, options: ParquetOptions): Promise<ParquetFile> {
+  static open(
+    file: RandomAccess,
+    options: ParquetOptions,
+    constants: Constants = [],
+  ): Promise<ParquetFile> {
     const bytes = asyncBuffer(file);
-    await checkMagic(bytes);
-    try {
-      const metadata = await parquetMetadataAsync(bytes, FOOTER_OPTIONS);
-      return new ParquetFile(bytes, metadata, options);
-    } catch (error) {
-      throw unreadable("the footer", error);
-    }
+    return readFooter(bytes, (metadata) => new ParquetFile(bytes, metadata, options, constants));
+  }
+
+  /** Reads the names of the top-level columns. @throws {RecordsError} `invalid-input` */
+  static columnNames(this: void, file: RandomAccess): Promise<string[]> {
+    return readFooter(asyncBuffer(file), (metadata) =>
+      parquetSchema(metadata).children.map(({ element }) => element.name),
+    );
   }
 
   /** Yields a row group's JSON lines in chunks. @throws {RecordsError} `invalid-input` */
   async *lines({ firstRow, rows, values }: ParquetRowGroup): AsyncGenerator<string> {
-    const partRows = Math.ceil(rows / Math.ceil(values / MAX_DECODED_VALUES));
+    const partRows = Math.ceil(rows / Math.max(1, Math.ceil(values / MAX_DECODED_VALUES)));
     for (let done = 0; done < rows; done += partRows) {
       yield* this.#lines(firstRow + done, Math.min(partRows, rows - done));
     }
@@ -178,6 +197,10 @@ export class ParquetFile {
     });
     const decoded: ArrayLike<unknown>[] = [];
     for (const { name } of this.#columns) {
+      if (name === undefined) {
+        decoded.push([]);
+        continue;
+      }
       const values = await scan.readColumn({ ...range, column: name }).catch((error: unknown) => {
         throw unreadable(`column ${describeValue(name)}`, error);
       });
@@ -187,6 +210,15 @@ export class ParquetFile {
       decoded.push(values);
     }
     return decoded;
+  }
+}
+
+async function readFooter<T>(bytes: AsyncBuffer, use: (metadata: FileMetaData) => T): Promise<T> {
+  await checkMagic(bytes);
+  try {
+    return use(await parquetMetadataAsync(bytes, FOOTER_OPTIONS));
+  } catch (error) {
+    throw unreadable("the footer", error);
   }
 }
 

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { is, type OptionRules } from "@quorate/runtime/options";
-import { checkFields, type Fields, type RowOf } from "../fields.ts";
+import { type Fields, parseFields, type RowOf } from "../fields.ts";
 import { jsonLines, type RecordFormat } from "../formats.ts";
 import { JSON_OPTION_RULES, type JsonOptions } from "../json/parse-json.ts";
 import { READ_OPTION_RULES, type ReadOptions, readRecords } from "../read-records.ts";
@@ -13,7 +13,7 @@ export interface ReadParquetOptions<F extends Fields = Fields>
   extends ParquetOptions, JsonOptions, ReadOptions {
   /**
    * The columns to read, with their types: `{ id: "text", total: "number", note: "text?" }`. Takes
-   * the place of `columns`.
+   * the place of `columns`. An optional field is `undefined` if the file has no such column.
    *
    * @default all columns, as JSON values
    */
@@ -58,25 +58,36 @@ export function readParquet(
   validate.argument("file", file, FILE);
   const options = validate.options("readParquet", given, RULES);
   const { fields, largeIntegers, maxRecordBytes, onInvalid } = options;
-  if (fields !== undefined) checkFields(fields);
+  const specs = fields === undefined ? [] : parseFields(fields);
+  const optional = specs.filter(({ isOptional }) => isOptional).map(({ name }) => name);
   const columns = fields ? Object.keys(fields) : options.columns;
   const format: RecordFormat<unknown> = fields
     ? jsonLines({ fields, largeIntegers })
     : jsonLines({ largeIntegers });
-  return readRecords(linesOf(file, { ...options, columns }), format, { maxRecordBytes, onInvalid });
+  const lines = linesOf(file, { ...options, columns }, optional);
+  return readRecords(lines, format, { maxRecordBytes, onInvalid });
 }
 
 async function* linesOf(
   file: string | Uint8Array,
   options: ParquetOptions,
+  optional: readonly string[],
 ): AsyncGenerator<string> {
   const bytes = typeof file === "string" ? openFile(file) : inMemory(file);
   try {
-    const parquet = await ParquetFile.open(bytes, options);
+    const stored = optional.length > 0 ? await ParquetFile.columnNames(bytes) : [];
+    const nulls = optional
+      .filter((name) => !stored.some((each) => normalized(each) === normalized(name)))
+      .map((name) => [name, "null"] as const);
+    const parquet = await ParquetFile.open(bytes, options, nulls);
     for (const rowGroup of parquet.rowGroups) yield* parquet.lines(rowGroup);
   } finally {
     bytes.close?.();
   }
+}
+
+function normalized(name: string): string {
+  return name.trim().toLowerCase();
 }
 
 interface OpenBytes extends RandomAccess {
