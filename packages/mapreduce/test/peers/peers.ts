@@ -26,6 +26,17 @@ export const hadoop: { readonly missing: Missing; readonly options: readonly str
   ],
 };
 
+const yarnDirectory = join(cache, "yarn-3.4.2");
+
+/** The directory with the jars of HDFS and YARN. */
+export const yarn: { readonly missing: Missing; readonly directory: string } = {
+  directory: yarnDirectory,
+  get missing() {
+    if (!existsSync(join(yarnDirectory, "fetched"))) return skipped("YARN is missing", " yarn");
+    return process.getuid?.() === 0 ? "" : " (skipped: creating namespaces needs root)";
+  },
+};
+
 const biblePath = join(cache, "bible", "text");
 
 /** The King James Bible as text, one verse per line. */
@@ -47,6 +58,6 @@ function hadoopMissing(): Missing {
   }
 }
 
-function skipped(reason: string): Missing {
-  return ` (skipped: ${reason}; run packages/mapreduce/test/peers/fetch)`;
+function skipped(reason: string, peer = ""): Missing {
+  return ` (skipped: ${reason}; run packages/mapreduce/test/peers/fetch${peer})`;
 }

@@ -11,6 +11,7 @@ import {
   utf8,
 } from "../../../src/index.ts";
 import * as jobs from "../../../src/jobs/index.ts";
+import { parquetFiles } from "../../../src/parquet/index.ts";
 
 const text = textLines("text");
 const orders = csvFiles("orders");
@@ -50,6 +51,16 @@ export const catalog: Readonly<Record<string, Job>> = {
   spreadsheets: echo(csvFiles("spreadsheets")),
   gb18030: echo(csvFiles("gb18030", { encoding: "gb18030", skipRows: 1 })),
   utf16: echo(textLines("spreadsheets/utf-16le.csv")),
+  parquet: echo(parquetFiles("table")),
+  slow: defineMapJob({
+    name: "slow",
+    input: text,
+    map(record, write) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+      write(record.text());
+    },
+    output: jsonLinesFiles(),
+  }),
 };
 
 // In a task, this message must not become a record.
