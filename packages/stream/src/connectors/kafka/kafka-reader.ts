@@ -171,6 +171,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
         position,
         positionBefore: (index) => offsets[start + index],
         isLast: position >= endOffset,
+        hasMore: position < endOffset && (position < next || fetched.hasMore === true),
         ...(dropped && { dropped }),
       };
       from = to;

@@ -39,6 +39,8 @@ export interface Fetched {
   /** The next offset to read, past any skipped batches. */
   readonly nextOffset: bigint;
   readonly batches: readonly RecordsBatch[];
+  /** Whether the partition has readable records from `nextOffset` on. */
+  readonly hasMore?: boolean;
   /** Set if `afterLoss` moved the cursor. Each skipped offset counts as one record. */
   readonly dropped?: DroppedInput;
 }
@@ -196,14 +198,19 @@ export class PartitionReader {
     { responses }: FetchResponse,
   ): readonly Fetched[] {
     return responses.flatMap(({ topicId, partitions }) =>
-      partitions.flatMap(({ partitionIndex, records = [], abortedTransactions }) => {
+      partitions.flatMap((response) => {
+        const { partitionIndex, records = [], abortedTransactions } = response;
         const last = records.at(-1);
         const cursor = byTopic.get(topicId)?.find(({ partition }) => partition === partitionIndex);
         if (!last || !cursor) return [];
         const aborted = this.#options.isReadCommitted ? abortedTransactions : [];
         const batches = [...committedBatches(records, aborted)];
         const nextOffset = last.firstOffset + BigInt(last.lastOffsetDelta) + 1n;
-        return [{ cursor, fromOffset: cursor.offset, nextOffset, batches }];
+        const end = this.#options.isReadCommitted
+          ? response.lastStableOffset
+          : response.highWatermark;
+        const hasMore = nextOffset < end;
+        return [{ cursor, fromOffset: cursor.offset, nextOffset, batches, hasMore }];
       }),
     );
   }

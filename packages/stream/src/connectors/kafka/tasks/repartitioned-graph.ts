@@ -33,6 +33,7 @@ export function repartitioned(graph: Graph, edges: ReadonlySet<string>, link: Ta
       inputs: [],
       source: link.source as Source<never>,
       watermarks: noEventTime(),
+      isUntimed: true,
     },
   ];
   const senders: GraphInput[] = [];
