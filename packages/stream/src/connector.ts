@@ -18,6 +18,8 @@ export interface Batch<T> {
    * it again. A source that resumes exactly at the record ends its batch after dropped input.
    */
   positionBefore?(index: number): unknown;
+  /** Raises the split's watermark, for example to `watermarkBefore` of its next record. */
+  readonly watermarkMs?: number | undefined;
   /**
    * Marks the last batch of the split, which then no longer holds the watermark back.
    *
@@ -33,7 +35,8 @@ export interface Batch<T> {
   readonly isIdle?: boolean;
   /**
    * The split has records that have not been read yet. It does not become idle by `idleAfterMs`
-   * until one of its batches arrives without this flag.
+   * until one of its batches arrives without this flag. Sources that are joined with this one and
+   * are ahead of it wait until then.
    *
    * @default false
    */
@@ -70,6 +73,11 @@ export interface SourceContext {
   readonly positions: ReadonlyMap<string, unknown>;
   /** Aborted when the reader is no longer needed. A pending read should then return. */
   readonly signal: AbortSignal;
+  /**
+   * Returns the watermark of a split whose next record is `record`, or `-Infinity` if that is
+   * unknown. Use it to read the oldest split first. `undefined` if the source has no event time.
+   */
+  readonly watermarkBefore?: ((record: unknown) => number) | undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { messageOf } from "@quorate/runtime/options";
 import type { Channel } from "./core/channel.ts";
 import { onRecordError, recordFailed } from "./core/error-policy.ts";
-import { ExchangeGate } from "./core/exchange/exchange-gate.ts";
+import { ExchangeGate, type GateContext, gateStates } from "./core/exchange/exchange-gate.ts";
 import { ExchangeOutput } from "./core/exchange/exchange-output.ts";
 import type { Deferred } from "./core/deferred.ts";
 import type { Backpressure, Flow } from "./core/flow.ts";
@@ -18,10 +18,11 @@ import { gateId, layersOf } from "./core/state/restored-layers.ts";
 import type { Filling, PagedRows } from "./core/state/row-store.ts";
 import type { OpenState } from "./core/state/state-backend.ts";
 import { TimeSlice } from "./core/time-slice.ts";
+import { Horizon } from "./core/time/horizon.ts";
 import { TickedTime } from "./core/time/ticked-time.ts";
 import { type ExchangeEdge, Wiring } from "./core/wiring.ts";
-import type { Graph, GraphNode } from "./graph.ts";
-import type { JobOptions } from "./job.ts";
+import type { Graph, GraphNode, SourceNode } from "./graph.ts";
+import type { ExchangeOptions, JobOptions } from "./job.ts";
 
 /** An operator that had to pause while it was firing timers. */
 export interface Stopped {
@@ -67,6 +68,7 @@ export class JobParts {
   readonly #options: JobOptions;
   readonly #hooks: JobHooks;
   readonly #wiring: Wiring;
+  readonly #horizonMs: number;
   readonly #state: OpenState | undefined;
   /**
    * Whether operators get an `OperatorInput`. If any operator skips errors, all need one. Otherwise
@@ -82,7 +84,12 @@ export class JobParts {
     this.#wrapsInputs = isObserved || graph.some((node) => (node.onError ?? onError) !== "fail");
     this.time = new TickedTime(options.nowMs);
     this.slice = new TimeSlice(options.clock);
-    this.#wiring = new Wiring(graph, options.subtasks ?? 1, this.slice);
+    const limitsMs = graph.map((node) =>
+      node.role === "source" ? this.#maxAheadMs(node) : Infinity,
+    );
+    this.#horizonMs = options.nowMs + Math.min(...limitsMs);
+    const hasExchanges = (options.subtasks ?? 1) > 1 || this.#hasOvertakenEvents();
+    this.#wiring = new Wiring(graph, hasExchanges, this.slice);
     for (const { id } of graph) this.counters.set(id, new OperatorCounter());
     const { subtask = 0, subtasks = 1, keyGroups, codec } = options;
     this.#state = options.state?.open({ subtask, subtasks, keyGroups, codec });
@@ -99,6 +106,19 @@ export class JobParts {
   /** Closes the state backend's files. */
   async close(): Promise<void> {
     await this.#state?.close();
+  }
+
+  #maxAheadMs({ watermarks }: SourceNode): number {
+    return this.#options.nowMs < MIN_REAL_TIME_MS ? Infinity : (watermarks.maxAheadMs ?? Infinity);
+  }
+
+  /** Whether the checkpoint has events that only a gate can replay, even in a single subtask. */
+  #hasOvertakenEvents(): boolean {
+    return this.#graph.some(({ id, inputs }) =>
+      inputs.some((_, input) =>
+        gateStates(this.#checkpointContextOf(gateId(id, input))).some((one) => one.overtaken),
+      ),
+    );
   }
 
   /** Creates the operators in reverse order, because each needs the channel to its readers. */
@@ -142,6 +162,7 @@ export class JobParts {
       context,
       outputs.main,
       node.watermarks as never,
+      new Horizon(node.id, this.#maxAheadMs(node), this.time),
       this.#onError(node, context),
       ({ invalid = 0, skipped = 0, reason }) => {
         counter.dropped.invalid += invalid;
@@ -202,17 +223,14 @@ export class JobParts {
   }
 
   #contextOf(id: string, at: number, outputs: Outputs): OperatorContext {
-    const { keyGroups, codec, pieces } = this.#options;
+    const { pieces } = this.#options;
     const counter = this.counters.get(id) as OperatorCounter;
     const flow = this.#wiring.flows[at] as Flow;
     const backpressure = this.#wiring.backpressureOn(at);
     const state = this.#state;
     const context: OperatorContext = {
       ...this.#checkpointContextOf(id),
-      id,
       isNamed: id !== `${this.#graph[at]?.kind}-${at}`,
-      keyGroups,
-      codec,
       ...(pieces && { pieces }),
       processingTime: this.time,
       migrations: this.#graph[at]?.migrations ?? {},
@@ -223,7 +241,8 @@ export class JobParts {
         counter.onBarrier();
         this.#hooks.keepPieces(id, made, rows);
       },
-      countLate: (tag) => counter.countLate(tag !== undefined && context.isRead(tag)),
+      countLate: (watermarkMs, tag) =>
+        counter.countLate(watermarkMs, tag !== undefined && context.isRead(tag)),
       isRead: ({ name }) => outputs.isRead(name),
       observe: (measure) => void (counter.look = measure),
       stop: (resume) => {
@@ -244,11 +263,13 @@ export class JobParts {
     return context;
   }
 
-  #checkpointContextOf(
-    id: string,
-  ): Pick<OperatorContext, "subtask" | "subtasks" | "restored" | "keep"> {
-    const { subtask = 0, subtasks = 1, keyGroups, restored = [] } = this.#options;
+  #checkpointContextOf(id: string): GateContext {
+    const { subtask = 0, subtasks = 1, keyGroups, codec, restored = [] } = this.#options;
     return {
+      id,
+      keyGroups,
+      codec,
+      horizonMs: this.#horizonMs,
       subtask,
       subtasks,
       restored: layersOf(id, restored, keyGroups, subtask, subtasks),
@@ -263,23 +284,37 @@ export class JobParts {
   #exchanged(at: number, input: number, channel: Channel<unknown>): Channel<unknown> {
     const number = this.#wiring.edge(at, input);
     const edge = this.#wiring.edges[number];
-    const { exchange, codec } = this.#options;
-    if (!edge || !exchange) return channel;
-    const context = {
-      ...this.#checkpointContextOf(gateId((this.#graph[at] as GraphNode).id, input)),
-      codec,
-    };
-    this.gates[number] = new ExchangeGate(context, edge.gate, channel, (writer) =>
+    if (!edge) return channel;
+    const { exchange = this.#loopback() } = this.#options;
+    const context = this.#checkpointContextOf(gateId((this.#graph[at] as GraphNode).id, input));
+    this.gates[number] = new ExchangeGate(context, edge, channel, (writer) =>
       exchange.onForwarded(number, writer),
     );
-    const output = this.#output(number, edge);
+    const output = this.#output(number, edge, exchange);
     this.outputs[number] = output;
     return output;
   }
 
-  #output(number: number, { from, exchange }: ExchangeEdge): ExchangeOutput {
-    const { subtask = 0, subtasks = 1, keyGroups, codec, exchange: options } = this.#options;
-    const { batchRecords, credits, send } = options as NonNullable<JobOptions["exchange"]>;
+  /** Connects the exchanges of a single subtask to its own gates. */
+  #loopback(): ExchangeOptions {
+    return {
+      batchRecords: 512,
+      credits: 2,
+      send: (edge, _, batch) => {
+        this.gates[edge]?.receive(0, batch);
+        this.#hooks.wake();
+      },
+      onForwarded: (edge) => this.outputs[edge]?.credit(0, 1),
+    };
+  }
+
+  #output(
+    number: number,
+    { from, exchange }: ExchangeEdge,
+    options: ExchangeOptions,
+  ): ExchangeOutput {
+    const { subtask = 0, subtasks = 1, keyGroups, codec } = this.#options;
+    const { batchRecords, credits, send } = options;
     this.ends++;
     return new ExchangeOutput({
       exchange,
@@ -296,5 +331,7 @@ export class JobParts {
   }
 }
 
+/** September 2001. An earlier clock is virtual or unset, so it says nothing about timestamps. */
+const MIN_REAL_TIME_MS = 1e12;
 /** Default number of buffered records at which a sink applies backpressure. */
 const SINK_RECORDS = 8192;

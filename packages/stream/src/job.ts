@@ -167,7 +167,9 @@ export class Job {
     const dropped = new Map<string, OperatorDrops>();
     for (const [id, { droppedAtBarrier: counts }] of this.counts()) {
       if (counts.late + counts.invalid + counts.skipped === 0) continue;
-      dropped.set(id, { ...counts, reason: this.#parts.dropReasons.get(id) });
+      const watermarkMs = this.#parts.counters.get(id)?.lateWatermarkMs;
+      const reason = this.#parts.dropReasons.get(id);
+      dropped.set(id, { ...counts, reason, ...(counts.late > 0 && { watermarkMs }) });
     }
     return dropped;
   }
@@ -229,15 +231,16 @@ export class Job {
     return isAny;
   }
 
-  /** Forwards one batch from each gate. Returns false if no gate has one ready. */
-  forward(): boolean {
+  /**
+   * Forwards one batch from each gate. Returns false if no gate has one ready.
+   *
+   * @param overdue The ID of a barrier that may overtake records.
+   */
+  forward(overdue?: number): boolean {
     let isAny = false;
     for (const gate of this.gates) {
-      const ready = gate.ready();
-      if (ready.length === 0) continue;
       this.#parts.slice.start();
-      gate.forward(ready);
-      isAny = true;
+      if (gate.forward(overdue)) isAny = true;
     }
     return isAny;
   }

@@ -35,6 +35,20 @@ export function warnIfNotMilliseconds(id: string, timeMs: number): void {
   );
 }
 
+export function warnFutureTime(id: string, watermarkMs: number, maxAheadMs: number): void {
+  emitWarning(
+    "QUORATE_STREAM_EVENT_TIME",
+    `a record of ${id} would advance the watermark to ${describeTime(watermarkMs)}, more than ` +
+      `${maxAheadMs} ms ahead of the clock. Such records are processed but do not advance it; ` +
+      "if their timestamps are right, raise maxAheadMs in the watermark options",
+  );
+}
+
+/** Formats a time as a UTC date, or as a number if no date can represent it. */
+export function describeTime(ms: number): string {
+  return new Date(ms).toJSON() ?? String(ms);
+}
+
 export function warnIfPromise(name: string, returned: unknown): void {
   if (!isPromiseLike(returned)) return;
   emitWarning(

@@ -38,7 +38,7 @@ describe("the watermark of several inputs", () => {
     const { state } = before.inputs;
     for (const states of [[state], [state, state]]) {
       const after = inputsOf(2);
-      after.inputs.restore(states, 0, 1);
+      after.inputs.restore(states, { subtask: 0, subtasks: 1, horizonMs: Infinity });
       for (const input of after.inputs.channels) input.watermark(Infinity);
       expect(after.events).toContain("Infinity");
     }

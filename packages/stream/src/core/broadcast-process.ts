@@ -72,12 +72,10 @@ export class BroadcastProcessOperator<
   }
 
   protected override restoreOwn(own: readonly unknown[]): void {
-    const { subtask, subtasks } = this.context;
     const states = own as readonly OwnState[];
     this.inputs.restore(
       states.map(({ inputs }) => inputs),
-      subtask,
-      subtasks,
+      this.context,
     );
     // All subtasks saved the same state, because they saw the barrier at the same position.
     for (const [key, value] of (states[0] as OwnState).broadcast) {

@@ -57,7 +57,6 @@ export class CoProcessOperator<K extends Key, Left, Right, Out> extends Function
   }
 
   protected override restoreOwn(own: readonly unknown[]): void {
-    const { subtask, subtasks } = this.context;
-    this.inputs.restore(own as readonly InputsState[], subtask, subtasks);
+    this.inputs.restore(own as readonly InputsState[], this.context);
   }
 }

@@ -98,7 +98,7 @@ export abstract class FunctionOperator<K extends Key, Out> extends KeyedCore<K, 
         validate.argument("the tag of sideOutput", tag, OUTPUT_TAG);
         context.sideOutput(tag).record(value, this.timestampMs);
       },
-      countLate: () => context.countLate(),
+      countLate: () => context.countLate(this.watermarkMs),
     };
   }
 

@@ -1,5 +1,6 @@
 import type { Channel } from "./channel.ts";
 import type { Backpressure } from "./flow.ts";
+import type { OperatorContext } from "./operator-context.ts";
 import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
 
 /** Receives the combined control events of all inputs of an operator. */
@@ -45,10 +46,14 @@ export class Inputs {
    * Upstream operators do not repeat a finite watermark after a restore. They do repeat the end of
    * the input, so that is not restored.
    */
-  restore(states: readonly InputsState[], subtask: number, subtasks: number): void {
+  restore(
+    states: readonly InputsState[],
+    context: Pick<OperatorContext, "subtask" | "subtasks" | "horizonMs">,
+  ): void {
+    const { subtask, subtasks, horizonMs } = context;
     const own = states.length === subtasks ? states[subtask] : undefined;
     const watermarkMs = own?.watermarkMs ?? Math.min(...states.map((state) => state.watermarkMs));
-    this.#watermarkMs = resumedWatermarkMs(watermarkMs);
+    this.#watermarkMs = resumedWatermarkMs(watermarkMs, horizonMs);
     const hasSameInputs = states.every(({ ports }) => ports.length === this.#ports.length);
     this.#ports.forEach((port, at) => {
       const ownPort = own?.ports[at];
@@ -57,6 +62,7 @@ export class Inputs {
         port.isIdle = ownPort.isIdle;
       } else if (!own && hasSameInputs)
         port.restore(states.map(({ ports }) => ports[at] as PortState));
+      port.watermarkMs = resumedWatermarkMs(port.watermarkMs, horizonMs);
     });
   }
 

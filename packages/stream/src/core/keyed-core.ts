@@ -100,7 +100,7 @@ export abstract class KeyedCore<K extends Key, Out> {
         isFilling = true;
         this.context.restoring(filled(filling, () => this.#checkFits(own[0])));
       });
-      this.watermarkMs = resumedWatermarkMs(checkpointedMs);
+      this.watermarkMs = resumedWatermarkMs(checkpointedMs, this.context.horizonMs);
       this.#isWatermarkHeld = this.watermarkMs > -Infinity && own.some((one) => one.isFiring);
       if (this.#isWatermarkHeld) this.#stop();
       if (!isFilling) this.#checkFits(own[0]);

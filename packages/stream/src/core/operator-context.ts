@@ -51,6 +51,8 @@ export interface OperatorContext {
    * groups of this subtask, and the unkeyed state of all previous subtasks.
    */
   readonly restored: readonly StoredOperatorLayer[];
+  /** Checkpointed watermarks at or beyond this time are not restored. May be `Infinity`. */
+  readonly horizonMs: number;
   /**
    * Registers restore work that must finish before the first record. It throws the
    * operator's restore errors.
@@ -75,7 +77,7 @@ export interface OperatorContext {
     rows?: Pick<PagedRows<never>, "kept">,
   ): void;
   /** Counts a late record. It also counts as dropped, unless `tag` has a reader. */
-  countLate(tag?: OutputTag<unknown>): void;
+  countLate(watermarkMs: number, tag?: OutputTag<unknown>): void;
   /** Whether any node reads this side output. */
   isRead(tag: OutputTag<unknown>): boolean;
   /** Registers an operator that emits records asynchronously. Call it once, at the start. */

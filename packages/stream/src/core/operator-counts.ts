@@ -46,6 +46,8 @@ interface CountedInput extends Pick<OperatorInput<unknown>, "records" | "waterma
 /** Collects an operator's counters in plain fields, which are cheap to update for each record. */
 export class OperatorCounter {
   lateRecords = 0;
+  /** The watermark when the last late record arrived. */
+  lateWatermarkMs: number = -Infinity;
   failedRecords = 0;
   readonly dropped: { -readonly [Cause in keyof DroppedRecords]: number } = sumDropped([]);
   /** Measures the operator's state. */
@@ -55,7 +57,8 @@ export class OperatorCounter {
   #droppedAtBarrier: DroppedRecords = sumDropped([]);
 
   /** `isDelivered` is true if the record went to a side output that has a reader. */
-  countLate(isDelivered: boolean): void {
+  countLate(watermarkMs: number, isDelivered: boolean): void {
+    this.lateWatermarkMs = watermarkMs;
     this.lateRecords++;
     if (!isDelivered) this.dropped.late++;
   }

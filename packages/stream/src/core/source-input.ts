@@ -12,7 +12,11 @@ import {
   type Split,
   SourceSplits,
 } from "./source-splits.ts";
+import type { Horizon } from "./time/horizon.ts";
 import type { WatermarkStrategy } from "./time/watermarks.ts";
+
+/** A joined source may lead the other by this many records, and by at most twice as many. */
+const LEAD_RECORDS = 4_096;
 
 /**
  * The start of an operator chain. It assigns timestamps to records, generates watermarks, and
@@ -22,8 +26,13 @@ export class SourceInput<T> {
   /** Number of records read since the subtask started. */
   records = 0;
   isEnded = false;
-  /** Set while the source is paused for being more than `maxDriftMs` ahead of the slowest one. */
+  /** Set while the source is paused for being too far ahead of the slowest one. */
   isAhead = false;
+  /** The watermark as it was at least `LEAD_RECORDS` records ago. */
+  earlierWatermarkMs: number = -Infinity;
+  /** The next value of `earlierWatermarkMs`, and the number of records when it was taken. */
+  #sample = { watermarkMs: -Infinity, records: 0 };
+  readonly #horizon: Horizon;
   readonly #context: OperatorContext;
   readonly #next: Channel<T>;
   readonly #strategy: WatermarkStrategy<T>;
@@ -50,6 +59,7 @@ export class SourceInput<T> {
     context: OperatorContext,
     next: Channel<T>,
     strategy: WatermarkStrategy<T>,
+    horizon: Horizon,
     onError: OnRecordError,
     onDropped: (dropped: DroppedInput) => void,
   ) {
@@ -60,7 +70,9 @@ export class SourceInput<T> {
     this.#onError = onError;
     this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
-    this.#splits = new SourceSplits(states, subtask, processingTime.nowMs);
+    this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
+    this.#horizon = horizon;
+    horizon.isNear(this.#splits.watermarkMs);
     this.#rests = states.flatMap(({ rests = [] }, at) => {
       if (at % subtasks !== subtask) return [];
       // After rescaling, this subtask may have other splits, whose watermarks are unknown.
@@ -90,6 +102,11 @@ export class SourceInput<T> {
   /** The split that holds the watermark back, if there is one. */
   get slowestSplit(): SlowestSplit | undefined {
     return this.#isIdle || this.isEnded ? undefined : this.#splits.slowest();
+  }
+
+  /** Whether the source has reported unread records. */
+  get hasMore(): boolean {
+    return this.#splits.hasMore;
   }
 
   get isIdle(): boolean {
@@ -144,6 +161,19 @@ export class SourceInput<T> {
     split.hasMore = hasMore;
     if (isActive || (!split.isKnown && !isLast)) this.#wake();
     this.resume();
+  }
+
+  /** See `SourceContext.watermarkBefore`. */
+  watermarkBefore(value: T): number {
+    const { timestampOf, after } = this.#strategy;
+    try {
+      const timestampMs = timestampOf(value);
+      const ms = Math.min(after(value, timestampMs), timestampMs - 1);
+      return Number.isFinite(timestampMs) && this.#horizon.isNear(ms) ? ms : -Infinity;
+    } catch {
+      // The error policy applies when the record is pushed.
+      return -Infinity;
+    }
   }
 
   /** Excludes time in which the reader was blocked from the idle timeout. */
@@ -228,6 +258,7 @@ export class SourceInput<T> {
     const { timestampOf, after } = this.#strategy;
     const { flow } = this.#context;
     const next = this.#next;
+    const horizon = this.#horizon;
     let splitMs = split.watermarkMs;
     let { watermarkMs } = this.#splits;
     for (let at = this.#at; at < records.length; at++) {
@@ -247,6 +278,7 @@ export class SourceInput<T> {
       }
       next.record(value, timestampMs);
       if (aheadMs <= splitMs) continue;
+      if (aheadMs > horizon.limitMs && !horizon.admits(aheadMs, splitMs)) continue;
       splitMs = aheadMs;
       split.watermarkMs = aheadMs;
       const leastMs = splitMs < othersMs ? splitMs : othersMs;
@@ -259,16 +291,28 @@ export class SourceInput<T> {
   }
 
   #finish(split: Split): void {
-    const { records, position, isLast = false, isIdle = false } = this.#batch;
+    const {
+      records,
+      position,
+      isLast = false,
+      isIdle = false,
+      watermarkMs = -Infinity,
+    } = this.#batch;
     this.#split = undefined;
     this.records += records.length;
     this.#countDropped();
     split.position = position;
+    const isRaised = watermarkMs > split.watermarkMs;
+    if (isRaised) split.watermarkMs = watermarkMs;
     // A split's first batch must not advance the watermark: others may not be announced yet.
     const mayAdvance = split.isKnown;
     split.isKnown = true;
     this.#splits.setEnded(split, isLast);
-    if (mayAdvance && isLast) this.#advance();
+    if (mayAdvance && (isLast || isRaised)) this.#advance();
+    if (this.records >= this.#sample.records + LEAD_RECORDS) {
+      this.earlierWatermarkMs = this.#sample.watermarkMs;
+      this.#sample = { watermarkMs: this.watermarkMs, records: this.records };
+    }
     if (isIdle) this.#goIdle();
   }
 

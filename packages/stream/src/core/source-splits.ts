@@ -68,17 +68,24 @@ export class SourceSplits {
   #highestEndedMs = -Infinity;
   #startedAtMs: number;
 
-  constructor(states: readonly SourceState[], subtask: number, nowMs: number) {
+  constructor(states: readonly SourceState[], subtask: number, nowMs: number, horizonMs: number) {
     this.#copiesRestored = subtask === 0;
     this.#startedAtMs = nowMs;
     if (states.length === 0) return;
     const checkpointedMs = Math.min(...states.map((state) => state.watermarkMs));
-    this.watermarkMs = resumedWatermarkMs(checkpointedMs);
+    this.watermarkMs = resumedWatermarkMs(checkpointedMs, horizonMs);
     const hadEnded = checkpointedMs === Infinity;
     for (const split of states.flatMap(({ splits }) => splits)) {
       if (!split.isOwn && this.#restored.has(split.name)) continue;
-      this.#restored.set(split.name, hadEnded ? { ...split, watermarkMs: -Infinity } : split);
+      const watermarkMs = hadEnded ? -Infinity : resumedWatermarkMs(split.watermarkMs, horizonMs);
+      this.#restored.set(split.name, { ...split, watermarkMs });
     }
+  }
+
+  /** Whether the source has reported unread records in any split. */
+  get hasMore(): boolean {
+    for (const split of this.#open) if (split.hasMore) return true;
+    return false;
   }
 
   /** Returns the named split. On first use, it is created from its checkpointed state. */
@@ -118,7 +125,6 @@ export class SourceSplits {
     let leastMs = Infinity;
     for (const split of this.#open) {
       if (split === except || split.isIdle) continue;
-      // With thousands of files, this ends the scan at the first one that is waiting to be read.
       if (split.watermarkMs === -Infinity) return -Infinity;
       leastMs = Math.min(leastMs, split.watermarkMs);
     }
@@ -158,7 +164,7 @@ export class SourceSplits {
    * @returns Whether a split became idle, or no split is known yet.
    */
   goIdle(sinceMs: number): boolean {
-    let hasChanged = this.#known.size === 0;
+    let hasChanged = this.#hasNoSplit;
     for (const split of this.#open) {
       if (split.isIdle || split.hasMore || split.activeAtMs > sinceMs) continue;
       split.isIdle = true;
@@ -169,7 +175,7 @@ export class SourceSplits {
 
   /** Whether no split is active. With no known split, the source must have started by `sinceMs`. */
   isIdle(sinceMs: number): boolean {
-    if (this.#known.size === 0) return this.#startedAtMs <= sinceMs;
+    if (this.#hasNoSplit) return this.#startedAtMs <= sinceMs;
     for (const split of this.#open) if (!split.isIdle) return false;
     return true;
   }
@@ -196,6 +202,11 @@ export class SourceSplits {
       }
     }
     return { watermarkMs: this.watermarkMs, splits };
+  }
+
+  /** Splits that ended without a watermark do not count. */
+  get #hasNoSplit(): boolean {
+    return this.#open.size === 0 && this.#highestEndedMs === -Infinity;
   }
 
   #highestMs(): number {

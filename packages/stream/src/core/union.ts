@@ -9,7 +9,7 @@ export function union<T>(
   next: Channel<T>,
   count: number,
 ): readonly Channel<T>[] {
-  const { codec, subtask, subtasks } = context;
+  const { codec } = context;
   const handler = (value: T, timestampMs: number): void => next.record(value, timestampMs);
   const inputs = new Inputs(
     {
@@ -25,6 +25,6 @@ export function union<T>(
   );
   const layer = context.restored.at(-1);
   const states = (layer?.own ?? []).map((own) => codec.decode(own) as InputsState);
-  if (layer) inputs.restore(states, subtask, subtasks);
+  if (layer) inputs.restore(states, context);
   return inputs.channels;
 }

@@ -22,7 +22,7 @@ export class Wiring {
   readonly #upstream: readonly Set<Flow>[];
   readonly #graph: Graph;
 
-  constructor(graph: Graph, subtasks: number, slice: TimeSlice) {
+  constructor(graph: Graph, hasExchanges: boolean, slice: TimeSlice) {
     this.#graph = graph;
     this.flows = graph.map(() => new Flow(slice));
     this.#upstream = graph.map(() => new Set<Flow>());
@@ -30,7 +30,7 @@ export class Wiring {
     this.edges = edges;
     graph.forEach(({ inputs }, to) => {
       inputs.forEach(({ from, exchange }, input) => {
-        if (exchange && subtasks > 1)
+        if (exchange && hasExchanges)
           edges.push({ from, to, input, exchange, gate: new Flow(slice) });
         for (const flow of this.#upstreamOfInput(to, input)) this.#upstream[to]?.add(flow);
       });

@@ -1,10 +1,13 @@
 import { emitWarning } from "@quorate/runtime";
 import { type DroppedRecords, sumDropped } from "../core/operator-counts.ts";
+import { describeTime } from "../warnings.ts";
 
 /** The records that one source or operator dropped. */
 export interface OperatorDrops extends DroppedRecords {
   /** Why the first invalid or skipped record was dropped, if that is known. */
   readonly reason?: string | undefined;
+  /** The operator's watermark when a late record last arrived, in ms. */
+  readonly watermarkMs?: number | undefined;
 }
 
 /** Counts by operator ID, for the operators that dropped records. */
@@ -30,7 +33,12 @@ export function dropReport(parts: readonly DroppedByOperator[]): DropReport {
     const before = operators.get(id);
     const reason = before?.reason ?? drops.reason;
     const sum = sumDropped(before ? [before, drops] : [drops]);
-    operators.set(id, reason === undefined ? sum : { ...sum, reason });
+    const watermarkMs = drops.watermarkMs ?? before?.watermarkMs;
+    operators.set(id, {
+      ...sum,
+      ...(reason !== undefined && { reason }),
+      ...(watermarkMs !== undefined && { watermarkMs }),
+    });
   }
   const sum = sumDropped(operators.values());
   return { ...sum, total: sum.late + sum.invalid + sum.skipped, operators };
@@ -43,7 +51,9 @@ export function warnOfDropped({ total, operators }: DropReport): void {
     const kinds = DROP_KINDS.filter((kind) => drops[kind] > 0);
     const reason = drops.reason?.slice(0, MAX_REASON_CHARACTERS);
     const example = reason ? ` (first: ${JSON.stringify(reason)})` : "";
-    return `${kinds.map((kind) => `${drops[kind]} ${kind}`).join(" and ")} in ${id}${example}`;
+    const { watermarkMs } = drops;
+    const time = watermarkMs === undefined ? "" : ` (watermark: ${describeTime(watermarkMs)})`;
+    return `${kinds.map((kind) => `${drops[kind]} ${kind}`).join(" and ")} in ${id}${time}${example}`;
   });
   const records = total === 1 ? "1 record" : `${total} records`;
   emitWarning("QUORATE_RECORDS_DROPPED", `the pipeline dropped ${records}: ${details.join("; ")}`);

@@ -4,7 +4,7 @@ import type { Graph } from "../graph.ts";
 import { Job, type JobOptions } from "../job.ts";
 import type { DroppedByOperator } from "./dropped-records.ts";
 import { Reading } from "./reading.ts";
-import type { WatermarkAlignment } from "./watermark-alignment.ts";
+import { SourcePacing, type WatermarkAlignment } from "./watermark-alignment.ts";
 import { Writing } from "./writing.ts";
 
 /** One subtask's contribution to a checkpoint. */
@@ -36,10 +36,10 @@ export interface SubtaskOptions extends JobOptions {
    * A source is paused while it is more than this much event time ahead of the slowest source that
    * has a watermark and is not idle.
    *
-   * @default Infinity
+   * @default see `SourcePacing`
    */
   readonly maxDriftMs?: number;
-  /** Extends `maxDriftMs` to the sources of other subtasks. @default this subtask only */
+  /** Extends the pacing to the sources of other subtasks. @default this subtask only */
   readonly alignment?: WatermarkAlignment;
 }
 
@@ -51,6 +51,7 @@ export class Subtask {
   readonly job: Job;
   readonly #graph: Graph;
   readonly #options: SubtaskOptions;
+  readonly #pacing: SourcePacing;
   readonly #aborted = new AbortController();
   readonly #writings: Writing[] = [];
   /** The sources that have not ended, in the order in which they are read next. */
@@ -72,6 +73,8 @@ export class Subtask {
     this.#graph = graph;
     this.#options = options;
     this.job = new Job(graph, options);
+    const { maxDriftMs = Infinity, alignment } = options;
+    this.#pacing = new SourcePacing(graph, this.job.sources, maxDriftMs, alignment);
   }
 
   /** Whether all input has been processed. A barrier can still follow. */
@@ -109,7 +112,17 @@ export class Subtask {
         continue;
       }
       const { positions } = input;
-      const reader = await node.source.open({ id, subtask, subtasks, positions, signal });
+      const watermarkBefore = node.isUntimed
+        ? undefined
+        : (record: unknown) => input.watermarkBefore(record);
+      const reader = await node.source.open({
+        id,
+        subtask,
+        subtasks,
+        positions,
+        signal,
+        watermarkBefore,
+      });
       this.#opened.push(new Reading(id, input, reader, onReady));
     }
     // The subtask was closed while a source or sink was opening.
@@ -154,7 +167,7 @@ export class Subtask {
     // Output after the final checkpoint would be repeated by the next run.
     if (this.#isStopped && (!this.#barrier || this.job.isBarrierThrough)) return false;
     const isResumed = this.job.resume(!this.#isStopped);
-    const isForwarded = this.job.forward();
+    const isForwarded = this.job.forward(this.#isOverdue ? this.#lastBarrier : undefined);
     return this.sendBarrier() || this.read() || isForwarded || isResumed;
   }
 
@@ -162,8 +175,7 @@ export class Subtask {
   sendBarrier(): boolean {
     const barrier = this.#barrier;
     if (!barrier || barrier.isSent) return false;
-    const isOverdue = this.job.nowMs >= barrier.overdueAtMs;
-    if (!this.job.canCheckpoint(isOverdue ? this.#survivesCodec : undefined)) return false;
+    if (!this.job.canCheckpoint(this.#isOverdue ? this.#survivesCodec : undefined)) return false;
     barrier.isSent = true;
     this.#isStopped ||= barrier.isFinal;
     this.#positionsId = barrier.id;
@@ -174,12 +186,11 @@ export class Subtask {
 
   /** Pushes one batch from the next source that is ready. Returns false if none is. */
   read(): boolean {
-    const limitMs = this.#limitMs();
+    this.#pacing.update();
     if (this.#isStopped || this.#isBarrierDue) return false;
     for (let turn = this.#readings.length; turn > 0; turn--) {
       const reading = this.#readings.shift() as Reading;
       const { input } = reading;
-      input.isAhead = input.watermarkMs > limitMs;
       const next = input.isReady && !input.isAhead ? reading.take() : undefined;
       if (next?.done) {
         this.job.end(input);
@@ -276,16 +287,8 @@ export class Subtask {
     return this.#barrier !== undefined && !this.#barrier.isSent;
   }
 
-  /** Returns the watermark above which a source is too far ahead of the slowest one. */
-  #limitMs(): number {
-    const { maxDriftMs = Infinity, alignment } = this.#options;
-    if (maxDriftMs === Infinity) return Infinity;
-    let slowestMs = Infinity;
-    for (const { input } of this.#readings) {
-      if (input.isIdle || input.watermarkMs === -Infinity) continue;
-      slowestMs = Math.min(slowestMs, input.watermarkMs);
-    }
-    return (alignment?.slowestMs(slowestMs) ?? slowestMs) + maxDriftMs;
+  get #isOverdue(): boolean {
+    return this.#barrier !== undefined && this.job.nowMs >= this.#barrier.overdueAtMs;
   }
 }
 

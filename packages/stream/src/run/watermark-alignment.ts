@@ -1,9 +1,15 @@
+import type { SourceInput } from "../core/source-input.ts";
+import { type Graph, upstreamSources } from "../graph.ts";
+
+/** Number of groups of sources that can be aligned separately. Further sources join the last. */
+const MAX_GROUPS = 16;
+
 /**
  * Allocates the memory that the subtasks of an attempt share across threads. Every slot starts at
  * `-Infinity`, so no subtask runs ahead of one that has not started.
  */
 export function alignmentMemory(subtasks: number): SharedArrayBuffer {
-  const memory = new SharedArrayBuffer(subtasks * Float64Array.BYTES_PER_ELEMENT);
+  const memory = new SharedArrayBuffer(MAX_GROUPS * subtasks * Float64Array.BYTES_PER_ELEMENT);
   new Float64Array(memory).fill(-Infinity);
   return memory;
 }
@@ -14,7 +20,7 @@ export function alignmentMemory(subtasks: number): SharedArrayBuffer {
  * watermark and reads those of the others.
  */
 export class WatermarkAlignment {
-  /** One double per subtask, stored as its bits because `Atomics` works only on integers. */
+  /** One double per subtask and group, stored as bits because `Atomics` works only on integers. */
   readonly #shared: BigInt64Array;
   readonly #subtask: number;
   readonly #ms = new Float64Array(1);
@@ -26,14 +32,71 @@ export class WatermarkAlignment {
   }
 
   /** Publishes `ownMs` and returns the minimum of all subtasks. `Infinity` means no limit. */
-  slowestMs(ownMs: number): number {
+  slowestMs(ownMs: number, group = 0): number {
     this.#ms[0] = ownMs;
-    Atomics.store(this.#shared, this.#subtask, this.#bits[0] as bigint);
+    Atomics.store(this.#shared, this.#subtask * MAX_GROUPS + group, this.#bits[0] as bigint);
     let slowestMs = ownMs;
-    for (let subtask = 0; subtask < this.#shared.length; subtask++) {
-      this.#bits[0] = Atomics.load(this.#shared, subtask);
+    for (let at = group; at < this.#shared.length; at += MAX_GROUPS) {
+      this.#bits[0] = Atomics.load(this.#shared, at);
       slowestMs = Math.min(slowestMs, this.#ms[0]);
     }
     return slowestMs;
   }
+}
+
+/**
+ * Decides which sources of a subtask are too far ahead to be read.
+ *
+ * With `maxDriftMs`, every source waits for the slowest. Without it, a source waits only for one
+ * that feeds the same join or window and has unread records, so a quiet source stalls nothing.
+ */
+export class SourcePacing {
+  readonly #groups: readonly (readonly SourceInput<unknown>[])[];
+  readonly #maxDriftMs: number;
+  readonly #alignment: WatermarkAlignment | undefined;
+
+  constructor(
+    graph: Graph,
+    sources: ReadonlyMap<string, SourceInput<unknown>>,
+    maxDriftMs: number,
+    alignment: WatermarkAlignment | undefined,
+  ) {
+    this.#maxDriftMs = maxDriftMs;
+    this.#alignment = alignment;
+    const groups = maxDriftMs === Infinity ? joinedSources(graph) : [[...sources.keys()]];
+    this.#groups = groups.map((ids) => ids.flatMap((id) => sources.get(id) ?? []));
+  }
+
+  /** Updates `isAhead` of each source. */
+  update(): void {
+    const isLimited = this.#maxDriftMs < Infinity;
+    for (const [group, inputs] of this.#groups.entries()) {
+      let ownMs = Infinity;
+      for (const input of inputs) {
+        const isAwaited = isLimited ? input.watermarkMs > -Infinity : input.hasMore;
+        if (isAwaited && !input.isIdle) ownMs = Math.min(ownMs, input.watermarkMs);
+      }
+      const slowestMs = this.#alignment?.slowestMs(ownMs, group) ?? ownMs;
+      for (const input of inputs) {
+        input.isAhead = isLimited
+          ? input.watermarkMs > slowestMs + this.#maxDriftMs
+          : input.earlierWatermarkMs > slowestMs;
+      }
+    }
+  }
+}
+
+/** Returns disjoint groups of the IDs of sources whose event times meet in an operator. */
+function joinedSources(graph: Graph): string[][] {
+  let groups: string[][] = [];
+  for (const [at, node] of graph.entries()) {
+    if (node.role !== "operator" || !node.usesEventTime) continue;
+    const ids = upstreamSources(graph, at).flatMap(({ id, isUntimed }) => (isUntimed ? [] : [id]));
+    if (ids.length < 2) continue;
+    const apart = groups.filter((group) => !group.some((id) => ids.includes(id)));
+    const others = apart.slice(0, MAX_GROUPS - 1);
+    const joined = groups.filter((group) => !others.includes(group)).flat();
+    groups = [...others, [...new Set([...joined, ...ids])]];
+  }
+  return groups;
 }

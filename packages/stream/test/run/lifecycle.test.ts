@@ -107,7 +107,7 @@ describe("dropped records", () => {
     expect((await run.metrics()).dropped).toEqual(run.dropped);
     expect(warn).toHaveBeenCalledExactlyOnceWith(
       'the pipeline dropped 6 records: 3 invalid in input (first: "line 0\\n"); ' +
-        '1 skipped in check (first: "negative"); 2 late in sums',
+        '1 skipped in check (first: "negative"); 2 late in sums (watermark: 1970-01-01T00:00:00.099Z)',
       { type: "QuorateWarning", code: "QUORATE_RECORDS_DROPPED" },
     );
   });

@@ -1,5 +1,4 @@
-import { type Clock, pause } from "@quorate/runtime";
-import { VirtualClock } from "@quorate/runtime/testing";
+import { pause } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
 import { csvRows, filesSource } from "../../src/connectors/files/index.ts";
 import {
@@ -15,18 +14,11 @@ import {
   tumbling,
 } from "../../src/index.ts";
 import { diskWith } from "../connectors/files/reading.ts";
+import { BlockableClock } from "./blockable-clock.ts";
+import { runSubtasks } from "./in-one-thread.ts";
 import { pump, pumpUntil } from "./pump.ts";
 
 const NUMBERS = Array.from({ length: 40 }, (_, at) => at);
-
-/** A virtual clock that a synchronous callback can advance. */
-class BlockableClock implements Clock {
-  readonly timers = new VirtualClock();
-  blockedMs = 0;
-  now = (): number => this.timers.now() + this.blockedMs;
-  wallTime = (): number => this.timers.wallTime() + this.blockedMs;
-  setTimer: Clock["setTimer"] = (delayMs, callback) => this.timers.setTimer(delayMs, callback);
-}
 
 /** A source that cannot deliver its only batch twice, like a queue without offsets. */
 function deliveredOnce(): Source<number> {
@@ -107,4 +99,34 @@ describe.each(Object.entries(OPERATORS))("behind %s", (_, slow) => {
       expect(invalid).toBe(name.includes("invalid") ? 4 : 0);
     },
   );
+});
+
+describe.each(Object.entries(OPERATORS))("with %s after an exchange", (_, slow) => {
+  it("stop() overtakes the records in flight, and any parallelism resumes them", async () => {
+    const numbers = Array.from({ length: 120 }, (_number, at) => at);
+    const clock = new BlockableClock();
+    const checkpoints = memoryCheckpoints();
+    const sink = new MemorySink<number>();
+    for (const subtasks of [2, 2, 1, 3, 1, 2, 1]) {
+      let calls = 0;
+      const pipeline = createPipeline();
+      const firsts = pipeline
+        .from(fromArray(numbers))
+        .keyBy((n) => n)
+        .deduplicate({ keep: "first" });
+      slow(firsts, clock, () => calls++).to(sink, "sink");
+      const run = runSubtasks(pipeline, subtasks, { clock, checkpoints });
+      await pumpUntil(clock.timers, () => calls >= 2);
+      await pump(clock.timers, run.stop());
+      expect(calls).toBeLessThan(20);
+    }
+    const pipeline = createPipeline();
+    const firsts = pipeline
+      .from(fromArray(numbers))
+      .keyBy((n) => n)
+      .deduplicate({ keep: "first" });
+    slow(firsts, clock, () => {}).to(sink, "sink");
+    await pump(clock.timers, runPipeline(pipeline, { clock, checkpoints }).done);
+    expect(sink.committed.toSorted((a, b) => a - b)).toEqual(numbers);
+  });
 });

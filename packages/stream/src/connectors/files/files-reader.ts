@@ -3,7 +3,7 @@ import type { Batch, SourceContext } from "../../connector.ts";
 import { foreignPosition } from "../failures.ts";
 import { FileChanges, type FoundFile } from "./file-changes.ts";
 import { EMPTY, type FilePosition, Fingerprint } from "./file-identity.ts";
-import { FileListing } from "./file-listing.ts";
+import { FileListing, logOf } from "./file-listing.ts";
 import { FileReading } from "./file-reading.ts";
 import type { FilesSourceSettings } from "./files-source.ts";
 import type { Entry, InputDisk } from "./input-disk.ts";
@@ -19,7 +19,14 @@ interface TrackedFile {
   retryAtQuietMs: number | undefined;
   /** Whether the split was ended because the file stopped growing. */
   isSettled: boolean;
+  /** The watermark at the file's position, or `-Infinity` if it is unknown. */
+  watermarkMs: number;
+  /** Whether the file is open and keeps its slot until it has been read. */
+  isActive: boolean;
 }
+
+/** Size of the reads that find a file's next record. */
+const PEEK_BYTES = 4_096;
 
 type Batches<T> = AsyncGenerator<Batch<T>, void>;
 
@@ -27,20 +34,21 @@ type Batches<T> = AsyncGenerator<Batch<T>, void>;
  * Reads the files of one subtask.
  *
  * A scan announces every file that may have unread records, before any of them is read, so each
- * holds the watermark back while it waits in the queue. The first `maxOpenFiles` files of the queue
- * are read round-robin. A followed file stays open at its end until its slot is needed, so that its
+ * holds the watermark back while it waits in the queue. Without event time, files are read one
+ * after another by name. With it, the file with the lowest watermark is read next. A followed file stays open at its end until its slot is needed, so that its
  * last records can be read even if it is then removed.
  */
 export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #settings: FilesSourceSettings<T>;
   readonly #signal: AbortSignal;
+  readonly #watermarkBefore: SourceContext["watermarkBefore"];
   readonly #disk: InputDisk;
   readonly #clock: Clock;
   readonly #listing: FileListing;
   readonly #changes: FileChanges;
   readonly #files = new Map<string, TrackedFile>();
   /** Files that may have unread records, in reading order. */
-  readonly #queue = new Set<TrackedFile>();
+  #queue = new Set<TrackedFile>();
   /** At most `maxOpenFiles` open files, least recently read first. */
   readonly #open = new Map<TrackedFile, FileReading<T>>();
   readonly #startedAtMs: number;
@@ -55,6 +63,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   ) {
     this.#settings = settings;
     this.#signal = context.signal;
+    this.#watermarkBefore = context.watermarkBefore;
     this.#disk = disk;
     this.#clock = clock;
     this.#startedAtMs = clock.now();
@@ -73,9 +82,15 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   async *[Symbol.asyncIterator](): Batches<T> {
     const { follow, pollMs } = this.#settings;
     try {
+      if (this.#watermarkBefore) {
+        // Joined sources wait for the first scan, and it does not count as idleness.
+        yield { records: [], position: undefined, hasMore: true };
+        yield* this.#scan();
+        yield { records: [], position: undefined, isLast: true };
+      }
       while (!this.#signal.aborted) {
         if (this.#clock.now() >= this.#nextScanAtMs) yield* this.#scan();
-        if (this.#queue.size > 0) yield* this.#readRound();
+        if (this.#queue.size > 0) yield* this.#readNext();
         else if (!follow) return;
         else {
           await pause(this.#clock, pollMs, [this.#signal]);
@@ -87,28 +102,40 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     }
   }
 
-  /** Reads once from each file at the front of the queue. */
-  async *#readRound(): Batches<T> {
-    const { maxOpenFiles } = this.#settings;
-    const round = new Set<TrackedFile>();
-    for (const file of this.#queue) if (round.add(file).size >= maxOpenFiles) break;
-    for (const file of round) {
-      const reading = this.#open.get(file) ?? (await this.#openFile(file, round));
-      if (!reading) {
-        // The file was rotated or removed while it waited.
-        file.entry = undefined;
-        this.#queue.delete(file);
-        this.#nextScanAtMs = -Infinity;
-        continue;
-      }
-      this.#open.delete(file);
-      this.#open.set(file, reading);
-      const batch = await this.#read(file, reading);
-      // A file that grows as fast as it is read must not starve the others.
-      const hasHadTurn = reading.isPastOpeningSize && batch.records.length > 0;
-      if (hasHadTurn && this.#queue.delete(file)) this.#queue.add(file);
-      yield batch;
+  async *#readNext(): Batches<T> {
+    const file = this.#nextFile();
+    const reading = this.#open.get(file) ?? (await this.#openFile(file));
+    if (!reading) {
+      // The file was rotated or removed while it waited.
+      file.entry = undefined;
+      this.#queue.delete(file);
+      this.#nextScanAtMs = -Infinity;
+      return;
     }
+    this.#open.delete(file);
+    this.#open.set(file, reading);
+    const batch = await this.#read(file, reading);
+    // A file that grows as fast as it is read must not starve the others.
+    if (reading.isPastOpeningSize && batch.records.length > 0 && this.#queue.delete(file)) {
+      file.isActive = false;
+      this.#queue.add(file);
+    }
+    yield batch;
+  }
+
+  /**
+   * Returns the active file with the lowest watermark, or the first waiting file if it is behind
+   * that one. No active file is closed for it, because a compressed one would be read again.
+   */
+  #nextFile(): TrackedFile {
+    const active = [...this.#open.keys()].filter(({ isActive }) => isActive);
+    let next = active[0];
+    for (const file of active) if (!next || file.watermarkMs < next.watermarkMs) next = file;
+    if (next && active.length >= this.#settings.maxOpenFiles) return next;
+    for (const file of this.#queue) {
+      if (!file.isActive) return next && next.watermarkMs <= file.watermarkMs ? next : file;
+    }
+    return next as TrackedFile;
   }
 
   async #read(file: TrackedFile, reading: FileReading<T>, isRemoved = false): Promise<Batch<T>> {
@@ -116,6 +143,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const { retryAtQuietMs, ...batch } = read;
     file.position = read.position;
     file.retryAtQuietMs = retryAtQuietMs;
+    file.isActive = read.hasMore;
+    file.watermarkMs = this.#lastWatermarkMs(read.records) ?? file.watermarkMs;
     if (!read.hasMore) this.#queue.delete(file);
     const isLast = !read.hasMore && !this.#settings.follow;
     if (isLast) await this.#close(file);
@@ -123,37 +152,36 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     return { ...batch, split: file.name, hasMore, isLast };
   }
 
-  /** Returns `undefined` if the name no longer belongs to the file. */
-  async #openFile(
-    file: TrackedFile,
-    round: ReadonlySet<TrackedFile>,
-  ): Promise<FileReading<T> | undefined> {
+  async #openFile(file: TrackedFile): Promise<FileReading<T> | undefined> {
     for (const other of this.#open.keys()) {
       if (this.#open.size < this.#settings.maxOpenFiles) break;
-      if (!round.has(other)) await this.#close(other);
+      if (!other.isActive) await this.#close(other);
     }
-    const handle = await this.#disk.open(this.#listing.path(file.name));
+    return this.#reading(file, this.#settings);
+  }
+
+  /** Returns `undefined` if the name no longer belongs to the file. */
+  async #reading(
+    { name, position }: TrackedFile,
+    settings: FilesSourceSettings<T>,
+  ): Promise<FileReading<T> | undefined> {
+    const handle = await this.#disk.open(this.#listing.path(name));
     if (!handle) return undefined;
+    let reading: FileReading<T> | undefined;
     try {
       const fingerprint = await Fingerprint.of(handle);
-      if (!(await fingerprint.matches(handle, file.position))) return undefined;
-      const reading = new FileReading(
-        file.name,
-        handle,
-        fingerprint,
-        file.position,
-        this.#settings,
-      );
-      this.#open.set(file, reading);
+      if (!(await fingerprint.matches(handle, position))) return undefined;
+      reading = new FileReading(name, handle, fingerprint, position, settings);
       return reading;
     } finally {
-      if (!this.#open.has(file)) await handle.close();
+      if (!reading) await handle.close();
     }
   }
 
   async #close(file: TrackedFile): Promise<void> {
     const reading = this.#open.get(file);
     this.#open.delete(file);
+    file.isActive = false;
     await reading?.close();
   }
 
@@ -174,7 +202,9 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       this.#queue.delete(file);
       this.#files.delete(file.name);
     }
-    for (const file of found) yield this.#announce(file);
+    const queued = found.map((file) => this.#update(file));
+    for (const file of queued.toSorted((a, b) => this.#compare(a, b))) this.#queue.add(file);
+    for (const file of queued) yield await this.#announce(file);
     // Splits end only after the announcements, because ending one can advance the watermark.
     for (const { name, position } of moved) {
       if (this.#files.has(name)) continue;
@@ -183,6 +213,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     }
     const { follow, pollMs } = this.#settings;
     if (follow) yield* this.#settleQuietFiles();
+    this.#queue = new Set([...this.#queue].toSorted((a, b) => a.watermarkMs - b.watermarkMs || 0));
     this.#nextScanAtMs = follow ? this.#clock.now() + pollMs : Infinity;
   }
 
@@ -197,15 +228,60 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     }
   }
 
-  #announce({ name, position, entry }: FoundFile): Batch<T> {
+  /** Orders files by name, except that a log follows the files that it was rotated to. */
+  #compare(a: TrackedFile, b: TrackedFile): number {
+    const rank = ({ name, position }: TrackedFile): number =>
+      position.isRotated ? 0 : this.#listing.isSelective && name === logOf(name) ? 2 : 1;
+    return rank(a) - rank(b) || (rank(a) === 0 ? 0 : a.name < b.name ? -1 : 1);
+  }
+
+  #update({ name, position, entry }: FoundFile): TrackedFile {
     const file = this.#files.get(name) ?? this.#track(name, position);
     file.position = position;
     file.entry = entry;
     file.changedAtMs = this.#clock.now();
     file.isSettled = false;
     this.#isIdle = false;
-    this.#queue.add(file);
-    return { records: [], split: name, position, hasMore: true };
+    return file;
+  }
+
+  /** A file that has to wait holds the watermark at its next record. */
+  async #announce(file: TrackedFile): Promise<Batch<T>> {
+    const { name: split, position } = file;
+    const batch = { records: [], split, position, hasMore: true };
+    const isKnown = file.watermarkMs > -Infinity || position.isEnd;
+    if (!this.#watermarkBefore || isKnown || this.#queue.size === 1) return batch;
+    // An error is raised when the file is read.
+    const first = await this.#peek(file).catch(() => []);
+    file.watermarkMs = this.#lastWatermarkMs(first) ?? -Infinity;
+    return { ...batch, watermarkMs: file.watermarkMs };
+  }
+
+  /** Returns the file's next record, if it has one, without consuming it. */
+  async #peek(file: TrackedFile): Promise<readonly T[]> {
+    const readBytes = Math.min(PEEK_BYTES, this.#settings.readBytes);
+    const reading = await this.#reading(file, {
+      ...this.#settings,
+      readBytes,
+      onInvalid: () => {},
+    });
+    if (!reading) return [];
+    try {
+      for (;;) {
+        const { records, hasMore } = await reading.read(Infinity);
+        if (records.length > 0 || !hasMore) return records.slice(0, 1);
+      }
+    } finally {
+      await reading.close();
+    }
+  }
+
+  #lastWatermarkMs(records: readonly T[]): number | undefined {
+    for (let at = records.length - 1; at >= 0 && this.#watermarkBefore; at--) {
+      const ms = this.#watermarkBefore(records[at]);
+      if (ms > -Infinity) return ms;
+    }
+    return undefined;
   }
 
   #track(name: string, position: FilePosition): TrackedFile {
@@ -216,6 +292,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       changedAtMs: this.#clock.now(),
       retryAtQuietMs: undefined,
       isSettled: false,
+      watermarkMs: -Infinity,
+      isActive: false,
     };
     this.#files.set(name, file);
     return file;

@@ -53,8 +53,8 @@ export interface FilesSourceOptions<T> {
    */
   readonly settledAfterMs?: number;
   /**
-   * Maximum number of files that a subtask reads concurrently. The other files wait, and hold the
-   * watermark back until they are read. Checking the directory briefly opens one more file.
+   * Maximum number of files that a subtask has open. If more files overlap in event time, the others
+   * wait and hold the watermark back. Checking the directory briefly opens one more file.
    *
    * @default 64
    */
@@ -107,6 +107,7 @@ export interface FilesSourceDependencies {
 /**
  * Reads the files of a directory. Each file is a split with the file's name, and its position is a
  * byte offset. Files are assigned to subtasks by name, and a log stays with its rotated files.
+ * A subtask reads its files in name order, or by lowest watermark if the source has event time.
  *
  * A file is recognized by its first bytes and by the last bytes that were read, so reading resumes
  * in a log that was renamed or compressed. If a file is removed before it was read to its end, the

@@ -1,5 +1,4 @@
 import type { Channel } from "../channel.ts";
-import type { Flow } from "../flow.ts";
 import type { StateCodec } from "../state/layer.ts";
 
 /** Records and control events, in order, that one subtask sends to another over one edge. */
@@ -99,11 +98,16 @@ export class BatchCursor {
     this.#marks = marks;
   }
 
-  /** Returns true when all events are forwarded, or false as soon as `flow` must pause. */
-  forward(to: Channel<never>, flow: Flow): boolean {
+  /** Whether the next event is a record. */
+  get isAtRecord(): boolean {
+    return this.#marks[this.#mark] !== this.#at;
+  }
+
+  /** Returns true when all events are forwarded, or false as soon as `mustPause` returns true. */
+  forward(to: Channel<never>, mustPause: () => boolean): boolean {
     while (this.#at < this.#values.length || this.#mark < this.#marks.length) {
-      if (flow.mustPause()) return false;
-      if (this.#marks[this.#mark] === this.#at) this.#control(to);
+      if (mustPause()) return false;
+      if (!this.isAtRecord) this.#control(to);
       else {
         const at = this.#at++;
         to.record(this.#values[at] as never, this.#timestampsMs[at] as number);

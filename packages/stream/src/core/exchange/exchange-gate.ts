@@ -2,102 +2,162 @@ import type { Channel } from "../channel.ts";
 import type { Flow } from "../flow.ts";
 import { Inputs, type InputsState, type Port } from "../inputs.ts";
 import type { OperatorContext } from "../operator-context.ts";
-import { NO_GROUPS } from "../state/layer.ts";
+import { subtaskOfGroup } from "../state/key-groups.ts";
+import { encodeState, NO_GROUPS } from "../state/layer.ts";
 import { BatchCursor, type ExchangeBatch } from "./exchange-batch.ts";
+import { type Exchange, groupOf } from "./exchange-output.ts";
+import { OvertakenEvents, type StoredEvent } from "./overtaken-events.ts";
 
 export type GateContext = Pick<
   OperatorContext,
-  "subtask" | "subtasks" | "restored" | "codec" | "keep"
+  "id" | "subtask" | "subtasks" | "keyGroups" | "restored" | "horizonMs" | "codec" | "keep"
 >;
+
+interface GateState extends InputsState {
+  readonly overtaken?: readonly StoredEvent[];
+}
 
 /**
  * The receiving end of an edge between subtasks. It merges one queue per writer into a single
  * input. After a barrier, a queue is not read until all writers have sent that barrier. Credits
  * bound the length of each queue.
+ *
+ * An overdue barrier overtakes the events before it, and the checkpoint stores them. Their credits
+ * are returned only when they have been processed.
  */
 export class ExchangeGate {
-  /** Batches read since the subtask started. */
-  batchesIn = 0;
   readonly #context: GateContext;
+  readonly #exchange: Exchange;
   readonly #flow: Flow;
   readonly #inputs: Inputs;
   readonly #ports: readonly Port[];
   readonly #queues: ExchangeBatch[][];
+  readonly #overtaken: OvertakenEvents;
   readonly #onForwarded: (writer: number) => void;
+  /** The writer of each batch whose credit has not been returned yet. */
+  readonly #owed: number[] = [];
   #current: { readonly writer: number; readonly cursor: BatchCursor } | undefined;
   #next = 0;
+  #lastBarrier = -Infinity;
   #isEnded = false;
+  readonly #mustPause = (): boolean => this.#flow.mustPause();
 
   /** `flow` is this gate's backpressure state. */
   constructor(
     context: GateContext,
-    flow: Flow,
+    { exchange, gate: flow }: { readonly exchange: Exchange; readonly gate: Flow },
     next: Channel<never>,
     onForwarded: (writer: number) => void,
   ) {
-    const { subtask, subtasks, restored, codec } = context;
     this.#context = context;
+    this.#exchange = exchange;
     this.#flow = flow;
     this.#onForwarded = onForwarded;
-    const handler = (value: never, timestampMs: number): void => next.record(value, timestampMs);
+    const states = gateStates(context);
+    const events = new OvertakenEvents(next, this.#ownEvents(states));
+    this.#overtaken = events;
+    const handler = (value: never, timestampMs: number): void => events.record(value, timestampMs);
     this.#inputs = new Inputs(
       {
-        watermark: (ms) => next.watermark(ms),
-        idle: () => next.idle(),
+        watermark: (ms) => events.watermark(ms),
+        idle: () => events.idle(),
         barrier: (checkpointId) => this.#barrier(checkpointId, next),
         end: () => {
           this.#isEnded = true;
-          next.end();
+          events.end();
         },
       },
-      Array.from({ length: subtasks }, () => handler),
+      Array.from({ length: context.subtasks }, () => handler),
     );
     this.#ports = this.#inputs.channels as readonly Port[];
     this.#queues = this.#ports.map(() => []);
-    const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as InputsState);
-    if (states.length > 0) this.#inputs.restore(states, subtask, subtasks);
+    if (states.length > 0) this.#inputs.restore(states, context);
   }
 
   /** True when all writers have ended and all their events have been forwarded. */
   get isEnded(): boolean {
-    return this.#isEnded;
+    return this.#isEnded && this.#overtaken.isEmpty;
   }
 
   receive(writer: number, batch: ExchangeBatch): void {
     this.#queues[writer]?.push(batch);
   }
 
-  /** Returns the writers that have a batch, or the rest of one, that can be forwarded now. */
-  ready(): readonly number[] {
-    if (this.#flow.blocked > 0) return [];
-    if (this.#current) return [this.#current.writer];
-    return this.#queues.flatMap((queue, writer) => {
-      return queue.length > 0 && this.#ports[writer]?.isBlocked === false ? [writer] : [];
-    });
+  /**
+   * Forwards one batch, or a part of it, and returns whether there was anything to do.
+   *
+   * @param overdue The ID of a barrier that must not wait for the operator any longer.
+   */
+  forward(overdue: number = -Infinity): boolean {
+    const overtaken = this.#overtaken;
+    let isAny = this.#flow.blocked === 0;
+    if (isAny && overtaken.isEmpty) isAny = this.#forwardBatch(this.#mustPause) !== undefined;
+    else if (isAny) overtaken.flush(this.#flow);
+    // All subtasks must have the same broadcast state at a barrier.
+    const mustWait = (): boolean =>
+      this.#exchange.by === "broadcast" && this.#current?.cursor.isAtRecord === true;
+    overtaken.isQueueing = true;
+    while (this.#lastBarrier < overdue && this.#forwardBatch(mustWait)) isAny = true;
+    overtaken.isQueueing = false;
+    if (overtaken.isEmpty) for (const writer of this.#owed.splice(0)) this.#onForwarded(writer);
+    return isAny;
   }
 
-  /** Forwards one batch, or pauses in it under backpressure. Writers are served round-robin. */
-  forward(ready: readonly number[] = this.ready()): void {
-    const writer = ready.find((candidate) => candidate >= this.#next) ?? ready[0];
-    if (writer === undefined) return;
-    this.#current ??= this.#startBatch(writer);
-    const port = this.#ports[writer] as Port;
-    const { cursor } = this.#current;
-    if (!cursor.forward(port, this.#flow)) return;
+  /** Returns whether it finished a batch, or `undefined` if no batch is ready. */
+  #forwardBatch(mustPause: () => boolean): boolean | undefined {
+    this.#current ??= this.#nextBatch();
+    if (!this.#current) return undefined;
+    const { writer, cursor } = this.#current;
+    if (!cursor.forward(this.#ports[writer] as Port, mustPause)) return false;
     this.#current = undefined;
-    if (cursor.usesCredit) this.#onForwarded(writer);
+    if (cursor.usesCredit) this.#owed.push(writer);
+    return true;
   }
 
-  #startBatch(writer: number): { readonly writer: number; readonly cursor: BatchCursor } {
-    this.#next = (writer + 1) % this.#queues.length;
-    this.batchesIn++;
-    const batch = this.#queues[writer]?.shift() as ExchangeBatch;
-    return { writer, cursor: new BatchCursor(batch, this.#context.codec) };
+  /** Serves the writers round-robin. */
+  #nextBatch(): { readonly writer: number; readonly cursor: BatchCursor } | undefined {
+    for (let turn = 0; turn < this.#queues.length; turn++) {
+      const writer = (this.#next + turn) % this.#queues.length;
+      const batch = this.#ports[writer]?.isBlocked ? undefined : this.#queues[writer]?.shift();
+      if (!batch) continue;
+      this.#next = writer + 1;
+      return { writer, cursor: new BatchCursor(batch, this.#context.codec) };
+    }
+    return undefined;
   }
 
   #barrier(checkpointId: number, next: Channel<never>): void {
-    const own = this.#context.codec.encode(this.#inputs.state);
+    const { codec, id } = this.#context;
+    const overtaken = this.#overtaken.stored;
+    const state: GateState = { ...this.#inputs.state, ...(overtaken[0] && { overtaken }) };
+    const own = encodeState(codec, state, () => `${id}: a record between two threads`);
+    this.#lastBarrier = checkpointId;
     this.#context.keep(checkpointId, { groups: NO_GROUPS, own: [own] });
     next.barrier(checkpointId);
   }
+
+  /** Rescaling routes records by key again. It discards watermarks, which have no common order. */
+  #ownEvents(states: readonly GateState[]): readonly StoredEvent[] {
+    const { subtask, subtasks, keyGroups, horizonMs } = this.#context;
+    const exchange = this.#exchange;
+    if (states.length === subtasks) {
+      const events = states[subtask]?.overtaken ?? [];
+      return events.filter((event) => "value" in event || event.watermarkMs < horizonMs);
+    }
+    return states
+      .flatMap(({ overtaken = [] }) => overtaken)
+      .filter((event) => {
+        if (exchange.by !== "key" || "watermarkMs" in event) return false;
+        const group = groupOf(event.value as never, exchange.keyOf, keyGroups) ?? 0;
+        return subtaskOfGroup(group, keyGroups, subtasks) === subtask;
+      });
+  }
+}
+
+/** Returns the checkpointed state of a gate in each subtask. */
+export function gateStates({
+  restored,
+  codec,
+}: Pick<GateContext, "restored" | "codec">): readonly GateState[] {
+  return (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as GateState);
 }

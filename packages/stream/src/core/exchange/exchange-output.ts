@@ -95,12 +95,9 @@ export class ExchangeOutput implements Channel<never> {
 
   #ownerOf(value: never, keyOf: (value: never) => Key): number {
     const { keyGroups, subtask } = this.#options;
-    try {
-      const key = keyOf(value);
-      if (isKey(key)) return this.#targetOfGroup[keyGroup(key, keyGroups)] as number;
-    } catch {}
+    const group = groupOf(value, keyOf, keyGroups);
     // The local reader hits the same error, and applies its error policy to the record.
-    return subtask;
+    return group === undefined ? subtask : (this.#targetOfGroup[group] as number);
   }
 
   #add(target: number, value: unknown, timestampMs: number): void {
@@ -121,5 +118,19 @@ export class ExchangeOutput implements Channel<never> {
 
   #applyBackpressure(): void {
     this.#options.backpressure.set(this.#credits.some((left) => left <= 0));
+  }
+}
+
+/** Returns the key group of a record, or `undefined` if it has no valid key. */
+export function groupOf(
+  value: never,
+  keyOf: (value: never) => Key,
+  keyGroups: number,
+): number | undefined {
+  try {
+    const key = keyOf(value);
+    return isKey(key) ? keyGroup(key, keyGroups) : undefined;
+  } catch {
+    return undefined;
   }
 }

@@ -5,7 +5,10 @@
  * That holds only for the attempt that saw the end: a source that is opened again may have new
  * records, and all of them would be late. Event time therefore starts again. A source that has
  * nothing new ends again and repeats the infinite watermark.
+ *
+ * Event time also starts again at or beyond `horizonMs`, so that a wrong timestamp does not outlive
+ * its correction.
  */
-export function resumedWatermarkMs(checkpointedMs: number): number {
-  return checkpointedMs === Infinity ? -Infinity : checkpointedMs;
+export function resumedWatermarkMs(checkpointedMs: number, horizonMs: number): number {
+  return checkpointedMs >= horizonMs ? -Infinity : checkpointedMs;
 }

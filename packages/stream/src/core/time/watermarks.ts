@@ -14,6 +14,8 @@ export interface WatermarkStrategy<T> {
   readonly after: (value: T, timestampMs: number) => number;
   /** Processing time without a record after which a split is idle, in ms. May be `Infinity`. */
   readonly idleAfterMs: number;
+  /** See `WatermarkOptions.maxAheadMs`. @default Infinity */
+  readonly maxAheadMs?: number;
 }
 
 export interface WatermarkOptions {
@@ -23,6 +25,13 @@ export interface WatermarkOptions {
    * @default Infinity
    */
   readonly idleAfterMs?: number;
+  /**
+   * A record does not advance the watermark to more than this far ahead of the clock, in ms. The
+   * limit does not apply to a source whose times start beyond it, or pass it without a jump.
+   *
+   * @default 15 minutes for `boundedDisorder`, Infinity for `punctuated`
+   */
+  readonly maxAheadMs?: number;
 }
 
 export interface BoundedDisorderOptions extends WatermarkOptions {
@@ -34,7 +43,10 @@ export interface BoundedDisorderOptions extends WatermarkOptions {
   readonly everyMs?: number;
 }
 
-const RULES: OptionRules<WatermarkOptions> = { idleAfterMs: POSITIVE_OR_INFINITY };
+const RULES: OptionRules<WatermarkOptions> = {
+  idleAfterMs: POSITIVE_OR_INFINITY,
+  maxAheadMs: POSITIVE_OR_INFINITY,
+};
 const DISORDER_RULES: OptionRules<BoundedDisorderOptions> = {
   ...RULES,
   everyMs: is.positiveNumber,
@@ -52,10 +64,11 @@ export function boundedDisorder<T>(
   checkFunction("timestampOf", timestampOf);
   validate.argument("boundMs", boundMs, is.number({ min: 0 }));
   const checked = validate.options("boundedDisorder", options, DISORDER_RULES);
-  const { idleAfterMs = Infinity, everyMs = 1 } = checked;
+  const { idleAfterMs = Infinity, everyMs = 1, maxAheadMs = 900_000 } = checked;
   return {
     timestampOf,
     idleAfterMs,
+    maxAheadMs,
     // Rounding down to a multiple needs no state, so a replay gives the same watermarks.
     after:
       everyMs === 1
@@ -72,10 +85,15 @@ export function punctuated<T>(
 ): WatermarkStrategy<T> {
   checkFunction("timestampOf", timestampOf);
   checkFunction("watermarkOf", watermarkOf);
-  const { idleAfterMs = Infinity } = validate.options("punctuated", options, RULES);
+  const { idleAfterMs = Infinity, maxAheadMs = Infinity } = validate.options(
+    "punctuated",
+    options,
+    RULES,
+  );
   return {
     timestampOf,
     idleAfterMs,
+    maxAheadMs,
     after: (value, timestampMs) => watermarkOf(value, timestampMs) ?? -Infinity,
   };
 }

@@ -33,7 +33,7 @@ import {
 } from "./reading.ts";
 
 describe("filesSource", () => {
-  it("announces all files, reads them round-robin, and ends each with its last batch", async () => {
+  it("announces all files, reads them in name order, and ends each with its last batch", async () => {
     const disk = await diskWith({ a: "1\n2\n3\n", b: "4\n", ".hidden": "no\n" });
     const source = filesSource({ ...lines, readBytes: 4 }, { fileSystem: disk });
     const batches = await batchesOf(source);
@@ -42,10 +42,10 @@ describe("filesSource", () => {
       ["a", [], false],
       ["b", [], false],
       ["a", ["1", "2"], false],
-      ["b", ["4"], false],
       ["a", ["3"], false],
-      ["b", [], true],
       ["a", [], true],
+      ["b", ["4"], false],
+      ["b", [], true],
     ]);
   });
 

@@ -43,13 +43,13 @@ function waitingAtFirstRecord(batches: readonly Batch<string>[]): readonly strin
 }
 
 describe("filesSource with more files than maxOpenFiles", () => {
-  it("announces all files first, and opens at most maxOpenFiles", async () => {
+  it("announces all files first, and then reads one at a time", async () => {
     const disk = await diskWith(FILES);
     const counts = countOpenFiles(disk);
     const batches = await batchesOf(filesSource(lines, { fileSystem: disk }));
     expect(batches.flatMap(({ records }) => records)).toEqual(NAMES);
     expect(waitingAtFirstRecord(batches)).toEqual(NAMES);
-    expect(counts).toMatchObject({ most: 64, now: 0 });
+    expect(counts).toMatchObject({ most: 1, now: 0 });
   });
 
   it("follows all files, and announces the grown ones before it reads any", async () => {

@@ -1,0 +1,96 @@
+import { cp, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { filesSource } from "../../src/connectors/files/index.ts";
+import {
+  boundedDisorder,
+  type BoundedDisorderOptions,
+  createPipeline,
+  fileCheckpoints,
+  fromArray,
+  MemorySink,
+  runPipeline,
+  type Source,
+  tumbling,
+} from "../../src/index.ts";
+import { diskWith, lines } from "../connectors/files/reading.ts";
+import { minuteCounts } from "./programs/minute-counts.ts";
+
+const PAST_MS = 1_700_000_040_000;
+const FUTURE_MS = 9_000_000_000_000;
+const MINUTE_MS = 60_000;
+
+async function lateCount(
+  source: Source<unknown>,
+  options?: BoundedDisorderOptions,
+): Promise<number> {
+  const pipeline = createPipeline();
+  pipeline
+    .from(source, { watermarks: boundedDisorder(Number, 0, options) })
+    .keyBy(() => "all")
+    .window(tumbling(MINUTE_MS))
+    .reduce((first) => first)
+    .named("minutes")
+    .to(new MemorySink(), "sink");
+  const run = runPipeline(pipeline);
+  await run.done;
+  return run.dropped.late;
+}
+
+function watchWarnings(): () => string {
+  const spy = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => spy.mockRestore());
+  return () => spy.mock.calls.map(([warning]) => String(warning)).join("\n");
+}
+
+describe("a timestamp far ahead of the clock", () => {
+  it.each([
+    ["as the first record", [FUTURE_MS, PAST_MS, PAST_MS + 1]],
+    ["several times in a row", [PAST_MS, FUTURE_MS, FUTURE_MS + 1, FUTURE_MS + 2, PAST_MS + 1]],
+  ])("makes no record late %s", async (_, times) => {
+    watchWarnings();
+    expect(await lateCount(fromArray(times))).toBe(0);
+  });
+
+  it("makes no record late if it fills or starts a file, and is reported", async () => {
+    const warnings = watchWarnings();
+    const fileSystem = await diskWith({
+      a: `${FUTURE_MS}\n${FUTURE_MS + 1}\n`,
+      b: `${FUTURE_MS}\n${PAST_MS}\n`,
+      c: `${PAST_MS + 5 * MINUTE_MS}\n`,
+    });
+    expect(await lateCount(filesSource(lines, { fileSystem }))).toBe(0);
+    expect(warnings()).toMatch(/watermark to 2255-03-14T.*maxAheadMs/);
+  });
+
+  const nowMs = Date.now();
+  it.each([
+    ["all times are in the future", [0, 1, 9, 0].map((n) => FUTURE_MS + n * MINUTE_MS), {}],
+    ["time runs fast", [0, 10, 20, 30, 25].map((n) => nowMs + n * MINUTE_MS), {}],
+    ["maxAheadMs allows it", [PAST_MS, FUTURE_MS, PAST_MS], { maxAheadMs: Infinity }],
+  ])("advances the watermark if %s, and the warning shows it", async (_, times, options) => {
+    const warnings = watchWarnings();
+    expect(await lateCount(fromArray(times), options)).toBe(1);
+    const watermark = new Date(Math.max(...times) - 1).toISOString();
+    expect(warnings()).toContain(`1 late in minutes (watermark: ${watermark})`);
+  });
+
+  it("is not restored from a checkpoint of 2b3ba1d", async () => {
+    const directory = await mkdtemp(join(tmpdir(), "quorate-stream-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    await cp(new URL("./future-by-2b3ba1d", import.meta.url), directory, { recursive: true });
+    // The recorded run had read the first two lines.
+    const added = [1, 1.5, 2].map((minutes) => String(PAST_MS + minutes * MINUTE_MS));
+    const disk = await diskWith({ a: `${[PAST_MS, FUTURE_MS, ...added].join("\n")}\n` });
+    const sink = new MemorySink<number>();
+    const read: string[] = [];
+    const pipeline = minuteCounts(disk, sink, (line) => {
+      if (read.push(line) === added.length) void run.stop();
+    });
+    const run = runPipeline(pipeline, { checkpoints: fileCheckpoints({ directory }) });
+    await run.done;
+    expect(read).toEqual(added);
+    expect(sink.committed).toEqual([2]);
+  });
+});
