@@ -1,4 +1,5 @@
 import { type BenchOptions, defineBench, measured, type Sample } from "@quorate/bench";
+import { systemClock } from "@quorate/runtime";
 import { filter, groupBy, map, mergeMap, Observable, scan } from "rxjs";
 import {
   boundedDisorder,
@@ -86,9 +87,13 @@ function keyedSum(timestampOf: (bid: Bid) => number = () => 0): (batch: readonly
     })
     .filter((sum) => sum === -1)
     .to(new MemorySink<number>(), "sums");
-  const job = new Job(pipeline.graph, { codec: v8Codec, keyGroups: 128, nowMs: 0 });
-  const input = job.sources.get("bids");
-  return (batch) => input?.push({ records: batch, position: undefined });
+  const job = new Job(pipeline.graph, {
+    codec: v8Codec,
+    keyGroups: 128,
+    nowMs: 0,
+    clock: systemClock,
+  });
+  return (batch) => pushAll(job, batch);
 }
 
 /** One record per millisecond, so each window has 1,000 records with distinct keys. */
@@ -103,9 +108,13 @@ function windowedSum(): (batch: readonly Bid[]) => void {
     .aggregate({ create: () => 0, add: (sum, { price }) => sum + price, result: (sum) => sum })
     .filter((sum) => sum === -1)
     .to(new MemorySink<number>(), "sums");
-  const job = new Job(pipeline.graph, { codec: v8Codec, keyGroups: 128, nowMs: 0 });
-  const input = job.sources.get("bids");
-  return (batch) => input?.push({ records: batch, position: undefined });
+  const job = new Job(pipeline.graph, {
+    codec: v8Codec,
+    keyGroups: 128,
+    nowMs: 0,
+    clock: systemClock,
+  });
+  return (batch) => pushAll(job, batch);
 }
 
 function rxjsKeyedSum(): (batch: readonly Bid[]) => void {
@@ -133,4 +142,10 @@ function plainLoop(): (batch: readonly Bid[]) => void {
       if (value % 2 === 0) sums.set(bid.auction, ((sums.get(bid.auction) ?? 0) + value) | 0);
     }
   };
+}
+
+function pushAll(job: Job, records: readonly Bid[]): void {
+  job.push(job.sources.get("bids")!, { records, position: undefined });
+  // A busy machine can use up the time slice.
+  while (job.resume());
 }

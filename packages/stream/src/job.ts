@@ -142,6 +142,12 @@ export class Job {
     return true;
   }
 
+  /** Whether a batch can continue. It goes first, so that time does not change the order. */
+  get isInBatch(): boolean {
+    for (const source of this.sources.values()) if (source.canResume) return true;
+    return false;
+  }
+
   /** Whether the barrier in flight has reached the end of every chain. */
   get isBarrierThrough(): boolean {
     return this.#arrived >= this.#parts.ends;
@@ -176,6 +182,8 @@ export class Job {
 
   /** Advances processing time, never backwards. Due timers and idle timeouts fire immediately. */
   tick(nowMs: number): void {
+    const waitedMs = this.isInBatch ? nowMs - this.nowMs : 0;
+    if (waitedMs > 0) for (const source of this.sources.values()) source.notRead(waitedMs);
     this.#parts.slice.start();
     this.#parts.time.tick(nowMs);
   }

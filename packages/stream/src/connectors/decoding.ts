@@ -7,7 +7,7 @@ import { reasonOf } from "./failures.ts";
 /**
  * Called with each record that cannot be decoded, for example to write it to a dead-letter queue.
  * The source then skips the record, and the run counts it. Without this callback, the source fails
- * with `invalid-record`. After a crash, it may be called again for the same record.
+ * with `invalid-record`. After a crash or `stop()`, it may be called again for the same record.
  *
  * If it returns a promise, the source waits for it before passing on the batch. If it throws or
  * rejects, the source fails.

@@ -7,6 +7,7 @@ interface KnownPosition {
   readonly at?: number;
   readonly line?: number;
   readonly head?: string;
+  readonly inside?: { readonly from: Pick<KnownPosition, "at" | "line">; readonly skip: number };
   /** On a connection: the last event ID or position, and the records received since then. */
   readonly after?: unknown;
   readonly unmarked?: number;
@@ -15,10 +16,13 @@ interface KnownPosition {
 /** Formats a place for a message, such as `record 3 after line 120 of a.csv (source orders)`. */
 export function describePlace({ source, split, position, index }: RecordLocation): string {
   const input = split ? `${split} (source ${source})` : source;
-  const { at, line, head, after, unmarked } = Object(position) as KnownPosition;
+  const known = Object(position) as KnownPosition;
+  const { head, inside, after, unmarked } = known;
+  const { at, line } = (typeof head === "string" && inside?.from) || known;
   let start = position === undefined ? undefined : formatPosition(position);
   let number = index + 1;
   if (typeof at === "number" && typeof head === "string") {
+    number += inside?.skip ?? 0;
     if (at === 0) start = undefined;
     else start = line === undefined ? `byte ${at}` : `line ${line}`;
   } else if (typeof unmarked === "number") {

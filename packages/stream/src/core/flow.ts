@@ -1,9 +1,9 @@
 import type { TimeSlice } from "./time-slice.ts";
 
 /** Reading the clock costs as much as a fast record, so it is read about this often, in ms. */
-const CHECK_INTERVAL_MS = 0.004;
+const CHECK_INTERVAL_MS = 0.01;
 /** Most events between two readings. A loop that suddenly becomes slow overruns by this many. */
-const MAX_STRIDE = 32;
+const MAX_STRIDE = 64;
 
 /** The backpressure state of one node or gate in a subtask. */
 export class Flow {

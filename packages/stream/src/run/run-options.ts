@@ -66,7 +66,8 @@ export interface RunOptions {
   readonly sinkRecords?: number;
   /**
    * How far a source may be ahead of the slowest source of any subtask, in ms of event time. It can
-   * overshoot by one batch. Sources that are idle or have no watermark yet are ignored.
+   * overshoot by one batch. Sources that are idle or have no watermark yet are ignored. Without a
+   * limit, a source waits only for one that feeds the same join or window and has a backlog.
    *
    * @default Infinity
    */

@@ -187,7 +187,7 @@ export class Subtask {
   /** Pushes one batch from the next source that is ready. Returns false if none is. */
   read(): boolean {
     this.#pacing.update();
-    if (this.#isStopped || this.#isBarrierDue) return false;
+    if (this.#isStopped || this.#isBarrierDue || this.job.isInBatch) return false;
     for (let turn = this.#readings.length; turn > 0; turn--) {
       const reading = this.#readings.shift() as Reading;
       const { input } = reading;

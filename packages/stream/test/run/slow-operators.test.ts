@@ -130,3 +130,16 @@ describe.each(Object.entries(OPERATORS))("with %s after an exchange", (_, slow) 
     expect(sink.committed.toSorted((a, b) => a - b)).toEqual(numbers);
   });
 });
+
+it("a blocking callback does not change how two sources interleave", async () => {
+  const clock = new BlockableClock();
+  const sink = new MemorySink<number>();
+  const pipeline = createPipeline();
+  pipeline
+    .from(fromArray([1, 2, 3]))
+    .union(pipeline.from(fromArray([4, 5])))
+    .map((n) => ((clock.blockedMs += 2_000), n))
+    .to(sink, "sink");
+  await pump(clock.timers, runPipeline(pipeline, { clock }).done);
+  expect(sink.committed).toEqual([1, 2, 3, 4, 5]);
+});
