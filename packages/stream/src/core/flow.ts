@@ -24,17 +24,20 @@ export class Flow {
 
   /** Whether a loop must pause before its next event, for backpressure or because time is up. */
   mustPause(): boolean {
-    return this.blocked > 0 || (--this.#left < 0 && this.#isTimeUp());
+    if (this.blocked > 0) return true;
+    if (this.#left === 0) this.#left = this.nextStride();
+    if (this.#left === 0) return true;
+    this.#left--;
+    return false;
   }
 
-  #isTimeUp(): boolean {
+  /** Returns the number of events that may run before the next call, or 0 if time is up. */
+  nextStride(): number {
     const nowMs = this.#slice.now();
     const fitting = Math.ceil((this.#stride * CHECK_INTERVAL_MS) / (nowMs - this.#checkedAtMs));
-    const isUp = nowMs >= this.#slice.endMs;
     this.#checkedAtMs = nowMs;
-    this.#stride = isUp ? 1 : Math.max(1, Math.min(fitting, 2 * this.#stride, MAX_STRIDE));
-    this.#left = this.#stride - 1;
-    return isUp;
+    this.#stride = Math.max(1, Math.min(fitting, 2 * this.#stride, MAX_STRIDE));
+    return nowMs < this.#slice.endMs ? this.#stride : 0;
   }
 }
 

@@ -255,15 +255,34 @@ export class SourceInput<T> {
     split: Pick<Split, "watermarkMs">,
     othersMs: number,
   ): boolean {
+    const { flow } = this.#context;
+    while (this.#at < records.length) {
+      const stride = flow.blocked > 0 ? 0 : flow.nextStride();
+      if (stride === 0) return false;
+      const end = Math.min(records.length, this.#at + stride);
+      if (!this.#pushUntil(end, records, split, othersMs)) return false;
+      if (end === records.length) break;
+      this.#at = end;
+    }
+    return true;
+  }
+
+  /** The hot loop. Returns false if backpressure interrupted it. */
+  #pushUntil(
+    end: number,
+    records: readonly T[],
+    split: Pick<Split, "watermarkMs">,
+    othersMs: number,
+  ): boolean {
     const { timestampOf, after } = this.#strategy;
     const { flow } = this.#context;
     const next = this.#next;
     const horizon = this.#horizon;
     let splitMs = split.watermarkMs;
     let { watermarkMs } = this.#splits;
-    for (let at = this.#at; at < records.length; at++) {
+    for (let at = this.#at; at < end; at++) {
       this.#at = at;
-      if (flow.mustPause()) return false;
+      if (flow.blocked > 0) return false;
       const value = records[at] as T;
       let timestampMs: number;
       let aheadMs: number;
