@@ -286,7 +286,11 @@ export class JobParts {
     const edge = this.#wiring.edges[number];
     if (!edge) return channel;
     const { exchange = this.#loopback() } = this.#options;
-    const context = this.#checkpointContextOf(gateId((this.#graph[at] as GraphNode).id, input));
+    const { id } = this.#graph[at] as GraphNode;
+    const context = { ...this.#checkpointContextOf(gateId(id, input)) };
+    // A single subtask needs no gates, so its checkpoint can have those of an earlier parallel run.
+    const subtasks = this.#checkpointContextOf(id).restored.at(-1)?.own.length;
+    if (context.restored.at(-1)?.own.length !== subtasks) context.restored = [];
     this.gates[number] = new ExchangeGate(context, edge, channel, (writer) =>
       exchange.onForwarded(number, writer),
     );
