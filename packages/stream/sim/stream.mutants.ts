@@ -195,6 +195,13 @@ const mutants: MutantsOfTarget = {
       planted: "    this.#watermarkMs = watermarkMs;\n",
     },
     {
+      bug: "after a finished run in one subtask, gates resume the watermarks of an earlier run",
+      firstSeed: 628,
+      file: `${SRC}/job-parts.ts`,
+      original: "?.own.length === 1) context.restored = [];",
+      planted: "?.own.length === 0) context.restored = [];",
+    },
+    {
       bug: "a checkpoint's name may be lost: the directory is not synced",
       file: `${SRC}/checkpoint/file-checkpoints.ts`,
       original:

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import target from "../sim/stream.sim.ts";
 
 /** Seeds with crashes, rescaling and disk failures. */
-const SEEDS = [5, 22, 28, 33, 97, 156, 361, 1612];
+const SEEDS = [5, 22, 28, 33, 97, 156, 361, 628, 1612];
 
 describe("pipelines on a process that crashes", () => {
   it.each(SEEDS)(
