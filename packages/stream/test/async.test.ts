@@ -1,9 +1,11 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   type AsyncMapOptions,
+  boundedDisorder,
   type Crash,
   createPipeline,
+  type DataStream,
   fromArray,
   MemorySink,
   runForTest,
@@ -248,6 +250,83 @@ describe("asyncMap", () => {
     for (const source of job.sources.values()) job.end(source);
     job.resume();
     expect(job.isEnded).toBe(true);
+  });
+});
+
+describe("a call that stays outstanding", () => {
+  type Call = (value: number) => number | Promise<number>;
+  type Build = (numbers: DataStream<number>, call: Call) => DataStream<number>;
+
+  const NUMBERS = Array.from({ length: 1_000 }, (_, at) => at);
+  const maxInFlight = 2;
+  const ordered: Build = (numbers, call) => numbers.asyncMap(call, { maxInFlight });
+
+  /** Pushes `NUMBERS` as one batch, with a watermark after each. Only the call for 0 is slow. */
+  function stuck(build: Build) {
+    let respond!: (value: number) => void;
+    const response = new Promise<number>((resolve) => (respond = resolve));
+    const pipeline = createPipeline();
+    const watermarks = boundedDisorder<number>((value) => value, 0);
+    const numbers = pipeline.from(fromArray<number>([]), { watermarks }).named("numbers");
+    build(numbers, (value) => (value === 0 ? response : value))
+      .named("calls")
+      .to(new MemorySink(), "sink");
+    const job = new Job(pipeline.graph, { codec: v8Codec, keyGroups: 4, nowMs: 0 });
+    const source = job.sources.get("numbers")!;
+    job.push(source, { records: NUMBERS, position: 1 });
+    while (job.resume());
+    async function finish(): Promise<readonly unknown[]> {
+      respond(0);
+      await turns(1);
+      while (job.resume());
+      expect(source.isReady).toBe(true);
+      return job.sinks.get("sink")!.drain();
+    }
+    return { job, source, finish };
+  }
+
+  it.each<[string, Build, readonly number[]]>([
+    ["results", ordered, NUMBERS],
+    [
+      "unordered results",
+      (numbers, call) => numbers.asyncMap(call, { maxInFlight, order: "unordered" }),
+      NUMBERS,
+    ],
+    [
+      "lookups",
+      (numbers, lookUp) =>
+        numbers.lookupJoin({ keyOf: (key) => key, lookUp, join: (_, found) => found, maxInFlight }),
+      NUMBERS,
+    ],
+    [
+      "watermarks",
+      (numbers, call) =>
+        ordered(
+          numbers.filter((value) => value === 0),
+          call,
+        ),
+      [0],
+    ],
+  ])("pauses reading when 100 × maxInFlight %s wait, until it returns", async (_, build, all) => {
+    const { source, finish } = stuck(build);
+    expect(source.isBusy).toBe(true);
+    expect(source.place.index).toBeLessThanOrEqual(100 * maxInFlight);
+    expect(await finish()).toEqual(all);
+  });
+
+  it("is reported after two minutes and then every ten, and can still succeed", async () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    const { job, finish } = stuck(ordered);
+    for (let second = 1; second <= 1_000; second++) job.tick(second * 1_000);
+    expect(await finish()).toEqual(NUMBERS);
+    job.tick(3_600_000);
+    expect(warn.mock.calls).toEqual(
+      [120, 720].map((seconds) => [
+        expect.stringContaining(`calls has waited ${seconds} s for a call`),
+        expect.objectContaining({ code: "QUORATE_STREAM_SLOW_CALL" }),
+      ]),
+    );
   });
 });
 

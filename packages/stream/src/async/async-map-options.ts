@@ -20,13 +20,14 @@ export interface AsyncMapOptions<In, Out> {
   readonly order?: "ordered" | "unordered";
   /**
    * Maximum number of concurrent calls, at least 1. Reading pauses while a record waits for a free
-   * slot, so the waiting records come from one batch at most.
+   * slot, or while 100 times this many records and watermarks wait behind a slow call.
    *
    * @default 100
    */
   readonly maxInFlight?: number;
   /**
-   * Timeout per attempt, in ms of processing time. It is checked at each tick of the run.
+   * Timeout per attempt, in ms of processing time. It is checked at each tick of the run. With or
+   * without it, a call that is outstanding for two minutes causes a process warning.
    *
    * @default Infinity
    */

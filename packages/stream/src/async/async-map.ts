@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import type { Channel } from "../core/channel.ts";
 import type { Deferral, Deferred } from "../core/deferred.ts";
 import type { OperatorContext } from "../core/operator-context.ts";
@@ -6,6 +7,16 @@ import { StreamError } from "../stream-error.ts";
 import type { AsyncCall, CheckedAsyncOptions } from "./async-map-options.ts";
 import { Attempt } from "./attempt.ts";
 
+/**
+ * Reading pauses when the queue has this many entries per unit of `maxInFlight`. Calls stay fully
+ * concurrent behind one that takes up to this many times as long as the others.
+ */
+const ENTRIES_PER_CALL = 100;
+/** A record whose call, including retries, is outstanding for this long causes a warning. */
+const SLOW_CALL_MS = 120_000;
+/** Minimum time between two such warnings of one operator and subtask. */
+const WARN_EVERY_MS = 600_000;
+
 /** A record or control event in the output queue. */
 type Entry<In, Out> = RecordEntry<In, Out> | { readonly watermarkMs: number } | "idle" | "end";
 
@@ -13,6 +24,8 @@ interface RecordEntry<In, Out> {
   readonly value: In;
   readonly timestampMs: number;
   attempts: number;
+  /** The processing time of the first attempt. */
+  startedAtMs: number;
   /** The call in flight. `undefined` before the first attempt and between attempts. */
   attempt: Attempt<Out> | undefined;
   /** The processing time at which to retry a failed attempt. */
@@ -32,7 +45,7 @@ interface OwnState {
  * Runs asynchronous calls concurrently. Records wait in a queue, together with the watermarks
  * between them. In `ordered` mode, everything leaves in order. In `unordered` mode, records may
  * overtake each other, but not a watermark. A barrier overtakes the whole queue, which is saved
- * in the checkpoint.
+ * in the checkpoint. The input is paused while a record waits for a slot or the queue is full.
  *
  * Modeled on Flink's `AsyncWaitOperator`.
  */
@@ -44,8 +57,9 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
   #queue: Entry<In, Out>[] = [];
   /** Records whose first call has not started, oldest first. */
   readonly #waiting: RecordEntry<In, Out>[] = [];
-  /** Number of records with a call in flight or a retry pending. */
-  #inFlight = 0;
+  /** Records with a call in flight or a retry pending, oldest first. */
+  readonly #inFlight = new Set<RecordEntry<In, Out>>();
+  #warnedAtMs = -Infinity;
   #isStarting = false;
   readonly #deferral: Deferral;
   #needsFlush = false;
@@ -109,6 +123,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
     const before = this.#queue.length;
     if (this.#options.order === "ordered") this.#flushOrdered();
     else this.#flushUnordered();
+    this.#updateBackpressure();
     return this.#queue.length < before;
   }
 
@@ -152,7 +167,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
 
   #control(entry: Entry<In, Out>): void {
     this.#queue.push(entry);
-    if (this.#queue.length > 1) return;
+    if (this.#queue.length > 1) return this.#updateBackpressure();
     this.#needsFlush = true;
     this.flush();
   }
@@ -162,6 +177,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
       value,
       timestampMs,
       attempts: 0,
+      startedAtMs: Infinity,
       attempt: undefined,
       retryAtMs: Infinity,
       result: undefined,
@@ -177,14 +193,20 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
     // A call that returns synchronously re-enters this method.
     if (this.#isStarting) return;
     this.#isStarting = true;
-    while (this.#inFlight < this.#options.maxInFlight) {
+    while (this.#inFlight.size < this.#options.maxInFlight) {
       const entry = this.#waiting.shift();
       if (!entry) break;
-      this.#inFlight++;
+      entry.startedAtMs = this.#context.processingTime.nowMs;
+      this.#inFlight.add(entry);
       this.#attempt(entry);
     }
     this.#isStarting = false;
-    this.#deferral.hold(this.#waiting.length > 0);
+    this.#updateBackpressure();
+  }
+
+  #updateBackpressure(): void {
+    const isFull = this.#queue.length >= ENTRIES_PER_CALL * this.#options.maxInFlight;
+    this.#deferral.hold(isFull || this.#waiting.length > 0);
   }
 
   #attempt(entry: RecordEntry<In, Out>): void {
@@ -212,27 +234,28 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
       this.#settle(entry, onFailure(entry.value, error));
     } catch (failure) {
       entry.failure = { error: failure };
-      this.#done();
+      this.#done(entry);
     }
   }
 
   #settle(entry: RecordEntry<In, Out>, value: Out): void {
     entry.attempt = undefined;
     entry.result = { value };
-    this.#done();
+    this.#done(entry);
   }
 
-  #done(): void {
-    this.#inFlight--;
+  #done(entry: RecordEntry<In, Out>): void {
+    this.#inFlight.delete(entry);
     this.#start();
     this.#needsFlush = true;
     this.#deferral.wake();
   }
 
   #tick(nowMs: number): void {
+    this.#warnIfSlow(nowMs);
     const { timeoutMs, retryDelayMs } = this.#options;
-    if (this.#inFlight === 0 || (timeoutMs === Infinity && retryDelayMs === 0)) return;
-    for (const entry of this.#queue.filter(isRecord)) {
+    if (timeoutMs === Infinity && retryDelayMs === 0) return;
+    for (const entry of this.#inFlight) {
       if (entry.retryAtMs <= nowMs) {
         entry.retryAtMs = Infinity;
         this.#attempt(entry);
@@ -241,6 +264,18 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
         entry.attempt.abort(new StreamError("timeout", text));
       }
     }
+  }
+
+  #warnIfSlow(nowMs: number): void {
+    const [oldest] = this.#inFlight;
+    const waitedMs = oldest ? nowMs - oldest.startedAtMs : 0;
+    if (waitedMs < SLOW_CALL_MS || nowMs - this.#warnedAtMs < WARN_EVERY_MS) return;
+    this.#warnedAtMs = nowMs;
+    emitWarning(
+      "QUORATE_STREAM_SLOW_CALL",
+      `${this.#context.id} has waited ${Math.round(waitedMs / 1_000)} s for a call (attempt ` +
+        `${oldest?.attempts}), which delays later output; set timeoutMs to limit each attempt`,
+    );
   }
 
   #restore(): void {
