@@ -1,0 +1,116 @@
+import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import {
+  type Bench,
+  type BenchOptions,
+  defineBench,
+  measured,
+  median,
+  reportMissingPeer,
+  type Row,
+  type Run,
+} from "@quorate/bench";
+import { hasProgram, noKafka, PEERS } from "@quorate/servers";
+import { Broker } from "../test/connectors/kafka/broker.ts";
+import { runCounter, type Usage } from "./rekeyed/run-counter.ts";
+import { GRACE_MS, WINDOW_MS, writeViews } from "./rekeyed/views.ts";
+
+const CASE = "re-keyed windowed count, exactly once";
+const OURS = "runOnKafka";
+const COMMIT_EVERY_MS = 1_000;
+const PROGRAMS = join(import.meta.dirname, "../test/peers");
+const STREAMS_JARS = join(PEERS, "kafka-streams-4.1.2");
+/** Without a limit, the JVM's heap may grow to a quarter of the machine's memory. */
+const JVM_OPTIONS = ["-Xmx256m"];
+/** All other settings have their defaults, including one stream thread and a cache of 10 MiB. */
+const STREAMS_SETTINGS = ["processing.guarantee=exactly_once_v2", "producer.batch.size=131072"];
+/** The value of `dsl.store.suppliers.class` for each peer. RocksDB is the default. */
+const STORES = {
+  "Kafka Streams, RocksDB": "RocksDBDslStoreSuppliers",
+  "Kafka Streams, in memory": "InMemoryDslStoreSuppliers",
+};
+
+/**
+ * Compares `runOnKafka` with Kafka Streams on one Apache Kafka broker. Each counts a backlog of
+ * page views by page and minute, in one process, and must commit exactly the expected counts. The
+ * messages are keyed by ID, so both programs send the page through a repartition topic.
+ */
+const bench: Bench = defineBench(async (options) => {
+  if (!CASE.includes(options.case?.toLowerCase() ?? "")) return [];
+  const missing = missingPeer();
+  if (missing) {
+    reportMissingPeer("Kafka Streams", missing);
+    return [];
+  }
+  const broker = await Broker.kafka();
+  try {
+    return await compare(broker, options);
+  } finally {
+    await broker.stop();
+  }
+});
+
+export default bench;
+
+function missingPeer(): string {
+  if (process.platform !== "linux") return "CPU time and memory are read from Linux's /proc";
+  if (!hasProgram("javac")) return "install a JDK, version 17 or later";
+  if (existsSync(join(STREAMS_JARS, "rocksdbjni-9.7.3.jar"))) return noKafka;
+  return "run packages/stream/test/peers/fetch kafka-streams";
+}
+
+async function compare(broker: Broker, options: BenchOptions): Promise<(Row | undefined)[]> {
+  const { quick, dataDirectory } = options;
+  const java = compilePeer(dataDirectory);
+  const backlog = await writeViews(broker, quick ? 4_200 : 4_200_000);
+  const usages = new Map<string, Usage[]>();
+  let runs = 0;
+  const counter = (name: string, command: string[], settings: string[] = []): Run => {
+    usages.set(name, []);
+    return async () => {
+      const application = `${name.replaceAll(/\W+/g, "_")}_${runs++}`;
+      const args = [broker.address, application, WINDOW_MS, GRACE_MS, COMMIT_EVERY_MS, ...settings];
+      const usage = await runCounter(broker, backlog, application, [
+        ...command,
+        ...args.map(String),
+      ]);
+      usages.get(name)?.push(usage);
+      return { value: backlog.messages / usage.seconds / 1_000 };
+    };
+  };
+  const peers = Object.entries(STORES).map(([name, store]): [string, Run] => [
+    name,
+    counter(name, java, [
+      ...STREAMS_SETTINGS,
+      `state.dir=${join(dataDirectory, "state")}`,
+      `dsl.store.suppliers.class=org.apache.kafka.streams.state.BuiltInDslStoreSuppliers$${store}`,
+    ]),
+  ]);
+  const throughput = await measured(options, {
+    case: CASE,
+    unit: "thousand messages/s",
+    // Runs the built package, because a loader for its sources would add to the memory.
+    ours: counter(OURS, [process.execPath, join(PROGRAMS, "count-views.ts")]),
+    peers: Object.fromEntries(peers),
+  });
+  const row = (title: string, unit: string, figure: keyof Usage): Row => {
+    const medianOf = (name: string): number => median(usages.get(name)!.map((run) => run[figure]));
+    const medians = Object.fromEntries(peers.map(([name]) => [name, medianOf(name)]));
+    return { case: `${CASE}, ${title}`, unit, value: medianOf(OURS), peers: medians };
+  };
+  return [
+    throughput,
+    row("CPU time", "s", "cpuSeconds"),
+    row("peak RSS", "MB", "peakRssMegabytes"),
+  ];
+}
+
+/** Compiles in advance, so that the compiler is not measured. Returns the command to run. */
+function compilePeer(directory: string): string[] {
+  const jars = [STREAMS_JARS, join(PEERS, "kafka-4.1.2")].map((path) => join(path, "*"));
+  const classPath = ["-cp", [directory, ...jars].join(delimiter)];
+  const source = join(PROGRAMS, "CountViews.java");
+  execFileSync("javac", [...classPath, "-proc:none", "-d", directory, source]);
+  return ["java", ...JVM_OPTIONS, ...classPath, "CountViews"];
+}
