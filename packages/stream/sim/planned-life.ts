@@ -12,7 +12,8 @@ export type LifeFault =
   | "disk"
   | "again"
   | "clock"
-  | "pauses";
+  | "pauses"
+  | "slow calls";
 
 export interface PlannedLife {
   /** Identifies the life. `--only 3,7` injects faults in those two lives only. */
@@ -45,6 +46,18 @@ export function generateLives(random: Random, firstNumber = 0): readonly Planned
       failureProbability: pick(own, [0.01, 0.05, 0.3]),
     };
   });
+}
+
+/** A long life whose only fault is that some or all asynchronous calls take a minute. */
+export function slowLife(random: Random, number: number): PlannedLife {
+  return {
+    number,
+    subtasks: integerBetween(random, 1, 4),
+    end: pick(random, ENDS),
+    afterMs: integerBetween(random, 10_000, 90_000),
+    faults: ["slow calls"],
+    failureProbability: pick(random, [0.05, 0.3, 1]),
+  };
 }
 
 /** A life without faults, which runs until the sources end. */

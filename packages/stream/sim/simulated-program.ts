@@ -1,6 +1,7 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import { boundedDisorder, createPipeline, type Pipeline, type Sink } from "../src/index.ts";
 import type { Source } from "../src/connector.ts";
+import { cachedCalls } from "./branches/async-calls.ts";
 import type { Branch, Site } from "./branches/branch.ts";
 import { generateBranches } from "./branches/generate-branches.ts";
 import { generateData, type SimulatedData, type SimulatedEvent } from "./simulated-events.ts";
@@ -18,12 +19,19 @@ export class SimulatedProgram {
   readonly branches: readonly Branch[];
   /** The sink number of each branch. */
   readonly sinkOf: readonly number[];
+  /** Whether each run has a life with slow calls. The last branch then fills its queue. */
+  readonly hasSlowCalls: boolean;
   readonly #everyMs: number;
 
   /** With `earlier` and the same `random`, it is the same pipeline with new input. */
   constructor(random: Random, earlier?: SimulatedData) {
     this.data = generateData(random.fork(earlier ? "new data" : "data"), earlier);
-    this.branches = generateBranches(this.data, random.fork("branches"));
+    const branches = generateBranches(this.data, random.fork("branches"));
+    const slow = random.fork("slow calls");
+    this.hasSlowCalls = slow.next() < 0.25;
+    this.branches = this.hasSlowCalls
+      ? [...branches, cachedCalls(`b${branches.length}`, this.data, slow)]
+      : branches;
     this.sinkOf = this.branches.map((_, at) => integerBetween(random, 0, Math.min(at, 1)));
     this.#everyMs = pick(random, [1, 1, 7]);
   }

@@ -1,6 +1,7 @@
 import { type Clock, integerBetween, pause, type Random } from "@quorate/runtime";
 import type { Batch, Source, SourceContext, SourceReader } from "../src/connector.ts";
 import type { SimulatedEvent, SimulatedSplit } from "./simulated-events.ts";
+import type { Cover } from "./stream-coverage.ts";
 
 /** The clock, randomness and faults that a source sees in one life. */
 export interface SourceWorld {
@@ -9,6 +10,9 @@ export interface SourceWorld {
   /** Average delay of a batch, in ms. */
   readonly delayMs: number;
   readonly maxRecords: number;
+  /** Whether batches have `positionBefore`. */
+  readonly hasInnerPositions: boolean;
+  readonly cover: Cover;
   /** Whether reading fails now. */
   readonly fails: () => boolean;
   readonly fail: (error: Error) => void;
@@ -92,7 +96,13 @@ async function* read(
     if (random.next() < 0.7) await pause(clock, delayMs * factor * random.next(), [signal]);
     if (world.fails()) throw new Error(`split ${split.name} cannot be read`);
     const records = split.events.slice(split.at, split.at + integerBetween(random, 0, maxRecords));
+    const first = split.at;
     split.at += records.length;
-    yield { records, split: split.name, position: split.at, isLast: isLast(split) };
+    const batch = { records, split: split.name, position: split.at, isLast: isLast(split) };
+    const positionBefore = (index: number): number => {
+      world.cover("barriers inside a batch");
+      return first + index;
+    };
+    yield world.hasInnerPositions ? { ...batch, positionBefore } : batch;
   }
 }

@@ -18,6 +18,8 @@ export interface ExchangeWorld {
   readonly delayMs: number;
   /** Decides whether a message to or from a subtask is duplicated. */
   readonly isDuplicated: () => boolean;
+  /** Called when a subtask has committed a checkpoint. */
+  readonly onCommitted: () => void;
   readonly cover: Cover;
   readonly fail: (error: Error) => void;
 }
@@ -148,6 +150,7 @@ function withDuplicateRequests(loop: SubtaskLoop, world: ExchangeWorld): Subtask
     },
     async commit(id) {
       await loop.commit(id);
+      world.onCommitted();
       if (world.isDuplicated()) again(world, () => void loop.commit(id));
     },
     metrics: () => loop.metrics(),

@@ -22,6 +22,9 @@ export const STREAM_COVERAGE = [
   "late records",
   "subtasks that told others that they are idle",
   "timers fired after a restore",
+  "checkpoints in a life with slow calls",
+  "barriers inside a batch",
+  "long queues behind a slow call",
 ] as const;
 
 export type StreamCoverage = (typeof STREAM_COVERAGE)[number];

@@ -1,4 +1,4 @@
-import { pick, type Random } from "@quorate/runtime";
+import { pick, type Random, type Timer } from "@quorate/runtime";
 import type { NodeEnvironment } from "@quorate/simulation";
 import type { CheckpointStore } from "../src/checkpoint/checkpoint-store.ts";
 import type { Savepoint } from "../src/checkpoint/savepoint.ts";
@@ -13,6 +13,12 @@ import type { Cover } from "./stream-coverage.ts";
 import type { StoreWorld } from "./modelled-checkpoints.ts";
 import { textCodec } from "./text-codec.ts";
 import type { SinkWorld, TransactionalLog } from "./transactional-log.ts";
+
+const SLOW_CALL_MS = 60_000;
+/** Longest time between two checkpoints in a life with slow calls. */
+const MAX_CHECKPOINT_GAP_MS = 20_000;
+/** Options for such a life. Most of it is spent waiting, which shorter periods make expensive. */
+const SLOW_OPTIONS = { checkpointIntervalMs: 4_000, checkpointTimeoutMs: 600_000, tickMs: 500 };
 
 /** The parts of the simulation that survive a process. */
 export interface StreamWorld {
@@ -31,6 +37,7 @@ export class StreamLife {
   readonly #planned: PlannedLife;
   readonly #random: Random;
   readonly #world: StreamWorld;
+  #checkpointDeadline: Timer | undefined;
   /** Set to stop injecting faults. */
   isCalm = false;
 
@@ -44,6 +51,7 @@ export class StreamLife {
     this.#world = world;
     this.#random = environment.random.fork("life");
     this.run = this.#start(environment, isRestored);
+    this.#expectCheckpoint(environment);
   }
 
   #start(environment: NodeEnvironment, isRestored: boolean): PipelineRun {
@@ -57,7 +65,8 @@ export class StreamLife {
       sinks: this.#sinks(environment, sinkRecords),
       clock,
       subtasks: this.#planned.subtasks,
-      callMs: () => callMs * random.next(),
+      callMs: () => (this.#injects("slow calls", 1) ? SLOW_CALL_MS : callMs * random.next()),
+      ...(this.#isSlow && { filledQueue: () => cover("long queues behind a slow call") }),
       throws: () => this.#injects("throws", 0.1),
       fail: this.#world.fail,
       firedTimer: () => isRestored && cover("timers fired after a restore"),
@@ -78,6 +87,7 @@ export class StreamLife {
       codec: textCodec,
       clock,
       ...(from && { from }),
+      ...(this.#isSlow && SLOW_OPTIONS),
       // Every branch either has no late records or sends them to a side output.
       onDropped: ({ total }) => this.#world.fail(new Error(`${total} records were dropped`)),
       onRestart: () => cover("restarts after a failure"),
@@ -100,6 +110,8 @@ export class StreamLife {
       random: random.fork("sources"),
       delayMs: pick(random, [0.1, 2, 10]),
       maxRecords: pick(random, [1, 2, 10]),
+      hasInnerPositions: random.fork("inner positions").next() < 0.5,
+      cover: this.#world.cover,
       fails: () => this.#injects("sources", 0.2),
       fail: this.#world.fail,
     };
@@ -132,7 +144,8 @@ export class StreamLife {
     };
   }
 
-  #exchangeWorld({ clock }: NodeEnvironment): ExchangeWorld {
+  #exchangeWorld(environment: NodeEnvironment): ExchangeWorld {
+    const { clock } = environment;
     const random = this.#random;
     return {
       clock,
@@ -142,9 +155,26 @@ export class StreamLife {
       credits: pick(random, [1, 2, 8]),
       delayMs: pick(random, [0.1, 2, 20]),
       isDuplicated: () => this.#injects("again", 3),
+      onCommitted: () => {
+        if (this.#isSlow) this.#world.cover("checkpoints in a life with slow calls");
+        this.#expectCheckpoint(environment);
+      },
       cover: this.#world.cover,
       fail: this.#world.fail,
     };
+  }
+
+  /** Slow calls must not delay checkpoints, including the one that stops the run. */
+  #expectCheckpoint({ clock }: NodeEnvironment): void {
+    if (!this.#isSlow) return;
+    this.#checkpointDeadline?.cancel();
+    this.#checkpointDeadline = clock.setTimer(MAX_CHECKPOINT_GAP_MS, () =>
+      this.#world.fail(new Error(`no checkpoint for ${MAX_CHECKPOINT_GAP_MS} ms`)),
+    );
+  }
+
+  get #isSlow(): boolean {
+    return this.#planned.faults.includes("slow calls");
   }
 
   /** False for the last life, which must finish however long it takes. */

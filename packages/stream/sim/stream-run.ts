@@ -12,7 +12,13 @@ import { fileCheckpoints } from "../src/checkpoint/file-checkpoints.ts";
 import type { RunOutcome } from "../src/run/pipeline-run.ts";
 import { StreamError } from "../src/stream-error.ts";
 import { ModelledCheckpoints } from "./modelled-checkpoints.ts";
-import { describeLife, generateLives, lastLife, type PlannedLife } from "./planned-life.ts";
+import {
+  describeLife,
+  generateLives,
+  lastLife,
+  type PlannedLife,
+  slowLife,
+} from "./planned-life.ts";
 import { SimulatedProgram } from "./simulated-program.ts";
 import { SimulatedSource } from "./simulated-source.ts";
 import { stateLeft } from "./state-left.ts";
@@ -91,7 +97,11 @@ export class StreamRun {
   /** Runs the program through its planned lives until it finishes, and checks the new output. */
   async #runToEnd(random: Random, firstNumber: number): Promise<void> {
     const linesBefore = this.#logs.map(({ lines }) => lines.length);
-    const lives = generateLives(random.fork("lives"), firstNumber);
+    const lives = [...generateLives(random.fork("lives"), firstNumber)];
+    if (this.#program.hasSlowCalls) {
+      const own = random.fork("slow life");
+      lives.splice(integerBetween(own, 0, 1), 0, slowLife(own, firstNumber + lives.length));
+    }
     this.#lives.push(...lives);
     for (const life of [...lives, lastLife(random, firstNumber + lives.length)]) {
       if (this.#end !== "finished") await this.#runLife(life);

@@ -1,7 +1,8 @@
-import { pause, pick } from "@quorate/runtime";
+import { pause, pick, type Random } from "@quorate/runtime";
 import { tumbling } from "../../src/index.ts";
+import type { SimulatedData } from "../simulated-events.ts";
 import type { Line } from "../transactional-log.ts";
-import { type BranchKind, sameBag, sameSequences } from "./branch.ts";
+import { type Branch, type BranchKind, sameBag, sameSequences } from "./branch.ts";
 import { generateInput, MAX_COPIES } from "./input.ts";
 
 /**
@@ -31,6 +32,52 @@ export const asyncCalls: BranchKind = (branch, data, random) => {
       order === "ordered" && !wasRescaled ? sameSequences(lines, results) : sameBag(lines, results),
   };
 };
+
+/** Number of records that `cachedCalls` makes of each event. */
+const PARTS = 12;
+
+/**
+ * Many calls that return immediately, as from a cache, between a few that do not. Their results
+ * pile up behind a slow call, and the operator must hold no more than 100 × `maxInFlight`.
+ */
+export function cachedCalls(branch: string, data: SimulatedData, random: Random): Branch {
+  const input = generateInput(data, random, 0);
+  const order = pick(random, ["ordered", "unordered"] as const);
+  const maxInFlight = pick(random, [2, 3]);
+  const results = input.events.map(({ id, split }) => ({ key: split, text: id }));
+  return {
+    name: `${branch}: mostly cached ${order} calls, ${maxInFlight} at a time`,
+    clearsState: [],
+    maxPerEvent: 1,
+    build(sources, site) {
+      const limit = 100 * maxInFlight;
+      let held = 0;
+      const enter = (): void => {
+        if (!site.filledQueue) return;
+        if (++held === limit / 2) site.filledQueue();
+        // The parts of one event are not interrupted.
+        if (held > site.subtasks * (limit + PARTS)) site.fail(new Error(`${branch} holds ${held}`));
+      };
+      return input
+        .build(sources)
+        .flatMap<{ readonly line: Line; readonly part: number }>(({ id, split }, emit) => {
+          for (let part = 0; part < PARTS; part++) {
+            enter();
+            emit({ line: { branch, key: split, text: id }, part });
+          }
+        })
+        .asyncMap(
+          (one) => (one.part > 0 ? one : pause(site.clock, site.callMs(), []).then(() => one)),
+          { order, maxInFlight },
+        )
+        .flatMap<Line>(({ line, part }, emit) => {
+          held--;
+          if (part === 0) emit(line);
+        });
+    },
+    check: (lines) => sameBag(lines, results),
+  };
+}
 
 /** A window after asynchronous calls. Records that wait for a call must not become late. */
 export const windowsOfCalls: BranchKind = (branch, data, random) => {
