@@ -63,7 +63,8 @@ function missingPeer(): string {
 async function compare(broker: Broker, options: BenchOptions): Promise<(Row | undefined)[]> {
   const { quick, dataDirectory } = options;
   const java = compilePeer(dataDirectory);
-  const backlog = await writeViews(broker, quick ? 4_200 : 4_200_000);
+  // One fetch holds all of a small partition, so several would be skewed beyond the grace period.
+  const backlog = await (quick ? writeViews(broker, 4_200, 1) : writeViews(broker, 4_200_000, 4));
   const usages = new Map<string, Usage[]>();
   let runs = 0;
   const counter = (name: string, command: string[], settings: string[] = []): Run => {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { kafkaSource } from "../../src/connectors/kafka/index.ts";
 import type { Broker } from "../../test/connectors/kafka/broker.ts";
 import { contentOf } from "../../test/connectors/kafka/topics.ts";
-import { type Backlog, PARTITIONS } from "./views.ts";
+import type { Backlog } from "./views.ts";
 
 export interface Usage {
   /** Time from the first message that the process read until its last count was committed. */
@@ -30,7 +30,7 @@ export async function runCounter(
   [command, ...args]: readonly string[],
 ): Promise<Usage> {
   const topic = `${application}-counts`;
-  await broker.createTopic(topic, PARTITIONS);
+  await broker.createTopic(topic, backlog.partitions);
   const child = spawn(command!, args, {
     stdio: ["ignore", "pipe", "inherit"],
     timeout: DEADLINE_MS,

@@ -6,11 +6,11 @@ import type { View } from "../../test/peers/count-views.ts";
 /** The content of the topic `views`. */
 export interface Backlog {
   readonly messages: number;
+  readonly partitions: number;
   /** `PAGE START COUNT` for each window that the backlog closes. */
   readonly counts: ReadonlySet<string>;
 }
 
-export const PARTITIONS = 4;
 export const WINDOW_MS = 60_000;
 /**
  * The input is in order, but Kafka Streams takes the highest timestamp of any partition as the time
@@ -26,8 +26,8 @@ const BATCH_MESSAGES = 5_000;
  * Creates the topic `views`, with JSON messages that are keyed by ID and evenly spaced in time. One
  * more message for each page follows, and only these close the last window of `counts`.
  */
-export async function writeViews(broker: Broker, count: number): Promise<Backlog> {
-  await broker.createTopic("views", PARTITIONS);
+export async function writeViews(broker: Broker, count: number, partitions: number): Promise<Backlog> {
+  await broker.createTopic("views", partitions);
   const writer = await kafkaSink<View>({
     brokers: [broker.address],
     topic: "views",
@@ -52,7 +52,7 @@ export async function writeViews(broker: Broker, count: number): Promise<Backlog
     batch = [];
   }
   await writer.close?.();
-  return { messages, counts: new Set([...counts].map(([window, n]) => `${window} ${n}`)) };
+  return { messages, partitions, counts: new Set([...counts].map(([window, n]) => `${window} ${n}`)) };
 }
 
 function windowStart(atMs: number): number {
