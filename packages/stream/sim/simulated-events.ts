@@ -79,6 +79,24 @@ export function generateData(random: Random, earlier?: SimulatedData): Simulated
   return { prefix, sources, keyGroups, disorderMs, isLate, idleAfterMs };
 }
 
+/** A timestamp in the year 2096, far ahead of the simulated clock. */
+export const FUTURE_MS = 4e12;
+
+/** Inserts one record with the time `FUTURE_MS` into a split that has records, if there is one. */
+export function withFutureEvent(
+  { sources }: SimulatedData,
+  random: Random,
+): SimulatedData["sources"] {
+  const all = sources.flat().flatMap(({ events }) => events);
+  const chosen = all[integerBetween(random, 0, Math.max(0, all.length - 1))];
+  return sources.map((splits) =>
+    splits.map(({ name, events }) => ({
+      name,
+      events: events.flatMap((one) => (one === chosen ? [{ ...one, atMs: FUTURE_MS }, one] : one)),
+    })),
+  );
+}
+
 /** Returns keys that all hash to the same key group. */
 function bundleOf(name: string, keyGroups: number): readonly string[] {
   const first = `${name}:0`;

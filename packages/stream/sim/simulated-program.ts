@@ -4,7 +4,13 @@ import type { Source } from "../src/connector.ts";
 import { cachedCalls } from "./branches/async-calls.ts";
 import type { Branch, Site } from "./branches/branch.ts";
 import { generateBranches } from "./branches/generate-branches.ts";
-import { generateData, type SimulatedData, type SimulatedEvent } from "./simulated-events.ts";
+import {
+  FUTURE_MS,
+  generateData,
+  type SimulatedData,
+  type SimulatedEvent,
+  withFutureEvent,
+} from "./simulated-events.ts";
 import type { Line } from "./transactional-log.ts";
 
 /** The inputs from which each life builds its pipeline. */
@@ -16,6 +22,9 @@ export interface ProgramSite extends Site {
 /** A random pipeline of several branches, which share sources and sinks. */
 export class SimulatedProgram {
   readonly data: SimulatedData;
+  /** The splits of each source. They may have one record more than `data`, which is filtered out. */
+  readonly splits: SimulatedData["sources"];
+  readonly hasFutureEvent: boolean;
   readonly branches: readonly Branch[];
   /** The sink number of each branch. */
   readonly sinkOf: readonly number[];
@@ -26,6 +35,9 @@ export class SimulatedProgram {
   /** With `earlier` and the same `random`, it is the same pipeline with new input. */
   constructor(random: Random, earlier?: SimulatedData) {
     this.data = generateData(random.fork(earlier ? "new data" : "data"), earlier);
+    const future = random.fork("future");
+    this.hasFutureEvent = future.next() < 0.2;
+    this.splits = this.hasFutureEvent ? withFutureEvent(this.data, future) : this.data.sources;
     const branches = generateBranches(this.data, random.fork("branches"));
     const slow = random.fork("slow calls");
     this.hasSlowCalls = slow.next() < 0.25;
@@ -54,9 +66,9 @@ export class SimulatedProgram {
       everyMs: this.#everyMs,
     });
     const sources = site.sources.map((source) =>
-      pipeline.from(source, { watermarks }).map((event) => {
-        if (site.throws()) throw new Error(`thrown at ${event.id}`);
-        return event;
+      pipeline.from(source, { watermarks }).filter(({ id, atMs }) => {
+        if (site.throws()) throw new Error(`thrown at ${id}`);
+        return atMs < FUTURE_MS;
       }),
     );
     const ends = this.branches.map((branch) => branch.build(sources, site));

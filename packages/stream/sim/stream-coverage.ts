@@ -25,6 +25,7 @@ export const STREAM_COVERAGE = [
   "checkpoints in a life with slow calls",
   "barriers inside a batch",
   "long queues behind a slow call",
+  "runs with a timestamp in the future",
 ] as const;
 
 export type StreamCoverage = (typeof STREAM_COVERAGE)[number];

@@ -29,6 +29,8 @@ import { type Line, TransactionalLog } from "./transactional-log.ts";
 
 /** Virtual time within which a run without faults must finish. Most take a second. */
 const DEADLINE_MS = 600_000;
+/** A date in 2023. The simulated clock starts in 1970, which does not limit timestamps. */
+const TODAY_MS = 1.7e12;
 
 /**
  * One seed of the simulation. A series of processes ("lives") runs the pipeline on one machine
@@ -63,11 +65,12 @@ export class StreamRun {
     this.#isOnDisk = this.#random.fork("store").next() < 0.5;
     this.#planned = lastLife(this.#random, 0);
     this.#logs = Array.from({ length: this.#program.sinks }, () => new TransactionalLog());
-    this.#sources = this.#program.data.sources.map((splits) => new SimulatedSource(splits));
+    this.#sources = this.#program.splits.map((splits) => new SimulatedSource(splits));
     this.#world = createSimulation({ seed, disk: { latencyMs: { min: 0.05, max: 2 } } });
     this.#node = this.#world.node("machine", (environment) => {
       return new StreamLife(this.#planned, this.#environment(), environment, this.#isRestored);
     });
+    if (this.#program.hasFutureEvent) this.#node.jumpWallClock(TODAY_MS);
   }
 
   async run(): Promise<TargetResult> {
@@ -113,7 +116,7 @@ export class StreamRun {
   async #runWithNewInput(random: Random): Promise<void> {
     if (random.next() < 0.5) return;
     this.#program = new SimulatedProgram(this.#random.fork("program"), this.#program.data);
-    this.#program.data.sources.forEach((splits, at) => this.#sources[at]?.extend(splits, random));
+    this.#program.splits.forEach((splits, at) => this.#sources[at]?.extend(splits, random));
     if (random.next() < 0.3) this.#switchToSavepoint();
     this.#end = undefined;
     await this.#runToEnd(random, this.#lives.length + 1);
@@ -263,6 +266,7 @@ export class StreamRun {
 
   #checkEnd(linesOfSinks: readonly (readonly Line[])[]): void {
     if (this.#end !== "finished") throw new Error(`the last life ended ${this.#end}`);
+    if (this.#program.hasFutureEvent) this.#cover("runs with a timestamp in the future");
     for (const { key } of linesOfSinks.flat()) {
       if (key.startsWith("late ")) this.#cover("late records");
     }

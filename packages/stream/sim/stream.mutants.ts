@@ -93,17 +93,60 @@ const mutants: MutantsOfTarget = {
       planted: "    row.isKept = true;\n",
     },
     {
-      bug: "a barrier is sent in the middle of a batch: part of it is read again",
+      bug: "a checkpoint inside a batch resumes at the start of the batch",
+      file: `${SRC}/core/source-input.ts`,
+      original: "batch.positionBefore(this.#at);",
+      planted: "batch.positionBefore(0);",
+    },
+    {
+      bug: "a checkpoint loses the rest of a batch that has no inner positions",
+      file: `${SRC}/core/source-input.ts`,
+      original: "...(rests[0] && { rests }) };",
+      planted: "};",
+    },
+    {
+      bug: "a barrier waits for the end of a batch, however slow its calls are",
+      file: `${SRC}/core/source-input.ts`,
+      original: "    if (!this.#split || this.#batch.positionBefore) return true;\n",
+      planted:
+        "    if (this.#batch.positionBefore) return !this.#split;\n    if (!this.#split) return true;\n",
+    },
+    {
+      bug: "a barrier waits in an exchange, however slow the calls after it are",
       file: `${SRC}/run/subtask.ts`,
-      original: "barrier.isSent || !this.job.isBetweenBatches) return false;",
-      planted: "barrier.isSent) return false;",
+      original: "this.job.forward(this.#isOverdue ? this.#lastBarrier : undefined);",
+      planted: "this.job.forward(undefined);",
+    },
+    {
+      bug: "a checkpoint loses the records that its barrier overtook",
+      file: `${SRC}/core/exchange/exchange-gate.ts`,
+      original: ", ...(overtaken[0] && { overtaken }) };",
+      planted: " };",
+    },
+    {
+      bug: "results pile up without limit behind a slow call",
+      file: `${SRC}/async/async-map.ts`,
+      original: "hold(isFull || this",
+      planted: "hold(this",
+    },
+    {
+      bug: "a full queue of results never resumes reading",
+      file: `${SRC}/async/async-map.ts`,
+      original: "    else this.#flushUnordered();\n    this.#updateBackpressure();\n",
+      planted: "    else this.#flushUnordered();\n",
+    },
+    {
+      bug: "a timestamp far in the future advances the watermark",
+      file: `${SRC}/core/source-input.ts`,
+      original:
+        "      if (aheadMs > horizon.limitMs && !horizon.admits(aheadMs, splitMs)) continue;\n",
+      planted: "",
     },
     {
       bug: "a subtask whose sources have ended still holds the others back",
       file: `${SRC}/run/subtask.ts`,
-      original: "    const limitMs = this.#limitMs();\n",
-      planted:
-        "    if (this.#readings.length === 0) return false;\n    const limitMs = this.#limitMs();\n",
+      original: "    this.#pacing.update();\n",
+      planted: "    if (this.#readings.length === 0) return false;\n    this.#pacing.update();\n",
     },
     {
       bug: "a checkpoint loses a restored split that has had no batch yet",
@@ -127,14 +170,14 @@ const mutants: MutantsOfTarget = {
     {
       bug: "credits are not returned",
       file: `${SRC}/core/exchange/exchange-gate.ts`,
-      original: "    if (cursor.usesCredit) this.#onForwarded(writer);\n",
+      original: "    if (cursor.usesCredit) this.#owed.push(writer);\n",
       planted: "",
     },
     {
       bug: "credits are returned twice",
       file: `${SRC}/core/exchange/exchange-gate.ts`,
-      original: "    if (cursor.usesCredit) this.#onForwarded(writer);\n",
-      planted: "    if (cursor.usesCredit) this.#onForwarded(writer);\n".repeat(2),
+      original: "    if (cursor.usesCredit) this.#owed.push(writer);\n",
+      planted: "    if (cursor.usesCredit) this.#owed.push(writer);\n".repeat(2),
     },
     {
       bug: "a full sink buffer applies no backpressure",
@@ -179,27 +222,28 @@ const mutants: MutantsOfTarget = {
     {
       bug: "after a finished run, the infinite watermark is restored and new records are late",
       file: `${SRC}/core/time/resumed-watermark.ts`,
-      original: "checkpointedMs === Infinity ? -Infinity : checkpointedMs;",
+      original: "checkpointedMs >= horizonMs ? -Infinity : checkpointedMs;",
       planted: "checkpointedMs;",
     },
     {
       bug: "after a finished run, splits keep their watermarks and older new records are late",
       file: `${SRC}/core/source-splits.ts`,
-      original: "hadEnded ? { ...split, watermarkMs: -Infinity } : split",
-      planted: "split",
+      original: "hadEnded ? -Infinity : resumedWatermarkMs(",
+      planted: "resumedWatermarkMs(",
     },
     {
       bug: "after a finished run, an operator with several inputs emits no more watermarks",
       file: `${SRC}/core/inputs.ts`,
-      original: "    this.#watermarkMs = resumedWatermarkMs(watermarkMs);\n",
+      original: "    this.#watermarkMs = resumedWatermarkMs(watermarkMs, horizonMs);\n",
       planted: "    this.#watermarkMs = watermarkMs;\n",
     },
     {
       bug: "after a finished run in one subtask, gates resume the watermarks of an earlier run",
       firstSeed: 628,
       file: `${SRC}/job-parts.ts`,
-      original: "?.own.length === 1) context.restored = [];",
-      planted: "?.own.length === 0) context.restored = [];",
+      original:
+        "    if (context.restored.at(-1)?.own.length !== subtasks) context.restored = [];\n",
+      planted: "",
     },
     {
       bug: "a checkpoint's name may be lost: the directory is not synced",

@@ -41,7 +41,7 @@ function run(
   const deliver = (): void => {
     for (const output of jobs.flatMap(({ outputs }) => outputs)) output.flush();
     for (const gate of jobs.flatMap(({ gates }) => gates)) {
-      while (gate.ready().length > 0) gate.forward();
+      while (gate.forward());
     }
   };
   for (const [at, records] of inputs.entries()) {

@@ -26,7 +26,11 @@ const BATCH_MESSAGES = 5_000;
  * Creates the topic `views`, with JSON messages that are keyed by ID and evenly spaced in time. One
  * more message for each page follows, and only these close the last window of `counts`.
  */
-export async function writeViews(broker: Broker, count: number, partitions: number): Promise<Backlog> {
+export async function writeViews(
+  broker: Broker,
+  count: number,
+  partitions: number,
+): Promise<Backlog> {
   await broker.createTopic("views", partitions);
   const writer = await kafkaSink<View>({
     brokers: [broker.address],
@@ -52,7 +56,11 @@ export async function writeViews(broker: Broker, count: number, partitions: numb
     batch = [];
   }
   await writer.close?.();
-  return { messages, partitions, counts: new Set([...counts].map(([window, n]) => `${window} ${n}`)) };
+  return {
+    messages,
+    partitions,
+    counts: new Set([...counts].map(([window, n]) => `${window} ${n}`)),
+  };
 }
 
 function windowStart(atMs: number): number {

@@ -1,6 +1,6 @@
 import { pause, pick, type Random } from "@quorate/runtime";
-import { tumbling } from "../../src/index.ts";
-import type { SimulatedData } from "../simulated-events.ts";
+import { type DataStream, tumbling } from "../../src/index.ts";
+import type { SimulatedData, SimulatedEvent } from "../simulated-events.ts";
 import type { Line } from "../transactional-log.ts";
 import { type Branch, type BranchKind, sameBag, sameSequences } from "./branch.ts";
 import { generateInput, MAX_COPIES } from "./input.ts";
@@ -44,9 +44,10 @@ export function cachedCalls(branch: string, data: SimulatedData, random: Random)
   const input = generateInput(data, random, 0);
   const order = pick(random, ["ordered", "unordered"] as const);
   const maxInFlight = pick(random, [2, 3]);
+  const isExchanged = random.next() < 0.5;
   const results = input.events.map(({ id, split }) => ({ key: split, text: id }));
   return {
-    name: `${branch}: mostly cached ${order} calls, ${maxInFlight} at a time`,
+    name: `${branch}: mostly cached ${order} calls${isExchanged ? " after keyBy" : ""}`,
     clearsState: [],
     maxPerEvent: 1,
     build(sources, site) {
@@ -58,8 +59,8 @@ export function cachedCalls(branch: string, data: SimulatedData, random: Random)
         // The parts of one event are not interrupted.
         if (held > site.subtasks * (limit + PARTS)) site.fail(new Error(`${branch} holds ${held}`));
       };
-      return input
-        .build(sources)
+      const events = input.build(sources);
+      return (isExchanged ? exchanged(events) : events)
         .flatMap<{ readonly line: Line; readonly part: number }>(({ id, split }, emit) => {
           for (let part = 0; part < PARTS; part++) {
             enter();
@@ -77,6 +78,13 @@ export function cachedCalls(branch: string, data: SimulatedData, random: Random)
     },
     check: (lines) => sameBag(lines, results),
   };
+}
+
+/** Sends the events to the subtasks of their keys, so that barriers queue up behind them. */
+function exchanged(events: DataStream<SimulatedEvent>): DataStream<SimulatedEvent> {
+  return events
+    .keyBy(({ key }) => key)
+    .process<SimulatedEvent>((context) => ({ onRecord: (event) => context.emit(event) }));
 }
 
 /** A window after asynchronous calls. Records that wait for a call must not become late. */
