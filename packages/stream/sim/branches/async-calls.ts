@@ -34,7 +34,7 @@ export const asyncCalls: BranchKind = (branch, data, random) => {
 };
 
 /** Number of records that `cachedCalls` makes of each event. */
-const PARTS = 12;
+const PARTS = 40;
 
 /**
  * Many calls that return immediately, as from a cache, between a few that do not. Their results
