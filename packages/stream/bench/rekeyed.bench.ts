@@ -21,8 +21,9 @@ const OURS = "runOnKafka";
 const COMMIT_EVERY_MS = 1_000;
 const PROGRAMS = join(import.meta.dirname, "../test/peers");
 const STREAMS_JARS = join(PEERS, "kafka-streams-4.1.2");
-/** Without a limit, the JVM's heap may grow to a quarter of the machine's memory. */
+/** Both runtimes let garbage pile up in proportion to the machine's memory, unless limited. */
 const JVM_OPTIONS = ["-Xmx256m"];
+const NODE_OPTIONS = ["--max-heap-size=256"];
 /** All other settings have their defaults, including one stream thread and a cache of 10 MiB. */
 const STREAMS_SETTINGS = ["processing.guarantee=exactly_once_v2", "producer.batch.size=131072"];
 /** The value of `dsl.store.suppliers.class` for each peer. RocksDB is the default. */
@@ -92,7 +93,7 @@ async function compare(broker: Broker, options: BenchOptions): Promise<(Row | un
     case: CASE,
     unit: "thousand messages/s",
     // Runs the built package, because a loader for its sources would add to the memory.
-    ours: counter(OURS, [process.execPath, join(PROGRAMS, "count-views.ts")]),
+    ours: counter(OURS, [process.execPath, ...NODE_OPTIONS, join(PROGRAMS, "count-views.ts")]),
     peers: Object.fromEntries(peers),
   });
   const row = (title: string, unit: string, figure: keyof Usage): Row => {
