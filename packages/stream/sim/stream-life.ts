@@ -71,11 +71,13 @@ export class StreamLife {
       fail: this.#world.fail,
       firedTimer: () => isRestored && cover("timers fired after a restore"),
     });
+    // A stop needs one checkpoint to succeed, and storing a large one can take seconds.
+    const shortTimeoutMs = ["stop", "savepoint"].includes(this.#planned.end) ? 10_000 : 1_000;
     const options = checkRunOptions({
       checkpoints: this.#world.store(this.#storeWorld(environment), environment),
       checkpointIntervalMs: pick(random, [1, 5, 20, 100]),
       minPauseMs: pick(random, [0, 10]),
-      checkpointTimeoutMs: this.#hasDeadline ? pick(random, [1_000, 600_000]) : 600_000,
+      checkpointTimeoutMs: this.#hasDeadline ? pick(random, [shortTimeoutMs, 600_000]) : 600_000,
       maxFailedCheckpoints: pick(random, [0, 5, 20]),
       stopTimeoutMs: Infinity,
       restart: exponentialDelay({ firstMs: 1, maxMs: 20 }),
@@ -110,7 +112,10 @@ export class StreamLife {
       random: random.fork("sources"),
       delayMs: pick(random, [0.1, 2, 10]),
       maxRecords: pick(random, [1, 2, 10]),
-      hasInnerPositions: random.fork("inner positions").next() < 0.5,
+      // After rescaling, the stored rest of a batch is not ordered with the rest of its split.
+      hasInnerPositions:
+        this.#world.program.branches.some(({ needsOrder }) => needsOrder) ||
+        random.fork("inner positions").next() < 0.5,
       cover: this.#world.cover,
       fails: () => this.#injects("sources", 0.2),
       fail: this.#world.fail,
