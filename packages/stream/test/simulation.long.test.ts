@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import target from "../sim/stream.sim.ts";
 
-/** Seeds with crashes, rescaling and disk failures. */
-const SEEDS = [5, 22, 28, 33, 97, 156, 361, 628, 1612];
+/** Seeds with crashes, rescaling, disk failures and slow calls. */
+const SEEDS = [3, 5, 9, 22, 28, 33, 97, 156, 361, 628, 1612, 69_514, 73_159];
 
 describe("pipelines on a process that crashes", () => {
   it.each(SEEDS)(
