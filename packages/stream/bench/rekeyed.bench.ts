@@ -23,7 +23,8 @@ const PROGRAMS = join(import.meta.dirname, "../test/peers");
 const STREAMS_JARS = join(PEERS, "kafka-streams-4.1.2");
 /** Both runtimes let garbage pile up in proportion to the machine's memory, unless limited. */
 const JVM_OPTIONS = ["-Xmx256m"];
-const NODE_OPTIONS = ["--max-heap-size=256"];
+/** The same 256 MiB in all: the young generation is three semi-spaces. */
+const NODE_OPTIONS = ["--max-old-space-size=160", "--max-semi-space-size=32"];
 /** All other settings have their defaults, including one stream thread and a cache of 10 MiB. */
 const STREAMS_SETTINGS = ["processing.guarantee=exactly_once_v2", "producer.batch.size=131072"];
 /** The value of `dsl.store.suppliers.class` for each peer. RocksDB is the default. */
