@@ -10,7 +10,7 @@ export interface SourceWorld {
   /** Average delay of a batch, in ms. */
   readonly delayMs: number;
   readonly maxRecords: number;
-  /** Whether batches have `positionBefore`. */
+  /** Whether the first split, which has no name, has `positionBefore`. The others always do. */
   readonly hasInnerPositions: boolean;
   readonly cover: Cover;
   /** Whether reading fails now. */
@@ -27,7 +27,7 @@ export class SimulatedSource {
   readonly #checkpointed = new Map<string, number>();
 
   constructor(splits: readonly SimulatedSplit[]) {
-    this.#splits = [...splits];
+    this.#splits = splits.map((split, at) => (at === 0 ? { ...split, name: "" } : split));
   }
 
   /** Adds input between two runs. Each split is appended to an existing one or added as new. */
@@ -103,6 +103,6 @@ async function* read(
       world.cover("barriers inside a batch");
       return first + index;
     };
-    yield world.hasInnerPositions ? { ...batch, positionBefore } : batch;
+    yield world.hasInnerPositions || split.name !== "" ? { ...batch, positionBefore } : batch;
   }
 }

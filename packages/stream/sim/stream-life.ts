@@ -112,10 +112,7 @@ export class StreamLife {
       random: random.fork("sources"),
       delayMs: pick(random, [0.1, 2, 10]),
       maxRecords: pick(random, [1, 2, 10]),
-      // After rescaling, the stored rest of a batch is not ordered with the rest of its split.
-      hasInnerPositions:
-        this.#world.program.branches.some(({ needsOrder }) => needsOrder) ||
-        random.fork("inner positions").next() < 0.5,
+      hasInnerPositions: random.fork("inner positions").next() < 0.5,
       cover: this.#world.cover,
       fails: () => this.#injects("sources", 0.2),
       fail: this.#world.fail,

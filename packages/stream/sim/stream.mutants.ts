@@ -101,7 +101,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a checkpoint loses the rest of a batch that has no inner positions",
       file: `${SRC}/core/source-input.ts`,
-      original: "...(rests[0] && { rests }) };",
+      original: "...(rest && { rest }) };",
       planted: "};",
     },
     {

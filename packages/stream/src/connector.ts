@@ -12,7 +12,8 @@ export interface Batch<T> {
   readonly position: unknown;
   /**
    * Returns the position from which the split resumes at `records[index]`, so that a checkpoint can
-   * fall inside the batch. Without it, such a checkpoint stores the remaining records instead.
+   * fall inside the batch. Without it, the checkpoint waits for the end of the batch, or stores the
+   * remaining records if the source has no splits.
    *
    * `dropped` is counted at the end of the batch, so reading from this position must report all of
    * it again. A source that resumes exactly at the record ends its batch after dropped input.

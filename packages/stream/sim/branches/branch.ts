@@ -21,8 +21,6 @@ export interface Site {
 /** A path from the sources to a sink, with a check of its output. */
 export interface Branch {
   readonly name: string;
-  /** Whether the check requires the records of a split to stay in order after rescaling. */
-  readonly needsOrder?: boolean;
   /** IDs of the operators that must have no state left at the end of the input. */
   readonly clearsState: readonly string[];
   /** Maximum number of records that one event produces before backpressure can apply. */

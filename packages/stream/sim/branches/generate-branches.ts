@@ -27,21 +27,13 @@ const KINDS: readonly BranchKind[] = [
   windowsOfCalls,
 ];
 
-const ORDERED_KINDS = new Set([
-  rollingSum,
-  countWindow,
-  timersInOrder,
-  flushedByClock,
-  expiringState,
-]);
-
 export function generateBranches(data: SimulatedData, random: Random): readonly Branch[] {
   return Array.from({ length: integerBetween(random, 1, 4) }, (_, number) => {
     const own = random.fork(`branch ${number}`);
     for (;;) {
       const kind = pick(own, KINDS);
       const branch = kind(`b${number}`, data, own);
-      if (branch) return { ...branch, needsOrder: ORDERED_KINDS.has(kind) };
+      if (branch) return branch;
     }
   });
 }

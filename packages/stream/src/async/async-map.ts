@@ -148,7 +148,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
 
   /** Sends an entry downstream. Returns false if the entry must wait. */
   #forward(entry: Entry<In, Out>): boolean {
-    if (this.#context.flow.blocked > 0) {
+    if (this.#context.flow.mustPause()) {
       this.#needsFlush = true;
       return false;
     }
@@ -287,7 +287,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
         if (!("watermarkMs" in entry)) this.#add(entry.value as In, entry.timestampMs);
         // Watermarks of different subtasks have no common order, so rescaling discards them. The
         // final watermark is discarded too, because this run may have more input.
-        else if (states.length === subtasks && entry.watermarkMs < Infinity) {
+        else if (states.length === subtasks && entry.watermarkMs < this.#context.horizonMs) {
           this.#queue.push(entry);
         }
       }

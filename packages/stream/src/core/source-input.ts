@@ -49,8 +49,8 @@ export class SourceInput<T> {
   /** The drops of the current batch, until they are counted. */
   #dropped: DroppedInput | undefined;
   #at = 0;
-  /** Records from the checkpoint, which precede any batch. `#at` is an index into the first. */
-  readonly #rests: Rest[];
+  /** Records from the checkpoint, which precede any batch. `#at` is an index into them. */
+  #rest: Rest | undefined;
   /** Whether the codec can store the rest of the current batch. `undefined` until it is needed. */
   #isStorable: boolean | undefined;
   #isEnding = false;
@@ -73,13 +73,9 @@ export class SourceInput<T> {
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
     this.#horizon = horizon;
     horizon.isNear(this.#splits.watermarkMs);
-    this.#rests = states.flatMap(({ rests = [] }, at) => {
-      if (at % subtasks !== subtask) return [];
-      // After rescaling, this subtask may have other splits, whose watermarks are unknown.
-      return rests.map((rest) =>
-        states.length === subtasks ? rest : { ...rest, othersMs: -Infinity },
-      );
-    });
+    const rest = states[subtask]?.rest;
+    // After rescaling, this subtask may have other splits, whose watermarks are unknown.
+    this.#rest = rest && states.length !== subtasks ? { ...rest, othersMs: -Infinity } : rest;
     this.#tickedAtMs = processingTime.nowMs;
     processingTime.onTick((nowMs) => this.#tick(nowMs));
   }
@@ -115,7 +111,7 @@ export class SourceInput<T> {
 
   /** Whether a batch or the end of the input was interrupted. */
   get isBusy(): boolean {
-    return this.#split !== undefined || this.#isEnding || this.#rests.length > 0;
+    return this.#split !== undefined || this.#isEnding || this.#rest !== undefined;
   }
 
   /** Whether `resume` would make progress. */
@@ -130,7 +126,7 @@ export class SourceInput<T> {
 
   /** The location of the current record, or of the last one. */
   get place(): RecordLocation {
-    const split = this.#rests[0]?.split ?? this.#batch.split ?? "";
+    const split = this.#batch.split ?? "";
     return { source: this.#context.id, split, position: this.#startPosition, index: this.#at };
   }
 
@@ -200,12 +196,11 @@ export class SourceInput<T> {
       this.isEnded = true;
       this.#next.end();
     }
-    for (let rest = this.#rests[0]; rest; rest = this.#rests[0]) {
-      const records = rest.records as readonly T[];
-      if (!this.#pushRecords(records, this.#splits.restored(rest.split), rest.othersMs)) return;
+    if (this.#rest) {
+      const records = this.#rest.records as readonly T[];
+      if (!this.#pushRecords(records, this.#splits.restored(""), this.#rest.othersMs)) return;
       this.records += records.length;
-      this.#rests.shift();
-      this.#at = 0;
+      this.#rest = undefined;
     }
     if (!split) return;
     const { records } = this.#batch;
@@ -217,6 +212,8 @@ export class SourceInput<T> {
   /** Whether a barrier can be sent. With `mayStore`, it may store the rest of the batch. */
   canCheckpoint(mayStore?: (records: readonly unknown[]) => boolean): boolean {
     if (!this.#split || this.#batch.positionBefore) return true;
+    // A named split may move to another subtask, which would read past the stored records.
+    if (this.#split.name !== "" || this.#context.subtask !== 0) return false;
     return (this.#isStorable ??= mayStore?.(this.#batch.records.slice(this.#at))) ?? false;
   }
 
@@ -224,19 +221,15 @@ export class SourceInput<T> {
   barrier(checkpointId: number): void {
     const split = this.#split;
     const batch = this.#batch;
-    const rests = [...this.#rests];
+    let rest = this.#rest;
     if (split && batch.positionBefore) split.position = batch.positionBefore(this.#at);
     else if (split) {
       split.position = batch.position;
       this.#countDropped();
-      rests.push({
-        split: split.name,
-        records: batch.records,
-        othersMs: this.#splits.othersMs(split),
-      });
+      rest = { records: batch.records, othersMs: this.#splits.othersMs(split) };
     }
-    if (rests[0]) rests[0] = { ...rests[0], records: rests[0].records.slice(this.#at) };
-    const state: SourceState = { ...this.#splits.state(), ...(rests[0] && { rests }) };
+    rest &&= { ...rest, records: rest.records.slice(this.#at) };
+    const state: SourceState = { ...this.#splits.state(), ...(rest && { rest }) };
     this.#context.keep(checkpointId, {
       groups: NO_GROUPS,
       own: [this.#context.codec.encode(state)],

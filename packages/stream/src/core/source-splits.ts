@@ -39,12 +39,11 @@ interface SplitState {
 export interface SourceState {
   readonly watermarkMs: number;
   readonly splits: readonly SplitState[];
-  readonly rests?: readonly Rest[];
+  readonly rest?: Rest;
 }
 
 /** The unprocessed records of a batch without `positionBefore`. They precede the split's position. */
 export interface Rest {
-  readonly split: string;
   readonly records: readonly unknown[];
   /** The lowest watermark of the subtask's other splits, which a restore has not seen yet. */
   readonly othersMs: number;

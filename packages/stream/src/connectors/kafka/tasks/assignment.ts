@@ -29,7 +29,7 @@ export function assignPartitions(members: readonly string[], partitions: number)
 }
 
 /** 32-bit FNV-1a with MurmurHash3's finalizer, so that similar strings differ in all bits. */
-export function hashOf(text: string): number {
+function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

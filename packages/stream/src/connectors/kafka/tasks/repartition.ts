@@ -86,7 +86,7 @@ export class Repartition {
     const [stored] = context.restored.at(-1)?.own ?? [];
     const watermarksMs = stored ? (context.codec.decode(stored) as readonly number[]) : [];
     this.#writers = Array.from({ length: options.tasks }, (_, task) => ({
-      watermarkMs: resumedWatermarkMs(watermarksMs[task] ?? -Infinity),
+      watermarkMs: resumedWatermarkMs(watermarksMs[task] ?? -Infinity, context.horizonMs),
       isIdle: false,
     }));
     this.#own = this.#writers[options.task] as Writer;
