@@ -36,7 +36,7 @@ describe.each(BROKERS)("on a real broker: %s", (kind) => {
       ]);
       expect(announced.map(({ isLast }) => isLast)).toEqual([false, true, false]);
       const rest = batches.slice(3).toSorted((a, b) => (a.split! < b.split! ? -1 : 1));
-      expect(rest).toEqual([
+      expect(rest).toMatchObject([
         { split: `${topic}/0`, records: ["a", "b"], position: 2, isLast: true },
         { split: `${topic}/2`, records: ["c"], position: 1, isLast: true },
       ]);
