@@ -94,3 +94,27 @@ describe.each(releases("kafka-application"))("a Kafka application of $release", 
     expect(await offsets()).toEqual([7, 6]);
   });
 });
+
+describe.each(releases("repartition"))("a repartition topic of $release", (recording) => {
+  it("delivers its records and watermarks to the tasks that have their keys", async () => {
+    const program = await import(join(recording.folder, "program.mjs"));
+    await using queue = await createMessageQueue({
+      directory: join(await storedData(recording), "queue"),
+    });
+    const { address } = await serveKafka(queue, { port: 0 });
+    const windows = (startMs: number, count: number) =>
+      Object.fromEntries(
+        program.DISTRICTS.map((key: string) => [`${key} from ${startMs}`, [count]]),
+      );
+    expect(await read(address, "windows")).toEqual({});
+
+    await using application = await program.startApplication(address, 100);
+    await expect.poll(() => read(address, "windows"), WAIT).toEqual(windows(0, 2));
+    await program.publishOrders(queue, 1_200);
+    await program.publishOrders(queue, 2_000);
+    await expect
+      .poll(() => read(address, "windows"), WAIT)
+      .toEqual({ ...windows(0, 2), ...windows(1_000, 4) });
+    expect(application.dropped.total).toBe(0);
+  });
+});
