@@ -2,10 +2,10 @@ import type { Channel } from "../channel.ts";
 import type { Flow } from "../flow.ts";
 import { Inputs, type InputsState, type Port } from "../inputs.ts";
 import type { OperatorContext } from "../operator-context.ts";
-import { subtaskOfGroup } from "../state/key-groups.ts";
+import { keyGroup, subtaskOfGroup } from "../state/key-groups.ts";
 import { encodeState, NO_GROUPS } from "../state/layer.ts";
 import { BatchCursor, type ExchangeBatch } from "./exchange-batch.ts";
-import { type Exchange, groupOf } from "./exchange-output.ts";
+import { type Exchange, validKey } from "./exchange-output.ts";
 import { OvertakenEvents, type StoredEvent } from "./overtaken-events.ts";
 
 export type GateContext = Pick<
@@ -148,7 +148,7 @@ export class ExchangeGate {
       .flatMap(({ overtaken = [] }) => overtaken)
       .filter((event) => {
         if (exchange.by !== "key" || "watermarkMs" in event) return false;
-        const group = groupOf(event.value as never, exchange.keyOf, keyGroups) ?? 0;
+        const group = keyGroup(validKey(event.value as never, exchange.keyOf) ?? 0, keyGroups);
         return subtaskOfGroup(group, keyGroups, subtasks) === subtask;
       });
   }

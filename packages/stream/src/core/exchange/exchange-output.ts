@@ -95,9 +95,9 @@ export class ExchangeOutput implements Channel<never> {
 
   #ownerOf(value: never, keyOf: (value: never) => Key): number {
     const { keyGroups, subtask } = this.#options;
-    const group = groupOf(value, keyOf, keyGroups);
+    const key = validKey(value, keyOf);
     // The local reader hits the same error, and applies its error policy to the record.
-    return group === undefined ? subtask : (this.#targetOfGroup[group] as number);
+    return key === undefined ? subtask : (this.#targetOfGroup[keyGroup(key, keyGroups)] as number);
   }
 
   #add(target: number, value: unknown, timestampMs: number): void {
@@ -121,15 +121,11 @@ export class ExchangeOutput implements Channel<never> {
   }
 }
 
-/** Returns the key group of a record, or `undefined` if it has no valid key. */
-export function groupOf(
-  value: never,
-  keyOf: (value: never) => Key,
-  keyGroups: number,
-): number | undefined {
+/** Returns the key of a record, or `undefined` if it has no valid one. */
+export function validKey(value: never, keyOf: (value: never) => Key): Key | undefined {
   try {
     const key = keyOf(value);
-    return isKey(key) ? keyGroup(key, keyGroups) : undefined;
+    return isKey(key) ? key : undefined;
   } catch {
     return undefined;
   }

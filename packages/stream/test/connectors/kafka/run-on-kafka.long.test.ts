@@ -333,7 +333,7 @@ describe("perPartition", () => {
     const expected = [
       ...slow.flatMap(({ district }) => ["11 12", "11 13", `${district} 10 3`]),
       ...fast.flatMap(({ district }) => ["91 92", "91 93", `${district} 90 3`]),
-      ...Array(4).fill("1000 1000"),
+      ...Array<string>(4).fill("1000 1000"),
     ];
     await expect.poll(app.committed, WAIT).toEqual(expected.toSorted());
     expect(program.dropped.total).toBe(0);

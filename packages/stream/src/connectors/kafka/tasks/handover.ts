@@ -52,7 +52,7 @@ export class Handover {
     this.#options = options;
   }
 
-  /** A task without state takes part if any other does, because that one waits for it. */
+  /** A task without state also runs the handover if another does, because that one waits for it. */
   async isNeeded(): Promise<boolean> {
     const { client, changelog, partition, plan } = this.#options;
     if (plan.edges.size === 0) return false;

@@ -1,9 +1,9 @@
 import type { Channel } from "../../../core/channel.ts";
-import type { Exchange } from "../../../core/exchange/exchange-output.ts";
+import { type Exchange, validKey } from "../../../core/exchange/exchange-output.ts";
 import { Inputs } from "../../../core/inputs.ts";
 import type { OperatorContext } from "../../../core/operator-context.ts";
 import type { OutputTag } from "../../../core/output-tag.ts";
-import { isKey, type Key } from "../../../core/state/key-groups.ts";
+import type { Key } from "../../../core/state/key-groups.ts";
 import { NO_GROUPS } from "../../../core/state/layer.ts";
 import { resumedWatermarkMs } from "../../../core/time/resumed-watermark.ts";
 import { partitionOf } from "../partitioner.ts";
@@ -111,21 +111,14 @@ export class Repartition {
   #route(value: never, timestampMs: number): void {
     const { exchange, task, tasks } = this.#options;
     if (exchange.by === "key") {
-      this.#deliver(this.#ownerOf(value, exchange.keyOf), value, timestampMs);
+      const key = validKey(value, exchange.keyOf);
+      // Without a key, the local reader hits the same error and applies its error policy.
+      this.#deliver(key === undefined ? task : taskOf(key, tasks), value, timestampMs);
     } else {
       for (let step = 1; step <= tasks; step++) {
         this.#deliver((task + step) % tasks, value, timestampMs);
       }
     }
-  }
-
-  #ownerOf(value: never, keyOf: (value: never) => Key): number {
-    try {
-      const key = keyOf(value);
-      if (isKey(key)) return taskOf(key, this.#options.tasks);
-    } catch {}
-    // The local reader hits the same error, and applies its error policy to the record.
-    return this.#options.task;
   }
 
   #deliver(target: number, value: unknown, timestampMs: number): void {
