@@ -79,6 +79,13 @@ export interface SourceContext {
    * unknown. Use it to read the oldest split first. `undefined` if the source has no event time.
    */
   readonly watermarkBefore?: ((record: unknown) => number) | undefined;
+  /**
+   * Whether a join or window would drop this source's next records if it passed them while the
+   * source is quiet.
+   *
+   * @internal
+   */
+  readonly isAwaited?: boolean;
 }
 
 /**

@@ -103,8 +103,9 @@ export class JobParts {
     this.time.startInGraphOrder();
   }
 
-  /** Closes the state backend's files. */
+  /** Aborts asynchronous calls, and closes the state backend's files. */
   async close(): Promise<void> {
+    for (const { deferred } of this.deferred) deferred.close();
     await this.#state?.close();
   }
 

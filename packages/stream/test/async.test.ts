@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
@@ -7,8 +8,10 @@ import {
   createPipeline,
   type DataStream,
   fromArray,
+  memoryCheckpoints,
   MemorySink,
   runForTest,
+  runPipeline,
   StreamError,
 } from "../src/index.ts";
 import { Job } from "../src/job.ts";
@@ -33,6 +36,25 @@ const crashes: fc.Arbitrary<readonly Crash[]> = fc.array(
 );
 
 describe("asyncMap", () => {
+  it("aborts the calls in flight when the run stops, and does not retry them", async () => {
+    const signals: AbortSignal[] = [];
+    const pipeline = createPipeline();
+    pipeline
+      .from(fromArray([1]))
+      .asyncMap(
+        (_, { signal }) => {
+          signals.push(signal);
+          void run.stop();
+          return once(signal, "abort").then(() => Promise.reject(new Error("aborted")));
+        },
+        { maxRetries: 3 },
+      )
+      .to(new MemorySink(), "sink");
+    const run = runPipeline(pipeline, { checkpoints: memoryCheckpoints() });
+    expect(await run.done).toBe("stopped");
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true]);
+  });
+
   it("in ordered mode, matches map for any call durations and crashes", async () => {
     const input = fc.array(fc.record({ value: fc.nat(99), turns: fc.nat(4) }), { maxLength: 40 });
     await fc.assert(

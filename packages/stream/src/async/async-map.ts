@@ -127,6 +127,10 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
     return this.#queue.length < before;
   }
 
+  close(): void {
+    for (const { attempt } of this.#inFlight) attempt?.cancel();
+  }
+
   #flushOrdered(): void {
     let at = 0;
     while (at < this.#queue.length && this.#forward(this.#queue[at] as Entry<In, Out>)) at++;

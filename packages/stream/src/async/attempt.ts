@@ -2,7 +2,7 @@ import { isPromiseLike } from "./is-promise-like.ts";
 
 /** The second argument of an asynchronous call. */
 export interface CallContext {
-  /** Aborts when the attempt times out. */
+  /** Aborts when the attempt times out, or when the run stops or restarts. */
   readonly signal: AbortSignal;
 }
 
@@ -51,6 +51,12 @@ export class Attempt<Out> implements CallContext {
     // Abort first: an immediate retry must not find this attempt's lookup in the cache.
     this.#controller.abort(reason);
     this.#settle(() => fail?.(reason));
+  }
+
+  /** Aborts the signal, and ignores the result. */
+  cancel(): void {
+    this.#fail = undefined;
+    (this.#controller ??= new AbortController()).abort();
   }
 
   #settle(then: () => void): void {

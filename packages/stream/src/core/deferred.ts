@@ -11,6 +11,8 @@ export interface Deferred {
    * @throws {StreamError} `record-failed`
    */
   flush(): boolean;
+  /** Aborts the calls in flight, whose results are no longer needed. */
+  close(): void;
 }
 
 /** Lets a `Deferred` operator control the job that drives it. */

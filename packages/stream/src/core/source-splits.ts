@@ -65,11 +65,12 @@ export class SourceSplits {
   readonly #restored = new Map<string, SplitState>();
   readonly #copiesRestored: boolean;
   #highestEndedMs = -Infinity;
-  #startedAtMs: number;
+  /** Start of the idle timeout while no split is open. */
+  #activeAtMs: number;
 
   constructor(states: readonly SourceState[], subtask: number, nowMs: number, horizonMs: number) {
     this.#copiesRestored = subtask === 0;
-    this.#startedAtMs = nowMs;
+    this.#activeAtMs = nowMs;
     if (states.length === 0) return;
     const checkpointedMs = Math.min(...states.map((state) => state.watermarkMs));
     this.watermarkMs = resumedWatermarkMs(checkpointedMs, horizonMs);
@@ -116,6 +117,7 @@ export class SourceSplits {
   setEnded(split: Split, isEnded: boolean): void {
     if (!isEnded) return void this.#open.add(split);
     this.#open.delete(split);
+    this.#activeAtMs = Math.max(this.#activeAtMs, split.activeAtMs);
     this.#highestEndedMs = Math.max(this.#highestEndedMs, split.watermarkMs);
   }
 
@@ -153,17 +155,17 @@ export class SourceSplits {
 
   /** Excludes a period in which reading was blocked from the idle timeouts. */
   notRead(forMs: number): void {
-    this.#startedAtMs += forMs;
+    this.#activeAtMs += forMs;
     for (const split of this.#open) split.activeAtMs += forMs;
   }
 
   /**
    * Marks the splits that have had no record since `sinceMs` as idle.
    *
-   * @returns Whether a split became idle, or no split is known yet.
+   * @returns Whether a split became idle, or no split is open.
    */
   goIdle(sinceMs: number): boolean {
-    let hasChanged = this.#hasNoSplit;
+    let hasChanged = this.#open.size === 0;
     for (const split of this.#open) {
       if (split.isIdle || split.hasMore || split.activeAtMs > sinceMs) continue;
       split.isIdle = true;
@@ -172,9 +174,9 @@ export class SourceSplits {
     return hasChanged;
   }
 
-  /** Whether no split is active. With no known split, the source must have started by `sinceMs`. */
+  /** Whether no split is active. With no open split, there was no record since `sinceMs`. */
   isIdle(sinceMs: number): boolean {
-    if (this.#hasNoSplit) return this.#startedAtMs <= sinceMs;
+    if (this.#open.size === 0) return this.#activeAtMs <= sinceMs;
     for (const split of this.#open) if (!split.isIdle) return false;
     return true;
   }
@@ -201,11 +203,6 @@ export class SourceSplits {
       }
     }
     return { watermarkMs: this.watermarkMs, splits };
-  }
-
-  /** Splits that ended without a watermark do not count. */
-  get #hasNoSplit(): boolean {
-    return this.#open.size === 0 && this.#highestEndedMs === -Infinity;
   }
 
   #highestMs(): number {

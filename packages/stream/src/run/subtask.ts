@@ -4,7 +4,7 @@ import type { Graph } from "../graph.ts";
 import { Job, type JobOptions } from "../job.ts";
 import type { DroppedByOperator } from "./dropped-records.ts";
 import { Reading } from "./reading.ts";
-import { SourcePacing, type WatermarkAlignment } from "./watermark-alignment.ts";
+import { awaitedSources, SourcePacing, type WatermarkAlignment } from "./watermark-alignment.ts";
 import { Writing } from "./writing.ts";
 
 /** One subtask's contribution to a checkpoint. */
@@ -97,6 +97,7 @@ export class Subtask {
     await this.job.restored();
     const { subtask = 0, subtasks = 1, onReady = () => {} } = this.#options;
     const { signal } = this.#aborted;
+    const awaited = awaitedSources(this.#graph);
     for (const node of this.#graph) {
       if (signal.aborted) break;
       const { id } = node;
@@ -122,6 +123,7 @@ export class Subtask {
         positions,
         signal,
         watermarkBefore,
+        isAwaited: awaited.has(id),
       });
       this.#opened.push(new Reading(id, input, reader, onReady));
     }

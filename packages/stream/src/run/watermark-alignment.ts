@@ -86,6 +86,16 @@ export class SourcePacing {
   }
 }
 
+/** Returns the IDs of the joined sources, except the tables of temporal joins, which may be static. */
+export function awaitedSources(graph: Graph): ReadonlySet<string> {
+  const awaited = new Set(joinedSources(graph).flat());
+  for (const { kind, inputs } of graph) {
+    const table = kind === "temporalJoin" ? inputs[1] : undefined;
+    if (table) for (const { id } of upstreamSources(graph, table.from)) awaited.delete(id);
+  }
+  return awaited;
+}
+
 /** Returns disjoint groups of the IDs of sources whose event times meet in an operator. */
 function joinedSources(graph: Graph): string[][] {
   let groups: string[][] = [];

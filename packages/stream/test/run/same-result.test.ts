@@ -135,6 +135,72 @@ describe("the result of a pipeline over files", () => {
     expect(sink.committed).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
+  /** Joins two followed directories, to which `deliver` adds files in virtual time. */
+  async function joinFollowed(
+    subtasks: number,
+    idleAfterMs: number,
+    deliver: (
+      write: (side: number, name: string, times: string) => Promise<void>,
+      wait: (ms: number) => Promise<void>,
+    ) => Promise<void>,
+  ): Promise<readonly string[]> {
+    const clock = new BlockableClock();
+    const disks = [await diskWith({}), await diskWith({})];
+    const pipeline = createPipeline();
+    const [left, right] = disks.map((fileSystem) => {
+      const options = { directory: "/in", format: jsonLines<number>(), follow: true };
+      const watermarks = boundedDisorder<number>((atMs) => atMs, 0, { idleAfterMs });
+      return pipeline.from(filesSource(options, { fileSystem, clock }), { watermarks });
+    });
+    const sink = new MemorySink<string>();
+    left!
+      .union(right!)
+      .keyBy(() => 0)
+      .window(tumbling(10))
+      .aggregate(
+        { create: () => 0, add: (count) => count + 1, result: (count) => count },
+        (count, { startMs }) => `${startMs}: ${count}`,
+      )
+      .to(sink, "counts");
+    const run = runSubtasks(pipeline, subtasks, { clock, checkpoints: memoryCheckpoints() });
+    const wait = async (ms: number): Promise<void> => {
+      for (let passedMs = 0; passedMs < ms; passedMs += 500) {
+        await setImmediate();
+        await clock.timers.advance(500);
+      }
+    };
+    await deliver((side, name, times) => append(disks[side]!, name, times), wait);
+    void run.stop();
+    await wait(5_000);
+    await run.done;
+    expect(run.dropped.total).toBe(0);
+    return sink.committed;
+  }
+
+  it.each([1, 2])(
+    "includes files that arrive long after those of another source, in %i subtasks",
+    async (subtasks) => {
+      const counts = await joinFollowed(subtasks, Infinity, async (write, wait) => {
+        for (let hour = 0; hour < 4; hour++) {
+          for (const side of [0, 1]) {
+            await write(side, `hour-${hour}`, `${hour}01\n${hour}11\n`.replace(/^0+/gm, ""));
+            await wait(20_000);
+          }
+        }
+      });
+      expect(counts).toEqual([0, 10, 100, 110, 200, 210, 300].map((ms) => `${ms}: 2`));
+    },
+  );
+
+  it("does not wait for a quiet directory beyond idleAfterMs", async () => {
+    const counts = await joinFollowed(1, 30_000, async (write, wait) => {
+      await write(0, "a", "1\n");
+      await write(1, "a", "2\n25\n");
+      await wait(40_000);
+    });
+    expect(counts).toEqual(["0: 2"]);
+  });
+
   it("needs memory only for the interval of a join, however many files there are", async () => {
     const hourly = async (rows: number) => {
       const files = Array.from({ length: 70 }, (_, hour) => {

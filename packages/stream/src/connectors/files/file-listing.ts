@@ -8,6 +8,9 @@ import type { FilesSourceSettings } from "./files-source.ts";
 import type { Entry, InputDisk } from "./input-disk.ts";
 import { isUncommitted } from "./rolled-files.ts";
 
+/** Suffixes that common tools give a file until it is complete. */
+const UPLOAD_SUFFIX = /\.(te?mp|part(ial)?|filepart|inprogress|crdownload|_COPYING_)$/i;
+
 type ListingOptions = Pick<FilesSourceSettings<unknown>, "directory" | "matches" | "recursive">;
 
 /** The files that a MapReduce job writes next to its results. */
@@ -50,9 +53,12 @@ export class FileListing {
     return this.#only === undefined ? isSelected(this.#options, name) : name === this.#only;
   }
 
-  /** Whether this subtask reads the file. A log and its rotated files share a subtask. */
+  /** Whether this subtask reads the file. Renaming a log or an upload does not change that. */
   isOurs(name: string): boolean {
-    return keyGroup(logOf(name), this.#context.subtasks) === this.#context.subtask;
+    return (
+      keyGroup(logOf(name.replace(UPLOAD_SUFFIX, "")), this.#context.subtasks) ===
+      this.#context.subtask
+    );
   }
 
   /**

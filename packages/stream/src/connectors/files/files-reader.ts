@@ -42,6 +42,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #settings: FilesSourceSettings<T>;
   readonly #signal: AbortSignal;
   readonly #watermarkBefore: SourceContext["watermarkBefore"];
+  readonly #isAwaited: boolean;
   readonly #disk: InputDisk;
   readonly #clock: Clock;
   readonly #listing: FileListing;
@@ -64,6 +65,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#settings = settings;
     this.#signal = context.signal;
     this.#watermarkBefore = context.watermarkBefore;
+    this.#isAwaited = context.isAwaited ?? false;
     this.#disk = disk;
     this.#clock = clock;
     this.#startedAtMs = clock.now();
@@ -299,7 +301,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     return file;
   }
 
-  /** Ends the splits of files that have stopped growing, and goes idle once all have. */
+  /** Ends the splits of files that have stopped growing, and goes idle once all have, unless awaited. */
   *#settleQuietFiles(): Generator<Batch<T>, void> {
     const { settledAfterMs } = this.#settings;
     const nowMs = this.#clock.now();
@@ -311,12 +313,13 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
         if (quietMs >= file.retryAtQuietMs) this.#queue.add(file);
       } else if (quietMs > settledAfterMs && !this.#queue.has(file)) {
         file.isSettled = true;
-        this.#isIdle = --remaining === 0;
+        this.#isIdle = --remaining === 0 && !this.#isAwaited;
         const { name: split, position } = file;
         yield { records: [], split, position, isLast: true, isIdle: this.#isIdle };
       }
     }
-    if (remaining > 0 || this.#isIdle || nowMs - this.#startedAtMs <= settledAfterMs) return;
+    if (remaining > 0 || this.#isIdle || this.#isAwaited) return;
+    if (nowMs - this.#startedAtMs <= settledAfterMs) return;
     // This subtask has no files, or its last growing file was removed.
     this.#isIdle = true;
     yield { records: [], position: undefined, isLast: true, isIdle: true };

@@ -108,6 +108,7 @@ export interface FilesSourceDependencies {
  * Reads the files of a directory. Each file is a split with the file's name, and its position is a
  * byte offset. Files are assigned to subtasks by name, and a log stays with its rotated files.
  * A subtask reads its files in name order, or by lowest watermark if the source has event time.
+ * With event time and `follow`, the first subtask reads all files.
  *
  * A file is recognized by its first bytes and by the last bytes that were read, so reading resumes
  * in a log that was renamed or compressed. If a file is removed before it was read to its end, the
@@ -125,7 +126,13 @@ export function filesSource<T>(
   const settings = { settledAfterMs: 10 * checked.pollMs, ...checked, directory };
   const disk = inputDisk(fileSystem);
   const source: Source<T> & ReadsFiles = {
-    open: (context) => new FilesReader(settings, context, disk, clock),
+    open(context) {
+      // Only one reader can know that no older file is about to be read elsewhere.
+      const hasOneReader = settings.follow && context.watermarkBefore !== undefined;
+      if (!hasOneReader) return new FilesReader(settings, context, disk, clock);
+      if (context.subtask > 0) return [];
+      return new FilesReader(settings, { ...context, subtasks: 1 }, disk, clock);
+    },
     [READS_FILE]: (path) => wouldRead(settings, path),
   };
   return source;

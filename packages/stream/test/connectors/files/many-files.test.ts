@@ -107,6 +107,29 @@ describe("filesSource with more files than maxOpenFiles", () => {
     expect(read).toContain("cold");
   });
 
+  it("an upload stays with its subtask when it gets its final name", async () => {
+    const readBy = async (suffix: string, subtask: number): Promise<string[]> => {
+      const files = Object.fromEntries(
+        NAMES.slice(0, 20).map((name) => [name + suffix, `${name}\n`]),
+      );
+      const source = filesSource(lines, { fileSystem: await diskWith(files) });
+      const { signal } = new AbortController();
+      const reader = await source.open({
+        id: "in",
+        subtask,
+        subtasks: 2,
+        positions: new Map(),
+        signal,
+      });
+      const read: string[] = [];
+      for await (const { records } of reader) read.push(...records);
+      return read;
+    };
+    for (const suffix of [".tmp", ".part", "._COPYING_"]) {
+      expect(await readBy(suffix, 1)).toEqual(await readBy("", 1));
+    }
+  });
+
   it("a following subtask without files goes idle", async () => {
     const follower = await Follower.start(await diskWith({}), lines);
     await follower.poll(12);
