@@ -13,6 +13,7 @@ import {
 } from "../src/connectors/kafka/tasks/repartitioned-graph.ts";
 import type { SourceInput } from "../src/core/source-input.ts";
 import { type Change, changesOf, layersOf } from "../src/core/state/changelog.ts";
+import type { StoredLayer } from "../src/core/state/layer.ts";
 import type { Graph } from "../src/graph.ts";
 import { boundedDisorder, createPipeline, fromArray, MemorySink, tumbling } from "../src/index.ts";
 import { Job } from "../src/job.ts";
@@ -129,7 +130,8 @@ export class TasksRun {
       inputs.flatMap(({ exchange }, input) => (exchange ? edgeId(id, input) : [])),
     );
     const link = { task, tasks, source: fromArray([]), sink: new MemorySink<Sent>() };
-    return jobOf(repartitioned(this.#graph, new Set(edges), link), changelog);
+    const restored = layersOf(changelog, v8Codec);
+    return jobOf(repartitioned(this.#graph, new Set(edges), link, restored), restored);
   }
 
   #read(task: Task, side: Event["side"], limit: number, mayGoIdle: boolean): void {
@@ -209,8 +211,7 @@ function program(): Graph {
   return pipeline.checkedGraph();
 }
 
-function jobOf(graph: Graph, changelog: readonly Change[]): Job {
-  const restored = layersOf(changelog, v8Codec);
+function jobOf(graph: Graph, restored: readonly StoredLayer[]): Job {
   return new Job(graph, {
     codec: v8Codec,
     keyGroups: 8,

@@ -4,7 +4,7 @@ import type { Graph } from "../graph.ts";
 import { Job, type JobOptions } from "../job.ts";
 import type { DroppedByOperator } from "./dropped-records.ts";
 import { Reading } from "./reading.ts";
-import { awaitedSources, SourcePacing, type WatermarkAlignment } from "./watermark-alignment.ts";
+import { awaitedSources, SourcePacing, type Alignment } from "./watermark-alignment.ts";
 import { Writing } from "./writing.ts";
 
 /** One subtask's contribution to a checkpoint. */
@@ -40,7 +40,7 @@ export interface SubtaskOptions extends JobOptions {
    */
   readonly maxDriftMs?: number;
   /** Extends the pacing to the sources of other subtasks. @default this subtask only */
-  readonly alignment?: WatermarkAlignment;
+  readonly alignment?: Alignment;
 }
 
 /**

@@ -4,6 +4,14 @@ import { type Graph, upstreamSources } from "../graph.ts";
 /** Number of groups of sources that can be aligned separately. Further sources join the last. */
 const MAX_GROUPS = 16;
 
+/** Extends the pacing of a subtask's sources to those of other subtasks or tasks. */
+export interface Alignment {
+  /** Whether a window's only source waits for its other readers. @default only with `maxDriftMs` */
+  readonly alignsSingleSources?: boolean;
+  /** Publishes `ownMs` and returns the minimum of all. `Infinity` means no limit. */
+  slowestMs(ownMs: number, group: number): number;
+}
+
 /**
  * Allocates the memory that the subtasks of an attempt share across threads. Every slot starts at
  * `-Infinity`, so no subtask runs ahead of one that has not started.
@@ -19,7 +27,7 @@ export function alignmentMemory(subtasks: number): SharedArrayBuffer {
  * another (FLIP-182). There are no messages: before it reads a batch, each subtask writes its own
  * watermark and reads those of the others.
  */
-export class WatermarkAlignment {
+export class WatermarkAlignment implements Alignment {
   /** One double per subtask and group, stored as bits because `Atomics` works only on integers. */
   readonly #shared: BigInt64Array;
   readonly #subtask: number;
@@ -31,7 +39,6 @@ export class WatermarkAlignment {
     this.#subtask = subtask;
   }
 
-  /** Publishes `ownMs` and returns the minimum of all subtasks. `Infinity` means no limit. */
   slowestMs(ownMs: number, group = 0): number {
     this.#ms[0] = ownMs;
     Atomics.store(this.#shared, this.#subtask * MAX_GROUPS + group, this.#bits[0] as bigint);
@@ -53,17 +60,18 @@ export class WatermarkAlignment {
 export class SourcePacing {
   readonly #groups: readonly (readonly SourceInput<unknown>[])[];
   readonly #maxDriftMs: number;
-  readonly #alignment: WatermarkAlignment | undefined;
+  readonly #alignment: Alignment | undefined;
 
   constructor(
     graph: Graph,
     sources: ReadonlyMap<string, SourceInput<unknown>>,
     maxDriftMs: number,
-    alignment: WatermarkAlignment | undefined,
+    alignment: Alignment | undefined,
   ) {
     this.#maxDriftMs = maxDriftMs;
     this.#alignment = alignment;
-    const groups = maxDriftMs === Infinity ? joinedSources(graph) : [[...sources.keys()]];
+    const joined = joinedSources(graph, alignment?.alignsSingleSources ? 1 : 2);
+    const groups = maxDriftMs === Infinity ? joined : [[...sources.keys()]];
     this.#groups = groups.map((ids) => ids.flatMap((id) => sources.get(id) ?? []));
   }
 
@@ -88,7 +96,7 @@ export class SourcePacing {
 
 /** Returns the IDs of the joined sources, except the tables of temporal joins, which may be static. */
 export function awaitedSources(graph: Graph): ReadonlySet<string> {
-  const awaited = new Set(joinedSources(graph).flat());
+  const awaited = new Set(joinedSources(graph, 2).flat());
   for (const { kind, inputs } of graph) {
     const table = kind === "temporalJoin" ? inputs[1] : undefined;
     if (table) for (const { id } of upstreamSources(graph, table.from)) awaited.delete(id);
@@ -97,12 +105,12 @@ export function awaitedSources(graph: Graph): ReadonlySet<string> {
 }
 
 /** Returns disjoint groups of the IDs of sources whose event times meet in an operator. */
-function joinedSources(graph: Graph): string[][] {
+function joinedSources(graph: Graph, minSources: number): string[][] {
   let groups: string[][] = [];
   for (const [at, node] of graph.entries()) {
     if (node.role !== "operator" || !node.usesEventTime) continue;
     const ids = upstreamSources(graph, at).flatMap(({ id, isUntimed }) => (isUntimed ? [] : [id]));
-    if (ids.length < 2) continue;
+    if (ids.length < minSources) continue;
     const apart = groups.filter((group) => !group.some((id) => ids.includes(id)));
     const others = apart.slice(0, MAX_GROUPS - 1);
     const joined = groups.filter((group) => !others.includes(group)).flat();

@@ -61,7 +61,7 @@ export interface KafkaSourceOptions<
    * Interval between checks for added partitions, in ms. An added partition is read from its start,
    * unless `from` is a time. With Infinity, added partitions are found only at the next start.
    *
-   * @default 60000
+   * @default 60000, or 1000 with `runOnKafka`
    */
   readonly discoverEveryMs?: number;
   /** How long a broker holds a fetch request while it has no records, in ms. @default 500 */
@@ -123,6 +123,9 @@ export function kafkaSource<T>(
   return new KafkaSource(checked, clockOf("kafkaSource", dependencies));
 }
 
+/** The records of an added partition are late unless it is found before their windows close. */
+const TASK_DISCOVERY_MS = 1_000;
+
 export class KafkaSource<T> implements Source<T> {
   readonly topics: readonly string[];
   /** Undefined if the source reads all partitions. */
@@ -146,7 +149,8 @@ export class KafkaSource<T> implements Source<T> {
 
   /** Returns a copy that reads only one task's partitions. */
   restrictedTo(share: TaskShare): KafkaSource<T> {
-    return new KafkaSource(this.#options, this.#clock, share);
+    const options = { discoverEveryMs: TASK_DISCOVERY_MS, ...this.#options };
+    return new KafkaSource(options, this.#clock, share);
   }
 
   async open(context: SourceContext): Promise<SourceReader<T>> {

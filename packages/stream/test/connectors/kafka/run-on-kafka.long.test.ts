@@ -64,7 +64,10 @@ async function topicOf(...partitions: readonly (readonly Order[])[]): Promise<st
 
 async function append(topic: string, partition: number, orders: readonly Order[]): Promise<void> {
   const values = orders.map((order) => JSON.stringify(order));
-  if (values.length > 0) await fill(broker.address, topic, values, partition);
+  // A fetch returns whole record batches.
+  for (let at = 0; at < values.length; at += 1_000) {
+    await fill(broker.address, topic, values.slice(at, at + 1_000), partition);
+  }
 }
 
 function source(topic: string, options: Partial<KafkaSourceOptions<Order>> = {}) {
@@ -183,6 +186,38 @@ describe("keys that are spread over the partitions", () => {
     },
   );
 
+  it("of a backlog are not read far ahead of the slowest task", async () => {
+    const backlog = Array.from({ length: 30_000 }, (_, atMs) => ({ ...north(""), atMs }));
+    const input = await topicOf(
+      backlog.map((order) => ({ ...order, id: "slow" })),
+      [],
+    );
+    const small = { maxPartitionBytes: 50_000 };
+    let isStuck = true;
+    let fast = 0;
+    const resumed: (() => void)[] = [];
+    const call = (order: Order): Order | Promise<Order> => {
+      if (order.id !== "slow") fast++;
+      if (!isStuck || order.id !== "slow" || order.atMs! < 2_000) return order;
+      return new Promise((resolve) => resumed.push(() => resolve(order)));
+    };
+    const app = await application((pipeline) =>
+      countPerTen(pipeline.from(source(input, small), timed()).asyncMap(call)),
+    );
+    await app.start();
+    await expect.poll(() => resumed.length, WAIT).toBe(100);
+    // Once these windows are committed, the slow task's limit has arrived too.
+    await append(input, 1, backlog.slice(0, 2_000));
+    await expect.poll(app.committed, WAIT).toHaveLength(199);
+    await append(input, 1, backlog.slice(2_000));
+    await expect.poll(() => fast, WAIT).toBeGreaterThan(4_096);
+    for (let read = 0; read < 10; read++) await app.committed();
+    expect(fast).toBeLessThan(25_000);
+    isStuck = false;
+    for (const resume of resumed) resume();
+    await expect.poll(() => fast, WAIT).toBe(30_000);
+  });
+
   it("close their windows although a partition is empty, once it is idle", async () => {
     const input = await topicOf([{ ...north("a"), atMs: 1 }, end], []);
     const app = await application((pipeline) =>
@@ -264,6 +299,62 @@ describe("keys that are spread over the partitions", () => {
     await expect(program.done).rejects.toThrow(
       /total.*an instance of Named would lose its methods/,
     );
+  });
+});
+
+describe("a version of the program with one more keyed operator", () => {
+  const orders = Array.from({ length: 20 }, (_, id) => north(`${id}`));
+  const counts = orders.map((_, at) => `north ${at + 1}`).toSorted();
+
+  async function versions() {
+    const [input, output] = [await topicOf([], []), await topicOf([])];
+    const version = (isNew: boolean, options?: Partial<KafkaProgramOptions>) => {
+      const pipeline = createPipeline();
+      const all = pipeline.from(source(input));
+      const unique = isNew
+        ? all
+            .keyBy(({ id }) => id)
+            .deduplicate({ keep: "first" })
+            .named("unique")
+        : all;
+      countByDistrict(unique).to(sink(output), "out");
+      return start(pipeline, `writes-${output}`, { sessionTimeoutMs: 1_500, ...options });
+    };
+    const committed = async () => (await contentOf(broker.address, output)).toSorted();
+    return { input, output, version, committed };
+  }
+
+  it("loses no record that it sends to a task of the old version", async () => {
+    const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    const { input, output, version, committed } = await versions();
+    const old = await version(false);
+    await expect
+      .poll(() => contentOf(broker.address, `writes-${output}-changelog`), WAIT)
+      .not.toEqual([]);
+    const next = await version(true);
+    await expect.poll(() => [old.partitions.length, next.partitions.length], WAIT).toEqual([1, 1]);
+    await append(input, next.partitions[0]!, orders);
+    await expect
+      .poll(() => JSON.stringify(warn.mock.calls), WAIT)
+      .toMatch(/has records for operator unique, which is not in this pipeline/);
+    await old.stop();
+    await expect.poll(committed, WAIT).toEqual(counts);
+  });
+
+  it("is rolled back with allowDropped, which deletes the operator's state", async () => {
+    const { input, version, committed } = await versions();
+    /** Runs a version until it has counted one more order with the same ID. */
+    const count = async (total: number, ...args: Parameters<typeof version>): Promise<void> => {
+      await append(input, total % 2, [north("a")]);
+      const program = await version(...args);
+      await expect.poll(committed, WAIT).toContain(`north ${total}`);
+      await program.stop();
+    };
+    await count(1, true);
+    await expect((await version(false)).done).rejects.toThrow(/operator unique.*allowDropped/);
+    await count(2, false, { allowDropped: ["unique"] });
+    await count(3, false);
+    await count(4, true);
   });
 });
 

@@ -1,6 +1,8 @@
+import { once } from "node:events";
 import { deleteRecordsV2 } from "@platformatic/kafka";
 import { type Clock, emitWarning } from "@quorate/runtime";
-import type { Sink, Source, SourceContext, SourceReader } from "../../../connector.ts";
+import type { Batch, Sink, Source, SourceContext, SourceReader } from "../../../connector.ts";
+import { v8Codec } from "../../../v8-codec.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import { isRetriable, kafkaError } from "../kafka-errors.ts";
 import type { BrokerAddress, KafkaOptions } from "../kafka-options.ts";
@@ -10,11 +12,14 @@ import { splitName } from "../own-partitions.ts";
 import type { OutgoingRecord } from "../producer.ts";
 import type { Received, Sent } from "./repartition.ts";
 import { eventsOf, type MessagePosition, messagesOf } from "./repartition-messages.ts";
-import type { TaskLink } from "./repartitioned-graph.ts";
+import { operatorOf, type TaskLink } from "./repartitioned-graph.ts";
+import { TaskAlignment } from "./task-alignment.ts";
 
 /** Twice a source's default, so that the topic is read faster than it is written. */
 const FETCH_BYTES = 2 ** 21;
 const DELETE_EVERY_MS = 30_000;
+/** The key of a `TaskAlignment` report, before the writer's number. */
+const LIMITS = "limits/";
 
 export interface RepartitionTopicOptions {
   readonly connection: KafkaOptions<BrokerAddress>;
@@ -22,6 +27,8 @@ export interface RepartitionTopicOptions {
   readonly topic: string;
   readonly task: number;
   readonly tasks: number;
+  /** Whether the program has this edge, or may discard its records. */
+  readonly accepts: (edge: string) => boolean;
   /** Writes in the task's transaction. */
   readonly send: (records: readonly OutgoingRecord[]) => Promise<void>;
   readonly clock: Clock;
@@ -36,6 +43,7 @@ export class RepartitionTopic implements TaskLink {
     const { topic, send } = this.#options;
     return send(messagesOf(events).map((message) => ({ ...message, topic })));
   });
+  readonly alignment: TaskAlignment = new TaskAlignment();
   readonly #options: RepartitionTopicOptions;
   readonly #split: string;
   #deleteAtMs = 0;
@@ -47,6 +55,20 @@ export class RepartitionTopic implements TaskLink {
     this.#split = splitName({ topic: options.topic, partition: options.task });
   }
 
+  /** Tells the other tasks how far they may read. Call it before each commit. */
+  async sendLimits(): Promise<void> {
+    const { topic, task, tasks, send } = this.#options;
+    const limitsMs = this.alignment.report();
+    if (!limitsMs) return;
+    const record = {
+      topic,
+      key: Buffer.from(LIMITS + task),
+      value: Buffer.from(v8Codec.encode(limitsMs)),
+    };
+    const records = Array.from({ length: tasks }, (_, partition) => ({ ...record, partition }));
+    await send(records.filter(({ partition }) => partition !== task));
+  }
+
   async #open(context: SourceContext): Promise<SourceReader<Received>> {
     const { connection, topic, task, clock } = this.#options;
     const start = context.positions.get(this.#split) as MessagePosition | undefined;
@@ -56,11 +78,37 @@ export class RepartitionTopic implements TaskLink {
     const source = new KafkaSource({ ...connection, ...options }, clock);
     const reader = await source.open({ ...context, positions });
     return {
-      async *[Symbol.asyncIterator]() {
-        for await (const batch of reader) yield eventsOf(batch, start);
-      },
+      [Symbol.asyncIterator]: () => this.#events(reader, start, context.signal),
       checkpointed: (stored) => this.#deleteBefore(stored.get(this.#split) as MessagePosition),
     };
+  }
+
+  /** Stops before the records of an unknown operator, which another version of the program has. */
+  async *#events(
+    reader: SourceReader<KafkaRecord>,
+    start: MessagePosition | undefined,
+    signal: AbortSignal,
+  ): AsyncGenerator<Batch<Received>, void> {
+    const { accepts, task } = this.#options;
+    for await (const messages of reader) {
+      for (const { key, value } of messages.records) {
+        if (!key?.toString().startsWith(LIMITS)) continue;
+        const writer = Number(key.toString().slice(LIMITS.length));
+        this.alignment.receive(writer, v8Codec.decode(value as Buffer) as readonly number[]);
+      }
+      const batch = eventsOf(messages, start);
+      const unknown = batch.records.find((event) => "value" in event && !accepts(event.edge));
+      if (!unknown) {
+        yield batch;
+        continue;
+      }
+      const message =
+        `partition ${task} has records for operator ${operatorOf(unknown.edge)}, which is not in ` +
+        "this pipeline. It waits for a version that has the operator, or lists it in allowDropped";
+      emitWarning("QUORATE_KAFKA_VERSION", message);
+      if (!signal.aborted) await once(signal, "abort");
+      return;
+    }
   }
 
   /** The topic has no retention limit, because a task may be down for any length of time. */

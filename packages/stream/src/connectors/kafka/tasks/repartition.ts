@@ -35,6 +35,8 @@ export interface RepartitionOptions {
   readonly exchange: Exchange;
   readonly task: number;
   readonly tasks: number;
+  /** Whether the program has a new edge, which may deliver records behind this task's watermark. */
+  readonly hasNewEdge: boolean;
   /** Called once if this task's input advances for `HELD_MS` while the watermark does not. */
   readonly onHeld: (slowestTask: number) => void;
 }
@@ -90,6 +92,7 @@ export class Repartition {
       isIdle: false,
     }));
     this.#own = this.#writers[options.task] as Writer;
+    if (options.hasNewEdge) this.#own.watermarkMs = -Infinity;
     const control = {
       watermark: (ms: number) => this.#ownWatermark(ms),
       idle: () => {

@@ -1,10 +1,17 @@
 import { emitWarning } from "@quorate/runtime";
 import type { Sink, Source } from "../../../connector.ts";
+import type { StoredLayer } from "../../../core/state/layer.ts";
 import type { Exchange } from "../../../core/exchange/exchange-output.ts";
 import { gathering } from "../../../dead-letters.ts";
 import { noEventTime } from "../../../core/time/watermarks.ts";
 import type { Graph, GraphInput, GraphNode } from "../../../graph.ts";
-import { type Received, Repartition, SENT, type Sent } from "./repartition.ts";
+import {
+  type Received,
+  Repartition,
+  type RepartitionOptions,
+  SENT,
+  type Sent,
+} from "./repartition.ts";
 
 /** The ID of the source that reads what other tasks have sent. Changelogs store it. */
 export const RECEIVED_ID = "repartition topic";
@@ -22,9 +29,22 @@ export function edgeId(operator: string, input: number): string {
   return `${operator} (repartitioned input ${input + 1})`;
 }
 
+/** Returns the operator that an ID of `edgeId` belongs to. Any other ID is returned unchanged. */
+export function operatorOf(id: string): string {
+  return id.replace(/ \(repartitioned input \d+\)$/, "");
+}
+
 /** Inserts a `Repartition` into each edge that `edges` lists. */
-export function repartitioned(graph: Graph, edges: ReadonlySet<string>, link: TaskLink): Graph {
-  if (edges.size === 0) return graph;
+export function repartitioned(
+  graph: Graph,
+  edges: ReadonlySet<string>,
+  link: TaskLink,
+  restored: readonly StoredLayer[],
+): Graph {
+  const isStored = (id: string): boolean => restored.some(({ operators }) => operators.has(id));
+  // A task that has read the topic keeps its position, even if the program has no edge left.
+  if (edges.size === 0 && !isStored(RECEIVED_ID)) return graph;
+  const place = { task: link.task, tasks: link.tasks, hasNewEdge: ![...edges].every(isStored) };
   const nodes: GraphNode[] = [
     {
       role: "source",
@@ -43,12 +63,13 @@ export function repartitioned(graph: Graph, edges: ReadonlySet<string>, link: Ta
       const id = edgeId(node.id, number);
       const shifted = { ...input, from: newIndexes[input.from] as number };
       if (!edges.has(id)) return shifted;
-      const from = nodes.push(repartitionNode(id, node.id, shifted, link)) - 1;
+      const from = nodes.push(repartitionNode(id, node.id, shifted, place)) - 1;
       senders.push({ from, tag: SENT.name });
       return { from };
     });
     newIndexes.push(nodes.push({ ...withNaming(node, at), inputs }) - 1);
   }
+  if (senders.length === 0) return nodes;
   // One sink for all edges keeps their reports in order.
   return [...nodes, ...gathering(senders, nodes.length, `${RECEIVED_ID} sink`, link.sink)];
 }
@@ -57,15 +78,15 @@ function repartitionNode(
   id: string,
   operator: string,
   input: GraphInput,
-  { task, tasks }: TaskLink,
+  place: Pick<RepartitionOptions, "task" | "tasks" | "hasNewEdge">,
 ): GraphNode {
   const onHeld = (slowest: number): void =>
     emitWarning(
       "QUORATE_KAFKA_WATERMARK",
-      `the event time of operator ${operator} has waited a minute for partition ${slowest}. If ` +
-        "partitions may have no records, set idleAfterMs in the watermark strategy",
+      `the event time of operator ${operator} has waited a minute for partition ${slowest} of its ` +
+        "input, whose task is down or behind, or has no records. For that case, set idleAfterMs",
     );
-  const options = { exchange: input.exchange as Exchange, task, tasks, onHeld };
+  const options = { ...place, exchange: input.exchange as Exchange, onHeld };
   return {
     role: "operator",
     kind: "repartition",

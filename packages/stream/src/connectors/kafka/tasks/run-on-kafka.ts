@@ -52,6 +52,8 @@ export interface KafkaProgramOptions<
    * @default none
    */
   readonly perPartition?: readonly string[];
+  /** IDs of removed operators whose state and waiting records are discarded. @default none */
+  readonly allowDropped?: readonly string[];
   /** @deprecated Has no effect. */
   readonly maxCheckedKeys?: number;
   /**
@@ -76,6 +78,7 @@ const RULES: OptionRules<KafkaProgramOptions<BrokerAddress>> = {
   ]),
   state: is.object("a state backend, such as the result of lmdbState", ["open"]),
   perPartition: is.arrayOf(is.nonEmptyString),
+  allowDropped: is.arrayOf(is.string),
   maxCheckedKeys: is.integer({ min: 1 }),
   onDropped: is.function,
 };
@@ -86,6 +89,7 @@ const DEFAULTS = {
   transactionTimeoutMs: 60_000,
   changelogReplicas: -1,
   perPartition: [],
+  allowDropped: [],
   onDropped: warnOfDropped,
 };
 
@@ -129,6 +133,7 @@ export async function runOnKafka(
       changelog,
       repartition,
       state,
+      allowDropped: settings.allowDropped,
       commitEveryMs,
       transactionTimeoutMs,
       clock,

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { type Clock, pause } from "@quorate/runtime";
 import type { Sink } from "../../../connector.ts";
-import { type Change, changesOf, layersOf } from "../../../core/state/changelog.ts";
+import { type Change, changesOf, layersOf, parseChangeKey } from "../../../core/state/changelog.ts";
 import type { StoredLayer } from "../../../core/state/layer.ts";
 import type { StateBackend } from "../../../core/state/state-backend.ts";
 import type { Graph } from "../../../graph.ts";
@@ -22,7 +22,7 @@ import { checkPartitionCounts } from "./internal-topics.ts";
 import { LoggedRows, positionText } from "./logged-rows.ts";
 import type { MessagePosition } from "./repartition-messages.ts";
 import { RepartitionTopic, writeOnly } from "./repartition-topic.ts";
-import { repartitioned } from "./repartitioned-graph.ts";
+import { operatorOf, repartitioned } from "./repartitioned-graph.ts";
 import type { TaskPlan } from "./task-plan.ts";
 
 export interface TaskOptions {
@@ -36,6 +36,7 @@ export interface TaskOptions {
   readonly partition: number;
   /** Undefined if state is in memory. */
   readonly state: StateBackend | undefined;
+  readonly allowDropped: readonly string[];
   readonly commitEveryMs: number;
   readonly transactionTimeoutMs: number;
   /** Called after each commit, with the records that the task has dropped since it started. */
@@ -61,8 +62,11 @@ export class Task {
   #producer: Producer;
   /** A separate client, so that fetching the changelog does not block other requests. */
   readonly #restoreClient: KafkaClient;
+  readonly #link: RepartitionTopic;
   #subtask: Subtask | undefined;
   #checkpoints = 0;
+  /** Whether the changelog has operators that `allowDropped` lists. */
+  #hasDropped = false;
   /** Whether anything was read or written since the last commit. */
   #isChanged = false;
   /** The sources' progress at the last commit. Idle timeouts change it without any input. */
@@ -77,6 +81,23 @@ export class Task {
     this.#client = new KafkaClient(connection, clock);
     this.#restoreClient = new KafkaClient(connection, clock);
     this.#producer = this.#newProducer();
+    this.#link = new RepartitionTopic({
+      connection,
+      clock,
+      client: this.#client,
+      topic: options.repartition,
+      task: options.partition,
+      tasks: options.plan.partitions,
+      accepts: (edge) => options.plan.edges.has(edge) || this.#isDropped(edge),
+      send: (records) => this.#send(records),
+    });
+  }
+
+  /** Whether an operator or edge of the changelog has been removed on purpose. */
+  #isDropped(id: string): boolean {
+    const { allowDropped, graph } = this.#options;
+    const operator = operatorOf(id);
+    return allowDropped.includes(operator) && !graph.some((node) => node.id === operator);
   }
 
   #newProducer(): Producer {
@@ -101,6 +122,7 @@ export class Task {
       const subtask = await this.#restore();
       this.#subtask = subtask;
       await subtask.open();
+      if (this.#hasDropped) await this.#deleteDropped();
       await this.#restoreClient.close();
       await this.#work(subtask, signal);
       await this.#commit(subtask, true);
@@ -137,7 +159,12 @@ export class Task {
   async #restore(): Promise<Subtask> {
     const { partition, plan, clock, state } = this.#options;
     const restored = await this.#readChangelog();
-    return new Subtask(this.#graph(), {
+    const stored = restored.flatMap(({ operators }) => [...operators.keys()]);
+    const allowDropped = stored.filter((id) => this.#isDropped(id));
+    this.#hasDropped = allowDropped.length > 0;
+    return new Subtask(repartitioned(this.#graph(), plan.edges, this.#link, restored), {
+      allowDropped,
+      alignment: this.#link.alignment,
       codec: v8Codec,
       keyGroups: KEY_GROUPS,
       clock,
@@ -153,6 +180,19 @@ export class Task {
         this.#wake();
       },
     });
+  }
+
+  /** Deletes the entries of removed operators with the task's first commit. */
+  async #deleteDropped(): Promise<void> {
+    const { changelog, partition } = this.#options;
+    const range = await changelogRange(this.#restoreClient, changelog, partition);
+    const keys = new Set<string>();
+    for await (const changes of changesFrom(this.#restoreClient, range, range.beginOffset)) {
+      for (const { key } of changes) if (this.#isDropped(parseChangeKey(key).id)) keys.add(key);
+    }
+    await this.#send(
+      [...keys].map((key) => changelogRecord(changelog, partition, { key, value: null })),
+    );
   }
 
   async #readChangelog(): Promise<readonly StoredLayer[]> {
@@ -173,17 +213,13 @@ export class Task {
 
   /** Adapts the pipeline to read this task's partitions and to write in its transaction. */
   #graph(): Graph {
-    const { graph, plan, partition: task, connection, repartition: topic, clock } = this.#options;
+    const { graph, plan, partition: task } = this.#options;
     const share = { task, tasks: plan.partitions };
-    const own = graph.map((node) => {
+    return graph.map((node) => {
       if (node.role === "sink") return { ...node, sink: this.#inTransaction(node.sink) };
       if (node.role === "operator" || plan.sharedSources.has(node.id)) return node;
       return { ...node, source: (node.source as KafkaSource<never>).restrictedTo(share) };
     });
-    const send = (records: readonly OutgoingRecord[]): Promise<void> => this.#send(records);
-    const client = this.#client;
-    const link = new RepartitionTopic({ ...share, connection, client, topic, send, clock });
-    return repartitioned(own, plan.edges, link);
   }
 
   #inTransaction(sink: Sink<never>): Sink<never> {
@@ -250,6 +286,7 @@ export class Task {
     this.#progress = progress;
     const id = ++this.#checkpoints;
     const { layer } = await this.#checkpoint(subtask, id, isFinal);
+    if (plan.edges.size > 0) await this.#link.sendLimits();
     this.#isChanged = false;
     const changes = changesOf(layer, v8Codec);
     await this.#producer.send(changes.map((one) => changelogRecord(changelog, partition, one)));
