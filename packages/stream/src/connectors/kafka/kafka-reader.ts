@@ -14,6 +14,9 @@ import {
   PartitionReader,
 } from "./partition-reader.ts";
 
+/** A source that is ahead of another pauses only between batches. */
+const BATCH_RECORDS = 1_024;
+
 /** Reads the partitions of one subtask, including those that are added while it runs. */
 export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   readonly #options: KafkaSourceOptions<T, BrokerAddress>;
@@ -116,7 +119,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     let discoverAtMs = nextDiscoveryMs();
     while (!this.#client.isClosed) {
       const fetched = await reader.next();
-      for (const one of fetched ?? []) yield* this.#decoded(one);
+      for (const one of fetched ?? []) yield* this.#batchesOf(one);
       if (!fetched) {
         if (!this.#discoversPartitions) return;
         await pause(this.#clock, discoverAtMs - this.#clock.now(), [this.#signal]);
@@ -136,12 +139,30 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     await this.#commitClient?.close();
   }
 
-  /** Ends a batch after invalid records, so that resuming inside one does not miss their count. */
-  async *#decoded(fetched: Fetched): AsyncGenerator<Batch<T>> {
-    const { decode } = this.#options;
-    const { cursor } = fetched;
+  async *#batchesOf(fetched: Fetched): AsyncGenerator<Batch<T>> {
+    const { cursor, dropped } = fetched;
     const { endOffset = Infinity } = cursor;
     const split = splitName(cursor);
+    const nextOffset = Math.min(Number(fetched.nextOffset), endOffset);
+    const raws = [...recordsBefore(fetched, endOffset)];
+    let from = 0;
+    do {
+      const some = raws.slice(from, (from += BATCH_RECORDS));
+      for (const batch of await this.#decode(split, some, raws[from]?.offset ?? nextOffset)) {
+        const position = batch.position as number;
+        const hasMore = position < endOffset && (position < nextOffset || fetched.hasMore === true);
+        yield { ...batch, isLast: position >= endOffset, hasMore, ...(dropped && { dropped }) };
+      }
+    } while (from < raws.length);
+  }
+
+  /** Ends a batch after invalid records, so that resuming inside one does not miss their count. */
+  async #decode(
+    split: string,
+    raws: readonly KafkaRecord[],
+    nextOffset: number,
+  ): Promise<Batch<T>[]> {
+    const { decode } = this.#options;
     const offsets: number[] = [];
     /** The number of invalid records before a record, by its index. */
     const gaps = new Map<number, number>();
@@ -156,26 +177,19 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
       }
     };
     const placeOf = (record: KafkaRecord): string => `${split} at offset ${record.offset}`;
-    const raws = recordsBefore(fetched, endOffset);
     const records = decodeAll(raws, decodeOne, placeOf, this.#invalid.onInvalid);
     const { reason } = (await this.#invalid.take()) ?? {};
-    const next = Math.min(Number(fetched.nextOffset), endOffset);
-    let from = 0;
-    for (const to of new Set([...gaps.keys(), records.length])) {
-      const start = from;
-      const position = offsets[to] ?? next;
-      const dropped = gaps.has(to) ? { invalid: gaps.get(to) as number, reason } : fetched.dropped;
-      yield {
-        records: records.slice(start, to),
+    return [...new Set([...gaps.keys(), records.length])].map((end, at, ends) => {
+      const start = ends[at - 1] ?? 0;
+      const invalid = gaps.get(end);
+      return {
+        records: records.slice(start, end),
         split,
-        position,
+        position: offsets[end] ?? nextOffset,
         positionBefore: (index) => offsets[start + index],
-        isLast: position >= endOffset,
-        hasMore: position < endOffset && (position < next || fetched.hasMore === true),
-        ...(dropped && { dropped }),
+        ...(invalid !== undefined && { dropped: { invalid, reason } }),
       };
-      from = to;
-    }
+    });
   }
 }
 

@@ -13,7 +13,7 @@ import type { OutgoingRecord } from "../producer.ts";
 import type { Received, Sent } from "./repartition.ts";
 import { eventsOf, type MessagePosition, messagesOf } from "./repartition-messages.ts";
 import { operatorOf, type TaskLink } from "./repartitioned-graph.ts";
-import { TaskAlignment } from "./task-alignment.ts";
+import { type Limits, TaskAlignment } from "./task-alignment.ts";
 
 /** Twice a source's default, so that the topic is read faster than it is written. */
 const FETCH_BYTES = 2 ** 21;
@@ -43,7 +43,7 @@ export class RepartitionTopic implements TaskLink {
     const { topic, send } = this.#options;
     return send(messagesOf(events).map((message) => ({ ...message, topic })));
   });
-  readonly alignment: TaskAlignment = new TaskAlignment();
+  readonly alignment: TaskAlignment;
   readonly #options: RepartitionTopicOptions;
   readonly #split: string;
   #deleteAtMs = 0;
@@ -51,6 +51,7 @@ export class RepartitionTopic implements TaskLink {
   constructor(options: RepartitionTopicOptions) {
     this.task = options.task;
     this.tasks = options.tasks;
+    this.alignment = new TaskAlignment(options.tasks);
     this.#options = options;
     this.#split = splitName({ topic: options.topic, partition: options.task });
   }
@@ -58,12 +59,12 @@ export class RepartitionTopic implements TaskLink {
   /** Tells the other tasks how far they may read. Call it before each commit. */
   async sendLimits(): Promise<void> {
     const { topic, task, tasks, send } = this.#options;
-    const limitsMs = this.alignment.report();
-    if (!limitsMs) return;
+    const limits = this.alignment.report();
+    if (!limits) return;
     const record = {
       topic,
       key: Buffer.from(LIMITS + task),
-      value: Buffer.from(v8Codec.encode(limitsMs)),
+      value: Buffer.from(v8Codec.encode(limits)),
     };
     const records = Array.from({ length: tasks }, (_, partition) => ({ ...record, partition }));
     await send(records.filter(({ partition }) => partition !== task));
@@ -94,7 +95,7 @@ export class RepartitionTopic implements TaskLink {
       for (const { key, value } of messages.records) {
         if (!key?.toString().startsWith(LIMITS)) continue;
         const writer = Number(key.toString().slice(LIMITS.length));
-        this.alignment.receive(writer, v8Codec.decode(value as Buffer) as readonly number[]);
+        this.alignment.receive(writer, v8Codec.decode(value as Buffer) as Limits);
       }
       const batch = eventsOf(messages, start);
       const unknown = batch.records.find((event) => "value" in event && !accepts(event.edge));

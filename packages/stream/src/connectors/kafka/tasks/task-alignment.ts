@@ -1,5 +1,13 @@
 import type { Alignment } from "../../../run/watermark-alignment.ts";
 
+/** What a task sends to the others. */
+export interface Limits {
+  /** The event time up to which they may read, by group of sources. */
+  readonly limitsMs: readonly number[];
+  /** Set in a task's first report, which the others answer by repeating theirs. */
+  readonly isFirst: boolean;
+}
+
 /** A task may read this many commits ahead of the slowest one, whose reports are that old. */
 const LEAD_COMMITS = 3;
 
@@ -13,10 +21,17 @@ export class TaskAlignment implements Alignment {
   /** The watermarks of this task's backlogs, now and at the last report. */
   readonly #ownMs: number[] = [];
   #reportedMs: readonly number[] | undefined;
+  #isAsked = false;
   readonly #limitsMs = new Map<number, readonly number[]>();
+  readonly #tasks: number;
+
+  constructor(tasks: number) {
+    this.#tasks = tasks;
+  }
 
   slowestMs(ownMs: number, group: number): number {
     this.#ownMs[group] = ownMs;
+    if (this.#limitsMs.size < this.#tasks - 1) return -Infinity;
     let slowestMs = ownMs;
     for (const limitsMs of this.#limitsMs.values()) {
       slowestMs = Math.min(slowestMs, limitsMs[group] ?? Infinity);
@@ -24,18 +39,21 @@ export class TaskAlignment implements Alignment {
     return slowestMs;
   }
 
-  /** Returns the limits to send to the other tasks, or undefined if they have not changed. */
-  report(): readonly number[] | undefined {
+  /** Returns undefined if the other tasks are up to date. */
+  report(): Limits | undefined {
     const beforeMs = this.#reportedMs;
-    if (String(beforeMs) === String(this.#ownMs)) return undefined;
+    if (!this.#isAsked && String(beforeMs) === String(this.#ownMs)) return undefined;
+    this.#isAsked = false;
     this.#reportedMs = [...this.#ownMs];
-    return this.#ownMs.map((ms, group) => {
+    const limitsMs = this.#ownMs.map((ms, group) => {
       const advanceMs = ms - (beforeMs?.[group] ?? ms);
       return Number.isFinite(advanceMs) ? ms + LEAD_COMMITS * Math.max(0, advanceMs) : ms;
     });
+    return { limitsMs, isFirst: !beforeMs };
   }
 
-  receive(writer: number, limitsMs: readonly number[]): void {
+  receive(writer: number, { limitsMs, isFirst }: Limits): void {
     this.#limitsMs.set(writer, limitsMs);
+    this.#isAsked ||= isFirst;
   }
 }

@@ -164,7 +164,7 @@ export class Task {
     this.#hasDropped = allowDropped.length > 0;
     return new Subtask(repartitioned(this.#graph(), plan.edges, this.#link, restored), {
       allowDropped,
-      alignment: this.#link.alignment,
+      ...(plan.edges.size > 0 && { alignment: this.#link.alignment }),
       codec: v8Codec,
       keyGroups: KEY_GROUPS,
       clock,
@@ -253,7 +253,8 @@ export class Task {
   async #step(subtask: Subtask): Promise<boolean> {
     this.#isReady = false;
     const isBusy = subtask.workOn();
-    if (subtask.isWriteDue) return subtask.drain();
+    // Output is invisible until the commit, so write it in large requests.
+    if (subtask.isWriteDue && (!isBusy || subtask.isHeld)) return subtask.drain();
     // Let the other tasks and the group's heartbeat run.
     if (isBusy) await setImmediate();
     return isBusy;
@@ -308,7 +309,8 @@ export class Task {
   async #checkpoint(subtask: Subtask, id: number, isFinal: boolean): Promise<CheckpointPart> {
     subtask.barrier(id, isFinal);
     for (;;) {
-      await this.#step(subtask);
+      subtask.workOn();
+      await subtask.drain();
       // Encode without pausing. Output of records read meanwhile would be in this transaction,
       // although their state would not.
       while (subtask.encode());
