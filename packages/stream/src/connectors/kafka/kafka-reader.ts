@@ -144,16 +144,21 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const { endOffset = Infinity } = cursor;
     const split = splitName(cursor);
     const nextOffset = Math.min(Number(fetched.nextOffset), endOffset);
-    const raws = [...recordsBefore(fetched, endOffset)];
-    let from = 0;
+    const raws = recordsBefore(fetched, endOffset);
+    let next = raws.next();
     do {
-      const some = raws.slice(from, (from += BATCH_RECORDS));
-      for (const batch of await this.#decode(split, some, raws[from]?.offset ?? nextOffset)) {
+      const some: KafkaRecord[] = [];
+      for (; !next.done && some.length < BATCH_RECORDS; next = raws.next()) some.push(next.value);
+      for (const batch of await this.#decode(
+        split,
+        some,
+        next.done ? nextOffset : next.value.offset,
+      )) {
         const position = batch.position as number;
         const hasMore = position < endOffset && (position < nextOffset || fetched.hasMore === true);
         yield { ...batch, isLast: position >= endOffset, hasMore, ...(dropped && { dropped }) };
       }
-    } while (from < raws.length);
+    } while (!next.done);
   }
 
   /** Ends a batch after invalid records, so that resuming inside one does not miss their count. */

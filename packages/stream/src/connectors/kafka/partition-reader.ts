@@ -1,8 +1,10 @@
-import { fetchV13, type RecordsBatch, ResponseError } from "@platformatic/kafka";
+import { ResponseError } from "@platformatic/kafka";
 import { emitWarning } from "@quorate/runtime";
 import type { DroppedInput } from "../../connector.ts";
 import { StreamError } from "../../stream-error.ts";
+import { fetchApi, type FetchResponse } from "./fetch-api.ts";
 import type { KafkaClient } from "./kafka-client.ts";
+import type { RecordBatch } from "./kafka-record.ts";
 import { EARLIEST, LATEST, offsetAt, type TopicPartition } from "./offsets.ts";
 import { committedBatches } from "./read-committed.ts";
 
@@ -25,8 +27,6 @@ export interface PartitionCursor extends TopicPartition {
   readonly endOffset?: number;
 }
 
-type FetchResponse = Awaited<ReturnType<typeof fetchV13.api.async>>;
-
 const OFFSET_OUT_OF_RANGE = 1;
 const MIN_BYTES = 1;
 const NO_SESSION_ID = 0;
@@ -38,7 +38,7 @@ export interface Fetched {
   readonly fromOffset: bigint;
   /** The next offset to read, past any skipped batches. */
   readonly nextOffset: bigint;
-  readonly batches: readonly RecordsBatch[];
+  readonly batches: readonly RecordBatch[];
   /** Whether the partition has readable records from `nextOffset` on. */
   readonly hasMore?: boolean;
   /** Set if `afterLoss` moved the cursor. Each skipped offset counts as one record. */
@@ -129,7 +129,7 @@ export class PartitionReader {
       const connection = await this.#client.connectionTo(node);
       const isolation = isReadCommitted ? 1 : 0;
       try {
-        const response = await fetchV13.api.async(
+        const response = await fetchApi.async(
           connection,
           maxWaitMs,
           MIN_BYTES,
@@ -199,12 +199,12 @@ export class PartitionReader {
   ): readonly Fetched[] {
     return responses.flatMap(({ topicId, partitions }) =>
       partitions.flatMap((response) => {
-        const { partitionIndex, records = [], abortedTransactions } = response;
-        const last = records.at(-1);
+        const { partitionIndex, batches: all, abortedTransactions } = response;
+        const last = all.at(-1);
         const cursor = byTopic.get(topicId)?.find(({ partition }) => partition === partitionIndex);
         if (!last || !cursor) return [];
         const aborted = this.#options.isReadCommitted ? abortedTransactions : [];
-        const batches = [...committedBatches(records, aborted)];
+        const batches = [...committedBatches(all, aborted)];
         const nextOffset = last.firstOffset + BigInt(last.lastOffsetDelta) + 1n;
         const end = this.#options.isReadCommitted
           ? response.lastStableOffset

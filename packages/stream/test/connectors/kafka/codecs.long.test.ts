@@ -1,8 +1,7 @@
 import zlib from "node:zlib";
-import { Reader, readRecordsBatches } from "@platformatic/kafka";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kafkaSink } from "../../../src/connectors/kafka/index.ts";
-import { recordsOf } from "../../../src/connectors/kafka/kafka-record.ts";
+import { batchesIn, recordsOf } from "../../../src/connectors/kafka/kafka-record.ts";
 import { noKafka } from "@quorate/servers";
 import { Broker } from "./broker.ts";
 import { contentOf, fill } from "./topics.ts";
@@ -24,7 +23,7 @@ describe.each(Object.keys(JAVA_BATCHES) as Codec[])("%s as Java's clients write 
   it("is read", ({ skip }) => {
     skip(!isSupported(codec), "not applicable: needs Node.js 22.15");
     const bytes = Buffer.from(JAVA_BATCHES[codec], "base64");
-    const [batch] = readRecordsBatches(Reader.from(bytes));
+    const [batch] = batchesIn(bytes);
     const records = [...recordsOf({ topic: "t", partition: 0 }, batch!, 0n)];
     expect(records.map(({ key, value }) => [key && String(key), String(value)])).toEqual([
       ["k", "first"],
