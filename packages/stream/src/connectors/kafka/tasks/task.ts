@@ -204,11 +204,15 @@ export class Task {
       const nowMs = clock.wallTime();
       return new LoggedRows({ client, range, topicId, codec: v8Codec, nowMs }).layers();
     }
-    const changes: Change[] = [];
+    // The log may be many times the size of the state, until the brokers compact it.
+    const live = new Map<string, Change>();
     for await (const fetched of changesFrom(client, range, range.beginOffset)) {
-      for (const change of fetched) changes.push(change);
+      for (const change of fetched) {
+        if (change.value) live.set(change.key, change);
+        else live.delete(change.key);
+      }
     }
-    return layersOf(changes, v8Codec);
+    return layersOf(live.values(), v8Codec);
   }
 
   /** Adapts the pipeline to read this task's partitions and to write in its transaction. */
