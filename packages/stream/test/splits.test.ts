@@ -8,6 +8,7 @@ import {
   fromArray,
   MemorySink,
   runForTest,
+  tumbling,
 } from "../src/index.ts";
 import { Job } from "../src/job.ts";
 import { v8Codec } from "../src/v8-codec.ts";
@@ -153,5 +154,25 @@ describe("splits of a source", () => {
         },
       ),
     );
+  });
+});
+
+describe("a restart with splits that have ended", () => {
+  it("does not advance the watermark before the other splits are announced", async () => {
+    // The first split ends far ahead of the second, and is announced first after each crash.
+    const times = [1_000, 1, 2, 3, 4, 5];
+    for (let afterBatches = 1; afterBatches <= 7; afterBatches++) {
+      const source = fromArray(times, { batchSize: 1, splits: (ms) => (ms < 1_000 ? "b" : "a") });
+      const pipeline = createPipeline();
+      pipeline
+        .from(source, { watermarks: boundedDisorder((ms) => ms, 0, { idleAfterMs: 60_000 }) })
+        .keyBy(() => 0)
+        .window(tumbling(1))
+        .reduce((first) => first)
+        .to(new MemorySink(), "sink");
+      const crashes = [{ afterBatches, at: "batch" as const }];
+      const { dropped } = await runForTest(pipeline, { checkpointEvery: 1, batchMs: 1, crashes });
+      expect(dropped.total).toBe(0);
+    }
   });
 });

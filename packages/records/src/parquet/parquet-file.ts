@@ -102,7 +102,7 @@ export class ParquetFile {
     bytes: AsyncBuffer,
     metadata: FileMetaData,
     options: ParquetOptions,
-    constants: Constants,
+    constants: Constants = [],
   ) {
     const { binaryAsString = false, maxRowGroupBytes = MAX_ROW_GROUP_BYTES } = options;
     const { children } = parquetSchema(metadata);

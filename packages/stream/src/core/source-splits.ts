@@ -162,10 +162,10 @@ export class SourceSplits {
   /**
    * Marks the splits that have had no record since `sinceMs` as idle.
    *
-   * @returns Whether a split became idle, or no split is open.
+   * @returns Whether a split became idle, or the timeout has passed with no open split.
    */
   goIdle(sinceMs: number): boolean {
-    let hasChanged = this.#open.size === 0;
+    let hasChanged = this.#open.size === 0 && this.#activeAtMs <= sinceMs;
     for (const split of this.#open) {
       if (split.isIdle || split.hasMore || split.activeAtMs > sinceMs) continue;
       split.isIdle = true;
