@@ -239,7 +239,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "after a finished run in one subtask, gates resume the watermarks of an earlier run",
-      firstSeed: 69_514,
+      firstSeed: 73_159,
       file: `${SRC}/job-parts.ts`,
       original:
         "    if (context.restored.at(-1)?.own.length !== subtasks) context.restored = [];\n",
