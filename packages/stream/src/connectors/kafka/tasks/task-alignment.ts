@@ -1,6 +1,6 @@
 import type { Alignment } from "../../../run/watermark-alignment.ts";
 
-/** What a task sends to the others. */
+/** A task's report to the other tasks. */
 export interface Limits {
   /** The event time up to which they may read, by group of sources. */
   readonly limitsMs: readonly number[];
@@ -8,7 +8,7 @@ export interface Limits {
   readonly isFirst: boolean;
 }
 
-/** A task may read this many commits ahead of the slowest one, whose reports are that old. */
+/** Commits that a task may read ahead of the slowest one. This exceeds the delay of a report. */
 const LEAD_COMMITS = 3;
 
 /**
