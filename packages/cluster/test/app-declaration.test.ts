@@ -31,7 +31,7 @@ describe("a declaration", () => {
     [{ stores: ["coordination"] }, "reserved"],
     [{ services: undefined, service: {} }, 'did you mean "services"'],
     [{ services: { status: { routes } } }, "reserved"],
-    [{ services: { a: {} } }, "services.a needs routes"],
+    [{ services: { a: {} } }, "services.a needs fetch, routes"],
     [{ services: { a: { routes, instances: "2" } } }, "services.a.instances must be an integer"],
     [{ services: { a: { routes: { "/rooms": handle } } } }, "a method and a path"],
     [{ services: { a: { routes: { "GET /": { handle, schema: {} } } } } }, "did you mean"],

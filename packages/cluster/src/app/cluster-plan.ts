@@ -11,6 +11,8 @@ import {
   Validator,
 } from "@quorate/runtime/options";
 import { ClusterError } from "../cluster-error.ts";
+import { ADMIN_PATH } from "../gateway/http/admin-path.ts";
+import { REQUEST_TIMEOUT_MS } from "../gateway/http/request-timeout.ts";
 import type { Restore } from "../nodes/backup/index.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";
@@ -49,6 +51,9 @@ const NODE_PARTS = "coordination config raft queue files";
 const MANIFEST_FIELDS =
   "version clusterId nodeIds founders formerIds change hasStarted isRestoring storeNames";
 const ROUTE = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) \/\S*$/;
+/** The first path segments of the admin routes, unless they are under `ADMIN_PATH`. */
+const ADMIN_SEGMENTS =
+  "alerts backup config dashboard events files healthz keys locks metrics nodes processes status stores";
 
 const DECLARATION: OptionRules<ClusterDeclaration> = {
   name: required(NAME),
@@ -61,6 +66,7 @@ const DECLARATION: OptionRules<ClusterDeclaration> = {
   stores: required(is.either(is.arrayOf(NAME), is.function)),
   services: critical(is.object()),
   processes: critical(is.object()),
+  requestTimeoutMs: is.integer({ min: 1, max: 3_600_000 }),
   locks: is.either(is.object(), is.oneOf(false)),
   settings: is.options<SettingsDeclaration<object>>({
     schemas: is.object(),
@@ -78,6 +84,17 @@ const INSTANCES: OptionRules<InstanceOptions> = {
 };
 const SERVICE: Rule = is.options<ServiceDeclaration>({
   ...INSTANCES,
+  fetch: critical(is.function),
+  path: critical({
+    expected: 'a path such as "/" or "/api/v1", without a trailing slash',
+    accepts: (value) => typeof value === "string" && /^(\/|(\/[A-Za-z0-9.][\w.~-]*)+)$/.test(value),
+  }),
+  proxy: is.options<NonNullable<ServiceDeclaration["proxy"]>>({
+    forwarding: is.object(),
+    idleTimeoutMs: is.integer({ min: 1 }),
+    maxRequestBodyBytes: is.integer({ min: 0 }),
+  }),
+  isPublic: is.boolean,
   routes: critical(is.object()),
   start: is.function,
   registeredAs: is.nonEmptyString,
@@ -88,10 +105,11 @@ const PROCESS: Rule = is.options<ProcessDeclaration>({
   start: required(is.function),
 });
 const ROUTE_OBJECT: Rule = {
-  ...is.options<{ schemas?: object; handle: unknown }>({
+  ...is.options<{ schemas?: object; handle: unknown; isRepeatable?: boolean }>({
     // A misspelled key would turn validation off.
     schemas: critical(is.object()),
     handle: required(is.function),
+    isRepeatable: is.boolean,
   }),
   expected: "a function or { schemas, handle }",
 };
@@ -105,6 +123,7 @@ export class ClusterPlan {
   readonly kinds: readonly ProcessKind[];
   /** The tables and settings of the cluster's `cluster.toml`. */
   readonly format: FileFormat<string>;
+  readonly requestTimeoutMs: number;
 
   /** @throws {ClusterError} `invalid-option`. */
   constructor(given: ClusterDeclaration) {
@@ -115,6 +134,7 @@ export class ClusterPlan {
     const isPath = typeof program === "string" && !program.startsWith("file:");
     this.program = isPath ? program : fileURLToPath(program);
     this.kinds = kindsOf(declaration);
+    this.requestTimeoutMs = declaration.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
     const tables = this.kinds.map(({ table, service }): [string, ReachedBy] => [
       table,
       service ? "peers" : "nobody",
@@ -124,6 +144,7 @@ export class ClusterPlan {
       kinds: { nodes: "peers", ...Object.fromEntries(tables), gateways: "public" },
       required: ["nodes", ...serviceTables, "gateways"],
       settings: settings?.schemas ?? {},
+      ...(fetchPaths(declaration).includes("/") && { adminPath: ADMIN_PATH }),
     };
   }
 
@@ -215,8 +236,16 @@ function kindsOf({ services = {}, processes = {}, gateway }: ClusterDeclaration)
   const kinds: ProcessKind[] = [];
   for (const [name, service] of Object.entries(services)) {
     validate.argument(`services.${name}`, service, SERVICE);
-    if (!service.routes && !(service.start && gateway)) {
-      throw invalid(`services.${name} needs routes, or start together with a custom gateway`);
+    if (!service.fetch && !service.routes && !(service.start && gateway)) {
+      throw invalid(
+        `services.${name} needs fetch, routes, or start together with a custom gateway`,
+      );
+    }
+    if (service.fetch && service.routes) {
+      throw invalid(`services.${name} has both fetch and routes; declare two services`);
+    }
+    if (!service.fetch && (service.path ?? service.proxy)) {
+      throw invalid(`services.${name} can have path and proxy only together with fetch`);
     }
     checkRoutes(`services.${name}.routes`, service);
     kinds.push({ ...withDefaults(name, service, "service"), service });
@@ -231,7 +260,21 @@ function kindsOf({ services = {}, processes = {}, gateway }: ClusterDeclaration)
   requireUnique("name", names);
   requireUnique("table", tables);
   requireUnique("route", routes);
+  checkPaths(fetchPaths({ services }));
   return kinds;
+}
+
+function fetchPaths({ services = {} }: Pick<ClusterDeclaration, "services">): string[] {
+  return Object.values(services).flatMap(({ fetch, path = "/" }) => (fetch ? [path] : []));
+}
+
+function checkPaths(paths: readonly string[]): void {
+  requireUnique("service path", paths);
+  if (paths.includes("/")) return;
+  for (const path of paths) {
+    const [, first = ""] = path.split("/");
+    requireUnreserved("the first segment of a service's path", first, ADMIN_SEGMENTS);
+  }
 }
 
 function withDefaults(

@@ -1,5 +1,6 @@
 import type { Locks, LocksOptions } from "@quorate/distributed-lock";
 import type { ExtendedKvClient } from "@quorate/kv";
+import type { ProxyHandlerOptions } from "@quorate/load-balancer/http";
 import type { ApiResponse } from "../gateway/http/answers.ts";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { Restore } from "../nodes/backup/index.ts";
@@ -37,6 +38,13 @@ export interface ClusterDeclaration<
   readonly services?: Readonly<Record<string, ServiceDeclaration<Store, Settings>>>;
   /** Background processes by name. They receive no requests. */
   readonly processes?: Readonly<Record<string, ProcessDeclaration<Store, Settings>>>;
+  /**
+   * Time in which a handler must begin its response, in ms. The client then gets 504. It is also
+   * the time that requests in flight have to finish when a gateway or a service stops.
+   *
+   * @default 7_000
+   */
+  readonly requestTimeoutMs?: number;
   /** Options for `context.locks`. With `false`, the lock package is not loaded. @default {} */
   readonly locks?: LocksOptions | false;
   /** Settings that are fixed when the cluster is created, such as a hash ring. */
@@ -78,12 +86,33 @@ export interface InstanceOptions {
   readonly description?: string;
 }
 
-/** A stateless HTTP service. It needs `routes`, or `start` together with a custom gateway. */
+/** A stateless HTTP service. It needs `fetch`, `routes`, or `start` together with a custom gateway. */
 export interface ServiceDeclaration<
   Store extends string = string,
   Settings extends object = object,
 > extends InstanceOptions {
-  /** Routes by method and path, such as `PUT /rooms/:room`. The gateway forwards them. */
+  /** Handles every request under `path`. A Hono app's `fetch` gets the context as `c.env`. */
+  readonly fetch?: FetchHandler<Store, Settings>;
+  /**
+   * With `fetch`: the prefix of the service's paths, which is not removed from requests. If a
+   * service has the path `/`, the dashboard and the admin routes are under `/_cluster/`.
+   *
+   * @default "/"
+   */
+  readonly path?: string;
+  /** With `fetch`: options of the gateway's reverse proxy for this service. */
+  readonly proxy?: Pick<
+    ProxyHandlerOptions,
+    "forwarding" | "idleTimeoutMs" | "maxRequestBodyBytes"
+  >;
+  /**
+   * Whether clients reach the service without a cluster token. It must then authenticate them
+   * itself. The admin routes still need their tokens.
+   *
+   * @default false
+   */
+  readonly isPublic?: boolean;
+  /** Instead of `fetch`: JSON routes by method and path, such as `PUT /rooms/:room`. */
   readonly routes?: Readonly<Record<string, Route<Store, Settings>>>;
   /**
    * Called in each instance before it accepts requests, and again after a restore. The routes that
@@ -103,6 +132,12 @@ export interface ServiceDeclaration<
   readonly priority?: (number: number) => number;
 }
 
+/** A web-standard handler. `request.signal` aborts when the client leaves or the time is up. */
+export type FetchHandler<Store extends string = string, Settings extends object = object> = (
+  request: Request,
+  context: ProcessContext<Store, Settings>,
+) => Promise<Response> | Response;
+
 /** The result of a service's `start`. */
 export interface StartedService {
   readonly routes?: ApiRoutes;
@@ -113,7 +148,17 @@ export interface StartedService {
 /** A handler, or a handler with JSON schemas for the parts of the request. */
 export type Route<Store extends string = string, Settings extends object = object> =
   | RouteHandler<Store, Settings>
-  | { readonly schemas?: ApiRoute["schemas"]; readonly handle: RouteHandler<Store, Settings> };
+  | {
+      readonly schemas?: ApiRoute["schemas"];
+      readonly handle: RouteHandler<Store, Settings>;
+      /**
+       * Whether a duplicate of the write is harmless even if it is applied after later writes, as
+       * with a create-only write. The gateway then retries it if an instance fails.
+       *
+       * @default false
+       */
+      readonly isRepeatable?: boolean;
+    };
 
 /** A request to a route. Every parameter in the route's path has a value. */
 export interface RouteRequest extends Omit<Parameters<ApiRoute["handle"]>[0], "params"> {

@@ -22,7 +22,7 @@ const TRANSIENT_LOCK_ERRORS: readonly unknown[] = [
 ];
 
 /** Returns the part that runs the service or process `name`. It pauses during a restore. */
-export function declaredPart(plan: ClusterPlan, name: string): Part<object> {
+export function declaredPart(plan: ClusterPlan, name: string, _address?: unknown): Part<object> {
   const { service, process } = plan.kind(name);
   return pauseDuringRestore(async (cluster) => {
     const cleanup = new CleanupStack();

@@ -216,10 +216,9 @@ async function startProcesses(
     administration: { others: background.flatMap(([, each]) => each), isDemo, rateLimit },
     local: { dataDirectory, nodes },
   });
-  // These stop concurrently: requests in flight at the gateway end when the services stop.
-  cleanup.add(() =>
-    Promise.all([gateway.stop(), nodes.disconnect(), ...all.map((each) => each.stop())]),
-  );
+  // These run in reverse order: the gateway drains, then the instances stop, then the nodes.
+  cleanup.add(() => Promise.all(all.map((each) => each.stop())));
+  cleanup.add(() => gateway.stop());
   // No request is accepted, and no other process starts, before a restore has finished.
   if (backup) await restoreInto(nodes, backup);
   const url = await listenLocally(gateway.server, port);
@@ -273,7 +272,7 @@ function createInstances(
       application: plan.declaration.name,
       id,
       folder: join(nodes.processes.folder.path, id),
-      isCalled: service !== undefined,
+      isCalled: service !== undefined && !service.fetch,
       priority: service?.priority?.(index + 1),
     };
     return nodes.part(name, start);

@@ -23,7 +23,10 @@ export async function runOnMachine(
   await runOwn(own, (fail) => {
     if (name === "node") return startNode(plan, own, fail);
     if (name === "gateway") return startGateway(plan, own);
-    return startPart(declaredPart(plan, name), own, fail);
+    if (!plan.kind(name).service?.fetch) return startPart(declaredPart(plan, name), own, fail);
+    // The service's port serves HTTP, so its transport must not listen there.
+    const part = declaredPart(plan, name, { ...listenAt(own), tls: own.tls });
+    return startPart(part, { ...own, reachedBy: "public" }, fail);
   });
 }
 

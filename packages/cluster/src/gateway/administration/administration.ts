@@ -14,6 +14,7 @@ import { type ConnectedNodes, WatchedConfig } from "../../nodes/index.ts";
 import { OutageLog } from "../outage-log.ts";
 import type { BalancedServices, ServiceProcess } from "../services.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
+import { ADMIN_PATH, withoutAdminPath } from "../http/admin-path.ts";
 import { backupRoutes } from "./backup-routes.ts";
 import { guard, rejectCrossSite } from "./guard.ts";
 import type { HealthSummary } from "./health-summary.ts";
@@ -87,6 +88,8 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
   readonly alerts?: HealthLimits & { readonly webhook?: string };
   /** Receives all events, and a line for each admin request. */
   readonly log?: Log;
+  /** Puts all routes under `/_cluster`, to leave the others to a service. @internal */
+  readonly isPrefixed?: boolean;
 }
 
 const RULES: OptionRules<AdministrationOptions<never>> = {
@@ -103,6 +106,7 @@ const RULES: OptionRules<AdministrationOptions<never>> = {
   rateLimit: critical(is.options(RATE_LIMIT_RULES)),
   alerts: is.object(),
   log: is.object("a Log"),
+  isPrefixed: is.boolean,
 };
 
 const DURATION = {
@@ -168,16 +172,6 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     if (rateLimit) limitRate(gateway, rateLimit, access);
     if (tokens.length > 0) guard(gateway, access, log);
     else rejectCrossSite(gateway);
-    statusRoutes(gateway, {
-      status: this.#status,
-      needsServices: services !== undefined,
-      locks: this.locks,
-      alerts: this.#alerts,
-      events: this.events,
-    });
-    changeRoutes(gateway, nodes, this.config);
-    if (nodes.stores) backupRoutes(gateway, nodes.stores, nodes.backup);
-    this.#addMetrics(gateway);
     const states = new PageStates({
       status: this.#status,
       locks: this.locks,
@@ -193,8 +187,22 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       drills: this.#drills,
       processes: () => this.#processes(),
     });
-    pageRoutes(gateway, states, options.page);
-    if (this.#drills) drillRoutes(gateway, this.#drills);
+    const durations = this.#recordResponses(gateway);
+    const routes = async (scope: FastifyInstance): Promise<void> => {
+      statusRoutes(scope, {
+        status: this.#status,
+        needsServices: services !== undefined,
+        locks: this.locks,
+        alerts: this.#alerts,
+        events: this.events,
+      });
+      changeRoutes(scope, nodes, this.config);
+      if (nodes.stores) backupRoutes(scope, nodes.stores, nodes.backup);
+      this.#addMetrics(scope, durations);
+      pageRoutes(scope, states, options.page);
+      if (this.#drills) drillRoutes(scope, this.#drills);
+    };
+    void gateway.register(routes, { prefix: options.isPrefixed ? ADMIN_PATH : "" });
   }
 
   /**
@@ -270,8 +278,8 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     for (const process of this.#processes()) this.#outages.watch(process);
   }
 
-  /** Records every response, and adds `GET /metrics`. */
-  #addMetrics(gateway: FastifyInstance): void {
+  /** Records every response, and returns the registry of their durations. */
+  #recordResponses(gateway: FastifyInstance): Registry {
     const registry = new Registry();
     const duration = new Histogram({ ...DURATION, registers: [registry] });
     gateway.addHook("onResponse", (request, reply, done) => {
@@ -281,11 +289,15 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       // Label by route pattern, because paths would create an unbounded number of series.
       const { url: route = "unknown" } = routeOptions;
       duration.observe({ method, route, status }, ms / 1_000);
-      if (route.startsWith(PAGE)) return;
+      if (withoutAdminPath(route).startsWith(PAGE)) return;
       this.traffic.record(ms, status);
       const location = status === 201 ? reply.getHeader("location") : undefined;
       if (typeof location === "string") this.#audit?.acknowledged(location);
     });
+    return registry;
+  }
+
+  #addMetrics(gateway: FastifyInstance, registry: Registry): void {
     gateway.get("/metrics", async (_request, reply) => {
       const status = await this.#status();
       // A new snapshot per request drops removed nodes and keeps concurrent scrapes apart.

@@ -132,7 +132,11 @@ export async function sendToGateway(
   path: string,
   call: GatewayCall = {},
 ): Promise<GatewayAnswer> {
-  const answer = await sendToFirst(await gatewaysOf(options, format), path, call);
+  const answer = await sendToFirst(
+    await gatewaysOf(options, format),
+    `${format.adminPath ?? ""}${path}`,
+    call,
+  );
   const { url, response } = answer;
   const status = response.statusCode ?? 0;
   if (status === 200) return answer;

@@ -27,6 +27,8 @@ export interface FileFormat<Kind extends string> {
   readonly required: readonly Kind[];
   /** The application's own top-level settings. */
   readonly settings?: Readonly<Record<string, Setting>>;
+  /** The prefix of the gateways' admin routes, if they have one. @internal */
+  readonly adminPath?: string;
 }
 
 /** One problem in the file, reported as the key followed by the text. */
