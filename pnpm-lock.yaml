@@ -41,6 +41,9 @@ importers:
       '@platformatic/kafka':
         specifier: ^1.35.0
         version: 1.35.0(supports-color@7.2.0)
+      '@remix-run/node-fetch-server':
+        specifier: ^1.1.0
+        version: 1.1.0
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
@@ -334,6 +337,9 @@ importers:
 
   e2e/package-tests:
     devDependencies:
+      '@hono/zod-validator':
+        specifier: ^0.9.1
+        version: 0.9.1(hono@4.13.28)(zod@4.6.7)
       '@quorate/cluster':
         specifier: workspace:^
         version: link:../../packages/cluster
@@ -418,6 +424,9 @@ importers:
       esbuild:
         specifier: ^0.27.7
         version: 0.27.7
+      hono:
+        specifier: ^4.13.0
+        version: 4.13.28
       marked:
         specifier: ^18.2.1
         version: 18.2.1
@@ -442,6 +451,9 @@ importers:
       xxhash-wasm:
         specifier: ^1.1.0
         version: 1.1.0
+      zod:
+        specifier: ^4.6.0
+        version: 4.6.7
 
   packages/cluster:
     dependencies:
@@ -493,6 +505,9 @@ importers:
       '@quorate/wal':
         specifier: workspace:^
         version: link:../wal
+      '@remix-run/node-fetch-server':
+        specifier: ^1.1.0
+        version: 1.1.0
       ajv:
         specifier: ^8.20.0
         version: 8.20.0
@@ -535,10 +550,16 @@ importers:
       smol-toml:
         specifier: ^1.9.1
         version: 1.9.1
+      undici:
+        specifier: ^7.30.2
+        version: 7.30.2
       uplot:
         specifier: ^1.6.32
         version: 1.6.32
     devDependencies:
+      '@hono/zod-validator':
+        specifier: ^0.9.1
+        version: 0.9.1(hono@4.13.28)(zod@4.6.7)
       '@quorate/mapreduce':
         specifier: workspace:^
         version: link:../mapreduce
@@ -551,12 +572,18 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      hono:
+        specifier: ^4.13.0
+        version: 4.13.28
       playwright-core:
         specifier: ^1.66.1
         version: 1.66.1
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+      zod:
+        specifier: ^4.6.0
+        version: 4.6.7
 
   packages/consistent-hashing:
     devDependencies:
@@ -2691,6 +2718,12 @@ packages:
   '@harperfast/extended-iterable@1.0.3':
     resolution: {integrity: sha512-sSAYhQca3rDWtQUHSAPeO7axFIUJOI6hn1gjRC5APVE1a90tuyT8f5WIgRsFhhWA7htNkju2veB9eWL6YHi/Lw==}
 
+  '@hono/zod-validator@0.9.1':
+    resolution: {integrity: sha512-iiv6w0qrIc0arfvCtUqBWsvl4fXjzaTcQcCJTTtCnkawF9HHGE+KjEl0ox3gQJ6rKZEgE3mLExlQCF72M+mNuw==}
+    peerDependencies:
+      hono: '>=4.11.2'
+      zod: ^3.25.0 || ^4.0.0
+
   '@iconify-json/simple-icons@1.2.102':
     resolution: {integrity: sha512-IwbAj1ZI6LBy+qU7sVYxB1wgbSSIDKjY9I0BnnpjfIdlqfXoYnBb80UvYA0WkodUFWfQyL4AjaKMg48fqX8sIw==}
 
@@ -3914,6 +3947,9 @@ packages:
     engines: {node: '>= 20.0.0'}
     peerDependencies:
       '@redis/client': ^6.3.1
+
+  '@remix-run/node-fetch-server@1.1.0':
+    resolution: {integrity: sha512-sNE3nIfTI3eUI30uxfNk6Ed9Tb+spmvBFO4vWCExVxgI62r+5uJR0dE1cx2AYu4rfsq5Smq7NtPRYu+XPB0aug==}
 
   '@rolldown/binding-android-arm-eabi@1.2.19':
     resolution: {integrity: sha512-e+Ebe0WT+9tbXmNKPIiC8YrWAHYwug3m6i4p3rZGGulfZri1jtI4HslT+OZnFf/OIHowWF71DTlHwXBP2SiA7A==}
@@ -5750,6 +5786,10 @@ packages:
 
   highlight.js@10.7.3:
     resolution: {integrity: sha512-tzcUFauisWKNHaRkN4Wjl/ZA07gENAjFl3J/c480dprkGTg5EQstgaNFqBfUqCq54kZRIEcreTsAgF/m2quD7A==}
+
+  hono@4.13.28:
+    resolution: {integrity: sha512-LasKPaq2ZPkVTAOZj374th7lD1UXJx3Pl6dBmGzMi1KAoLd9JIiRABP8mlA3oKKF5JQmVD3EtBMUjVY6CtCwtw==}
+    engines: {node: '>=16.9.0'}
 
   hookable@5.5.3:
     resolution: {integrity: sha512-Yc+BQe8SvoXH1643Qez1zqLRmbA5rCL+sSmk6TVos0LWVfNIB7PGncdlId77WzLGSIB5KaWgTaNTs2lNVEI6VQ==}
@@ -8488,6 +8528,11 @@ snapshots:
 
   '@harperfast/extended-iterable@1.0.3': {}
 
+  '@hono/zod-validator@0.9.1(hono@4.13.28)(zod@4.6.7)':
+    dependencies:
+      hono: 4.13.28
+      zod: 4.6.7
+
   '@iconify-json/simple-icons@1.2.102':
     dependencies:
       '@iconify/types': 2.0.0
@@ -9445,6 +9490,8 @@ snapshots:
   '@redis/time-series@6.3.1(@redis/client@6.3.1(@opentelemetry/api@1.10.0))':
     dependencies:
       '@redis/client': 6.3.1(@opentelemetry/api@1.10.0)
+
+  '@remix-run/node-fetch-server@1.1.0': {}
 
   '@rolldown/binding-android-arm-eabi@1.2.19':
     optional: true
@@ -11204,6 +11251,8 @@ snapshots:
       pako: 1.0.11
 
   highlight.js@10.7.3: {}
+
+  hono@4.13.28: {}
 
   hookable@5.5.3: {}
 

@@ -38,9 +38,10 @@ export function showCluster({
   /** The reason why the data is stale. @type {string | undefined} */
   let trouble;
   const traffic = new TrafficCharts();
+  const { prefix = "" } = document.documentElement.dataset;
 
   const refresh = follow(
-    () => `/dashboard?event=${events[0]?.id ?? 0}&second=${traffic.lastSecond}`,
+    () => `${prefix}/dashboard?event=${events[0]?.id ?? 0}&second=${traffic.lastSecond}`,
     (/** @type {S} */ state) => {
       trouble = undefined;
       last = state;
@@ -61,10 +62,10 @@ export function showCluster({
   const actions = {
     /** @type {(id: string, fault: string) => void} */
     drill: (id, fault) =>
-      void changes.send("POST", `/processes/${encodeURIComponent(id)}/${fault}`),
+      void changes.send("POST", `${prefix}/processes/${encodeURIComponent(id)}/${fault}`),
     /** @type {(name: string, value: boolean) => void} */
     set: (setting, value) =>
-      void changes.send("PATCH", "/config", { name: setting, value: String(value) }),
+      void changes.send("PATCH", `${prefix}/config`, { name: setting, value: String(value) }),
   };
 
   function show() {
@@ -78,7 +79,7 @@ export function showCluster({
       name,
       time: last?.time,
       trouble,
-      links: html`${links} <a href="/metrics">Metrics</a>`,
+      links: html`${links} <a href="${prefix}/metrics">Metrics</a>`,
     };
     const buttons = html`${last ? demoButton(last, actions) : nothing} ${changes.notice}`;
     const rest = last

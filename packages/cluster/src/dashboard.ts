@@ -31,6 +31,8 @@ export interface DashboardOptions {
   readonly path?: string;
   /** URL prefix of the page's files, ending in a slash. @default "/dashboard/" */
   readonly filesPath?: string;
+  /** The prefix that the server adds to all paths, including those that the page calls. @internal */
+  readonly prefix?: string;
 }
 
 /** The response to a GET request for one of the dashboard's files. */
@@ -66,6 +68,7 @@ export async function dashboardFiles({
   module = "frame/cluster-page.js",
   path = "/",
   filesPath = "/dashboard/",
+  prefix = "",
 }: DashboardOptions = {}): Promise<ReadonlyMap<string, PageFile>> {
   checkPackageFile(
     new URL("cluster-page.js", FRAME),
@@ -76,7 +79,7 @@ export async function dashboardFiles({
     const type = TYPES[extname(name)] ?? "application/octet-stream";
     const at = posix.join(filesPath, name);
     files.set(at, { headers: headersOf(type), body: await readFile(from) });
-    return at;
+    return prefix + at;
   };
   const { resolve } = createRequire(FRAME);
   const imports: Record<string, string> = {};
@@ -86,21 +89,22 @@ export async function dashboardFiles({
   const styles = [await add("libraries/uplot.css", resolve(LIBRARY_STYLE))];
   const directories: [string, URL][] = [["frame/", FRAME]];
   if (directory) directories.push(["", directory]);
-  for (const [prefix, from] of directories) {
+  for (const [subdirectory, from] of directories) {
     for (const entry of await readdir(fileURLToPath(from), { withFileTypes: true })) {
       if (entry.isDirectory()) continue;
       const { name } = entry;
-      const at = await add(`${prefix}${name}`, join(fileURLToPath(from), name));
+      const at = await add(subdirectory + name, join(fileURLToPath(from), name));
       if (name.endsWith(".css")) styles.push(at);
     }
   }
-  for (const name of FRAME_NAMES) imports[name] = posix.join(filesPath, "frame/index.js");
-  files.set(path, pageOf(title, posix.join(filesPath, module), styles, imports));
+  for (const name of FRAME_NAMES) imports[name] = posix.join(prefix, filesPath, "frame/index.js");
+  files.set(path, pageOf(title, prefix, posix.join(prefix, filesPath, module), styles, imports));
   return files;
 }
 
 function pageOf(
   title: string,
+  prefix: string,
   module: string,
   styles: readonly string[],
   imports: Readonly<Record<string, string>>,
@@ -108,7 +112,7 @@ function pageOf(
   const map = JSON.stringify({ imports });
   const links = styles.map((at) => `<link rel="stylesheet" href="${at}">`).join("\n");
   const page = `<!doctype html>
-<html lang="en">
+<html lang="en" data-prefix="${prefix}">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">

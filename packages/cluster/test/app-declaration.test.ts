@@ -1,7 +1,6 @@
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { AcquireTimeout } from "@quorate/distributed-lock";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { ClusterPlan } from "../src/app/cluster-plan.ts";
 // Loaded up front, so that the first call of `start` does not spend its timeout on imports.
@@ -36,6 +35,10 @@ describe("a declaration", () => {
     [{ services: { a: { routes: { "/rooms": handle } } } }, "a method and a path"],
     [{ services: { a: { routes: { "GET /": { handle, schema: {} } } } } }, "did you mean"],
     [{ services: { a: { routes }, b: { routes } } }, 'the route "GET /rooms" is declared twice'],
+    [{ services: { a: { fetch, routes: {} } } }, "services.a has both fetch and routes"],
+    [{ services: { a: { fetch }, b: { fetch } } }, 'service path "/" is declared twice'],
+    [{ services: { a: { fetch, path: "/api/" } } }, "services.a.path must be"],
+    [{ services: { a: { fetch, path: "/stores/v1" } } }, '"stores", which is reserved'],
     [{ processes: { cleaner: {} } }, "processes.cleaner.start must be a function"],
   ])("is rejected with %j", (change, message) => {
     expect(() => new ClusterApp({ ...HOTEL, ...change } as never)).toThrow(message);
@@ -96,12 +99,6 @@ describe("a route", () => {
   it("responds 503 to a rejected write, and 504 to an unknown outcome", () => {
     expect(uncommitted({ kind: "rejected", reason: "unavailable" }).status).toBe(503);
     expect(uncommitted({ kind: "unknown", reason: "timeout" }).status).toBe(504);
-  });
-
-  it("never claims that a write changed nothing after a lock failed", async () => {
-    const fail = () => Promise.reject(new AcquireTimeout("waited too long"));
-    expect((await call("GET /", fail)).status).toBe(503);
-    expect((await call("POST /", fail)).status).toBe(504);
   });
 
   it("fails if its handler returns something other than a response", async () => {

@@ -1,3 +1,4 @@
+import { AcquireTimeout } from "@quorate/distributed-lock";
 import { KvError } from "@quorate/kv";
 import { type Failure, MemoryServices } from "@quorate/test-kit/memory-services";
 import type { InjectOptions } from "fastify";
@@ -48,13 +49,14 @@ function setUp({ failure, options, schemas = {}, handle }: Setup = {}) {
 
 describe("a write whose response was lost", () => {
   it.each<[string, Record<string, string>, ForwardOptions]>([
+    ["PUT", {}, {}],
+    ["PUT", KEY, {}],
+    ["DELETE", {}, {}],
+    ["DELETE", {}, { repeatableRoutes: ["PUT /stay"] }],
     ["PATCH", {}, {}],
     ["PATCH", KEY, {}],
     ["POST", { "idempotency-key": "" }, {}],
     ["POST", KEY, { idempotencyKeyRoutes: [] }],
-    ["PUT", { "if-match": '"v1"' }, {}],
-    ["PUT", { "if-none-match": "*" }, {}],
-    ["DELETE", { "if-match": '"v1"' }, {}],
   ])("is not retried: %s with %j and options %j", async (method, headers, options) => {
     const { send, received } = setUp({ failure: "connection-lost", options });
     expect((await send(method, { headers })).json()).toMatchObject({
@@ -65,8 +67,7 @@ describe("a write whose response was lost", () => {
   });
 
   it.each<[string, Record<string, string>, ForwardOptions]>([
-    ["PUT", {}, {}],
-    ["DELETE", {}, {}],
+    ["PUT", {}, { repeatableRoutes: ["PUT /stay"] }],
     ["POST", KEY, {}],
     ["PATCH", KEY, { idempotencyKeyRoutes: ["PATCH /stay"] }],
   ])("is retried: %s with %j and options %j", async (method, headers, options) => {
@@ -83,6 +84,7 @@ describe("a handler that throws", () => {
     new KvError("unavailable", "no leader"),
     new ClusterError("not-ready", "the configuration cannot be reached"),
     new KvError("overloaded", "too many calls"),
+    new AcquireTimeout("waited too long"),
     Object.assign(new Error("no quorum"), { code: "unavailable" }),
   ])("gives 504 for a write and 503 for a read when a store fails: %s", async (error) => {
     const { send } = throwing(error);

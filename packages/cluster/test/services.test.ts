@@ -47,7 +47,9 @@ describe("a gateway over its services", () => {
     const services = new BalancedServices(endpoints, memory);
     const gateway = createProblemServer();
     const prepare = (request: ApiRequest) => ({ ...request, headers: { id: "assigned" } });
-    void gateway.register(forwardRoutes(services, ROUTES, { prepare }));
+    void gateway.register(
+      forwardRoutes(services, ROUTES, { prepare, repeatableRoutes: ["PUT /orders/:id"] }),
+    );
     cleanUps.unshift(
       () => gateway.close(),
       () => services.stop(),

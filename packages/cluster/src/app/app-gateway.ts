@@ -1,5 +1,6 @@
 /** The standard gateway of a declared cluster, and the context from which a custom one is built. */
 import type { LoadBalancer, LoadBalancerOptions } from "@quorate/load-balancer";
+import { createRegistry } from "@quorate/registry";
 import { messageOf } from "@quorate/runtime/options";
 import type { FastifyInstance } from "fastify";
 import {
@@ -9,11 +10,12 @@ import {
   fileRoutes,
 } from "../gateway/administration/index.ts";
 import { createProblemServer } from "../gateway/http/index.ts";
+import type { ServiceBalancer } from "../gateway/service-balancer.ts";
 import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway/services.ts";
 import type { ClusterNodes, ConnectedNodes, HelperProcess } from "../nodes/index.ts";
 import type { TlsFiles } from "../nodes/machines/index.ts";
 import { type ClusterPlan, invalid } from "./cluster-plan.ts";
-import type { Route } from "./declaration.ts";
+import type { Route, RouteHandler, ServiceDeclaration } from "./declaration.ts";
 
 /** An HTTP gateway. The cluster makes `server` listen. */
 export interface AppGateway {
@@ -53,7 +55,7 @@ export interface GatewayContext<Settings extends object = object> {
   readonly processes: Readonly<Record<string, readonly HelperProcess[]>>;
   /** Set if the whole cluster runs on this machine. */
   readonly local?: { readonly dataDirectory: string; readonly nodes: ClusterNodes<Settings> };
-  /** Creates a balancer over the instances of a service. The caller starts and stops it. */
+  /** Creates a balancer over the instances of a service with routes. The caller starts and stops it. */
   balance(service: string, createBalancer?: CreateBalancer): BalancedServices;
   /** Creates the standard gateway. Add your own routes to its `server`. */
   createGateway(extensions?: GatewayExtensions): AppGateway;
@@ -65,20 +67,42 @@ interface Environment extends Omit<GatewayContext, "balance" | "createGateway"> 
   readonly instances: Readonly<Record<string, readonly ServiceProcess[]>>;
 }
 
+/** Adds a service's routes to a server, and returns the balancer over its instances. */
+type Forward = (
+  server: FastifyInstance,
+  name: string,
+  service: ServiceDeclaration,
+  createBalancer: CreateBalancer | undefined,
+) => ServiceBalancer;
+
 /** Creates the declared gateway, or the standard one. */
 export async function createAppGateway(
   plan: ClusterPlan,
   { instances, ...environment }: Environment,
 ): Promise<AppGateway> {
+  const { nodes, tls } = environment;
+  const { requestTimeoutMs } = plan;
+  // The proxy's HTTP client takes long to load.
+  const proxied = plan.kinds.some(({ service }) => service?.fetch)
+    ? await import("../gateway/proxied-service.ts")
+    : undefined;
+  const balance: GatewayContext["balance"] = (name, createBalancer) => {
+    const { fetch, registeredAs = name } = plan.kind(name).service ?? {};
+    if (fetch) throw invalid(`${name} has fetch, which only context.createGateway can forward`);
+    const options = { createBalancer, requestTimeoutMs };
+    return BalancedServices.registered(registeredAs, nodes, instances[name], options);
+  };
+  const forward: Forward = (server, name, service, createBalancer) => {
+    const { fetch, registeredAs = name, path = "/", isPublic = false, proxy } = service;
+    if (!fetch) return forwardDeclaredRoutes(server, service, balance(name, createBalancer));
+    const endpoints = createRegistry(nodes.coordination).endpoints(registeredAs);
+    const options = { path, isPublic, proxy, tls, requestTimeoutMs, createBalancer };
+    return proxied!.proxyService(server, endpoints, instances[name] ?? [], options);
+  };
   const context: GatewayContext = {
     ...environment,
-    balance: (name, createBalancer) => {
-      const registeredAs = plan.kind(name).service?.registeredAs ?? name;
-      return BalancedServices.registered(registeredAs, environment.nodes, instances[name], {
-        createBalancer,
-      });
-    },
-    createGateway: (extensions = {}) => standardGateway(plan, context, extensions),
+    balance,
+    createGateway: (extensions = {}) => standardGateway(plan, context, forward, extensions),
   };
   const { gateway } = plan.declaration;
   const created = await (gateway ? gateway(context) : context.createGateway());
@@ -96,59 +120,74 @@ export async function createAppGateway(
 function standardGateway(
   plan: ClusterPlan,
   context: GatewayContext,
+  forward: Forward,
   { createBalancer, page, ...extensions }: GatewayExtensions,
 ): AppGateway {
   const { nodes, tls } = context;
-  const server = createProblemServer(tls && { cert: tls.cert, key: tls.key });
-  const services = plan.kinds.flatMap(({ name, service }) => {
-    if (!service) return [];
-    const routes = Object.entries(service.routes ?? {});
-    return [{ routes, balancer: context.balance(name, createBalancer) }];
-  });
-  const balancers = services.map(({ balancer }) => balancer);
+  const { requestTimeoutMs, format } = plan;
+  const server = createProblemServer(tls && { cert: tls.cert, key: tls.key }, { requestTimeoutMs });
+  const balancers = new Map(
+    plan.kinds.flatMap(({ name, service }) =>
+      service ? [[name, forward(server, name, service, createBalancer)]] : [],
+    ),
+  );
   const administration = new Administration(server, {
     ...extensions,
     ...context.administration,
-    ...(balancers.length > 0 && { services: combined(balancers) }),
+    ...(balancers.size > 0 && { services: combined(balancers) }),
     nodes,
     page: { title: plan.declaration.name, ...page },
+    isPrefixed: format.adminPath !== undefined,
   });
-  for (const { balancer, routes } of services) {
-    const names = routes.map(([name]) => name);
-    const idempotencyKeyRoutes = routes
-      .filter(([, route]) => declaresIdempotencyKey(route))
-      .map(([name]) => name);
-    void server.register(forwardRoutes(balancer, names, { idempotencyKeyRoutes }));
-  }
-  if (nodes.files) fileRoutes(server, nodes.files);
+  const { files } = nodes;
+  const prefix = format.adminPath ?? "";
+  if (files) void server.register(async (scope) => fileRoutes(scope, files), { prefix });
   return {
     server,
     start: async () => {
-      await Promise.all(balancers.map((balancer) => balancer.start()));
+      await Promise.all([...balancers.values()].map((balancer) => balancer.start()));
       await administration.start();
     },
     stop: async () => {
       await administration.stop();
       await server.close();
-      await Promise.all(balancers.map((balancer) => balancer.stop()));
+      await Promise.all([...balancers.values()].map((balancer) => balancer.stop()));
     },
   };
 }
 
+function forwardDeclaredRoutes(
+  server: FastifyInstance,
+  { routes = {}, isPublic = false }: ServiceDeclaration,
+  balancer: BalancedServices,
+): ServiceBalancer {
+  const names = Object.keys(routes);
+  const those = (test: (route: Exclude<Route, RouteHandler>) => boolean): string[] =>
+    names.filter((name) => typeof routes[name] === "object" && test(routes[name]));
+  const idempotencyKeyRoutes = those(declaresIdempotencyKey);
+  const repeatableRoutes = those(({ isRepeatable = false }) => isRepeatable);
+  const options = { isPublic, idempotencyKeyRoutes, repeatableRoutes };
+  void server.register(forwardRoutes(balancer, names, options));
+  return balancer;
+}
+
 /** A retry with the same key is safe only if the handler deduplicates, as its schema promises. */
-function declaresIdempotencyKey(route: Route): boolean {
-  if (typeof route === "function") return false;
+function declaresIdempotencyKey(route: Exclude<Route, RouteHandler>): boolean {
   const { properties = {} } = (route.schemas?.headers ?? {}) as { readonly properties?: object };
   return "idempotency-key" in properties;
 }
 
 /** Presents the instances of all services as one list, for the status and the dashboard. */
 function combined(
-  balancers: readonly BalancedServices[],
+  services: ReadonlyMap<string, ServiceBalancer>,
 ): NonNullable<AdministrationOptions["services"]> {
+  const balancers = [...services.values()];
   return {
     processes: balancers.flatMap(({ processes }) => processes),
-    status: () => balancers.flatMap((balancer) => balancer.status()),
+    status: () =>
+      [...services].flatMap(([service, balancer]) =>
+        balancer.status().map((instance) => ({ ...instance, service })),
+      ),
     latencySums: () =>
       balancers
         .map((balancer) => balancer.latencySums())

@@ -2,27 +2,27 @@
 import { createKvClient } from "@quorate/kv";
 import { CleanupStack } from "@quorate/runtime";
 import { describeValue } from "@quorate/runtime/options";
-import { type ApiResponse, problem, unknownOutcome } from "../gateway/http/answers.ts";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
+import type { ServiceAddress } from "../gateway/http/fetch-service.ts";
 import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
 import { hooksOf, type SupervisedProgram } from "../supervisor/supervised-program.ts";
 import { type ClusterPlan, invalid } from "./cluster-plan.ts";
-import type { ProcessContext, Route, RouteRequest, ServiceDeclaration } from "./declaration.ts";
+import type { ProcessContext, Route, RouteRequest } from "./declaration.ts";
 
 /** Default timeout of a store operation. The gateway waits longer, so the service responds first. */
 const STORE_TIMEOUT_MS = 5_000;
-/** Lock errors that contention or an outage causes, as opposed to a bug in the handler. */
-const TRANSIENT_LOCK_ERRORS: readonly unknown[] = [
-  "acquire-timeout",
-  "lock-lost",
-  "session-expired",
-  "unreachable",
-  "overloaded",
-  "stopped",
-];
+const ANY_LOCAL_PORT: ServiceAddress = { host: "127.0.0.1", port: 0 };
 
-/** Returns the part that runs the service or process `name`. It pauses during a restore. */
-export function declaredPart(plan: ClusterPlan, name: string, _address?: unknown): Part<object> {
+/**
+ * Returns the part that runs the service or process `name`. It pauses during a restore.
+ *
+ * @param address where a `fetch` service listens
+ */
+export function declaredPart(
+  plan: ClusterPlan,
+  name: string,
+  address: ServiceAddress = ANY_LOCAL_PORT,
+): Part<object> {
   const { service, process } = plan.kind(name);
   return pauseDuringRestore(async (cluster) => {
     const cleanup = new CleanupStack();
@@ -34,7 +34,7 @@ export function declaredPart(plan: ClusterPlan, name: string, _address?: unknown
     try {
       const context = await openContext(plan, cluster, stopping.signal, cleanup);
       const program = service
-        ? await startService(name, service, context, cleanup)
+        ? await startService(plan, name, address, context, cleanup)
         : await process.start(context);
       cleanup.add(() => program?.stop?.());
       return { ...hooksOf(program ?? {}), stop };
@@ -77,18 +77,28 @@ async function openContext(
 }
 
 async function startService(
+  plan: ClusterPlan,
   name: string,
-  { routes = {}, start, registeredAs = name }: ServiceDeclaration,
+  address: ServiceAddress,
   context: ProcessContext,
   cleanup: CleanupStack,
 ): Promise<SupervisedProgram> {
-  const { startRegisteredApi } = await import("../gateway/http/registered-api.ts");
+  const { fetch, routes = {}, start, registeredAs = name } = plan.kind(name).service!;
+  const { requestTimeoutMs: timeoutMs } = plan;
   const started = await start?.(context);
   cleanup.add(() => started?.stop?.());
+  if (fetch) {
+    const { serveFetch } = await import("../gateway/http/fetch-service.ts");
+    const { registerInstance } = await import("../gateway/http/registration.ts");
+    const handle = (request: Request): ReturnType<typeof fetch> => fetch(request, context);
+    const instance = await serveFetch({ id: context.id, handle, timeoutMs }, address);
+    return registerInstance(registeredAs, instance, context);
+  }
+  const { startRegisteredApi } = await import("../gateway/http/registered-api.ts");
   const declared: ApiRoutes = Object.fromEntries(
     Object.entries(routes).map(([key, route]) => [key, bindRoute(key, route, context)]),
   );
-  return startRegisteredApi(registeredAs, { ...declared, ...started?.routes }, context);
+  return startRegisteredApi(registeredAs, { ...declared, ...started?.routes }, context, timeoutMs);
 }
 
 /** Passes the context to a route's handler, and checks that the handler returns a response. */
@@ -97,29 +107,10 @@ export function bindRoute(name: string, route: Route, context: ProcessContext): 
   return {
     schemas,
     handle: async (request) => {
-      let response: ApiResponse;
-      try {
-        response = await handle(request as RouteRequest, context);
-      } catch (error) {
-        if (!isTransientLockError(error)) throw error;
-        return lockProblem(name, error);
-      }
+      const response = await handle(request as RouteRequest, context);
       if (Number.isInteger(response?.status) && response.headers) return response;
       const expected = "respond(status, value) or problem(status, detail)";
       throw new TypeError(`${name} must return ${expected}, not ${describeValue(response)}`);
     },
   };
-}
-
-/** Checks the name instead of the class, so that this module does not load the lock package. */
-function isTransientLockError(error: unknown): error is Error {
-  if (!(error instanceof Error)) return false;
-  const isLockError = ["LockError", "AcquireTimeout", "LockLost"].includes(error.name);
-  return isLockError && TRANSIENT_LOCK_ERRORS.includes(Reflect.get(error, "code"));
-}
-
-/** The handler may have written before the lock failed, so only a read is known to be harmless. */
-function lockProblem(route: string, { message }: Error): ApiResponse {
-  if (/^(GET|HEAD) /.test(route)) return problem(503, message);
-  return unknownOutcome(message);
 }

@@ -4,7 +4,7 @@
  *
  * @example
  * ```ts fragment
- * import { defineCluster, respond } from "@quorate/cluster/app";
+ * import { defineCluster } from "@quorate/cluster/app";
  *
  * const hotel = await defineCluster({
  *   name: "hotel",
@@ -12,14 +12,11 @@
  *   stores: ["rooms"],
  *   services: {
  *     bookings: {
- *       routes: {
- *         "GET /motto": async (_, { stores }) =>
- *           respond(200, { motto: await stores.rooms.getString("motto") }),
- *       },
+ *       fetch: async (_request, { stores }) => new Response(await stores.rooms.getString("motto")),
  *     },
  *   },
  * });
- * await hotel.run(); // node hotel.mjs up
+ * await hotel.run(); // node hotel.ts up
  * ```
  *
  * @packageDocumentation
@@ -33,6 +30,7 @@ export {
   /** @deprecated Use `respond`. */
   respond as answered,
 } from "../gateway/http/answers.ts";
+export { errorResponse } from "../gateway/http/fetch-responses.ts";
 export type {
   AppGateway,
   CreateBalancer,
@@ -44,6 +42,7 @@ export { ClusterApp, defineCluster } from "./cluster-app.ts";
 export type {
   ClusterDeclaration,
   ConfigureNode,
+  FetchHandler,
   InstanceOptions,
   NodeWiring,
   ProcessContext,
@@ -57,5 +56,5 @@ export type {
   StartedService,
 } from "./declaration.ts";
 export type { LocalCluster, StartOptions } from "./local-cluster.ts";
-export { uncommitted } from "./responses.ts";
+export { committed, uncommitted } from "./responses.ts";
 export type { ApiAnswer } from "../deprecated.ts";

@@ -1,14 +1,32 @@
-import { type ApiResponse, problem, unknownOutcome } from "../gateway/http/answers.ts";
+import {
+  type ApiResponse,
+  problem,
+  UncommittedWrite,
+  unknownOutcome,
+} from "../gateway/http/answers.ts";
+
+interface Uncommitted {
+  readonly kind: "rejected" | "unknown";
+  readonly reason: string;
+}
+
+/**
+ * Returns the result of a write. If it did not commit, throws an error that becomes the response
+ * of `uncommitted`, both in a Hono app and in a plain handler.
+ */
+export function committed<Result>(
+  outcome: { readonly kind: "committed"; readonly result: Result } | Uncommitted,
+): Result {
+  if (outcome.kind === "committed") return outcome.result;
+  throw new UncommittedWrite(outcome.reason, uncommitted(outcome));
+}
 
 /**
  * Returns the response for a write that did not commit: 503 if it was rejected and will never be
  * applied, or 504 if its outcome is unknown. If the handler has already committed another write,
  * a 503 would mislead the client; respond with `problem(504, ...)` instead.
  */
-export function uncommitted(outcome: {
-  readonly kind: "rejected" | "unknown";
-  readonly reason: string;
-}): ApiResponse {
+export function uncommitted(outcome: Uncommitted): ApiResponse {
   const { kind, reason } = outcome;
   if (kind === "rejected") return problem(503, `the write was not applied: ${reason}`);
   if (kind !== "unknown") {

@@ -1,10 +1,11 @@
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { validate } from "../cluster-error.ts";
-import { HAS_TOKENS } from "./administration/guard.ts";
 import { type ApiResponse, problem, sendAnswer, unknownOutcome } from "./http/answers.ts";
 import { type ApiRequest, apiRequest } from "./http/api.ts";
+import type { ForwardedRoute } from "./http/forwarded-route.ts";
 import { isReadMethod, parseRouteName } from "./http/route-name.ts";
+import { SERVED_BY } from "./http/service-protocol.ts";
 import type { BalancedServices } from "./services.ts";
 
 /** Options for `forwardRoutes`. */
@@ -24,6 +25,13 @@ export interface ForwardOptions {
    */
   readonly idempotencyKeyRoutes?: readonly string[];
   /**
+   * The writes whose duplicate is harmless even if it is applied after later writes, such as
+   * create-only ones. Being idempotent is not enough.
+   */
+  readonly repeatableRoutes?: readonly string[];
+  /** Whether the routes need no cluster token. @default false */
+  readonly isPublic?: boolean;
+  /**
    * Headers that services trust because only `prepare` sets them. They are removed from client
    * requests, as are all headers that start with `quorate-`. With `prepare` but without this list,
    * any header could be internal, so only `Idempotency-Key` and the preconditions are forwarded.
@@ -35,11 +43,11 @@ const RULES: OptionRules<ForwardOptions> = {
   prepare: is.function,
   unknown: is.function,
   idempotencyKeyRoutes: critical(is.arrayOf(is.string)),
+  repeatableRoutes: is.arrayOf(is.string),
+  isPublic: is.boolean,
   internalHeaders: critical(is.arrayOf(is.string)),
 };
 
-/** Response header that names the service that handled the request. */
-const SERVED_BY = "quorate-served-by";
 const INTERNAL_PREFIX = "quorate-";
 /** Headers that apply only to the connection between the client and the gateway. */
 const HOP_BY_HOP = [
@@ -54,15 +62,14 @@ const HOP_BY_HOP = [
   "transfer-encoding",
   "upgrade",
 ];
-const PRECONDITIONS = ["if-match", "if-none-match", "if-unmodified-since"];
-const NEVER_INTERNAL = ["idempotency-key", ...PRECONDITIONS];
+const NEVER_INTERNAL = ["idempotency-key", "if-match", "if-none-match", "if-unmodified-since"];
 
 /**
  * Returns a plugin for `gateway.register` that forwards `routes` to services, with their bodies and
  * end-to-end headers.
  *
- * A request that may have reached a service is retried only if it is a read, a PUT or DELETE
- * without a precondition, or has an `Idempotency-Key` on one of `idempotencyKeyRoutes`.
+ * A request that may have reached a service is retried only if it is a read, is one of
+ * `repeatableRoutes`, or has an `Idempotency-Key` on one of `idempotencyKeyRoutes`.
  *
  * @param routes Route names such as `GET /orders/:id`.
  * @throws {ClusterError} `invalid-option`
@@ -81,12 +88,15 @@ export function forwardRoutes(
     idempotencyKeyRoutes = parsed
       .filter(({ method }) => method === "POST")
       .map(({ route }) => route),
+    repeatableRoutes = [],
+    isPublic = false,
     internalHeaders,
   } = validate.options("forwardRoutes", options, RULES);
   const internal = internalHeaders?.map((name) => name.toLowerCase());
   const dropped = new Set([...HOP_BY_HOP, ...(internal ?? [])]);
   const headersOf = (request: FastifyRequest): string[] =>
     options.prepare && !internal ? NEVER_INTERNAL : forwardedHeaders(request, dropped);
+  const config: ForwardedRoute = { forwarded: { isPublic, isRaw: false } };
 
   return async (gateway) => {
     gateway.removeAllContentTypeParsers();
@@ -97,12 +107,15 @@ export function forwardRoutes(
     for (const { route, method, url } of parsed) {
       const isRead = isReadMethod(method);
       const honorsKey = idempotencyKeyRoutes.includes(route);
+      const isHarmless = isRead || repeatableRoutes.includes(route);
       gateway.route({
         method,
         url,
+        config,
         handler: async (request, reply) => {
           const received = apiRequest(request, headersOf(request));
-          const isRepeatable = isRead || isRepeatableWrite(method, received.headers, honorsKey);
+          const isRepeatable =
+            isHarmless || (honorsKey && Boolean(received.headers["idempotency-key"]));
           const sent = method === "POST" && !isRepeatable ? prepare(received) : received;
           const outcome = await services.forward(route, sent, isRepeatable);
           if (outcome.kind === "answered") {
@@ -119,27 +132,12 @@ export function forwardRoutes(
   };
 }
 
-function isRepeatableWrite(
-  method: string,
-  headers: ApiRequest["headers"],
-  honorsKey: boolean,
-): boolean {
-  if (honorsKey && headers["idempotency-key"]) return true;
-  if (method !== "PUT" && method !== "DELETE") return false;
-  // If the first attempt was applied, a retry would fail its precondition and report 412.
-  return PRECONDITIONS.every((name) => headers[name] === undefined);
-}
-
 /** Returns the names of the request headers that a service receives. */
-function forwardedHeaders(
-  { headers, server }: FastifyRequest,
-  dropped: ReadonlySet<string>,
-): string[] {
+function forwardedHeaders({ headers }: FastifyRequest, dropped: ReadonlySet<string>): string[] {
   // `Connection` lists further hop-by-hop headers.
   const alsoDropped = (headers.connection ?? "")
     .split(",")
     .map((name) => name.trim().toLowerCase());
-  if (server.hasDecorator(HAS_TOKENS)) alsoDropped.push("authorization");
   return Object.keys(headers).filter(
     (name) =>
       !dropped.has(name) && !alsoDropped.includes(name) && !name.startsWith(INTERNAL_PREFIX),

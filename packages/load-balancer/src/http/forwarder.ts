@@ -183,6 +183,9 @@ export class Forwarder {
       body,
       pickContext: this.#pickContext(request, stickyId),
       ...(protocol !== undefined && { upgrade: protocol }),
+      ...(settings.isIdempotent && {
+        idempotent: synchronous("isIdempotent", settings.isIdempotent(request)),
+      }),
     };
     const exchange = new Exchange(request, response, this.#context, {
       acceptsTrailers: head.acceptsTrailers,

@@ -37,6 +37,13 @@ export interface ProxyHandlerOptions extends Pick<
   readonly forwarding?: ForwardingOptions;
   /** Returns a request's hash key, priority or other pick context. `affinity` is added to it. */
   readonly context?: (request: IncomingMessage) => PickContext | undefined;
+  /**
+   * Returns whether a request may be sent again after an endpoint may have received it. Exclude a
+   * PUT or DELETE if its first attempt could finish late and undo a later write.
+   *
+   * @default true for GET, HEAD, OPTIONS, TRACE, PUT and DELETE (RFC 9110 §9.2.2)
+   */
+  readonly isIdempotent?: (request: IncomingMessage) => boolean;
   /** Sends the requests of one session to the same endpoint. @default none */
   readonly affinity?: SessionAffinity;
   /**
@@ -134,6 +141,7 @@ const RULES: OptionRules<ProxyHandlerOptions> = {
     via: matching("an HTTP token with an optional port", /^[\w!#$%&'*+.^`|~-]+(:\d+)?$/),
   }),
   context: is.function,
+  isIdempotent: is.function,
   affinity: is.options<{ cookie?: string; attributes?: string; header?: string }>({
     cookie: matching("a cookie name", /^[!-:<>-~]+$/),
     attributes: matching('a string such as "; Path=/; Secure"', /^(?: *;[\t -~]*)?$/),

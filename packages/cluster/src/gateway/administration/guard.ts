@@ -1,11 +1,11 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Access, Role } from "../../nodes/machines/access.ts";
+import { withoutAdminPath } from "../http/admin-path.ts";
 import { sendProblem } from "../http/answers.ts";
+import { forwardingOf } from "../http/forwarded-route.ts";
+import { isReadMethod } from "../http/route-name.ts";
 import type { Log } from "../../supervisor/log.ts";
 import { isFromOwnPage } from "../own-page.ts";
-
-/** Decorator of a gateway that checks tokens. It must not forward `Authorization` to services. */
-export const HAS_TOKENS = "quorateHasTokens";
 
 /** Routes for load balancers and monitoring. They need no token and expose no stored data. */
 const PUBLIC_ROUTES = ["/healthz"];
@@ -15,13 +15,17 @@ const ADMIN_PATHS = ["/config", "/files", "/keys", "/nodes", "/processes"];
 /** Backups expose all data at once, so even reading them needs the admin role. */
 const BACKUPS = /^\/(stores\/|backup(\/|$))/;
 
-/** Requires a token with the role that each route needs. Other requests get 401 or 403. */
+/**
+ * Requires a token with the role that each route needs. Other requests get 401 or 403. A service
+ * never receives a cluster token.
+ */
 export function guard(gateway: FastifyInstance, access: Access, log?: Pick<Log, "info">): void {
-  gateway.decorate(HAS_TOKENS, true);
   gateway.addHook("onRequest", (request, reply, done) => {
     const needed = roleFor(request);
+    const permission = access.check(request.headers.authorization, needed ?? "read");
+    if (permission.kind === "granted" && forwardingOf(request))
+      delete request.headers.authorization;
     if (needed === undefined) return done();
-    const permission = access.check(request.headers.authorization, needed);
     if (permission.kind === "granted") {
       const { method, url } = request;
       if (needed === "admin") log?.info("administration", { by: permission.name, method, url });
@@ -59,10 +63,15 @@ export function rejectCrossSite(gateway: FastifyInstance): void {
 }
 
 /** Uses the matched route, because the same path can be encoded in many ways. */
-function roleFor({ method, routeOptions: { url: route = "" } }: FastifyRequest): Role | undefined {
+function roleFor(request: FastifyRequest): Role | undefined {
+  const isRead = isReadMethod(request.method);
+  const forwarded = forwardingOf(request);
+  if (forwarded?.isPublic) return undefined;
+  if (forwarded) return isRead ? "read" : "write";
+  const route = withoutAdminPath(request.routeOptions.url ?? "");
   if (PUBLIC_ROUTES.includes(route)) return undefined;
   if (BACKUPS.test(route)) return "admin";
-  if (method === "GET" || method === "HEAD" || method === "OPTIONS") return "read";
+  if (isRead) return "read";
   const isAdministration = ADMIN_PATHS.some(
     (each) => route === each || route.startsWith(`${each}/`),
   );

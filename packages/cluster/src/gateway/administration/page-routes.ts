@@ -49,7 +49,8 @@ export function pageRoutes(
     },
   );
   void gateway.register(async (pages) => {
-    for (const [path, { headers, body }] of await dashboardFiles(options)) {
+    const { prefix } = pages;
+    for (const [path, { headers, body }] of await dashboardFiles({ ...options, prefix })) {
       pages.get(path, (_request, reply) => reply.headers(headers).send(body));
     }
   });

@@ -1,6 +1,7 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { FastifyInstance } from "fastify";
 import type { Access } from "../../nodes/machines/access.ts";
+import { withoutAdminPath } from "../http/admin-path.ts";
 import { sendProblem } from "../http/answers.ts";
 
 /** Limits each client to `requests` per fixed window. Further requests get 429. */
@@ -52,7 +53,7 @@ export function limitRate(
   });
   // The plugin's own hook would cover only the routes that are added after it has loaded.
   gateway.addHook("onRequest", async (request, reply) => {
-    if (HEALTH_ROUTES.includes(request.routeOptions.url ?? "")) return undefined;
+    if (HEALTH_ROUTES.includes(withoutAdminPath(request.routeOptions.url ?? ""))) return undefined;
     const usage = await count(request);
     if (usage.isAllowed || !usage.isExceeded) return undefined;
     const seconds = Math.max(1, usage.ttlInSeconds);

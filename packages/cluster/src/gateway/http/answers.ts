@@ -32,20 +32,41 @@ const PROBLEM_TYPE = { "content-type": "application/problem+json" };
 const RETRY_AFTER = { "retry-after": "1" };
 /** `ClusterError` codes that are caused by the request. */
 const CLIENT_ERROR_CODES = ["invalid-option", "bad-input"];
+/** Lock errors that contention or an outage causes, as opposed to a bug in the handler. */
+const TRANSIENT_LOCK_ERRORS: readonly unknown[] = [
+  "acquire-timeout",
+  "lock-lost",
+  "session-expired",
+  "unreachable",
+  "overloaded",
+  "stopped",
+];
 
-/** Creates a response with `value` as its JSON body. `undefined` gives an empty body. */
+/**
+ * Creates a response with `value` as its JSON body. `undefined` gives an empty body. A `Map` is
+ * sent as an object, and a `Set` as an array.
+ */
 export function respond(
   status: number,
   value: unknown,
   headers: Readonly<Record<string, string>> = {},
 ): ApiResponse {
-  // A promise would silently be serialized as an empty object.
+  let body = JSON.stringify(value) ?? "";
+  // A replacer is slow, and the values that need it appear as empty objects.
+  if (body.includes("{}")) body = JSON.stringify(value, replaceOpaque);
+  return { status, headers: { "content-type": JSON_TYPE, ...plainHeaders(headers) }, body };
+}
+
+function replaceOpaque(key: string, value: unknown): unknown {
+  if (value instanceof Set) return [...value];
+  const subject = key === "" ? "the value of respond" : `${key} in the value of respond`;
   if (value instanceof Promise) {
     value.catch(() => {}); // An unhandled rejection would end the service.
-    throw new TypeError("the value of respond is a promise; await it first");
+    throw new TypeError(`${subject} is a promise; await it first`);
   }
-  const body = JSON.stringify(value) ?? "";
-  return { status, headers: { "content-type": JSON_TYPE, ...plainHeaders(headers) }, body };
+  if (!(value instanceof Map)) return value;
+  if ([...value.keys()].every((each) => typeof each !== "object")) return Object.fromEntries(value);
+  throw new TypeError(`${subject} is a Map with objects as keys; convert it to an array`);
 }
 
 /** Converts a `Headers` or a `Map`, which would otherwise be serialized as an empty object. */
@@ -76,6 +97,32 @@ export function unknownOutcome(reason: string): ApiResponse {
   return problem(504, detail, { outcome: "unknown" });
 }
 
+/** The response to a request whose handler is still running. */
+export function timedOut(method: string, timeoutMs: number): ApiResponse {
+  const reason = `the handler exceeded requestTimeoutMs, ${timeoutMs} ms`;
+  return isReadMethod(method) ? problem(504, reason) : unknownOutcome(reason);
+}
+
+/** A write that did not commit, as an exception that carries its response. */
+export class UncommittedWrite extends Error {
+  override readonly name = "UncommittedWrite";
+  readonly response: ApiResponse;
+
+  constructor(reason: string, response: ApiResponse) {
+    super(`the write did not commit: ${reason}`);
+    this.response = response;
+  }
+
+  /** Hono's default error handler calls this. */
+  getResponse(): Response {
+    return toResponse(this.response);
+  }
+}
+
+export function toResponse({ status, headers, body }: ApiResponse): Response {
+  return new Response(body as string, { status, headers });
+}
+
 /** The route that threw, and where to report it. */
 interface FailedRoute {
   readonly method: string;
@@ -91,18 +138,21 @@ interface FailedRoute {
  * with their message. Anything else is a bug: it is logged with its stack, and the client gets 500
  * without details.
  */
-export function errorResponse(error: unknown, route: FailedRoute): ApiResponse {
+export function responseToError(error: unknown, route: FailedRoute): ApiResponse {
+  if (error instanceof UncommittedWrite) return error.response;
   const { method, url, isReadOnly = false, log } = route;
   const { code, statusCode } = Object(error) as { code?: unknown; statusCode?: unknown };
   const isRead = isReadOnly || isReadMethod(method);
   const isStoreFailure =
     code === "unavailable" ||
+    isTransientLockError(error) ||
     (error instanceof QuorateError && code === "unknown") ||
     (error instanceof KvError && code !== "invalid-option");
   if (isStoreFailure) {
     // The handler may have committed a write before the call that failed.
     if (!isRead) return unknownOutcome(messageOf(error));
-    return problem(503, `the cluster is unavailable: ${messageOf(error)}`);
+    const prefix = isTransientLockError(error) ? "" : "the cluster is unavailable: ";
+    return problem(503, prefix + messageOf(error));
   }
   if (error instanceof ClusterError) {
     if (CLIENT_ERROR_CODES.includes(error.code)) return problem(400, error.message);
@@ -119,6 +169,13 @@ export function errorResponse(error: unknown, route: FailedRoute): ApiResponse {
   (log ?? standardErrorLog()).error(`${method} ${url} failed`, { error: logged });
   const detail = "internal error; the server's log has the details";
   return problem(500, detail, isRead ? {} : { outcome: "unknown" });
+}
+
+/** Checks the name instead of the class, so that this module does not load the lock package. */
+function isTransientLockError(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  const isLockError = ["LockError", "AcquireTimeout", "LockLost"].includes(error.name);
+  return isLockError && TRANSIENT_LOCK_ERRORS.includes(Reflect.get(error, "code"));
 }
 
 let defaultLog: Log | undefined;

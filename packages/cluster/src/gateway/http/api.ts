@@ -1,22 +1,22 @@
 import { type Clock, systemClock } from "@quorate/runtime";
 import { critical, describeKind, is, messageOf, type OptionRules } from "@quorate/runtime/options";
 import type { Transport, Unsubscribe } from "@quorate/transport";
-import type { ValidateFunction } from "ajv";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";
 import { validateHeaderName, validateHeaderValue } from "node:http";
 import { ClusterError, validate } from "../../cluster-error.ts";
 import {
   type ApiResponse,
-  errorResponse,
   plainHeaders,
   problem,
   respond,
+  responseToError,
   sendAnswer,
+  timedOut,
 } from "./answers.ts";
 import { SERVER_RULES, type ServerOptions } from "./problem-server.ts";
-import { parseRouteName } from "./route-name.ts";
-import { ajv, describeSchemaErrors, headerSchema } from "./schemas.ts";
+import { isReadMethod, parseRouteName } from "./route-name.ts";
+import { compileSchema, type RequestPart, type SchemaCheck } from "./schemas.ts";
 
 type Strings = Readonly<Record<string, string | undefined>>;
 
@@ -49,8 +49,8 @@ const PROTOCOL = "quorate/api";
 export const TRANSPORT_PORT = "transportPort";
 /** Separates a message's JSON head from its body. Serialized JSON contains no raw newline. */
 const NEWLINE = 0x0a;
-
-type RequestPart = keyof ApiRoute["schemas"];
+/** The transport's limit for a message. */
+const MAX_RESPONSE_BYTES = 16 * 2 ** 20;
 
 const SCHEMA_RULES: OptionRules<ApiRoute["schemas"]> = {
   params: critical(is.anything),
@@ -63,13 +63,14 @@ interface CompiledRoute {
   readonly method: string;
   readonly url: string;
   readonly route: ApiRoute;
-  readonly validators: ReadonlyMap<RequestPart, ValidateFunction>;
+  readonly validators: ReadonlyMap<RequestPart, SchemaCheck>;
 }
 
 /** The routes of a service, which it can serve over HTTP and over the cluster's transport. */
 export class Api {
   readonly #routes: ReadonlyMap<string, CompiledRoute>;
   readonly #log: ServerOptions["log"];
+  readonly #timeoutMs: number | undefined;
   readonly #clock: Clock;
   readonly #inFlight = new Set<Promise<unknown>>();
 
@@ -81,7 +82,9 @@ export class Api {
   ) {
     this.#clock = clock;
     validate.argument("routes", routes, is.object());
-    this.#log = validate.options("Api", options, SERVER_RULES).log;
+    const { log, requestTimeoutMs } = validate.options("Api", options, SERVER_RULES);
+    this.#log = log;
+    this.#timeoutMs = requestTimeoutMs;
     this.#routes = new Map(
       Object.entries(routes).map(([name, route]) => [name, compileRoute(name, route)]),
     );
@@ -94,13 +97,16 @@ export class Api {
     const { method, url, route, validators } = compiled;
     try {
       const parsed = { ...request, body: parseBody(request.body, validators.has("body")) };
-      for (const [part, isValid] of validators) {
-        if (isValid(parsed[part])) continue;
-        return problem(400, describeSchemaErrors(isValid.errors ?? [], part));
+      for (const [part, check] of validators) {
+        // A check converts values and adds defaults in place.
+        if (part !== "body") parsed[part] = { ...parsed[part] };
+        const violation = check(parsed[part]);
+        if (violation !== undefined) return problem(400, violation);
       }
+      if (!isReadMethod(method)) requireParameters(parsed.params, route);
       return checkResponse(await route.handle(parsed));
     } catch (error) {
-      return errorResponse(error, { method, url, log: this.#log });
+      return responseToError(error, { method, url, log: this.#log });
     }
   }
 
@@ -143,9 +149,26 @@ export class Api {
     const startMs = this.#clock.now();
     const [head, body] = decodeMessage<ApiRequest & { name: string }>(message);
     const request = { params: head.params, query: head.query, headers: head.headers, body };
-    const answer = await this.handle(head.name, request);
-    const { status, headers } = answer;
-    return encodeMessage({ status, headers, workedMs: this.#clock.now() - startMs }, answer.body);
+    const encode = ({ status, headers, body: sent }: ApiResponse): Uint8Array =>
+      encodeMessage({ status, headers, workedMs: this.#clock.now() - startMs }, sent);
+    const response = encode(await this.#handleInTime(head.name, request));
+    if (response.length <= MAX_RESPONSE_BYTES) return response;
+    const size = `${response.length} bytes, and the limit is ${MAX_RESPONSE_BYTES}`;
+    return encode(problem(502, `the handler has finished, but its response has ${size}`));
+  }
+
+  #handleInTime(name: string, request: ApiRequest): Promise<ApiResponse> {
+    const timeoutMs = this.#timeoutMs;
+    const method = this.#routes.get(name)?.method;
+    const handled = this.handle(name, request);
+    if (timeoutMs === undefined || method === undefined) return handled;
+    return new Promise((resolve) => {
+      const timer = this.#clock.setTimer(timeoutMs, () => resolve(timedOut(method, timeoutMs)));
+      void handled.then((response) => {
+        timer.cancel();
+        resolve(response);
+      });
+    });
   }
 }
 
@@ -195,16 +218,25 @@ function compileRoute(name: string, route: ApiRoute): CompiledRoute {
   const { method, url } = parseRouteName(name);
   validate.argument(`route ${name}`, route, is.object("an object with `handle`", ["handle"]));
   const schemas = validate.options(`the schemas of ${name}`, route.schemas, SCHEMA_RULES);
-  const validators = new Map<RequestPart, ValidateFunction>();
+  const validators = new Map<RequestPart, SchemaCheck>();
   for (const [part, schema] of Object.entries(schemas) as [RequestPart, object][]) {
     try {
-      validators.set(part, ajv.compile(part === "headers" ? headerSchema(schema) : schema));
+      validators.set(part, compileSchema(part, schema));
     } catch (cause) {
       const message = `the ${part} schema of ${name} is invalid: ${messageOf(cause)}`;
       throw new ClusterError("invalid-option", message, { cause });
     }
   }
   return { method, url, route, validators };
+}
+
+/** The router matches `/rooms//ada`. A write accepts that only if its schema has decided. */
+function requireParameters(params: Strings, { schemas }: ApiRoute): void {
+  const { properties = {} } = (schemas?.params ?? {}) as { readonly properties?: object };
+  for (const name in params) {
+    if (params[name] !== "" || name === "*" || name in properties) continue;
+    throw clientError(`params.${name} must not be empty`);
+  }
 }
 
 /** Catches a handler that returns its data, or nothing, instead of a response. */

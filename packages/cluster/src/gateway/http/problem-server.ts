@@ -9,16 +9,29 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { validate } from "../../cluster-error.ts";
 import type { Log } from "../../supervisor/log.ts";
-import { errorResponse, problem, sendAnswer, sendProblem } from "./answers.ts";
+import { problem, responseToError, sendAnswer, sendProblem } from "./answers.ts";
+import { trackConnections } from "./connections.ts";
+import { forwardingOf } from "./forwarded-route.ts";
+import { REQUEST_TIMEOUT_MS, RESPONSE_GRACE_MS } from "./request-timeout.ts";
 import { ajv, describeSchemaErrors } from "./schemas.ts";
 
 /** Options for `createProblemServer` and `Api`. */
 export interface ServerOptions {
   /** Receives unexpected exceptions of routes, with their stacks. @default standard error */
   readonly log?: Pick<Log, "error"> | undefined;
+  /**
+   * The time that a request may take. An `Api` responds to a slower call over the transport with
+   * 504. A closing server waits a second longer, and then closes its connections.
+   *
+   * @default no limit for an `Api`, and 7_000 for a server
+   */
+  readonly requestTimeoutMs?: number | undefined;
 }
 
-export const SERVER_RULES: OptionRules<ServerOptions> = { log: is.object("a Log", ["error"]) };
+export const SERVER_RULES: OptionRules<ServerOptions> = {
+  log: is.object("a Log", ["error"]),
+  requestTimeoutMs: is.integer({ min: 1 }),
+};
 
 const MAX_BODY_BYTES = 64 * 1_024;
 /** A URL in an error response is truncated to this length. */
@@ -39,7 +52,11 @@ export function createProblemServer(
   tls?: SecureContextOptions,
   options: ServerOptions = {},
 ): FastifyInstance {
-  const { log } = validate.options("createProblemServer", options, SERVER_RULES);
+  const { log, requestTimeoutMs = REQUEST_TIMEOUT_MS } = validate.options(
+    "createProblemServer",
+    options,
+    SERVER_RULES,
+  );
   const routes = new RouteTable();
   const sendError = (
     error: unknown,
@@ -50,7 +67,7 @@ export function createProblemServer(
     const isReadOnly = Reflect.get(Object(config), "isReadOnly") === true;
     return sendAnswer(
       reply,
-      errorResponse(error, { method: request.method, url, isReadOnly, log }),
+      responseToError(error, { method: request.method, url, isReadOnly, log }),
     );
   };
   const server: FastifyInstance = fastify({
@@ -61,7 +78,10 @@ export function createProblemServer(
     frameworkErrors: (error, request, reply) =>
       void sendError(error, request as FastifyRequest, reply as FastifyReply),
     clientErrorHandler: rejectMalformed,
+    return503OnClosing: false,
   });
+  const endConnections = trackConnections(server.server);
+  server.addHook("preClose", async () => endConnections(requestTimeoutMs + RESPONSE_GRACE_MS));
   server.addHook("onRoute", ({ method, url }) => routes.add([method].flat(), url));
   server.setValidatorCompiler(({ schema }) => ajv.compile(schema));
   server.setSchemaErrorFormatter(
@@ -127,7 +147,7 @@ function handleUnknownRoutes(server: FastifyInstance, routes: RouteTable): void 
 function rejectOtherEncodings(server: FastifyInstance): void {
   server.addHook("onRequest", (request, reply, done) => {
     const { "content-encoding": encoding = "identity" } = request.headers;
-    if (encoding.toLowerCase() === "identity") return done();
+    if (encoding.toLowerCase() === "identity" || forwardingOf(request)?.isRaw) return done();
     void reply.header("accept-encoding", "identity");
     sendProblem(
       reply,

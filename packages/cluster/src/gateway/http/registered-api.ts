@@ -1,31 +1,24 @@
-import { createRegistry } from "@quorate/registry";
-import { pause, systemClock } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import type { AddressInfo } from "node:net";
 import { validate } from "../../cluster-error.ts";
 import type { JoinedCluster } from "../../nodes/parts.ts";
 import type { SupervisedProgram } from "../../supervisor/supervised-program.ts";
 import { problem, respond } from "./answers.ts";
-import { Api, type ApiRoutes, TRANSPORT_PORT } from "./api.ts";
+import { Api, type ApiRoute, type ApiRoutes, TRANSPORT_PORT } from "./api.ts";
 import { createProblemServer } from "./problem-server.ts";
+import { registerInstance } from "./registration.ts";
+import { REQUEST_TIMEOUT_MS } from "./request-timeout.ts";
 
 const HOST = "127.0.0.1";
-/** A crashed service stays registered this long. The gateway's health checks notice it sooner. */
-const TTL_SECONDS = 5;
-/** Timeout for deregistering. If the nodes are down, the registration expires after its TTL. */
-const LEAVE_TIMEOUT_MS = 1_000;
-/** Long enough for a gateway to see the deregistration, or to fail two health checks. */
-const DRAIN_MS = 2_000;
-/** Maximum time that `stop` waits for requests in flight. */
-const IN_FLIGHT_TIMEOUT_MS = 2_000;
+const READY = "GET /health/ready";
 
 /**
  * Starts a service and registers it, so that `BalancedServices` finds it. The routes are served
  * over the cluster's transport, and over HTTP on a free port of 127.0.0.1.
  *
- * Adds `GET /health/live`, and `GET /health/ready` (also `/health`), which responds 503 during
- * shutdown. A store without a leader does not affect readiness, because it affects all instances
- * equally.
+ * Unless `routes` has them, adds `GET /health/live`, and `GET /health/ready` (also `/health`), which
+ * is the gateway's health check. A store without a leader does not affect readiness, because it
+ * affects all instances equally.
  *
  * @param service The name that all instances of the service register under.
  * @internal
@@ -33,41 +26,33 @@ const IN_FLIGHT_TIMEOUT_MS = 2_000;
 export async function startRegisteredApi(
   service: string,
   routes: ApiRoutes,
-  { id, host, priority = 0, nodes, coordination }: JoinedCluster,
+  cluster: JoinedCluster,
+  requestTimeoutMs: number = REQUEST_TIMEOUT_MS,
 ): Promise<SupervisedProgram> {
   validate.argument("service", service, is.nonEmptyString);
-  const { transport } = nodes;
+  const { transport } = cluster.nodes;
   let isReady = true;
-  const api = new Api({ ...routes, ...healthRoutes(() => isReady) });
+  const builtIn = healthRoutes(() => isReady);
+  const served = { ...builtIn, ...routes };
+  const ready: ApiRoute = {
+    ...served[READY]!,
+    handle: (request) => (isReady ? served : builtIn)[READY]!.handle(request),
+  };
+  const api = new Api({ ...served, [READY]: ready }, { requestTimeoutMs });
   const stopServing = api.serve(transport);
-  const server = createProblemServer();
+  const server = createProblemServer(undefined, { requestTimeoutMs });
   api.serveHttp(server);
   await server.listen({ host: HOST, port: 0 });
-  const { port } = server.server.address() as AddressInfo;
-  const metadata = { [TRANSPORT_PORT]: String(transport.address.port) };
-  const registration = await createRegistry(coordination)
-    .register({ service, id, host, port, metadata, priority }, { ttlSeconds: TTL_SECONDS })
-    .catch(async (error: unknown) => {
-      stopServing();
-      await server.close();
-      throw error;
-    });
-  return {
-    // Keep serving until the gateways have seen the deregistration.
-    drain: async () => {
-      await registration.deregister();
-      isReady = false;
-      await pause(systemClock, DRAIN_MS, []);
-    },
-    stop: async () => {
-      isReady = false;
-      const left = registration.deregister();
-      await Promise.race([left, pause(systemClock, LEAVE_TIMEOUT_MS, [])]);
-      await server.close();
-      await pause(systemClock, IN_FLIGHT_TIMEOUT_MS, [], api.settled());
+  const instance = {
+    port: (server.server.address() as AddressInfo).port,
+    metadata: { [TRANSPORT_PORT]: String(transport.address.port) },
+    failHealthCheck: () => void (isReady = false),
+    close: async () => {
+      await Promise.all([server.close(), api.settled()]);
       stopServing();
     },
   };
+  return registerInstance(service, instance, cluster);
 }
 
 /** @internal */
@@ -80,7 +65,7 @@ export function healthRoutes(isReady: () => boolean): ApiRoutes {
   };
   return {
     "GET /health": ready,
-    "GET /health/ready": ready,
+    [READY]: ready,
     "GET /health/live": { schemas, handle: async () => respond(200, { status: "live" }) },
   };
 }

@@ -1,0 +1,113 @@
+/** Serves a web-standard handler to the cluster's gateways over HTTP. */
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { type Clock, systemClock, type Timer } from "@quorate/runtime";
+import { describeKind, messageOf } from "@quorate/runtime/options";
+import { createRequest, sendResponse } from "@remix-run/node-fetch-server";
+import type { TlsFiles } from "../../nodes/machines/certificates.ts";
+import { READY_PATH, SERVED_BY, WORKED_MS } from "./service-protocol.ts";
+import { type ApiResponse, problem, timedOut } from "./answers.ts";
+import { trackConnections } from "./connections.ts";
+import { errorResponse } from "./fetch-responses.ts";
+import type { ListeningInstance } from "./registration.ts";
+
+/** Where an instance listens. With `tls`, it accepts only the cluster's own certificates. */
+export interface ServiceAddress {
+  readonly host: string;
+  readonly port: number;
+  readonly tls?: TlsFiles | undefined;
+}
+
+interface FetchService {
+  readonly id: string;
+  readonly handle: (request: Request) => Promise<Response> | Response;
+  readonly timeoutMs: number;
+}
+
+export async function serveFetch(
+  service: FetchService,
+  { host, port, tls }: ServiceAddress,
+  clock: Clock = systemClock,
+): Promise<ListeningInstance> {
+  let isReady = true;
+  const server = tls ? createTlsServer({ ...tls, requestCert: true }) : createServer();
+  // Only gateways close idle connections, so that a request never meets one that is closing.
+  server.keepAliveTimeout = 0;
+  server.on("request", (incoming: IncomingMessage, outgoing: ServerResponse) => {
+    if (incoming.url === READY_PATH) outgoing.writeHead(isReady ? 204 : 503).end();
+    else void respond(service, incoming, outgoing, clock);
+  });
+  const endConnections = trackConnections(server);
+  await once(server.listen(port, host), "listening");
+  return {
+    port: (server.address() as AddressInfo).port,
+    ...(tls && { scheme: "https" }),
+    failHealthCheck: () => void (isReady = false),
+    close: async () => {
+      endConnections(service.timeoutMs);
+      await once(server.close(), "close");
+    },
+  };
+}
+
+async function respond(
+  { id, handle, timeoutMs }: FetchService,
+  incoming: IncomingMessage,
+  outgoing: ServerResponse,
+  clock: Clock,
+): Promise<void> {
+  const startMs = clock.now();
+  outgoing.setHeader(SERVED_BY, id);
+  let request: Request;
+  try {
+    // The gateway has replaced the forwarding headers that it does not trust.
+    request = createRequest(incoming, outgoing, { trustProxy: true });
+  } catch (error) {
+    return abandon(outgoing, problem(400, messageOf(error)));
+  }
+  let timer: Timer | undefined;
+  const startTimer = (): void => {
+    timer = clock.setTimer(timeoutMs, () => abandon(outgoing, timedOut(request.method, timeoutMs)));
+  };
+  // The time of an upload is the client's, not the handler's.
+  if (request.body) incoming.once("end", startTimer);
+  else startTimer();
+  const response = await call(handle, request);
+  incoming.off("end", startTimer);
+  timer?.cancel();
+  if (!response || outgoing.headersSent) return void response?.body?.cancel().catch(() => {});
+  outgoing.setHeader(WORKED_MS, clock.now() - startMs);
+  try {
+    await sendResponse(outgoing, response);
+  } catch (error) {
+    if (request.signal.aborted) return;
+    const failure = errorResponse(error, request);
+    // Ending a started response would make a truncated body look complete.
+    if (outgoing.headersSent) outgoing.destroy();
+    else await sendResponse(outgoing, failure).catch(() => outgoing.destroy());
+  }
+}
+
+/** Returns nothing if the handler failed after the request was aborted. */
+async function call(
+  handle: FetchService["handle"],
+  request: Request,
+): Promise<Response | undefined> {
+  try {
+    const response = await handle(request);
+    if (typeof response?.headers?.get === "function") return response;
+    throw new TypeError(`fetch must return a Response, not ${describeKind(response)}`);
+  } catch (error) {
+    return request.signal.aborted ? undefined : errorResponse(error, request);
+  }
+}
+
+/** Sends a complete response, but closes the connection instead of ending it, to abort the signal. */
+function abandon(outgoing: ServerResponse, { status, headers, body }: ApiResponse): void {
+  const length = Buffer.byteLength(body);
+  outgoing.writeHead(status, { ...headers, "content-length": length, connection: "close" });
+  outgoing.flushHeaders();
+  outgoing.write(body, () => outgoing.destroy());
+}
