@@ -1,7 +1,8 @@
 import { Access, generateToken, type Role, ROLES } from "../src/nodes/machines/access.ts";
 import { describe, expect, it } from "vitest";
 import { guard } from "../src/gateway/administration/guard.ts";
-import { createProblemServer } from "../src/gateway/http/index.ts";
+import { createProblemServer, respond } from "../src/gateway/http/index.ts";
+import { forwardRoutes } from "../src/gateway/services.ts";
 
 const tokens = ROLES.map((role) => generateToken(role, role));
 const logged: string[] = [];
@@ -20,12 +21,21 @@ const ROUTES = [
   "POST /nodes/:id/remove",
   "GET /stores/:name/backup",
   "GET /backup",
+  "GET /_cluster/healthz",
+  "GET /_cluster/backup",
+  "PATCH /_cluster/config",
   "POST /backup/restore/begin",
 ];
 for (const route of ROUTES) {
   const [method = "", url = ""] = route.split(" ");
   gateway.route({ method, url, handler: async () => ({ done: true }) });
 }
+
+const service = {
+  forward: async () => ({ kind: "answered", service: "s1", answer: respond(200, {}) }),
+};
+void gateway.register(forwardRoutes(service, ["GET /stores/:id", "PUT /files/:name"]));
+void gateway.register(forwardRoutes(service, ["POST /login"], { isPublic: true }));
 
 async function statusOf(request: string, role?: Role): Promise<number> {
   const [method, url = ""] = request.split(" ");
@@ -46,6 +56,13 @@ describe("the guard of a gateway", () => {
     ["GET /stores/shard-1/backup", [401, 403, 403, 200]],
     ["GET /backup", [401, 403, 403, 200]],
     ["POST /backup/restore/begin", [401, 403, 403, 200]],
+    ["GET /_cluster/healthz", [200, 200, 200, 200]],
+    ["GET /_cluster/backup", [401, 403, 403, 200]],
+    ["PATCH /_cluster/config", [401, 403, 403, 200]],
+    // A service's routes are never admin routes, whatever their paths.
+    ["GET /stores/12", [401, 200, 200, 200]],
+    ["PUT /files/menu", [401, 403, 200, 200]],
+    ["POST /login", [200, 200, 200, 200]],
     // Different encodings of the same route.
     ["POST /%6eodes/n1/remove", [401, 403, 403, 200]],
     ["POST /nodes/n1/remove?x=/healthz", [401, 403, 403, 200]],

@@ -49,7 +49,16 @@ type ApplicationOptions = Pick<
 
 /** The number of minutes of live counts on the dashboard. */
 const DASHBOARD_MINUTES = 15;
-const NEW_ORDER_ROUTES = ["POST /orders", "PUT /orders/:id", "PUT /purchases/:id", CART_ORDER];
+/** An order never changes, so a late duplicate of these is harmless. */
+const CREATE_ONLY_ROUTES = ["PUT /orders/:id", "PUT /purchases/:id"];
+const NEW_ORDER_ROUTES = ["POST /orders", ...CREATE_ONLY_ROUTES, CART_ORDER];
+/** The overwriting routes that cannot evaluate a precondition. */
+const UNCONDITIONAL_ROUTES = new Set([
+  "PUT /orders/:id/review",
+  "PUT /orders/:id/review/photo",
+  "PUT /supplies",
+  ...CART_ROUTES.filter((route) => !route.startsWith("GET")),
+]);
 const CLOSED_NOTICE = {
   level: "warning",
   headline: "New orders are disabled",
@@ -148,11 +157,16 @@ export class OrderGateway {
       rank,
     } = this.#dependencies;
     this.#config = config;
-    server.addHook("onRequest", ({ method, routeOptions: { url } }, reply, done) => {
-      if (this.#acceptsOrders() || !NEW_ORDER_ROUTES.includes(`${method} ${url}`)) return done();
+    server.addHook("onRequest", ({ method, headers, routeOptions: { url } }, reply, done) => {
+      const route = `${method} ${url}`;
+      if ((headers["if-match"] ?? headers["if-none-match"]) && UNCONDITIONAL_ROUTES.has(route)) {
+        return void sendProblem(reply, 400, `${route} supports no If-Match or If-None-Match`);
+      }
+      if (this.#acceptsOrders() || !NEW_ORDER_ROUTES.includes(route)) return done();
       sendProblem(reply, 503, "new orders are disabled: features.acceptOrders is false");
     });
     const orderRoutes = forwardRoutes(services, [...ORDER_ROUTES, ...PURCHASE_ROUTES, CART_ORDER], {
+      repeatableRoutes: CREATE_ONLY_ROUTES,
       // The gateway generates the ID, so that it can report it if the service crashes mid-request.
       prepare: (request) => ({
         ...request,

@@ -186,7 +186,6 @@ function updateResponse(
   if (written.kind === "written" || written.copies > 0) {
     return respond(200, cartOf(customerId, itemsOf(elements)));
   }
-  const detail =
-    "the outcome is unknown: no node responded in time; it is safe to repeat the request";
+  const detail = "the outcome is unknown: no node responded in time, and the cart may still change";
   return problem(504, detail, { outcome: "unknown" });
 }

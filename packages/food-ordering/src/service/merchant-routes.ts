@@ -1,7 +1,8 @@
+import { createHash } from "node:crypto";
 import { type ApiRoutes, problem, respond } from "@quorate/cluster/http";
 import { ID_SCHEMA, ITEM_PROPERTIES, ORDER_PROPERTIES } from "../orders.ts";
 import type { MerchantCache } from "./merchant-cache.ts";
-import type { MerchantRequest, Merchants } from "./merchants.ts";
+import type { Merchant, MerchantRequest, Merchants } from "./merchants.ts";
 
 export const MERCHANT_ROUTES = [
   "GET /merchants",
@@ -61,7 +62,7 @@ export function merchantApi(
         const consistency = query["consistency"] === "bounded" ? "bounded" : "linearizable";
         const { merchant, isHit } = await cache.find(id!, consistency);
         const response = merchant
-          ? respond(200, merchant)
+          ? respond(200, merchant, { etag: `W/${tagOf(merchant)}` })
           : problem(404, `merchant ${id} not found`);
         const headers = { ...response.headers, [CACHE_STATUS_HEADER]: isHit ? CACHE_HIT : "miss" };
         return { ...response, headers };
@@ -69,14 +70,34 @@ export function merchantApi(
     },
     "PUT /merchants/:id": {
       schemas: { params: PARAMS, body: MERCHANT_SCHEMA },
-      handle: async ({ params: { id }, body }) => {
-        const outcome = await merchants.put(id!, body as MerchantRequest);
-        if (outcome.kind === "committed") return respond(200, { id, ...(body as object) });
-        const { kind, reason } = outcome;
-        if (kind === "rejected") return problem(503, `the merchant was not saved: ${reason}`);
-        const detail = `the outcome is unknown (${reason}); it is safe to repeat the request`;
-        return problem(504, detail, { outcome: kind });
+      handle: async ({ params: { id }, headers, body }) => {
+        const { "if-match": match, "if-none-match": noneMatch } = headers;
+        const request = body as MerchantRequest;
+        const isExpected = (stored: Merchant | undefined): boolean =>
+          (match === undefined || matches(match, stored)) && !matches(noneMatch ?? "", stored);
+        const outcome = await ((match ?? noneMatch) === undefined
+          ? merchants.put(id!, request)
+          : merchants.putIf(id!, request, isExpected));
+        if (outcome && outcome.kind !== "committed") {
+          const { kind, reason } = outcome;
+          if (kind === "rejected") return problem(503, `the merchant was not saved: ${reason}`);
+          const detail = `the outcome is unknown (${reason}): the merchant may still be saved`;
+          return problem(504, detail, { outcome: kind });
+        }
+        if (!outcome || ("succeeded" in outcome.result && !outcome.result.succeeded)) {
+          return problem(412, `merchant ${id} does not meet the precondition; read it again`);
+        }
+        return respond(200, { id, ...request });
       },
     },
   };
+}
+
+/** The tag is sent as a weak one only because it also stands for the compressed body. */
+function tagOf(merchant: Merchant): string {
+  return `"${createHash("sha1").update(JSON.stringify(merchant)).digest("base64url")}"`;
+}
+
+function matches(tags: string, stored: Merchant | undefined): boolean {
+  return stored !== undefined && (tags === "*" || tags.includes(tagOf(stored)));
 }

@@ -1,4 +1,4 @@
-import { type PutResult, utf8, type WriteOutcome } from "@quorate/kv";
+import { put, type PutResult, utf8, value, version, type WriteOutcome } from "@quorate/kv";
 import {
   createShardAdmin,
   createShardedKv,
@@ -63,10 +63,34 @@ export class Merchants {
     return this.#db.put(id, JSON.stringify({ id, ...request } satisfies Merchant));
   }
 
+  /**
+   * Writes a merchant unless it changes meanwhile. Resolves to undefined, and writes nothing, if
+   * `isExpected` rejects the stored merchant.
+   */
+  async putIf(
+    id: string,
+    request: MerchantRequest,
+    isExpected: (stored: Merchant | undefined) => boolean,
+  ): Promise<WriteOutcome<{ readonly succeeded: boolean }> | undefined> {
+    let stored;
+    try {
+      await this.initialize();
+      stored = await this.#db.get(id);
+    } catch (error) {
+      return rejectedBeforeWrite(error);
+    }
+    if (!isExpected(stored && parseMerchant(stored))) return undefined;
+    return this.#db.transaction({
+      compares: [stored ? value(id, "=", stored) : version(id, "=", 0)],
+      success: [put(id, JSON.stringify({ id, ...request } satisfies Merchant))],
+      failure: [],
+    });
+  }
+
   async find(id: string): Promise<Merchant | undefined> {
     await this.initialize();
-    const value = await this.#db.get(id);
-    return value && parseMerchant(value);
+    const stored = await this.#db.get(id);
+    return stored && parseMerchant(stored);
   }
 
   /** Lists the merchants whose ID is `from` or greater. */
@@ -74,8 +98,8 @@ export class Merchants {
     await this.initialize();
     const merchants: Merchant[] = [];
     const keys = { key: from, rangeEnd: "\0" };
-    for await (const { value } of this.#db.scan(keys, { limit: limit + 1 })) {
-      merchants.push(parseMerchant(value));
+    for await (const entry of this.#db.scan(keys, { limit: limit + 1 })) {
+      merchants.push(parseMerchant(entry.value));
     }
     const next = merchants[limit]?.id;
     return next === undefined ? { merchants } : { merchants: merchants.slice(0, limit), next };
@@ -93,6 +117,6 @@ export class Merchants {
   }
 }
 
-export function parseMerchant(value: Uint8Array): Merchant {
-  return JSON.parse(utf8(value)) as Merchant;
+export function parseMerchant(stored: Uint8Array): Merchant {
+  return JSON.parse(utf8(stored)) as Merchant;
 }

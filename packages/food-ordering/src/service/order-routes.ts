@@ -139,8 +139,6 @@ export function unknownPlacement(reason: string, orderId: string | undefined): A
 
 /** The response for a review whose outcome is unknown. */
 export function unknownReview(reason: string, orderId: string | undefined): ApiResponse {
-  const detail =
-    `the outcome is unknown (${reason}): the review may have been saved, or may be saved shortly. ` +
-    "It is safe to repeat the request.";
+  const detail = `the outcome is unknown (${reason}): the review may have been saved, or may be saved shortly`;
   return problem(504, detail, { outcome: "unknown", orderId });
 }

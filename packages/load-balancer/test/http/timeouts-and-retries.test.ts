@@ -34,3 +34,13 @@ it("retries an idempotent upload of up to maxRetryBodyBytes", async () => {
   expect(await send("PUT", "salad")).toBe("busy");
   expect(await send("POST", "soup")).toBe("busy");
 });
+
+it("sends a PUT once if isIdempotent excludes it", async () => {
+  const busy = await serve((_incoming, response) => response.writeHead(503).end());
+  const idle = await serve((_incoming, response) => response.end());
+  const isIdempotent = ({ method }) => method === "GET";
+  const { front, fake } = await proxied([busy.port, idle.port], { isIdempotent });
+  fake.retriesLeft = 5;
+  expect((await request(front.url, { method: "GET" })).statusCode).toBe(200);
+  expect((await request(front.url, { method: "PUT" })).statusCode).toBe(503);
+});
