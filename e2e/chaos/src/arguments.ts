@@ -18,7 +18,7 @@ export const FAULTS = [
 export type FaultName = (typeof FAULTS)[number];
 
 /** The client workloads that can run while faults are injected. */
-export const WORKLOADS = ["kv", "lock", "live", "queue"] as const;
+export const WORKLOADS = ["kv", "lock", "live", "queue", "http"] as const;
 
 export type WorkloadName = (typeof WORKLOADS)[number];
 

@@ -67,15 +67,17 @@ function interruptSignal(): AbortSignal {
   return controller.signal;
 }
 
-/** Concatenates the workloads' histories. Their operation names and keys do not overlap. */
-function formatHistories({ kv, lock }: ChaosResult): string {
-  return formatHistory(kv?.history ?? []) + formatHistory(lock?.history ?? []);
+/** Concatenates the workloads' histories. Their keys do not overlap. */
+function formatHistories({ kv, lock, http }: ChaosResult): string {
+  const keyValue = [...(kv?.history ?? []), ...(http?.history ?? [])];
+  return formatHistory(keyValue) + formatHistory(lock?.history ?? []);
 }
 
 /** Saves a failed run's histories and violation diagrams in the working directory. */
-async function saveArtifacts(name: string, { kv, lock }: ChaosResult): Promise<void> {
+async function saveArtifacts(name: string, { kv, lock, http }: ChaosResult): Promise<void> {
   if (kv) await saveHistory(name, kv, keyValueModel());
   if (lock) await saveHistory(`${name}-lock`, lock, mutexModel());
+  if (http) await saveHistory(`${name}-http`, http, keyValueModel());
   const lost = kv?.effects?.lost ?? [];
   if (lost.length > 0) process.stderr.write(`lost: ${lost.join(", ")}\n`);
 }

@@ -1,12 +1,12 @@
 import Table from "cli-table3";
-import type { KvReport, LiveCountsReport, LockReport, Report } from "./report.ts";
+import type { HttpReport, KvReport, LiveCountsReport, LockReport, Report } from "./report.ts";
 
 type Row = [string, string];
 
 /** Formats a report as a human-readable table. */
 export function formatTable(report: Report): string {
   const table = new Table({ style: { head: [], border: [] } });
-  const { crashes, faults, skipped, lock, live, queue } = report;
+  const { crashes, faults, skipped, lock, live, queue, http } = report;
   table.push(
     ...Object.entries(faults).map(([name, count]): Row => [`fault: ${name}`, String(count)]),
     ...Object.entries(skipped).map(([name, reason]): Row => [`skipped: ${name}`, reason]),
@@ -15,6 +15,7 @@ export function formatTable(report: Report): string {
     ...(lock ? lockRows(lock) : []),
     ...(live ? liveRows(live) : []),
     ...(queue ? queueRows(queue) : []),
+    ...(http ? httpRows(http) : []),
     ["seed", String(report.seed)],
   );
   return `${table.toString()}\n`;
@@ -75,6 +76,17 @@ function queueRows({
   return [
     ["queue: messages", `${acknowledged} acknowledged, ${unknown} unknown, ${delivered} delivered`],
     ...violations.map((text): Row => ["queue: VIOLATION", text]),
+  ];
+}
+
+function httpRows(http: HttpReport): Row[] {
+  const { acknowledged, rejected, unknown } = http;
+  return [
+    ["http: reads", String(http.reads)],
+    ["http: writes", `${acknowledged} acknowledged, ${rejected} rejected, ${unknown} unknown`],
+    ["http: services", `killed ${http.killed} times, paused ${http.paused}`],
+    ["http: linearizable", formatVerdict(http.linearizable)],
+    ...http.violations.map((text): Row => ["http: VIOLATION", text]),
   ];
 }
 

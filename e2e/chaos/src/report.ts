@@ -1,6 +1,7 @@
 import type { LossCause } from "@quorate/distributed-lock";
 import type { CheckResult } from "@quorate/simulation/checker";
 import type { ChaosResult } from "./run-chaos.ts";
+import type { HttpResult } from "./workloads/http-workload.ts";
 import type { KvResult, WatchResult } from "./workloads/kv-workload.ts";
 import type { LeasesResult } from "./workloads/lease-holders.ts";
 import type { LiveResult } from "./workloads/live-workload.ts";
@@ -67,6 +68,22 @@ export interface LiveCountsReport {
   readonly violations: readonly string[];
 }
 
+/** The report of the `http` workload. */
+export interface HttpReport {
+  /** The number of `GET` requests that returned a value. */
+  readonly reads: number;
+  /** The numbers of `PUT` requests that got 2xx, got 503, and have an unknown outcome. */
+  readonly acknowledged: number;
+  readonly rejected: number;
+  readonly unknown: number;
+  /** How often an instance of a service was killed and paused. */
+  readonly killed: number;
+  readonly paused: number;
+  /** Same as `KvReport.linearizable`. */
+  readonly linearizable: boolean | null;
+  readonly violations: readonly string[];
+}
+
 /** The report of a run. The `kv` fields are at the top level; other workloads are nested. */
 export interface Report extends Partial<KvReport> {
   readonly seed: number;
@@ -74,18 +91,20 @@ export interface Report extends Partial<KvReport> {
   readonly lock?: LockReport;
   readonly live?: LiveCountsReport;
   readonly queue?: QueueResult;
+  readonly http?: HttpReport;
   readonly crashes: ChaosResult["crashes"];
   readonly skipped: ChaosResult["skipped"];
 }
 
 export function buildReport(seed: number, result: ChaosResult): Report {
-  const { faults, kv, lock, live, queue, crashes, skipped } = result;
+  const { faults, kv, lock, live, queue, http, crashes, skipped } = result;
   return {
     seed,
     ...(kv && kvReport(kv)),
     ...(lock && { lock: lockReport(lock) }),
     ...(live && { live: liveReport(live) }),
     ...(queue && { queue }),
+    ...(http && { http: httpReport(http) }),
     faults,
     crashes,
     skipped,
@@ -94,12 +113,13 @@ export function buildReport(seed: number, result: ChaosResult): Report {
 
 /** Whether the run passed every check. An undecided check counts as a failure. */
 export function isValid(result: ChaosResult): boolean {
-  const { kv, lock, live, queue, crashes } = result;
+  const { kv, lock, live, queue, http, crashes } = result;
   const verdicts = [
     kv && isValidKv(kvReport(kv)),
     lock && isValidLock(lockReport(lock)),
     live && liveReport(live).isSame === true,
     queue && queue.violations.length === 0,
+    http && isLinearizable(http.check) === true && http.violations.length === 0,
   ];
   return crashes.length === 0 && verdicts.every((each) => each !== false);
 }
@@ -138,6 +158,13 @@ function liveReport({ verdict, ...counts }: LiveResult): LiveCountsReport {
   const { restarts = 0, orders: counted = 0, late = 0, differences = [] } = verdict ?? {};
   const isSame = verdict?.isSame ?? null;
   return { ...counts, restarts, counted, late, isSame, violations: differences };
+}
+
+function httpReport({ history, check, puts, killed, paused, violations }: HttpResult): HttpReport {
+  const reads = history.filter(({ input }) => input.op === "get").length;
+  const { done: acknowledged, failed: rejected, unknown } = puts;
+  const linearizable = isLinearizable(check);
+  return { reads, acknowledged, rejected, unknown, killed, paused, linearizable, violations };
 }
 
 function isValidKv(report: KvReport): boolean {

@@ -10,6 +10,7 @@ import type { Fault } from "./faults/fault.ts";
 import { runNemesis } from "./nemesis.ts";
 import type { ProgressListener } from "./progress.ts";
 import { withClient } from "./with-client.ts";
+import { type HttpResult, HttpWorkload } from "./workloads/http-workload.ts";
 import { type KvResult, KvWorkload } from "./workloads/kv-workload.ts";
 import { type LiveResult, LiveWorkload } from "./workloads/live-workload.ts";
 import { type LockResult, LockWorkload } from "./workloads/lock-workload.ts";
@@ -33,6 +34,7 @@ export interface ChaosResult {
   /** Undefined if this workload was not selected. */
   readonly live: LiveResult | undefined;
   readonly queue: QueueResult | undefined;
+  readonly http: HttpResult | undefined;
 }
 
 export interface ChaosDependencies {
@@ -87,13 +89,15 @@ export async function runChaos(
     await cluster.start();
     const timeoutMs = START_TIMEOUT_MS;
     await withClient(cluster, "starter", (kv) => kv.get("a leader", { timeoutMs, signal }));
+    await workloads.http?.start(signal);
     const context = { cluster, directory, random, listener, workloads: Object.values(workloads) };
     const faults = await injectFaults(supported, context, command.minutes, signal);
     listener.onPhase("all faults healed; running final reads and checkers");
     const [kv, lock] = [await workloads.kv?.finish(), await workloads.lock?.finish()];
     const live = await workloads.live?.finish();
     const queue = await workloads.queue?.finish();
-    return { faults, skipped, crashes: cluster.crashes, kv, lock, live, queue };
+    const http = await workloads.http?.finish();
+    return { faults, skipped, crashes: cluster.crashes, kv, lock, live, queue, http };
   } finally {
     await Promise.all(Object.values(workloads).map((workload) => workload.stop()));
     await cluster.stop();
@@ -118,6 +122,7 @@ function createWorkloads(
   readonly lock?: LockWorkload;
   readonly live?: LiveWorkload;
   readonly queue?: QueueWorkload;
+  readonly http?: HttpWorkload;
 } {
   let sequence = 0;
   const onOperation = (): void => listener.onOperation();
@@ -133,6 +138,7 @@ function createWorkloads(
     ...(names.includes("lock") && { lock: new LockWorkload(context) }),
     ...(names.includes("live") && { live: new LiveWorkload(context) }),
     ...(names.includes("queue") && { queue: new QueueWorkload(context) }),
+    ...(names.includes("http") && { http: new HttpWorkload(context) }),
   };
 }
 

@@ -10,6 +10,7 @@ import { describe, expect, it } from "vitest";
 import { formatTable } from "../src/report-table.ts";
 import { isValid, buildReport } from "../src/report.ts";
 import type { ChaosResult } from "../src/run-chaos.ts";
+import type { HttpResult } from "../src/workloads/http-workload.ts";
 import type { KvResult } from "../src/workloads/kv-workload.ts";
 import type { LiveResult } from "../src/workloads/live-workload.ts";
 import type { LockResult } from "../src/workloads/lock-workload.ts";
@@ -43,6 +44,14 @@ const LIVE: LiveResult = {
     isSame: true,
     differences: [],
   },
+};
+const HTTP: HttpResult = {
+  history: [],
+  check: { kind: "linearizable", order: new Map() },
+  puts: { done: 5, failed: 1, unknown: 2 },
+  killed: 1,
+  paused: 4,
+  violations: [],
 };
 const MISMATCH = { ...LIVE.verdict!, isSame: false, differences: ["Altona: 2 orders, not 1"] };
 
@@ -167,6 +176,18 @@ describe("the report of a chaos run", () => {
       resultWith(["once/a", "once/b"], { lock: { ...LOCK, freeAgainMs: undefined } }),
       { lock: { freeAgainMs: null } },
     ],
+    [
+      "an HTTP response is stale",
+      resultWith(["once/a", "once/b"], {
+        http: { ...HTTP, check: resultWith([], {}, null).kv!.check },
+      }),
+      { linearizable: true, http: { linearizable: false } },
+    ],
+    [
+      "a service does not recover",
+      resultWith(["once/a", "once/b"], { http: { ...HTTP, violations: ["down"] } }),
+      { http: { linearizable: true, violations: ["down"] } },
+    ],
   ])("a run is invalid when %s", (_, result, expected) => {
     expect(buildReport(7, result)).toMatchObject(expected);
     expect(isValid(result)).toBe(false);
@@ -209,12 +230,14 @@ describe("the report of a chaos run", () => {
     const result = resultWith(["once/a", "once/b"], {
       lock: { ...LOCK, violations: ["m: two"] },
       live: { ...LIVE, verdict: MISMATCH },
+      http: HTTP,
     });
     const table = formatTable(buildReport(1_234, result));
     for (const text of [
       "m: two",
       "Altona: 2 orders, not 1",
       "killed 2 times, paused 3, restarted 2",
+      "5 acknowledged, 1 rejected, 2 unknown",
       "fault: kill",
       "skipped: clock",
       "apt-get install faketime",

@@ -99,6 +99,7 @@ describe("runChaos, with real processes", () => {
         leases: { violations: [] },
         lock: { linearizable: true, violations: [] },
         live: { isSame: true, violations: [] },
+        http: { linearizable: true, violations: [] },
         crashes: [],
         skipped: { clock: "no clock here" },
       });
@@ -109,6 +110,7 @@ describe("runChaos, with real processes", () => {
       expect(report.lock?.writes).toBeGreaterThan(0);
       expect(report.live?.acknowledged).toBeGreaterThan(0);
       expect(report.live?.counted).toBeGreaterThanOrEqual(report.live!.acknowledged);
+      expect(report.http?.reads).toBeGreaterThan(0);
       expect(isValid(result)).toBe(true);
       expect(await readdir(directory)).toEqual([]);
     },

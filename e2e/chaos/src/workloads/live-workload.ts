@@ -22,17 +22,22 @@ import type { Random } from "@quorate/runtime";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 import { join } from "node:path";
 import { pause } from "../pause.ts";
-import { runStreamerNemesis, type StreamerFaultCounts } from "./streamer-faults.ts";
+import { type ProcessFaultCounts, runProcessNemesis } from "./process-faults.ts";
 import type { Workload, WorkloadContext } from "./workload.ts";
 
 const CLIENTS = 4;
 /** Mean pause between a client's orders. */
 const PAUSE_MS = 50;
+/**
+ * How long the streaming process is paused. Can exceed the checkpoint interval, the store's timeout,
+ * and the heartbeat timeout after which the process is reported as `silent`.
+ */
+const PAUSED_MS = { min: 200, max: 8_000 };
 const RECOVERY_TIMEOUT_MS = 60_000;
 /** The nodes of a chaos run have one shard. */
 const RING = foundRing(1);
 
-export interface LiveResult extends StreamerFaultCounts {
+export interface LiveResult extends ProcessFaultCounts {
   readonly acknowledged: number;
   readonly unknown: number;
   /** Undefined if the cluster did not recover after healing, so the result is unknown. */
@@ -52,7 +57,7 @@ export class LiveWorkload implements Workload<LiveResult> {
   readonly #coordination: KvClient;
   readonly #streamer: SupervisedProcess;
   readonly #book: BookEntry[] = [];
-  readonly #faultCounts: StreamerFaultCounts = { killed: 0, paused: 0 };
+  readonly #faultCounts: ProcessFaultCounts = { killed: 0, paused: 0 };
 
   constructor(context: WorkloadContext) {
     const { clusterId, addresses } = context.cluster;
@@ -85,7 +90,8 @@ export class LiveWorkload implements Workload<LiveResult> {
     const random = this.#random.fork("disturb");
     const runStreamer = async (): Promise<void> => {
       await this.#streamer.start();
-      await runStreamerNemesis(this.#streamer, this.#faultCounts, random, signal);
+      const nemesis = { processes: [this.#streamer], pausedMs: PAUSED_MS, random };
+      await runProcessNemesis({ ...nemesis, counts: this.#faultCounts }, signal);
     };
     await Promise.all([...clients, runStreamer()]);
   }
