@@ -12,12 +12,15 @@ import { type ProcessFaultCounts, runProcessNemesis } from "./process-faults.ts"
 import type { Workload, WorkloadContext } from "./workload.ts";
 
 const CLIENTS_PER_SERVICE = 6;
-/** Mean pause between a client's requests. */
+/** Mean pause between a client's writes. */
 const PAUSE_MS = 100;
 const KEYS = 5;
 const MAX_UNKNOWN_PER_KEY = 6;
-/** Most pauses outlast the gateway's wait, so that the service resumes with abandoned requests. */
-const PAUSED_MS = { min: REQUEST_TIMEOUT_MS, max: 4 * REQUEST_TIMEOUT_MS };
+/** A pause is long enough for the gateway to give up on a write, and for later writes to follow. */
+const FAULTS = {
+  killProbability: 0.25,
+  pausedMs: { min: 3 * REQUEST_TIMEOUT_MS, max: 6 * REQUEST_TIMEOUT_MS },
+};
 /** Far beyond the gateway's timeout, so that the gateway decides the outcome. */
 const CLIENT_TIMEOUT_MS = 30_000;
 const RECOVERY_TIMEOUT_MS = 60_000;
@@ -62,7 +65,7 @@ export class HttpWorkload implements Workload<HttpResult> {
   async run(signal: AbortSignal): Promise<void> {
     const tasks = Object.entries(this.#app!.instances).flatMap(([service, processes]) => {
       const random = this.#context.random.fork(`http ${service}`);
-      const nemesis = { processes, pausedMs: PAUSED_MS, counts: this.#faultCounts, random };
+      const nemesis = { ...FAULTS, processes, counts: this.#faultCounts, random };
       const clients = Array.from({ length: CLIENTS_PER_SERVICE }, (_, index) =>
         this.#runClient(service, `${service}.${index + 1}`, signal),
       );
@@ -105,9 +108,12 @@ export class HttpWorkload implements Workload<HttpResult> {
     while (!signal.aborted) {
       const name = pick(random, this.#keys.names);
       const key = name.replace(SHARED_PREFIX, "note-"); // distinct from the keys of `kv`
-      const op = pick(random, ["get", "put"] as const);
-      this.#context.onOperation();
-      if ((await this.#send(service, client, op, key)) === "unknown") this.#keys.noteUnknown(name);
+      // Reading first exposes a late write before it is overwritten.
+      for (const op of ["get", "put"] as const) {
+        this.#context.onOperation();
+        const outcome = await this.#send(service, client, op, key);
+        if (outcome === "unknown") this.#keys.noteUnknown(name);
+      }
       await pause(2 * PAUSE_MS * random.next(), signal);
     }
   }
@@ -129,17 +135,17 @@ export class HttpWorkload implements Workload<HttpResult> {
   }
 
   #send(service: string, client: string, op: HttpInput["op"], key: string): Promise<HttpOutcome> {
-    const input: HttpInput =
-      op === "get" ? { op, key } : { op, key, value: `${client}.${this.#written++}` };
-    return this.#history.record(client, input, () =>
-      fetch(`${this.#app!.url}/${service}/${key}`, {
-        signal: AbortSignal.timeout(CLIENT_TIMEOUT_MS),
-        ...(input.op === "put" && {
-          method: "PUT",
-          headers: { "content-type": "application/json" },
-          body: JSON.stringify(input.value),
-        }),
-      }),
-    );
+    const url = `${this.#app!.url}/${service}/${key}`;
+    const signal = AbortSignal.timeout(CLIENT_TIMEOUT_MS);
+    if (op === "get")
+      return this.#history.record(client, { op, key }, () => fetch(url, { signal }));
+    const value = `${client}.${this.#written++}`;
+    const headers = { "content-type": "application/json" };
+    // Every other value is in the URL, because a proxy cannot repeat a request that streams a body.
+    const inUrl = (): Promise<Response> =>
+      fetch(`${url}?value=${value}`, { method: "PUT", signal });
+    const inBody = (): Promise<Response> =>
+      fetch(url, { method: "PUT", signal, headers, body: JSON.stringify(value) });
+    return this.#history.record(client, { op, key, value }, this.#written % 2 ? inUrl : inBody);
   }
 }

@@ -29,10 +29,10 @@ const CLIENTS = 4;
 /** Mean pause between a client's orders. */
 const PAUSE_MS = 50;
 /**
- * How long the streaming process is paused. Can exceed the checkpoint interval, the store's timeout,
- * and the heartbeat timeout after which the process is reported as `silent`.
+ * A pause of the streaming process can exceed the checkpoint interval, the store's timeout, and the
+ * heartbeat timeout after which the process is reported as `silent`.
  */
-const PAUSED_MS = { min: 200, max: 8_000 };
+const FAULTS = { killProbability: 0.5, pausedMs: { min: 200, max: 8_000 } };
 const RECOVERY_TIMEOUT_MS = 60_000;
 /** The nodes of a chaos run have one shard. */
 const RING = foundRing(1);
@@ -90,8 +90,8 @@ export class LiveWorkload implements Workload<LiveResult> {
     const random = this.#random.fork("disturb");
     const runStreamer = async (): Promise<void> => {
       await this.#streamer.start();
-      const nemesis = { processes: [this.#streamer], pausedMs: PAUSED_MS, random };
-      await runProcessNemesis({ ...nemesis, counts: this.#faultCounts }, signal);
+      const nemesis = { ...FAULTS, processes: [this.#streamer], counts: this.#faultCounts, random };
+      await runProcessNemesis(nemesis, signal);
     };
     await Promise.all([...clients, runStreamer()]);
   }

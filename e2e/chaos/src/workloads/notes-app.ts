@@ -36,7 +36,10 @@ const start: NonNullable<ServiceDeclaration<string, NotesSettings>["start"]> = a
   };
 };
 
-/** Each service serves `GET` and `PUT /SERVICE/KEY` on the same notes, which are JSON strings. */
+/**
+ * Each service serves `GET` and `PUT /SERVICE/KEY` on the same notes. A `PUT` has its value in
+ * `?value=`, or in the body as a JSON string.
+ */
 export const NOTES_APP = await defineCluster<string, NotesSettings>({
   name: "notes",
   program: import.meta.url,
@@ -50,9 +53,9 @@ export const NOTES_APP = await defineCluster<string, NotesSettings>({
       routes: {
         "GET /routes/:key": async ({ params }) =>
           respond(200, (await notes.getString(params["key"]!)) ?? null),
-        "PUT /routes/:key": async ({ params, body }) => {
-          const outcome = await notes.put(params["key"]!, body as string);
-          return outcome.kind === "committed" ? respond(200, body) : uncommitted(outcome);
+        "PUT /routes/:key": async ({ params, query, body }) => {
+          const outcome = await notes.put(params["key"]!, (query["value"] ?? body) as string);
+          return outcome.kind === "committed" ? respond(200, null) : uncommitted(outcome);
         },
       },
     },
@@ -60,10 +63,12 @@ export const NOTES_APP = await defineCluster<string, NotesSettings>({
       start,
       path: "/fetch",
       fetch: async (request) => {
-        const key = new URL(request.url).pathname.slice("/fetch/".length);
+        const { pathname, searchParams } = new URL(request.url);
+        const key = pathname.slice("/fetch/".length);
         if (request.method === "GET") return Response.json((await notes.getString(key)) ?? null);
+        const value = searchParams.get("value") ?? ((await request.json()) as string);
         // Like most handlers, this one ignores `request.signal`, so an abandoned write still runs.
-        const { kind } = await notes.put(key, (await request.json()) as string);
+        const { kind } = await notes.put(key, value);
         return new Response(null, { status: STATUS_OF[kind] });
       },
     },

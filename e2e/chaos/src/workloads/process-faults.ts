@@ -10,6 +10,8 @@ export interface ProcessFaultCounts {
 
 export interface ProcessNemesisOptions {
   readonly processes: readonly Pick<SupervisedProcess, "isUp" | "kill" | "pause" | "resume">[];
+  /** The probability that a fault is a kill instead of a pause. */
+  readonly killProbability: number;
   /** The range of a pause's duration. */
   readonly pausedMs: { readonly min: number; readonly max: number };
   /** Incremented for each fault. */
@@ -19,18 +21,17 @@ export interface ProcessNemesisOptions {
 
 /** Time between faults. Long enough for a checkpoint or two, and for a restart after a kill. */
 const QUIET_MS = { min: 1_000, max: 5_000 };
-const KILL_PROBABILITY = 0.5;
 
 /** Kills or pauses one process at a time, at random, until `signal` aborts. None stays paused. */
 export async function runProcessNemesis(
-  { processes, pausedMs, counts, random }: ProcessNemesisOptions,
+  { processes, killProbability, pausedMs, counts, random }: ProcessNemesisOptions,
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
     await pause(integerBetween(random, QUIET_MS.min, QUIET_MS.max), signal);
     if (signal.aborted) return;
     const victim = pick(random, processes);
-    const isKill = random.next() < KILL_PROBABILITY || !canPause();
+    const isKill = random.next() < killProbability || !canPause();
     const durationMs = integerBetween(random, pausedMs.min, pausedMs.max);
     if (!victim.isUp) continue; // the process is still starting
     if (isKill) {
