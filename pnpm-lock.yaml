@@ -237,6 +237,9 @@ importers:
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv
+      '@quorate/load-balancer':
+        specifier: workspace:^
+        version: link:../../packages/load-balancer
       '@quorate/message-queue':
         specifier: workspace:^
         version: link:../../packages/message-queue

@@ -4,6 +4,7 @@
  */
 import { defineCluster, respond, type ServiceDeclaration, uncommitted } from "@quorate/cluster/app";
 import { createKvClient, type ExtendedKvClient } from "@quorate/kv";
+import { createLoadBalancer } from "@quorate/load-balancer";
 import { createTcpTransport, type TcpAddress } from "@quorate/transport/tcp";
 
 /** The location of the store under test. */
@@ -47,6 +48,11 @@ export const NOTES_APP = await defineCluster<string, NotesSettings>({
   locks: false,
   requestTimeoutMs: REQUEST_TIMEOUT_MS,
   settings: { create: (requested) => requested as NotesSettings },
+  // The default policy avoids a slow instance, so few requests would be caught in a pause.
+  gateway: (context) =>
+    context.createGateway({
+      createBalancer: (defaults) => createLoadBalancer({ ...defaults, policy: "round-robin" }),
+    }),
   services: {
     routes: {
       start,
