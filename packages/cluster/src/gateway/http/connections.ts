@@ -1,6 +1,9 @@
 import type { Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { systemClock } from "@quorate/runtime";
+import { pause, systemClock } from "@quorate/runtime";
+
+/** Long enough for a gateway to see that a service has left, or an orchestrator that a gateway has. */
+export const DRAIN_MS = 2_000;
 
 /**
  * Tracks a server's connections. Call the returned function just before `server.close()`, which
@@ -27,4 +30,13 @@ export function trackConnections(server: Server): (timeoutMs: number) => void {
 function endWith(response: ServerResponse, socket: Socket): void {
   if (response.headersSent) response.once("finish", () => socket.destroySoon());
   else response.shouldKeepAlive = false;
+}
+
+/**
+ * Keeps serving for a while, but tells clients not to reuse their connections. Closing an idle one
+ * would fail the request that its client is just sending.
+ */
+export async function drainConnections(server: Server): Promise<void> {
+  server.maxRequestsPerSocket = 1;
+  await pause(systemClock, DRAIN_MS);
 }

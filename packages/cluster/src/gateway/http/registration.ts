@@ -4,13 +4,12 @@ import { createRegistry } from "@quorate/registry";
 import { pause, systemClock } from "@quorate/runtime";
 import type { JoinedCluster } from "../../nodes/parts.ts";
 import type { SupervisedProgram } from "../../supervisor/supervised-program.ts";
+import { DRAIN_MS } from "./connections.ts";
 
 /** A crashed service stays registered this long. The gateway's health checks notice it sooner. */
 const TTL_SECONDS = 5;
 /** Timeout for deregistering. If the nodes are down, the registration expires after its TTL. */
 const LEAVE_TIMEOUT_MS = 1_000;
-/** Long enough for a gateway to see the deregistration, or to fail two health checks. */
-const DRAIN_MS = 2_000;
 
 /** An instance that already accepts requests. */
 export interface ListeningInstance {
