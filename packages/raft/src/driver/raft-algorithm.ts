@@ -5,6 +5,7 @@ import {
   type LogPosition,
   type MessageCodec,
   ownTrouble,
+  type Stalls,
   stoppedStatus,
 } from "@quorate/replication/driver";
 import type { CoreOptions } from "../core/core-options.ts";
@@ -40,8 +41,8 @@ export function raftAlgorithm(
       new RaftCore({ id: nodeId, joinedAt, ...options }, recovered, random),
     status: statusOf,
     stoppedStatus: () => ({ ...stoppedStatus(nodeId, options.voters), votedFor: undefined }),
-    explain: ({ diskPendingMs, server }, { status, isRestoring }) => {
-      const problems = explain(status, diskPendingMs, isRestoring);
+    explain: ({ diskPendingMs, server }, { status, isRestoring, stalls }) => {
+      const problems = explain(status, diskPendingMs, isRestoring, stalls);
       if (!server.isVoter || !server.isBeforeJoin) return problems;
       const reason = "its log ends before the point at which it joined the cluster";
       return [...problems, `${nodeId} does not vote yet: ${reason}`];
@@ -104,15 +105,20 @@ function followersOf(
 }
 
 /** Describes what blocks the progress of this node or, as far as it knows, of its cluster. */
-function explain(status: RaftStatus, diskPendingMs: number, isRestoring: boolean): string[] {
+function explain(
+  status: RaftStatus,
+  diskPendingMs: number,
+  isRestoring: boolean,
+  stalls: Stalls,
+): string[] {
   const { nodeId, isVoter, learners } = status;
   const isMember = isVoter || learners.includes(nodeId);
   return [
     ...leaderTrouble(status),
-    ...followerTrouble(status),
-    ...commitTrouble(status),
+    ...followerTrouble(status, stalls),
+    ...(stalls.commit ? commitTrouble(status) : []),
     ...(isMember ? [] : [`${nodeId} does not vote: it was not added, or was removed`]),
-    ...ownTrouble(status, diskPendingMs, isRestoring),
+    ...ownTrouble(status, diskPendingMs, isRestoring, stalls.apply),
   ];
 }
 
@@ -127,23 +133,26 @@ function leaderTrouble({ role, leader, term, voters, nodeId }: RaftStatus): stri
   return [];
 }
 
-function followerTrouble({ followers = {}, lastIndex, learners }: RaftStatus): string[] {
+function followerTrouble(
+  { followers = {}, lastIndex, learners }: RaftStatus,
+  stalls: Stalls,
+): string[] {
   return Object.entries(followers).flatMap(([id, { active, state, matchIndex, isVoter }]) => {
     if (!isVoter && !learners.includes(id)) {
       return [`${id} is joining or leaving, and has ${matchIndex} of ${lastIndex} entries`];
     }
-    if (!active && matchIndex < lastIndex) return [`${id} has not responded recently`];
+    const isStalled = stalls.followers.includes(id);
+    if (isStalled && !active) return [`${id} has not responded recently`];
     if (state === "snapshot") {
       return [`${id} is being sent a snapshot: the entries it needs were compacted`];
     }
-    if (state === "probe") return [`${id} has not yet reported where its log ends`];
+    if (isStalled && state === "probe") return [`${id} has not yet reported where its log ends`];
     return [];
   });
 }
 
 function commitTrouble(status: RaftStatus): string[] {
-  const { followers, lastIndex, commitIndex, voters, nodeId } = status;
-  if (!followers || commitIndex === lastIndex) return [];
+  const { followers = {}, commitIndex, voters, nodeId } = status;
   const replicas = Object.values(followers).filter(
     ({ matchIndex, isVoter }) => isVoter && matchIndex > commitIndex,
   );

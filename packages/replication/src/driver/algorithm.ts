@@ -6,6 +6,7 @@ import type { FirstStart } from "../identity/admission.ts";
 import type { MessageCodec } from "./consensus-core.ts";
 import type { FailureDetector } from "./failure-detector.ts";
 import type { LogStorage, StoredLog } from "./log-storage.ts";
+import type { Stalls } from "./stalls.ts";
 
 /** The collaborators of a `DrivenLog`. @internal */
 export interface DriverDependencies<S extends StateMachine, Recovered, Write, Proof> {
@@ -49,6 +50,6 @@ export interface Algorithm<Recovered, Core, Message, Status> {
   /** Returns human-readable reasons why this node cannot make progress. */
   explain(
     core: Core,
-    standing: { readonly status: Status; readonly isRestoring: boolean },
+    standing: { readonly status: Status; readonly isRestoring: boolean; readonly stalls: Stalls },
   ): string[];
 }

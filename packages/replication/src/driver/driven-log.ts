@@ -34,6 +34,7 @@ import { ReadLease } from "./read/read-lease.ts";
 import { assemble, type Running } from "./running.ts";
 import { prepareRestore } from "./snapshot/snapshot-keeper.ts";
 import type { OpenSnapshot } from "./snapshot/snapshot-store.ts";
+import { StallDetector } from "./stalls.ts";
 import { Ticking } from "./ticking.ts";
 
 /**
@@ -63,6 +64,7 @@ export class DrivenLog<
   readonly #leaderWatch = new LeaderWatch();
   readonly #lease: ReadLease | undefined;
   readonly #counters = new Counters();
+  readonly #stalls = new StallDetector();
   readonly #failureListeners = new Listeners<[error: ReplicationError]>();
   /** Generates storage, cluster and session IDs. */
   readonly #idRandom: Random;
@@ -179,7 +181,9 @@ export class DrivenLog<
     if (!this.#running || this.#ended) return ["the node is not running"];
     const { core, applier, admission, snapshots, gate } = this.#running;
     if (admission?.isOpen === false) return admission.explain();
-    const standing = { status: this.status(), isRestoring: applier.isRestoring };
+    const status = this.status();
+    const stalls = this.#stalls.sample(status, this.#dependencies.clock.now());
+    const standing = { status, stalls, isRestoring: applier.isRestoring };
     return [...gate.explain(), ...this.#algorithm.explain(core, standing), ...snapshots.explain()];
   }
 
@@ -291,6 +295,7 @@ export class DrivenLog<
       clock,
       failureDetector,
       heartbeatMs: this.#options.heartbeatMs,
+      onHeartbeat: () => void this.#stalls.sample(this.status(), clock.now()),
     });
   }
 

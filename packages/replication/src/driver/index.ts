@@ -92,3 +92,4 @@ export { BIRTHS_RULE, parseStoredRecord } from "./stored-record.ts";
 export { trySend } from "./try-send.ts";
 export { invariant, validate } from "../replication-error.ts";
 export type { Change, DrivenNode } from "../deprecated.ts";
+export type { Stalls } from "./stalls.ts";

@@ -1,4 +1,5 @@
 import type { ReplicationStatus } from "../replicated-log.ts";
+import { STALL_MS } from "./stalls.ts";
 
 /** Status of a cluster member, common to Raft and Paxos. */
 export interface MemberStatus extends ReplicationStatus {
@@ -60,13 +61,14 @@ export function ownTrouble(
   { nodeId, appliedIndex, commitIndex }: MemberStatus,
   diskPendingMs: number,
   isRestoring: boolean,
+  isApplyStalled: boolean = appliedIndex < commitIndex,
 ): string[] {
   const trouble: string[] = [];
-  if (diskPendingMs > 0) {
+  if (diskPendingMs >= STALL_MS) {
     trouble.push(`${nodeId} has been waiting for its disk for ${Math.round(diskPendingMs)} ms`);
   }
   if (isRestoring) trouble.push(`${nodeId} is restoring a snapshot`);
-  else if (appliedIndex < commitIndex) {
+  else if (isApplyStalled) {
     trouble.push(`${nodeId} has applied up to ${appliedIndex} of ${commitIndex}`);
   }
   return trouble;

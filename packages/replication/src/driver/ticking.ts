@@ -21,6 +21,8 @@ interface Parts {
   readonly admission: Admission | undefined;
   readonly proposals: Proposals;
   readonly reads: LinearizableReads;
+  /** Called once per heartbeat interval, unless the core is quiescent. */
+  readonly onHeartbeat: () => void;
 }
 
 /**
@@ -69,8 +71,11 @@ export class Ticking {
   }
 
   #tick(elapsedMs: number, nowMs: number): void {
-    const { engine, admission, proposals, reads } = this.#parts;
-    if (++this.#ticks % TICKS_PER_HEARTBEAT === 0) admission?.ask();
+    const { engine, admission, proposals, reads, onHeartbeat } = this.#parts;
+    if (++this.#ticks % TICKS_PER_HEARTBEAT === 0) {
+      admission?.ask();
+      onHeartbeat();
+    }
     if (admission?.isOpen !== false) engine.tick(elapsedMs);
     proposals.expire(nowMs);
     reads.tick(nowMs);

@@ -6,6 +6,7 @@ import { FileSystemError } from "@quorate/runtime";
 import type { Fault, MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import type { Member, VirtualCluster } from "../virtual-cluster.ts";
+import { explainCases } from "./explain-cases.ts";
 import { stateMachineCases } from "./state-machine-cases.ts";
 
 type Cluster = VirtualCluster<Ledger, ConsensusNode<Ledger>>;
@@ -91,6 +92,9 @@ export function driverFaultCases(name: string, create: CreateCluster): void {
   });
   describe(`a voter of ${name} that has lost its data`, () => {
     lostDataCases(create);
+  });
+  describe(`explain() of ${name}`, () => {
+    explainCases(create);
   });
   describe(`proposals to ${name}`, () => {
     proposalCases(create);

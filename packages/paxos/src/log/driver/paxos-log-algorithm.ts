@@ -4,6 +4,7 @@ import {
   type FollowerStatus,
   type MessageCodec,
   ownTrouble,
+  type Stalls,
   stoppedStatus,
 } from "@quorate/replication/driver";
 import { formatBallot, isSameBallot } from "../../core/ballot.ts";
@@ -36,8 +37,8 @@ export function paxosLogAlgorithm(
       new LogCore({ ...options, id: nodeId }, recovered.identity, recovered, random),
     status: statusOf,
     stoppedStatus: () => ({ ...stoppedStatus(nodeId, options.voters), ballot: "none" }),
-    explain: ({ diskPendingMs }, { status, isRestoring }) =>
-      explain(status, diskPendingMs, isRestoring),
+    explain: ({ diskPendingMs }, { status, isRestoring, stalls }) =>
+      explain(status, diskPendingMs, isRestoring, stalls),
   };
 }
 
@@ -97,12 +98,17 @@ function followersOf(
 }
 
 /** Returns human-readable reasons why a node makes no progress. Empty if it is healthy. */
-function explain(status: PaxosLogStatus, diskPendingMs: number, isRestoring: boolean): string[] {
+function explain(
+  status: PaxosLogStatus,
+  diskPendingMs: number,
+  isRestoring: boolean,
+  stalls: Stalls,
+): string[] {
   return [
     ...leaderTrouble(status),
-    ...followerTrouble(status),
+    ...followerTrouble(status, stalls),
     ...membershipTrouble(status),
-    ...ownTrouble(status, diskPendingMs, isRestoring),
+    ...ownTrouble(status, diskPendingMs, isRestoring, stalls.apply),
   ];
 }
 
@@ -127,21 +133,22 @@ function leaderTrouble({ role, leader, ballot, voters, nodeId }: PaxosLogStatus)
   return [];
 }
 
-function followerTrouble(status: PaxosLogStatus): string[] {
-  const { followers, lastIndex, commitIndex, voters, nodeId } = status;
+function followerTrouble(status: PaxosLogStatus, stalls: Stalls): string[] {
+  const { followers, commitIndex, voters, nodeId } = status;
   if (!followers) return [];
-  const trouble = Object.entries(followers).flatMap(([id, { active, state, matchIndex }]) => {
-    if (!active && matchIndex < lastIndex) return [`${id} has not responded recently`];
+  const trouble = Object.entries(followers).flatMap(([id, { active, state }]) => {
+    const isStalled = stalls.followers.includes(id);
+    if (isStalled && !active) return [`${id} has not responded recently`];
     if (state === "snapshot")
       return [`${id} is being sent a snapshot, because the slots it is missing were compacted`];
-    if (state === "probe")
+    if (isStalled && state === "probe")
       return [`${id} is being probed, because its log position is not known yet`];
     return [];
   });
   const wiped = Object.entries(followers)
     .filter(([id, { isVoter, active }]) => !isVoter && active && voters.includes(id))
     .map(([id]) => `${id} has lost its data, and does not vote until it is added again`);
-  if (commitIndex === lastIndex) return [...trouble, ...wiped];
+  if (!stalls.commit) return [...trouble, ...wiped];
   const accepted = Object.values(followers).filter(
     ({ matchIndex, isVoter }) => isVoter && matchIndex > commitIndex,
   ).length;
