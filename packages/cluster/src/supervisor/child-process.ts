@@ -5,8 +5,14 @@ import { messageOf } from "@quorate/runtime/options";
 import { readLines } from "./process-output.ts";
 import { EXIT_REASON_PREFIX, SUPERVISED_VARIABLE } from "./supervised-program.ts";
 
-/** Node.js flags that control module loading. The value is the next argument or follows "=". */
-const LOADING_FLAGS = ["--conditions", "-C", "--import", "--require", "-r"];
+/** The Node.js flags that a child must not inherit. */
+const PARENT_ONLY_FLAGS = [
+  // The child would run the parent's program or none, instead of its own file.
+  /^(-e|-p|-pe|-i|--eval|--print|--interactive|--input-type|--entry-url|--run)$/,
+  /^--(test|experimental-test|watch|build-snapshot)(-|$)/,
+  // All processes would use the same port or file.
+  /^--(inspect|debug-port|cpu-prof-name|heap-prof-name)(-|$)/,
+];
 /** Maximum wait for output after the exit. A grandchild that inherited a pipe can hold it open. */
 const OUTPUT_TIMEOUT_MS = 1_000;
 
@@ -70,15 +76,19 @@ async function describeExit(child: ChildProcess): Promise<string> {
 }
 
 /**
- * Returns the module-loading flags of this process, so that its children run from source when it
- * does. No other flag is inherited: with `--eval`, for example, each child would run the parent's
- * program instead of its own, and fork again.
+ * Returns the Node.js flags of this process that also apply to its children, such as loaders and
+ * memory limits.
  *
  * @internal
  */
 export function inheritedNodeFlags(flags: readonly string[] = process.execArgv): string[] {
-  return flags.filter((flag, index) => {
-    const isValue = LOADING_FLAGS.includes(flags[index - 1] ?? "");
-    return isValue || LOADING_FLAGS.includes(flag.replace(/=.*/s, ""));
+  let isInherited = true;
+  return flags.filter((argument) => {
+    // Any other argument is the value of the preceding flag.
+    if (argument.startsWith("-")) {
+      const name = argument.replace(/=.*/s, "").replaceAll("_", "-");
+      isInherited = !PARENT_ONLY_FLAGS.some((pattern) => pattern.test(name));
+    }
+    return isInherited;
   });
 }
