@@ -49,6 +49,19 @@ describe("a webhook", () => {
     expect(posted.map(({ text }) => text)).toEqual([...Array(5).fill("n1 is down"), "n2 is down"]);
   });
 
+  it("aborts a request that hangs, after ten seconds or when it stops", async () => {
+    const clock = new VirtualClock();
+    const signals: AbortSignal[] = [];
+    const send = (_url: unknown, init?: RequestInit): Promise<Response> =>
+      new Promise(() => void signals.push(init!.signal!));
+    const webhook = createWebhook({ url: "http://127.0.0.1/", onLost() {} }, { clock, send });
+    webhook.tell(change("n1"));
+    await clock.advance(11_000);
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, false]);
+    await webhook.stop();
+    expect(signals.map(({ aborted }) => aborted)).toEqual([true, true]);
+  });
+
   it("queues at most 100 changes and reports the dropped ones", async () => {
     const { lost, webhook } = hook([]);
     for (let at = 0; at <= 101; at++) webhook.tell(change(`n${at}`));

@@ -1,4 +1,4 @@
-import { backoffBoundMs, type Clock, pause } from "@quorate/runtime";
+import { backoffBoundMs, type Clock, pause, withTimeout } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import type { AlertChange } from "./core/alert-rules.ts";
 
@@ -33,18 +33,23 @@ export function createWebhook(
 ): Webhook {
   const queue: AlertChange[] = [];
   const stopping = new AbortController();
+  let request: AbortController | undefined;
   let posting: Promise<void> | undefined;
 
   const attempt = async (change: AlertChange): Promise<string | undefined> => {
     const text = change.status === "firing" ? change.text : `resolved: ${change.text}`;
+    if (stopping.signal.aborted) return "the gateway has stopped";
+    request = new AbortController();
     try {
-      const { ok, status, body } = await send(url, {
-        method: "POST",
-        headers: { "content-type": "application/json" },
-        body: JSON.stringify({ ...change, text }),
-        redirect: "error",
-        signal: AbortSignal.any([stopping.signal, AbortSignal.timeout(TIMEOUT_MS)]),
-      });
+      const { ok, status, body } = await withTimeout(clock, TIMEOUT_MS, request, (signal) =>
+        send(url, {
+          method: "POST",
+          headers: { "content-type": "application/json" },
+          body: JSON.stringify({ ...change, text }),
+          redirect: "error",
+          signal,
+        }),
+      );
       await body?.cancel();
       return ok ? undefined : `the webhook responded ${status}`;
     } catch (error) {
@@ -74,6 +79,7 @@ export function createWebhook(
     stop: async () => {
       queue.length = 0;
       stopping.abort();
+      request?.abort();
       await posting;
     },
   };
