@@ -63,6 +63,8 @@ export function addClusterCommands<Status extends ShownStatus = ShownStatus>(
  * An invalid command line exits the process with code 2. If the command throws, the error is
  * printed and `process.exitCode` is set to 2. A `ClusterError` is printed without its stack trace.
  *
+ * If the reader of its output leaves, as `| head` does, the command finishes without that output.
+ *
  * Adds `--version`, unless the program or a subcommand has that option. It prints the version in
  * the `package.json` nearest to the script `argv[1]`.
  *
@@ -79,6 +81,9 @@ export async function runProgram(program: Command, argv: readonly string[]): Pro
   for (const command of commands) {
     command.exitOverride((exit) => process.exit(exit.exitCode === 0 ? 0 : EXIT_FAILURE));
   }
+  for (const output of [process.stdout, process.stderr]) {
+    output.off("error", ignoreClosedPipe).on("error", ignoreClosedPipe);
+  }
   try {
     await program.parseAsync(argv);
   } catch (error) {
@@ -87,6 +92,10 @@ export async function runProgram(program: Command, argv: readonly string[]): Pro
     process.stderr.write(`${pc.red(`${program.name()}:`)} ${message}\n`);
     process.exitCode = EXIT_FAILURE;
   }
+}
+
+function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
+  if (error.code !== "EPIPE") throw error;
 }
 
 function withSubcommands(command: Command): readonly Command[] {

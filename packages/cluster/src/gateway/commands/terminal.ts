@@ -57,7 +57,8 @@ export interface View<State> {
 }
 
 /**
- * Polls the state and prints it until `stop` is received. A terminal is redrawn in place.
+ * Polls the state and prints it until `stop` is received or the output is closed. A terminal is
+ * redrawn in place.
  *
  * @internal
  */
@@ -81,14 +82,19 @@ export async function showRedrawn<State>(
       write();
       draw();
     });
+  const closed = new AbortController();
+  const onClose = (): void => closed.abort();
+  output.on("close", onClose);
   try {
     for (let state = await poll(); !stop.isReceived; state = await poll()) {
       if (terminal) currentScreen = screen(state);
       else output.write(`${line(state)}\n`);
       draw();
-      await pause(clock, terminal ? redrawMs : lineMs, [], stop.received);
+      await pause(clock, terminal ? redrawMs : lineMs, [closed.signal], stop.received);
+      if (closed.signal.aborted) return;
     }
   } finally {
+    output.off("close", onClose);
     unsubscribe?.();
     terminal?.done();
   }
