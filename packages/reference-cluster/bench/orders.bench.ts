@@ -28,6 +28,8 @@ const GOAL_RATIO = 1.5;
 /**
  * 64 callers place orders over HTTP, durable on a majority of three nodes, all on one machine. The
  * upper bound is a bare `node:http` server that stores nothing, with the same callers.
+ *
+ * The cluster runs one order service (`--services 1`), as each peer does.
  */
 const bench: Bench = defineBench(async (options) => {
   const warmMs = options.quick ? 0 : WARM_MS;
@@ -35,7 +37,7 @@ const bench: Bench = defineBench(async (options) => {
 
   const ours = async (...flags: string[]): Promise<Sample> => {
     const data = await mkdtemp(join(options.dataDirectory, "orders-"));
-    const up = [COMMAND, "up", "--no-workload", "--port", "0", "--data", data];
+    const up = [COMMAND, "up", "--no-workload", "--services", "1", "--port", "0", "--data", data];
     const cluster = new Child([...up, ...flags]);
     try {
       return await load(await cluster.url(), warmMs, measuredMs);

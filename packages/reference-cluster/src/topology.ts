@@ -4,7 +4,6 @@
  *
  * Each kind of process is wired in its own file, which is imported only when that process starts.
  */
-import { availableParallelism } from "node:os";
 import { fileURLToPath } from "node:url";
 import { ClusterApp, type ProcessContext } from "@quorate/cluster/app";
 import { LIVE_PROCESS_ID } from "@quorate/food-ordering";
@@ -24,12 +23,6 @@ export const PROGRAM: string = fileURLToPath(
   new URL("../bin/process.js", moduleUrl(import.meta.url)),
 );
 
-/**
- * With this many processors or fewer, one service handles all requests and the others stand by.
- * Orders that arrive together are then batched, instead of competing for a processor.
- */
-const FEW_PROCESSORS = 2;
-
 export const TOPOLOGY: ClusterApp<string, OrderSettings, Gateway> = new ClusterApp({
   name: "quorate",
   program: PROGRAM,
@@ -46,7 +39,6 @@ export const TOPOLOGY: ClusterApp<string, OrderSettings, Gateway> = new ClusterA
       registeredAs: "orders",
       instances: 3,
       id: (number) => `s${number}`,
-      priority: (number) => (availableParallelism() <= FEW_PROCESSORS ? number - 1 : 0),
       start: async (context) => (await import("./service.ts")).startService(context),
     },
   },
