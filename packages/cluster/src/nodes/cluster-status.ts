@@ -29,7 +29,7 @@ interface StatusFields {
   readonly services?: readonly { readonly state: string }[];
 }
 
-/** Queries all nodes concurrently. Takes at most half a second. */
+/** Queries all nodes concurrently. See `askNodes` for the time it takes. */
 export async function fetchClusterStatus<N extends Numbers = Numbers>(
   transport: Transport,
   processes: readonly NodeProcess[],
@@ -65,12 +65,12 @@ export function countLeaders(
 }
 
 /**
- * Returns true if every node is up, every shard has a leader and every service is healthy.
+ * Returns true if every node has responded, every shard has a leader and every service is healthy.
  *
  * @internal
  */
 export function isHealthy({ leader, nodes, services = [] }: StatusFields): boolean {
-  const areUp = nodes.every(({ state }) => state === "up");
+  const areUp = nodes.every(({ state, isSlow }) => state === "up" && !isSlow);
   return leader !== undefined && areUp && services.every(({ state }) => state === "healthy");
 }
 

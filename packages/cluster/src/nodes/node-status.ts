@@ -1,3 +1,5 @@
+import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import { describeDamages, damagesOf, type NodeDamage } from "./node-parts.ts";
@@ -16,8 +18,10 @@ export type NodeProcess = Pick<
 /** A snapshot of one node. */
 export interface NodeStatus<N extends Numbers = Numbers> {
   readonly id: string;
-  /** `down` if the process is not running or does not respond. */
+  /** `down` if the process is not running, or has not responded for three seconds. */
   readonly state: "up" | "down";
+  /** Set if the node is up but has not responded yet, so that `report` is its previous one. */
+  readonly isSlow?: true;
   readonly pid: number | undefined;
   readonly restarts: number;
   /** Why the node is down, if known. */
@@ -38,37 +42,72 @@ export interface ShardStatus<N extends Numbers = Numbers> {
   readonly state?: ShardReport<N>["state"];
 }
 
-const REPORT_TIMEOUT_MS = 500;
+/** After this time, the previous result stands in for a node's report. */
+const MAX_WAIT_MS = 500;
+/** A node that leaves a request unanswered for this long is down. */
+const REPORT_TIMEOUT_MS = 3_000;
+
+type ReportResult = { readonly report: NodeReport } | { readonly failure: string };
+
+/** The latest result for each node, and the run of its process that was asked. */
+const latest = new WeakMap<NodeProcess, ReportResult & { readonly restarts: number }>();
 
 /**
- * Queries all nodes concurrently. Takes at most half a second.
+ * Queries all nodes concurrently. Takes at most half a second, or three seconds for the first query
+ * of a process.
  *
  * @internal
  */
 export function askNodes<N extends Numbers = Numbers>(
   transport: Transport,
   processes: readonly NodeProcess[],
+  clock: Clock = systemClock,
 ): Promise<NodeStatus<N>[]> {
-  return Promise.all(processes.map((process) => fetchNodeStatus<N>(transport, process)));
+  const statuses = processes.map((process) => fetchNodeStatus(transport, process, clock));
+  return Promise.all(statuses) as Promise<NodeStatus<N>[]>;
 }
 
-async function fetchNodeStatus<N extends Numbers>(
+async function fetchNodeStatus(
   transport: Transport,
   process: NodeProcess,
-): Promise<NodeStatus<N>> {
+  clock: Clock,
+): Promise<NodeStatus> {
+  const result = process.isUp ? await reportOrPrevious(transport, process, clock) : undefined;
   const { id, pid, restarts, lastWords: reason = "its process is starting" } = process;
   const known = { id, pid, restarts };
-  if (!process.isUp) {
+  if (!result || !process.isUp) {
     const damages = damagesOf(process);
     if (damages.length === 0) return { ...known, state: "down", reason };
     return { ...known, state: "down", reason: describeDamages(damages), damages };
   }
-  try {
-    const report = await fetchNodeReport<N>(transport, id, REPORT_TIMEOUT_MS);
-    return { ...known, state: "up", report };
-  } catch (error) {
-    return { ...known, state: "down", reason: (error as Error).message };
-  }
+  if ("failure" in result) return { ...known, state: "down", reason: result.failure };
+  return { ...known, state: "up", ...result };
+}
+
+/** A slow request continues in the background, and later queries use its result. */
+async function reportOrPrevious(
+  transport: Transport,
+  process: NodeProcess,
+  clock: Clock,
+): Promise<ReportResult & Pick<NodeStatus, "isSlow">> {
+  const { id, restarts } = process;
+  const before = latest.get(process);
+  let fresh: ReportResult | undefined;
+  const request = fetchNodeReport(transport, id, REPORT_TIMEOUT_MS)
+    .then(
+      (report) => ({ report }),
+      (error: unknown) => ({ failure: messageOf(error) }),
+    )
+    .then((result) => {
+      // A failure does not replace a result that has arrived since the request was sent.
+      const isCurrent = "report" in result || latest.get(process) === before;
+      if (isCurrent) latest.set(process, { ...result, restarts });
+      return (fresh = result);
+    });
+  await pause(clock, MAX_WAIT_MS, [], request);
+  const previous = latest.get(process);
+  if (fresh || previous?.restarts !== process.restarts) return request;
+  return "report" in previous ? { report: previous.report, isSlow: true } : previous;
 }
 
 /**
@@ -85,7 +124,11 @@ export function shardsOf<N extends Numbers = Numbers>(
     const replicas = all.filter((shard) => shard.name === name);
     const logs = replicas.map(({ log }) => log);
     const term = Math.max(0, ...logs.map((log) => log.term));
-    const leader = logs.find((log) => log.role === "leader" && log.term === term)?.nodeId;
+    // The leader's own report may be older than its election, which its followers then confirm.
+    const named = new Set(logs.filter((log) => log.term === term).map((log) => log.leader));
+    const leader = logs.find((log) =>
+      log.term === term ? log.role === "leader" : named.has(log.nodeId),
+    )?.nodeId;
     const [state] = replicas
       .map((replica) => replica.state)
       .toSorted((a, b) => b.appliedIndex - a.appliedIndex);
