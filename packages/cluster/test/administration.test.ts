@@ -1,5 +1,6 @@
 import { KvError } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
+import { VirtualClock } from "@quorate/runtime/testing";
 import type { FastifyInstance } from "fastify";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import {
@@ -9,6 +10,7 @@ import {
 } from "../src/gateway/administration/index.ts";
 import { backupRoutes } from "../src/gateway/administration/backup-routes.ts";
 import { ChangeRejected, ClusterError } from "../src/cluster-error.ts";
+import { statusTables } from "../src/gateway/commands/status-tables.ts";
 import { createProblemServer } from "../src/gateway/http/index.ts";
 import { type ClusterStatus, type ConnectedNodes, featureRules } from "../src/nodes/index.ts";
 import type { ServiceStatus } from "../src/gateway/services.ts";
@@ -149,6 +151,69 @@ describe("Administration", () => {
     expect((await gateway.inject("/healthz")).statusCode).toBe(200);
   });
 
+  /** Monitors a cluster of one node for 20 seconds, and returns what an operator then sees. */
+  const observe = async (more: Partial<AdministrationOptions>) => {
+    status = { ...LED, nodes: [{ id: "n1", state: "up", pid: 1, restarts: 0 }] };
+    const clock = new VirtualClock();
+    await using administration = new Administration(gateway, { nodes, ...more }, clock);
+    await administration.start();
+    await clock.advance(20_000);
+    const get = async (url: string) => (await gateway.inject(url)).json();
+    const healthz = await gateway.inject("/healthz");
+    return {
+      status: await get("/status"),
+      printed: statusTables(await get("/status")),
+      healthz: [healthz.statusCode, healthz.json()],
+      metrics: (await gateway.inject("/metrics")).body,
+      alerts: (await get("/alerts")).alerts,
+      headline: (await get("/dashboard")).health.headline,
+    };
+  };
+
+  it.each([
+    ["the standard status", {}],
+    ["an application's own status", { status: async () => ({ ...status, services: [] }) }],
+  ])("reports a background process that is down everywhere, with %s", async (_, more) => {
+    const others = [
+      { id: "mailer-1", isUp: false, restarts: 2, lastWords: "no mail server" },
+      { id: "cleaner-1", isUp: true, restarts: 0, lastWords: undefined },
+    ];
+    const seen = await observe({ others, ...more });
+    expect(seen.status.backgroundProcesses).toEqual([
+      { id: "mailer-1", state: "down", restarts: 2, reason: "no mail server" },
+      { id: "cleaner-1", state: "up", restarts: 0 },
+    ]);
+    expect(seen.printed).toMatch(/mailer-1 .*down[^]*cleaner-1 .*up[^]*mailer-1: no mail server/);
+    expect(seen.metrics).toContain('quorate_background_up{process="mailer-1"} 0');
+    expect(seen.metrics).toContain('quorate_background_up{process="cleaner-1"} 1');
+    expect(seen.metrics).toContain('quorate_background_restarts_total{process="mailer-1"} 2');
+    expect(seen.alerts).toMatchObject([{ rule: "down", subject: "mailer-1" }]);
+    expect(seen.headline).toBe("mailer-1 is down: writes continue");
+    expect(seen.healthz).toEqual([200, { status: "ok", leader: "n1" }]);
+  });
+
+  it("reports a service without a healthy instance, and stays in rotation for the others", async () => {
+    const latency = { queueMs: 0, processingMs: 0, transmissionMs: 0, meanMs: 0, p99Ms: 0 };
+    const counts = { restarts: 0, picks: 0, share: 0, failures: 0, retries: 0, ejections: 0 };
+    const instance = (service: string, id: string, state: ServiceStatus["state"]) =>
+      ({ service, id, state, pid: 1, latency, ...counts }) as const;
+    const instances = [
+      instance("search", "search-1", "unhealthy"),
+      instance("bookings", "bookings-1", "unhealthy"),
+      instance("bookings", "bookings-2", "healthy"),
+    ];
+    const latencySums = () => ({ count: 0, ...latency });
+    const seen = await observe({
+      services: { status: () => instances, latencySums, processes: [] },
+    });
+    const unavailableServices = ["search"];
+    expect(seen.healthz).toEqual([200, { status: "degraded", leader: "n1", unavailableServices }]);
+    expect(seen.status).toMatchObject({ unavailableServices });
+    expect(seen.printed).toContain("search has no healthy instance");
+    expect(seen.alerts).toMatchObject([{ rule: "no-instance", subject: "search" }]);
+    expect(seen.headline).toBe("No instance of search is healthy");
+  });
+
   it("shows the configuration, and changes one setting of it", async () => {
     administer();
     const found = await gateway.inject("/config");
@@ -173,7 +238,12 @@ describe("Administration", () => {
 
   it("reports status, locks, and metrics per route and node", async () => {
     administer();
-    expect((await gateway.inject("/status")).json()).toEqual({ ...LED, services: [] });
+    expect((await gateway.inject("/status")).json()).toEqual({
+      ...LED,
+      services: [],
+      backgroundProcesses: [],
+      unavailableServices: [],
+    });
     expect((await gateway.inject("/locks")).json()).toEqual({ locks: [] });
     status = { ...LED, nodes: [{ id: "n2", state: "down", pid: undefined, restarts: 4 }] };
     const { headers, body } = await gateway.inject("/metrics");

@@ -31,6 +31,7 @@ function outage(more: Partial<Outage>): Outage {
 function summary(of: AdministeredStatus, context: Partial<HealthContext> = {}): string {
   const { level, headline, explanation } = summarizeHealth(of, {
     outages: [],
+    downOthers: [],
     writes: "orders",
     own: undefined,
     alerts: [],

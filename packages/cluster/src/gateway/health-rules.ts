@@ -21,7 +21,8 @@ const RULES: OptionRules<HealthLimits> = {
 type HealthRule = AlertRule<ClusterHealth>;
 
 /**
- * Returns the standard alert rules: `no-leader`, `down`, `keeps-dying`, `lag`, `disk` and `errors`.
+ * Returns the standard alert rules: `no-leader`, `no-instance`, `down`, `keeps-dying`, `lag`, `disk`
+ * and `errors`.
  *
  * @throws {ClusterError} `invalid-option`
  */
@@ -29,6 +30,7 @@ export function healthRules(limits: HealthLimits = {}): readonly AlertRule<Clust
   const all = { ...DEFAULTS, ...validate.options("healthRules", limits, RULES) };
   return [
     NO_LEADER,
+    NO_INSTANCE,
     DOWN,
     restartRule(all.restarts),
     lagRule(all.lagEntries),
@@ -45,6 +47,14 @@ const NO_LEADER: HealthRule = {
     findProblems(groups, ({ name, leader }) =>
       leader === undefined ? [name, `${name} has no leader and cannot accept writes`] : undefined,
     ),
+};
+
+const NO_INSTANCE: HealthRule = {
+  name: "no-instance",
+  forMs: 5_000,
+  resolveAfterMs: 5_000,
+  find: ({ unavailableServices }) =>
+    findProblems(unavailableServices, (name) => [name, `${name} has no healthy instance`]),
 };
 
 const DOWN: HealthRule = {

@@ -5,6 +5,7 @@
  */
 import { Counter, Gauge, Registry } from "prom-client";
 import type { NodeStatus, ShardReport } from "../nodes/index.ts";
+import type { BackgroundStatus } from "./core/availability.ts";
 import type { ServiceStatus } from "./services.ts";
 import type { PipelineProcess } from "../supervisor/pipeline-status.ts";
 
@@ -90,6 +91,12 @@ export class MetricsSnapshot {
       latencySeconds: meanMs / 1_000,
     });
     this.gauges("quorate_service_p99", labels, { latencySeconds: p99Ms / 1_000 });
+  }
+
+  /** Adds the metrics of one background process. @internal */
+  backgroundProcess({ id, state, restarts }: BackgroundStatus): void {
+    this.gauges("quorate_background", { process: id }, { up: state === "up" ? 1 : 0 });
+    this.counters("quorate_background", { process: id }, { restarts });
   }
 
   /** Adds the metrics of a stream pipeline's process, such as `PREFIX_up`. */

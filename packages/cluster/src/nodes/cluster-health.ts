@@ -14,6 +14,8 @@ export interface ClusterHealth {
     readonly freeBytes: number;
     readonly totalBytes: number;
   }[];
+  /** The names of the services that have no healthy instance. */
+  readonly unavailableServices?: readonly string[];
   /** Request totals since the counting process started. */
   readonly requests?: { readonly answered: number; readonly failed: number };
   /** The processes, each with its number of restarts and, if it is down, the reason. */

@@ -4,6 +4,7 @@ import type { FastifyInstance } from "fastify";
 import { Histogram, Registry } from "prom-client";
 import { validate } from "../../cluster-error.ts";
 import { Access, type KnownToken } from "../../nodes/machines/access.ts";
+import { type BackgroundStatus, unavailableServices } from "../core/availability.ts";
 import { Drills } from "../drills.ts";
 import { EventLog } from "../event-log.ts";
 import type { ClusterHealth, HealthLimits } from "../health-rules.ts";
@@ -62,7 +63,10 @@ export interface AdministrationOptions<S extends AdministeredStatus = Administer
   readonly services?: Pick<BalancedServices, "status" | "latencySums" | "processes">;
   /** Processes that are neither nodes nor services. */
   readonly others?: readonly OtherProcess[];
-  /** Replaces the response of `GET /status`, so that an application can add fields. */
+  /**
+   * Replaces the response of `GET /status`, so that an application can add fields. The gateway adds
+   * `backgroundProcesses` and `unavailableServices` to it.
+   */
   readonly status?: () => Promise<S>;
   /** Adds the application's metrics to `GET /metrics`. */
   readonly metrics?: (snapshot: MetricsSnapshot, status: S) => void;
@@ -191,6 +195,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     const routes = async (scope: FastifyInstance): Promise<void> => {
       statusRoutes(scope, {
         status: this.#status,
+        backgroundProcesses: () => this.#backgroundProcesses(),
         needsServices: services !== undefined,
         locks: this.locks,
         alerts: this.#alerts,
@@ -244,6 +249,13 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     return [...nodes.processes.processes, ...(services?.processes ?? []), ...others];
   }
 
+  #backgroundProcesses(): readonly BackgroundStatus[] {
+    const { others = [] } = this.#options;
+    return others.map(({ id, isUp, restarts, lastWords: reason = "its process is starting" }) =>
+      isUp ? { id, state: "up", restarts } : { id, state: "down", restarts, reason },
+    );
+  }
+
   #supervised(): readonly SupervisedProcess[] {
     return this.#processes().filter((process) => process instanceof SupervisedProcess);
   }
@@ -251,7 +263,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
   /** Collects the sample that the alert rules evaluate. */
   async #health(): Promise<ClusterHealth> {
     this.#watchProcesses();
-    const { nodes, others = [] } = this.#options;
+    const { nodes } = this.#options;
     const [status, disks] = await Promise.all([this.#status(), nodes.processes.disks()]);
     const { shards, services } = status;
     const replicas = status.nodes.flatMap(({ id: node, report }) =>
@@ -261,16 +273,20 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       }),
     );
     const processes = [
-      ...status.nodes.map((node) => ({ ...node, isUp: node.state === "up" })),
-      ...services.map((service) => ({ ...service, isUp: service.state !== "unregistered" })),
-      ...others.map(({ id, isUp, restarts, lastWords: reason }) => ({
-        id,
-        isUp,
-        restarts,
-        reason,
+      ...[...status.nodes, ...this.#backgroundProcesses()].map((each) => ({
+        ...each,
+        isUp: each.state === "up",
       })),
+      ...services.map((service) => ({ ...service, isUp: service.state !== "unregistered" })),
     ];
-    return { groups: shards, replicas, processes, disks, requests: this.traffic.totals };
+    return {
+      groups: shards,
+      replicas,
+      processes,
+      disks,
+      requests: this.traffic.totals,
+      unavailableServices: unavailableServices(services),
+    };
   }
 
   /** Subscribes to the events of processes that were added since the last call. */
@@ -304,6 +320,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       const snapshot = new MetricsSnapshot();
       for (const node of status.nodes) snapshot.node(node);
       for (const service of status.services) snapshot.service(service);
+      for (const process of this.#backgroundProcesses()) snapshot.backgroundProcess(process);
       this.#options.metrics?.(snapshot, status);
       void reply.type(registry.contentType);
       return `${await registry.metrics()}\n${await snapshot.text()}`;

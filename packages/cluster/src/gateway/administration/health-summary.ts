@@ -1,3 +1,4 @@
+import { unavailableServices } from "../core/availability.ts";
 import { listed, type Outage, seconds } from "../core/outages.ts";
 import type { AdministeredStatus } from "./page-state.ts";
 
@@ -12,6 +13,8 @@ export interface HealthSummary {
 export interface HealthContext {
   /** Outages of all processes, ordered by start time. */
   readonly outages: readonly Outage[];
+  /** The background processes that are down. Those on other machines have no outage. */
+  readonly downOthers: readonly string[];
   /** A plural noun for what clients write, such as "orders". */
   readonly writes: string;
   /** The application's own notice, which is shown unless there is an outage. */
@@ -26,6 +29,7 @@ export function summarizeHealth(status: Snapshot, context: HealthContext): Healt
   const seen = withOutages(status, context);
   return (
     withoutMajority(seen, context) ??
+    withoutInstances(seen) ??
     withoutLeader(seen, context) ??
     withoutNodes(seen, context) ??
     withoutServices(seen) ??
@@ -130,17 +134,24 @@ function describeRecovery(outage: Outage | undefined, down: readonly string[]): 
   return `${listed(down)} ${areOrIs(down)} being restarted and will catch up.`;
 }
 
+function withoutInstances({ services }: Snapshot): HealthSummary | undefined {
+  const names = unavailableServices(services);
+  if (names.length === 0) return undefined;
+  return {
+    level: "bad",
+    headline: services.some(({ state }) => state === "healthy")
+      ? `No instance of ${listed(names)} is healthy`
+      : "No service is healthy",
+    explanation: "Registered instances still get requests, in case the health checks are wrong.",
+  };
+}
+
 function withoutServices({ services }: Snapshot): HealthSummary | undefined {
-  const away = namesOf(services.filter(({ state }) => state !== "healthy"));
-  if (away.length === 0) return undefined;
-  const left = services.length - away.length;
-  if (left === 0) {
-    return {
-      level: "bad",
-      headline: "No service is healthy",
-      explanation: "Requests are still sent to them, in case the health checks are wrong.",
-    };
-  }
+  const unhealthy = services.filter(({ state }) => state !== "healthy");
+  if (unhealthy.length === 0) return undefined;
+  const away = namesOf(unhealthy);
+  const affected = new Set(unhealthy.map(({ service }) => service));
+  const left = services.filter(({ service }) => affected.has(service)).length - away.length;
   return {
     level: "warning",
     headline: `${listed(away)} ${areOrIs(away)} out of the rotation`,
@@ -153,18 +164,21 @@ function withoutServices({ services }: Snapshot): HealthSummary | undefined {
 /** Describes an outage of a background process. */
 function withoutOthers(
   { nodes, services }: Snapshot,
-  { outages, writes }: HealthContext,
+  { outages, downOthers, writes }: HealthContext,
 ): HealthSummary | undefined {
   const known = namesOf([...nodes, ...services]);
   const outage = outages.findLast(({ id, backAfterMs }) => {
     return backAfterMs === undefined && !known.includes(id);
   });
-  if (!outage) return undefined;
+  if (!outage && downOthers.length === 0) return undefined;
+  const problem = outage
+    ? `${outage.id} ${outage.cause}`
+    : `${listed(downOthers)} ${areOrIs(downOthers)} down`;
   return {
     level: "warning",
-    headline: `${outage.id} ${outage.cause}: ${writes} continue`,
+    headline: `${problem}: ${writes} continue`,
     explanation:
-      "This is a background process. Another one takes over its work, or it catches up when it returns.",
+      "The work of a background process waits until it returns, unless another instance takes over.",
   };
 }
 

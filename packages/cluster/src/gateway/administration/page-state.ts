@@ -13,7 +13,7 @@ export interface AdministeredStatus extends Omit<ClusterStatus, "shards" | "node
   readonly nodes: readonly NodeStatus[];
   readonly shards: readonly Omit<ClusterStatus["shards"][number], "state">[];
   /** The services that the gateway balances over. */
-  readonly services: readonly ServiceStatus[];
+  readonly services: readonly (ServiceStatus & { readonly service?: string })[];
 }
 
 /**
@@ -123,12 +123,13 @@ export class PageStates {
     const { outages, story } = this.#recent();
     const known = new Set([...nodes, ...services].map(({ id }) => id));
     const others = processes().filter(({ id }) => !known.has(id));
+    const downOthers = others.filter(({ isUp }) => isUp === false).map(({ id }) => id);
     return {
       ...own,
       time: new Date(clock.wallTime()).toISOString(),
       health: summarizeHealth(
         { nodes, shards, services },
-        { outages, writes, own: notice(), alerts: firing },
+        { outages, downOthers, writes, own: notice(), alerts: firing },
       ),
       story,
       nodes: nodes.map((node) => ({ ...nodeView(node, shards), ...drillOf(node.id) })),

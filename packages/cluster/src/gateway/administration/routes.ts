@@ -4,6 +4,7 @@ import type { KvClient } from "@quorate/kv";
 import type { FastifyInstance, RouteShorthandOptions } from "fastify";
 import { ChangeRejected } from "../../cluster-error.ts";
 import { placeOf } from "../../nodes/machines/cluster-file.ts";
+import { type BackgroundStatus, unavailableServices } from "../core/availability.ts";
 import type { EventLog } from "../event-log.ts";
 import type { HealthWatch } from "../health-watch.ts";
 import { sendProblem } from "../http/answers.ts";
@@ -116,6 +117,7 @@ function newNode(body: Joining["Body"]): Pick<WantedChange, "newNode"> {
 /** The sources of the read-only routes. */
 export interface StatusSources {
   readonly status: () => Promise<AdministeredStatus>;
+  readonly backgroundProcesses: () => readonly BackgroundStatus[];
   /** Whether `/healthz` requires a healthy service. */
   readonly needsServices: boolean;
   readonly locks: () => Promise<readonly LockStatus[]>;
@@ -126,18 +128,34 @@ export interface StatusSources {
 /**
  * Adds `GET /status`, `/healthz`, `/locks`, `/alerts` and `/events?after=ID`. `/healthz` responds
  * 503 while a shard has no leader or no service is healthy.
+ *
+ * If only some services are unavailable, it responds 200 with the status `degraded`. All gateways
+ * see the same outage, so after a 503 a load balancer in front of them would cut off the other
+ * services too.
  */
 export function statusRoutes(
   gateway: FastifyInstance,
-  { status, needsServices, locks, alerts, events }: StatusSources,
+  { status, backgroundProcesses, needsServices, locks, alerts, events }: StatusSources,
 ): void {
-  gateway.get("/status", status);
+  gateway.get("/status", async () => {
+    const current = await status();
+    const { services = [] } = current;
+    return {
+      backgroundProcesses: backgroundProcesses(),
+      unavailableServices: unavailableServices(services),
+      ...current,
+    };
+  });
   gateway.get("/healthz", async (_request, reply) => {
-    const { leader, shards, services } = await status();
+    const { leader, shards, services = [] } = await status();
     if (needsServices && services.every(({ state }) => state !== "healthy")) {
       return sendProblem(reply, 503, "no service is healthy");
     }
-    if (leader !== undefined) return { status: "ok", leader };
+    if (leader !== undefined) {
+      const unavailable = unavailableServices(services);
+      if (unavailable.length === 0) return { status: "ok", leader };
+      return { status: "degraded", leader, unavailableServices: unavailable };
+    }
     const without = shards.filter((shard) => shard.leader === undefined).map(({ name }) => name);
     return sendProblem(reply, 503, `no leader for ${without.join(", ")}`);
   });

@@ -45,7 +45,7 @@ export function addGatewayCommands<Status extends ShownStatus>(
   { format, counted, tables }: ClusterCommands<Status>,
 ): void {
   gatewayCommand(program, "status")
-    .description("Show the shards, nodes and services of a running cluster.")
+    .description("Show the shards, nodes, services and background processes of a running cluster.")
     .option("--json", "print the full status as one JSON object")
     .action(async ({ json, ...gateway }: Options) => {
       const status = await askGateway<Status>(gateway, format, "/status", "shards");

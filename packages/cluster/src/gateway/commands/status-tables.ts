@@ -1,6 +1,7 @@
 import pc from "picocolors";
 import type { ClusterStatus } from "../../nodes/cluster-status.ts";
 import type { NodeStatus, ShardStatus } from "../../nodes/node-status.ts";
+import { type BackgroundStatus, unavailableServices } from "../core/availability.ts";
 import type { ServiceStatus } from "../services.ts";
 import { grouped, tableOf } from "./terminal.ts";
 
@@ -16,7 +17,8 @@ export interface ShownStatus extends Pick<ClusterStatus, "change"> {
     /** Fraction of the hash ring that this shard owns, from 0 to 1. */
     readonly shareOfRing?: number;
   })[];
-  readonly services?: readonly ServiceStatus[];
+  readonly services?: readonly (ServiceStatus & { readonly service?: string })[];
+  readonly backgroundProcesses?: readonly BackgroundStatus[];
 }
 
 type ShownShard = ShownStatus["shards"][number];
@@ -27,13 +29,13 @@ const COUNTS = ["picks", "failures", "retries", "ejections"] as const;
 
 /**
  * Formats the output of `status` for 80 columns: the shards and their balance, the nodes, the
- * services, and any membership change in progress.
+ * services, the background processes, and any membership change in progress.
  *
  * @param counted Name of the number to show for each shard, such as "orders".
  * @param more Additional tables of the program.
  */
 export function statusTables(
-  { shards, nodes, services = [], change }: ShownStatus,
+  { shards, nodes, services = [], backgroundProcesses = [], change }: ShownStatus,
   counted?: string,
   more: readonly string[] = [],
 ): string {
@@ -44,6 +46,10 @@ export function statusTables(
     : [];
   const tables = [shardTable(shards, counted), nodeTable(nodes)];
   if (services.length > 0) tables.push(serviceTable(services));
+  for (const name of unavailableServices(services)) {
+    tables.push(pc.red(`${name} has no healthy instance`));
+  }
+  if (backgroundProcesses.length > 0) tables.push(backgroundTable(backgroundProcesses));
   return [...tables, ...more, ...changing, ...waiting].join("\n");
 }
 
@@ -96,18 +102,27 @@ function countOf(shard: ShownShard, counted: string): number {
 }
 
 function nodeTable(nodes: readonly NodeStatus[]): string {
-  const rows = nodes.map(({ id, state, restarts, pid, report }) => {
+  const rows = nodes.map(({ id, state, isSlow, restarts, pid, report }) => {
     const led = report?.shards.filter(({ log }) => log.role === "leader") ?? [];
     const names = led.slice(0, MAX_LISTED_SHARDS).map(({ name }) => name.replace(/^shard-/, ""));
     if (led.length > MAX_LISTED_SHARDS) names.push(`${led.length - MAX_LISTED_SHARDS} more`);
     const config = String(report?.configRevision ?? "");
-    return [id, coloured(state), names.join(", "), config, grouped(restarts), String(pid ?? "")];
+    const shown = isSlow ? pc.yellow("slow") : coloured(state);
+    return [id, shown, names.join(", "), config, grouped(restarts), String(pid ?? "")];
   });
-  const reasons = nodes.flatMap(({ id, state, reason }) =>
+  const head = ["node", "state", "leads shards", "config", "restarts", "pid"];
+  return [tableOf(head, rows), ...downReasons(nodes)].join("\n");
+}
+
+function backgroundTable(processes: readonly BackgroundStatus[]): string {
+  const rows = processes.map(({ id, state, restarts }) => [id, coloured(state), grouped(restarts)]);
+  return [tableOf(["process", "state", "restarts"], rows), ...downReasons(processes)].join("\n");
+}
+
+function downReasons(processes: readonly (NodeStatus | BackgroundStatus)[]): string[] {
+  return processes.flatMap(({ id, state, reason }) =>
     state === "up" || reason === undefined ? [] : [pc.red(`${id}: ${reason}`)],
   );
-  const head = ["node", "state", "leads shards", "config", "restarts", "pid"];
-  return [tableOf(head, rows), ...reasons].join("\n");
 }
 
 /** Formats two tables: the request counts of each service, and its latency by phase. */
