@@ -32,6 +32,7 @@ export { inheritedNodeFlags } from "./supervisor/child-process.ts";
 export { aroundProcessOutput } from "./supervisor/process-output.ts";
 export {
   RestartBackoff,
+  /** @internal */
   StartLimiter,
   /** @deprecated Use `StartLimiter`. */
   StartLimiter as StartTurns,
@@ -42,5 +43,11 @@ export {
   /** @deprecated Use `lockDirectory`. */
   lockDirectory as lockFolder,
 } from "./supervisor/directory-lock.ts";
-export { EXIT_INTERRUPTED, type StopSignal, stopSignal } from "./supervisor/stop-signal.ts";
+export {
+  EXIT_INTERRUPTED,
+  /** @internal */
+  type StopSignal,
+  /** @internal */
+  stopSignal,
+} from "./supervisor/stop-signal.ts";
 export { type Heard, Undo } from "./deprecated.ts";

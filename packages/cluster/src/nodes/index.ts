@@ -15,7 +15,11 @@ export {
   requireOptions,
 } from "./cluster-directory.ts";
 export type { BackupOptions } from "./backup/connected-cluster.ts";
-export { ClusterNodes, type ClusterNodesOptions } from "./cluster-nodes.ts";
+export {
+  ClusterNodes,
+  /** @internal */
+  type ClusterNodesOptions,
+} from "./cluster-nodes.ts";
 export {
   type ClusterStatus,
   countLeaders,
@@ -63,7 +67,11 @@ export {
   type ShardStatus,
   shardsOf,
 } from "./node-status.ts";
-export { type FeatureConfig, featureRules } from "./features.ts";
+export {
+  type FeatureConfig,
+  /** @internal */
+  featureRules,
+} from "./features.ts";
 export { folderOf, type NodeOptions, runNode, type StartedNode, startNode } from "./start-node.ts";
 export { type Admission, askMembers, serveVotes, type ShardNode } from "./node-votes.ts";
 export { type NodeRepair, putAside } from "./repair-node.ts";

@@ -20,11 +20,23 @@ export {
   type AdministrationOptions,
   type OtherProcess,
 } from "./administration.ts";
-export { bodyOf, fileRoutes, sendFile } from "./file-routes.ts";
+export {
+  bodyOf,
+  /** @internal */
+  fileRoutes,
+  sendFile,
+} from "./file-routes.ts";
 export type { HealthSummary } from "./health-summary.ts";
 export type { PageOptions } from "./page-routes.ts";
 export type { AdministeredStatus, PageState } from "./page-state.ts";
 export type { RateLimitOptions } from "./rate-limit.ts";
-export type { LockStatus } from "./routes.ts";
-export type { TrafficPoint, TrafficSample } from "./traffic.ts";
+export type {
+  /** @internal */
+  LockStatus,
+} from "./routes.ts";
+export type {
+  TrafficPoint,
+  /** @internal */
+  TrafficSample,
+} from "./traffic.ts";
 export type { HealthInWords } from "../../deprecated.ts";

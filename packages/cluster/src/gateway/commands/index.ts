@@ -23,11 +23,24 @@ import { addMachineCommands } from "./machine-commands.ts";
 import { addVersionOption } from "./program-version.ts";
 import type { ShownStatus } from "./status-tables.ts";
 
-export { Command, Option } from "commander";
-export type { ClusterCommands } from "./gateway-commands.ts";
+export {
+  Command,
+  /** @internal */
+  Option,
+} from "commander";
+export type {
+  /** @internal */
+  ClusterCommands,
+} from "./gateway-commands.ts";
 export { type RestoredStore, restoreBackups, timeOf } from "./backup-commands.ts";
-export { addProcesses } from "./machine-commands.ts";
-export { addFileCommands } from "./file-commands.ts";
+export {
+  /** @internal */
+  addProcesses,
+} from "./machine-commands.ts";
+export {
+  /** @internal */
+  addFileCommands,
+} from "./file-commands.ts";
 export {
   askGateway,
   type GatewayCall,
