@@ -139,20 +139,20 @@ export function statusRoutes(
 ): void {
   gateway.get("/status", async () => {
     const current = await status();
-    const { services = [] } = current;
     return {
       backgroundProcesses: backgroundProcesses(),
-      unavailableServices: unavailableServices(services),
+      unavailableServices: unavailableOf(current),
       ...current,
     };
   });
   gateway.get("/healthz", async (_request, reply) => {
-    const { leader, shards, services = [] } = await status();
+    const current = await status();
+    const { leader, shards, services } = current;
     if (needsServices && services.every(({ state }) => state !== "healthy")) {
       return sendProblem(reply, 503, "no service is healthy");
     }
     if (leader !== undefined) {
-      const unavailable = unavailableServices(services);
+      const unavailable = unavailableOf(current);
       if (unavailable.length === 0) return { status: "ok", leader };
       return { status: "degraded", leader, unavailableServices: unavailable };
     }
@@ -172,6 +172,11 @@ export function statusRoutes(
     EVENTS,
     ({ query: { after = "0" } }) => ({ events: events.after(Number(after)) }),
   );
+}
+
+/** An application's own status may have no services. */
+function unavailableOf({ services = [] }: Partial<AdministeredStatus>): string[] {
+  return unavailableServices(services);
 }
 
 /** The current holders and waiters of a lock. */
