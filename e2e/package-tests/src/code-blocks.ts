@@ -6,6 +6,9 @@ export interface Example {
   readonly language: "js" | "ts";
 }
 
+/** The libraries that examples may import besides Quorate. */
+export const EXAMPLE_LIBRARIES: readonly string[] = ["hono", "zod", "@hono/zod-validator"];
+
 /**
  * The blocks fenced as `js` or `ts`, also inside lists and quotes, in order. What is fenced as
  * `ts fragment` is a signature or needs a server, and is left out.

@@ -1,6 +1,8 @@
 import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
+import { transform } from "esbuild";
+import { type Example, EXAMPLE_LIBRARIES } from "./code-blocks.ts";
 import { type CommandResult, ownPort, run, withOwnPorts } from "./command.ts";
 
 const INSTALL_TIMEOUT_MS = 600_000;
@@ -18,7 +20,7 @@ const TSCONFIG = {
     allowJs: true,
     checkJs: true,
   },
-  include: ["*.mjs"],
+  include: ["*.mjs", "*.mts"],
 };
 
 /** An application outside the repository, as `npm init -y` creates it. */
@@ -61,9 +63,19 @@ export class InstalledApp {
     return copyFile(path, join(this.folder, basename(path)));
   }
 
-  /** Saves `code` as `example.mjs`, and runs it. */
-  async example(code: string): Promise<CommandResult> {
-    await this.write("example.mjs", await withOwnPorts(code));
+  /** Saves an example as `example.mjs`, and installs the libraries that it imports. */
+  async saveExample({ code, language }: Example): Promise<void> {
+    const libraries = EXAMPLE_LIBRARIES.filter((name) => code.includes(`from "${name}"`));
+    if (libraries.length > 0) await this.npmInstall(...libraries);
+    // The type check prefers this file to the JavaScript of the same name.
+    if (language === "ts") await this.write("example.mts", code);
+    const javascript = language === "ts" ? (await transform(code, { loader: "ts" })).code : code;
+    await this.write("example.mjs", await withOwnPorts(javascript));
+  }
+
+  /** Saves an example, and runs it. */
+  async example(code: string, language: Example["language"] = "js"): Promise<CommandResult> {
+    await this.saveExample({ code, language });
     const options = { cwd: this.folder, timeoutMs: RUN_TIMEOUT_MS, env: await ownPort() };
     return run(process.execPath, ["example.mjs"], options);
   }

@@ -22,7 +22,7 @@ export type Instruction = SaveFile | RunCommands;
 /**
  * Extracts the instructions of a tutorial from its code blocks:
  *
- * - `js file`, `toml file` or `sh file` is saved under the name in the comment on its first line.
+ * - A block such as `js file` or `toml file` is saved under the name in the comment on its first line.
  * - `sh` is run. A `text` block directly after it is its output; otherwise it prints nothing.
  * - `sh repeat` is run until it prints that output.
  * - `sh manual` and `diff` are skipped.

@@ -1,9 +1,12 @@
 import { readFileSync } from "node:fs";
-import { relative } from "node:path";
-import { describe, expect, it } from "vitest";
+import { rm, writeFile } from "node:fs/promises";
+import { join, relative } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { examplesIn } from "../src/code-blocks.ts";
 import { documents } from "../src/documents.ts";
-import { EXAMPLE_TIMEOUT_MS, runExample } from "../src/run-example.ts";
+import { createExampleDirectory, EXAMPLE_TIMEOUT_MS, runExample } from "../src/run-example.ts";
+import { checkStrictTypes } from "../src/strict-types.ts";
+import { instructionsIn } from "../src/tutorial.ts";
 import { ROOT } from "@quorate/packaging/workspace";
 
 const examples = documents().flatMap((path) =>
@@ -22,3 +25,22 @@ describe.concurrent("an example in the documents", () => {
     },
   );
 });
+
+it(
+  "the cluster's README and the tutorial are strict TypeScript",
+  { timeout: 2 * EXAMPLE_TIMEOUT_MS },
+  async () => {
+    const directory = await createExampleDirectory();
+    onTestFinished(() => rm(directory, { recursive: true, force: true }));
+    const read = (path) => readFileSync(join(ROOT, path), "utf8");
+    const pages = ["", "-jobs", "-machines"].map((end) => `docs/build-your-own-cluster${end}.md`);
+    const files = instructionsIn(pages.map(read).join("\n")).filter(({ kind }) => kind === "save");
+    expect(files.map(({ name }) => name)).toContain("app.ts");
+    for (const { name, content } of files) await writeFile(join(directory, name), content);
+    const [{ code }] = examplesIn(read("packages/cluster/README.md"));
+    await writeFile(join(directory, "hotel.ts"), code);
+
+    const checked = await checkStrictTypes(directory);
+    expect(checked.exitCode, checked.report).toBe(0);
+  },
+);

@@ -46,7 +46,7 @@ describe("all packages as one, installed by npm from a git URL", () => {
     { timeout: TIMEOUT_MS },
     async (source) => {
       const [example] = examplesIn(readFileSync(join(ROOT, source, "README.md"), "utf8"));
-      const ran = await app.example(example.code);
+      const ran = await app.example(example.code, example.language);
       expect(ran.exitCode, ran.report).toBe(0);
       expect(ran.stdout).not.toBe("");
     },

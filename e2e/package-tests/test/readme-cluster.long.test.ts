@@ -1,11 +1,13 @@
-import { fork } from "node:child_process";
+import { fork, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { ROOT } from "@quorate/packaging/workspace";
 import { freePort } from "@quorate/servers";
-import { expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { examplesIn } from "../src/code-blocks.ts";
+import { createExampleDirectory } from "../src/run-example.ts";
 
 const STOCK = 1_000_000_000;
 const CALLERS = 50;
@@ -112,3 +114,78 @@ test.each(["raft", "paxos"])(
     expect(unreported).toBeLessThanOrEqual(unknown + KILLS * CALLERS);
   },
 );
+
+describe("the hotel of the cluster's README", { timeout: 120_000 }, () => {
+  /** Serves the same routes under /expired, as if every holder's lock had expired unnoticed. */
+  const EXPIRED_LOCKS = `
+const locks = { mutex: () => ({ run: (work) => work() }) };
+api.put("/expired/*", (c) =>
+  api.fetch(new Request(c.req.url.replace("/expired", ""), { method: "PUT" }), { ...c.env, locks }),
+);
+`;
+  let cwd;
+  let up;
+  let origin;
+
+  beforeAll(async () => {
+    cwd = await createExampleDirectory();
+    const [{ code }] = examplesIn(readFileSync(join(ROOT, "packages/cluster/README.md"), "utf8"));
+    writeFileSync(join(cwd, "hotel.ts"), code.replace(/^(?=const hotel =)/m, EXPIRED_LOCKS));
+    const loader = process.features.typescript ? [] : ["--import", "@oxc-node/core/register"];
+    const args = [...loader, "hotel.ts", "up", "--port", "0"];
+    up = spawn(process.execPath, args, { cwd, stdio: ["ignore", "pipe", "inherit"] });
+    const { value } = await createInterface(up.stdout)[Symbol.asyncIterator]().next();
+    expect(value).toMatch(/^hotel is up at http:/);
+    origin = new URL(/http:\S+/.exec(value)[0]).origin;
+  }, 120_000);
+
+  afterAll(async () => {
+    if (up?.kill()) await once(up, "exit");
+    rmSync(cwd, { recursive: true, force: true });
+  }, 60_000);
+
+  /** Repeats a booking until its outcome is known, as a client should. */
+  async function book(path) {
+    for (;;) {
+      const response = await fetch(origin + path, { method: "PUT" });
+      const body = await response.text();
+      if (![502, 503, 504].includes(response.status)) return { status: response.status, body };
+    }
+  }
+
+  test("confirms a booking and its retry, and rejects another guest", async () => {
+    const body = JSON.stringify({ room: "12", night: "2027-05-01", guest: "ada" });
+    expect((await book("/rooms/12/2027-05-01/ada")).body).toBe(body);
+    expect(await book("/rooms/12/2027-05-01/ada")).toEqual({ status: 200, body });
+    expect((await book("/rooms/12/2027-05-01/bob")).status).toBe(409);
+  });
+
+  test.each([
+    ["an empty guest", "/rooms/13/2027-05-01/", 404],
+    ["a blank guest", "/rooms/13/2027-05-01/%20", 400],
+    ["an empty room", "/rooms//2027-05-01/ada", 400],
+    ["a date that does not exist", "/rooms/13/2027-02-30/ada", 400],
+  ])("rejects %s", async (_name, path, status) => {
+    expect((await book(path)).status).toBe(status);
+  });
+
+  test.each([
+    ["held", "/rooms/14"],
+    ["expired", "/expired/rooms/15"],
+  ])("gives each night to one guest, and loses none, if the locks are %s", async (_name, room) => {
+    const nights = ["2027-05-01", "2027-05-02", "2027-05-03"];
+    const guests = ["ada", "bob", "cy", "dee"];
+    const isBooked = async (night, guest) => (await book(`${room}/${night}/${guest}`)).status < 300;
+    const bookAll = () =>
+      Promise.all(nights.map((night) => Promise.all(guests.map((one) => isBooked(night, one)))));
+
+    const first = await bookAll();
+    expect(first.map((night) => night.filter(Boolean).length)).toEqual([1, 1, 1]);
+    expect(await bookAll()).toEqual(first);
+  });
+
+  test("serves the dashboard at the README's address", async () => {
+    const response = await fetch(`${origin}/_cluster/`);
+    expect(await response.text()).toMatch(/^<!doctype html>/i);
+  });
+});

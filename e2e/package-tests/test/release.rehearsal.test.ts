@@ -31,8 +31,8 @@ function installedIn(app) {
   return paths.map((path) => path.replace(/.*node_modules\//, "")).toSorted();
 }
 
-async function expectExampleToRun(app, code) {
-  const ran = await app.example(code);
+async function expectExampleToRun(app, { code, language }) {
+  const ran = await app.example(code, language);
   expect(ran.exitCode, ran.report).toBe(0);
   expect(ran.stdout, "the example prints nothing").not.toBe("");
 }
@@ -75,8 +75,7 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
       join(app.folder, "node_modules/@quorate", name, "README.md"),
       "utf8",
     );
-    const { code } = examplesIn(readme)[0];
-    await expectExampleToRun(app, withScopedNames(code));
+    await expectExampleToRun(app, examplesIn(withScopedNames(readme))[0]);
   });
 
   it("writes to the directory of --out", async () => {
@@ -146,7 +145,7 @@ describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
         const help = await app.bin(command, "--help");
         expect(help.exitCode, help.report).toBe(0);
       }
-      await expectExampleToRun(app, examplesIn(page)[0].code);
+      await expectExampleToRun(app, examplesIn(page)[0]);
       const checked = await app.typeCheck();
       expect(checked.exitCode, checked.report).toBe(0);
     },

@@ -7,7 +7,7 @@ import { hasProgram, PEERS } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { packAllInOne } from "../src/all-in-one.ts";
 import { examplesIn } from "../src/code-blocks.ts";
-import { ownPort, run, withOwnPorts } from "../src/command.ts";
+import { ownPort, run } from "../src/command.ts";
 import { InstalledApp } from "../src/installed-app.ts";
 
 const TIMEOUT_MS = 600_000;
@@ -60,8 +60,7 @@ describe.runIf(hasWine)("Node.js for Windows, under Wine", { timeout: TIMEOUT_MS
   });
 
   it.each(publicPackages())("runs the first example of $name", async ({ folder }) => {
-    const [{ code }] = examplesIn(readFileSync(join(folder, "README.md"), "utf8"));
-    await app.write("example.mjs", await withOwnPorts(code));
+    await app.saveExample(examplesIn(readFileSync(join(folder, "README.md"), "utf8"))[0]);
     expect(await expectSuccess("example.mjs")).not.toBe("");
   });
 
