@@ -7,8 +7,10 @@ import { isDeepStrictEqual } from "node:util";
 import { ROOT } from "@quorate/packaging/workspace";
 import { afterAll, beforeAll, describe, it } from "vitest";
 import { packAllInOne } from "../src/all-in-one.ts";
+import { EXAMPLE_LIBRARIES } from "../src/code-blocks.ts";
 import { withOwnPorts } from "../src/command.ts";
 import { InstalledApp } from "../src/installed-app.ts";
+import { checkStrictTypes } from "../src/strict-types.ts";
 import { Terminal } from "../src/terminal.ts";
 import { instructionsIn } from "../src/tutorial.ts";
 
@@ -20,23 +22,63 @@ const PORT = /\b7\d{3}\b/g;
 
 /** Stands in for ssh. A directory named after the host is the home directory on that machine. */
 const SSH = 'ssh() { mkdir -p "machines/$1" && (cd "machines/$1" && shift && sh -c "$*"); }';
+const SHOW_LOGS = "tail -n 20 machines/*/hotels/*.log";
 
 const page = (suffix) =>
   readFileSync(join(ROOT, `docs/build-your-own-cluster${suffix}.md`), "utf8");
+
+/** Before Node.js 22.18, step 8 asks for another version of Hono and for a loader. */
+const NEEDS_LOADER = !process.features.typescript;
+
+const block = (language, text) => `\n\`\`\`${language}\n${text}\n\`\`\`\n`;
+const step = (commands, output = "", language = "sh") =>
+  block(language, commands) + (output && block("text", output));
+const repeated = (commands, output) => step(commands, output, "sh repeat");
+
+/** Continues step 8: it is backed up before its last command, and restored into a new cluster. */
+function withRestore(markdown) {
+  const commands = instructionsIn(markdown).flatMap((each) => each.commands ?? []);
+  const start = commands.find((each) => each.includes("start.sh node"));
+  const stop = commands.at(-1);
+  const backup = (verb) =>
+    step(`node app.ts backup ${verb} backups --config cluster.toml >&2; echo $?`, "0");
+  const book = (path, result) =>
+    repeated(`call -X PUT https://10.0.0.2:7302/book/${path}`, JSON.stringify({ result }));
+  const counts = (rooms) => {
+    const rows = Object.entries(rooms).map(([hotel, count]) => ({ hotel, rooms: count }));
+    return repeated("call https://10.0.0.2:7302/counts", JSON.stringify(rows));
+  };
+  return [
+    markdown.slice(0, markdown.indexOf(block("sh", stop))),
+    backup("create"),
+    step(stop),
+    repeated('ps -o stat= -p "$(cat machines/*/hotels/*.pid | paste -sd,)" | grep -v Z'),
+    step("rm -r machines/*/hotels/data"),
+    step(start),
+    counts({}),
+    // The stream must have a checkpoint of the empty cluster.
+    repeated("ls machines/10.0.0.3/hotels/data/a1/checkpoints | grep -c -m 1 ^checkpoint", "1"),
+    backup("restore"),
+    book("ritz/101/bob", "taken"),
+    book("ritz/102/cy", "booked"),
+    counts({ plaza: 1, ritz: 2 }),
+  ].join("");
+}
 
 let root;
 let app;
 
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), "quorate-tutorial-"));
-  app = await InstalledApp.create(join(root, "hotels"));
-  await app.npmInstall(await packAllInOne(root));
+  app = await InstalledApp.create(join(root, "hotels"), { type: "module" });
+  const forLoader = NEEDS_LOADER ? ["hono@4", "tsx"] : [];
+  await app.npmInstall(await packAllInOne(root), ...EXAMPLE_LIBRARIES, ...forLoader);
 }, TIMEOUT_MS);
 afterAll(() => rm(root, { recursive: true, force: true }));
 
 /**
  * Follows the instructions in a new directory, from which the installed package is found. The files
- * of `earlierPages` are saved first, without running their commands.
+ * of `earlierPages` are saved first, without running their commands. Resolves with the directory.
  */
 async function follow(markdown, { expect, onTestFinished }, earlierPages = "") {
   const directory = await realpath(await mkdtemp(join(app.folder, "reader-")));
@@ -66,8 +108,10 @@ async function follow(markdown, { expect, onTestFinished }, earlierPages = "") {
     const printed = lines.map((line) => line.replaceAll(directory, "…"));
     const isOrdered = commands.split(" & ").length <= 2;
     const arrange = (list) => (isOrdered ? list : list.toSorted());
+    if (!isDeepStrictEqual(arrange(printed), arrange(output))) await terminal.run(SHOW_LOGS, 0);
     expect(arrange(printed), terminal.transcript).toEqual(arrange(output));
   }
+  return directory;
 }
 
 describe.concurrent("Build your own cluster", { timeout: TIMEOUT_MS }, () => {
@@ -75,8 +119,17 @@ describe.concurrent("Build your own cluster", { timeout: TIMEOUT_MS }, () => {
     follow(page("") + page("-jobs"), context));
 
   // Only Linux has more than one loopback address without configuration.
-  it.runIf(process.platform === "linux")("step 8 survives the loss of a machine", (context) =>
-    follow(page("-machines").replaceAll("10.0.0.", "127.0.0."), context, page("") + page("-jobs")),
+  it.runIf(process.platform === "linux")(
+    "step 8 survives the loss of a machine, and counts on after a restore",
+    async (context) => {
+      const markdown = withRestore(page("-machines"))
+        .replaceAll("10.0.0.", "127.0.0.")
+        .replaceAll("node app.ts", NEEDS_LOADER ? "node --import tsx app.ts" : "node app.ts");
+      const directory = await follow(markdown, context, page("") + page("-jobs"));
+      // Here the libraries have the versions that a reader gets.
+      const checked = await checkStrictTypes(directory);
+      context.expect(checked.exitCode, checked.report).toBe(0);
+    },
   );
 
   it("step 2 prints the same after the change for Paxos", (context) => {
