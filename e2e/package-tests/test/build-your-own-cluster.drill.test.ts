@@ -31,9 +31,9 @@ const page = (suffix) =>
 const NEEDS_LOADER = !process.features.typescript;
 
 const block = (language, text) => `\n\`\`\`${language}\n${text}\n\`\`\`\n`;
-const step = (commands, output = "", language = "sh") =>
+const command = (commands, output = "", language = "sh") =>
   block(language, commands) + (output && block("text", output));
-const repeated = (commands, output) => step(commands, output, "sh repeat");
+const repeated = (commands, output) => command(commands, output, "sh repeat");
 
 /** Continues step 8: it is backed up before its last command, and restored into a new cluster. */
 function withRestore(markdown) {
@@ -41,7 +41,7 @@ function withRestore(markdown) {
   const start = commands.find((each) => each.includes("start.sh node"));
   const stop = commands.at(-1);
   const backup = (verb) =>
-    step(`node app.ts backup ${verb} backups --config cluster.toml >&2; echo $?`, "0");
+    command(`node app.ts backup ${verb} backups --config cluster.toml >&2; echo $?`, "0");
   const book = (path, result) =>
     repeated(`call -X PUT https://10.0.0.2:7302/book/${path}`, JSON.stringify({ result }));
   const counts = (rooms) => {
@@ -51,10 +51,10 @@ function withRestore(markdown) {
   return [
     markdown.slice(0, markdown.indexOf(block("sh", stop))),
     backup("create"),
-    step(stop),
+    command(stop),
     repeated('ps -o stat= -p "$(cat machines/*/hotels/*.pid | paste -sd,)" | grep -v Z'),
-    step("rm -r machines/*/hotels/data"),
-    step(start),
+    command("rm -r machines/*/hotels/data"),
+    command(start),
     counts({}),
     // The stream must have a checkpoint of the empty cluster.
     repeated("ls machines/10.0.0.3/hotels/data/a1/checkpoints | grep -c -m 1 ^checkpoint", "1"),

@@ -135,8 +135,8 @@ api.put("/expired/*", (c) =>
     const args = [...loader, "hotel.ts", "up", "--port", "0"];
     up = spawn(process.execPath, args, { cwd, stdio: ["ignore", "pipe", "inherit"] });
     const { value } = await createInterface(up.stdout)[Symbol.asyncIterator]().next();
-    expect(value).toMatch(/^hotel is up at http:/);
-    origin = new URL(/http:\S+/.exec(value)[0]).origin;
+    origin = /^hotel is up at (http:\S+)\/ /.exec(value)?.[1];
+    if (!origin) throw new Error(`the hotel did not start; its first line was ${value}`);
   }, 120_000);
 
   afterAll(async () => {
