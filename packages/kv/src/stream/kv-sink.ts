@@ -1,11 +1,12 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Sink } from "@quorate/stream";
-import type { BytesLike } from "../byte-string.ts";
+import { type BytesLike, utf8 } from "../byte-string.ts";
 import type { KvClient } from "../client/kv-client.ts";
 import { KvError, validate } from "../kv-error.ts";
 import type { Delete, Put } from "../operation.ts";
+import type { OperationResult } from "../operation-result.ts";
 import { withPrefix } from "../prefix.ts";
-import { put, remove, value } from "../transaction-parts.ts";
+import { put, range, remove, value } from "../transaction-parts.ts";
 
 export interface KvSinkOptions<T> {
   readonly store: Pick<KvClient, "transaction">;
@@ -58,7 +59,8 @@ const RULES: OptionRules<KvSinkOptions<never>> = {
 /**
  * Writes the records of each checkpoint to a store once the checkpoint is durable. The contents
  * never regress, and no record counts twice. The store records the last checkpoint written and
- * ignores older ones, so retries and late requests from a killed process are harmless.
+ * ignores older ones, so retries and late requests from a killed process are harmless. The run
+ * fails if the store has a later checkpoint than any of its own, as after a restore.
  *
  * @throws {KvError} `invalid-option`.
  */
@@ -66,22 +68,26 @@ export function kvSink<T>(options: KvSinkOptions<T>): Sink<T> {
   const { store, prefix, keyOf, checkpoints } = validate.options("kvSink", options, RULES);
   return {
     recover: async (_, transactions) => {
-      if ((await checkpoints.latest()) === undefined) await deleteAll(store, prefix);
-      for (const each of transactions) await commit(options, each as KvTransaction<T>);
+      const latest = (await checkpoints.latest()) as { readonly id?: number } | undefined;
+      if (latest === undefined) await deleteAll(store, prefix);
+      else requireNotAhead(prefix, await readProgress(store, prefix), latest?.id ?? Infinity);
+      for (const each of transactions) await commit(options, each as KvTransaction<T>, Infinity);
     },
     open: ({ subtask }) => {
       const rows = new Map<string, T>();
+      let newestId = 0;
       return {
         write: (records) => {
           for (const record of records) rows.set(unreserved(keyOf(record)), record);
         },
         prepare: (checkpointId): KvTransaction<T> | undefined => {
+          newestId = checkpointId;
           if (rows.size === 0) return undefined;
           const transaction = { checkpointId, subtask, rows: [...rows.values()] };
           rows.clear();
           return transaction;
         },
-        commit: (transaction) => commit(options, transaction as KvTransaction<T>),
+        commit: (transaction) => commit(options, transaction as KvTransaction<T>, newestId),
       };
     },
   };
@@ -101,20 +107,55 @@ async function deleteAll(store: KvSinkOptions<never>["store"], prefix: string): 
   throw new Error(`could not delete the output of a lost run: ${outcome.reason}`);
 }
 
-/** Writes a checkpoint in several transactions if needed. The last one marks it as complete. */
+/** Reads the progress markers of all subtasks. */
+async function readProgress(
+  store: KvSinkOptions<never>["store"],
+  prefix: string,
+): Promise<readonly OperationResult[]> {
+  const first = prefix + CHECKPOINT;
+  // ":" follows "9".
+  const success = [range(first), range({ key: `${first}/0`, rangeEnd: `${first}/:` })];
+  const outcome = await store.transaction({ compares: [], success, failure: [] });
+  if (outcome.kind === "committed") return outcome.result.results;
+  throw new Error(`could not read the sink's progress: ${outcome.reason}`);
+}
+
+/** A store that is ahead would ignore the run's records until the run's checkpoint IDs caught up. */
+function requireNotAhead(prefix: string, markers: readonly OperationResult[], ownId: number): void {
+  const ahead = markers
+    .flatMap((result) => (result.kind === "range" ? result.kvs : []))
+    .find(
+      (kv) =>
+        RESERVED_KEY.test(utf8(kv.key).slice(prefix.length)) && Number(utf8(kv.value)) > ownId,
+    );
+  if (!ahead) return;
+  throw new Error(
+    `the store has the output of checkpoint ${Number(utf8(ahead.value))} under "${prefix}", but ` +
+      `this run is at checkpoint ${ownId}: one of them was restored, or another run uses the ` +
+      "prefix. Delete this run's checkpoints, and it rebuilds the output from its sources",
+  );
+}
+
+/**
+ * Writes a checkpoint in several transactions if needed. The last one marks it as complete.
+ *
+ * @param newestId the last checkpoint that the run has started
+ */
 async function commit<T>(
   options: KvSinkOptions<T>,
   { checkpointId, subtask = 0, rows }: KvTransaction<T>,
+  newestId: number,
 ): Promise<void> {
   const { store, prefix, keyOf, encode = JSON.stringify, outdated = () => [] } = options;
   const checkpoint = prefix + (subtask === 0 ? CHECKPOINT : `${CHECKPOINT}/${subtask}`);
   const write = async (writes: readonly (Put | Delete)[]): Promise<void> => {
     const outcome = await store.transaction({
       compares: [value(checkpoint, ">", idKey(checkpointId - 1))],
-      success: [],
+      success: [range(checkpoint)],
       failure: writes,
     });
-    if (outcome.kind === "committed") return;
+    if (outcome.kind === "committed")
+      return requireNotAhead(prefix, outcome.result.results, newestId);
     throw new Error(`checkpoint ${checkpointId} was not confirmed by the store: ${outcome.reason}`);
   };
   const old = outdated(rows);

@@ -82,6 +82,23 @@ describe("a store as a sink", () => {
     expect(await found()).toEqual({ a: "1", b: "2" });
   });
 
+  it.each([0, 1])(
+    "fails if the store is ahead of subtask %i, at the start or later",
+    async (subtask) => {
+      const [original, copy] = [writer(subtask), writer(subtask)];
+      await original.write([{ of: "a", count: 40 }]);
+      await original.commit(original.prepare(9));
+      const message = /checkpoint 9 under "counts\/", but this run is at checkpoint 8.*Delete/;
+      await copy.write([{ of: "a", count: 3 }]);
+      await expect(copy.commit(copy.prepare(8))).rejects.toThrow(message);
+      latest = { id: 8 };
+      await expect(sink().recover({ id: "counts" }, [])).rejects.toThrow(message);
+      latest = { id: 9 };
+      await sink().recover({ id: "counts" }, []);
+      expect(await found()).toEqual({ a: "40" });
+    },
+  );
+
   it("deletes the output of a lost run, and nothing else", async () => {
     await kv.put("other", "stays");
     const own = writer();
