@@ -9,6 +9,7 @@ import "../src/app/local-cluster.ts";
 import { bindRoute } from "../src/app/declared-part.ts";
 import { ClusterApp, respond, type Route, uncommitted } from "../src/app/index.ts";
 import { keepFolder } from "../src/nodes/cluster-directory.ts";
+import type { NodeStart } from "../src/nodes/node-processes.ts";
 
 const handle = () => respond(200, {});
 const routes = { "GET /rooms": handle };
@@ -71,18 +72,33 @@ describe("a declaration", () => {
     await expect(open("motel")).rejects.toThrow('another application, "hotel"');
     await keepFolder({ ...created, application: undefined });
     expect((await open("motel")).settings, "no stored name").toEqual({ storeNames: ["rooms"] });
+    const unrelated = new ClusterApp({ ...HOTEL, name: "motel", stores: ["cars"] });
+    await expect(unrelated.openDataDirectory({ directory })).rejects.toThrow(
+      "has the stores rooms",
+    );
   });
 
-  it("cannot change the stores of an existing cluster", () => {
-    const settings = new ClusterPlan(HOTEL).createSettings({});
-    const edited = new ClusterPlan({ ...HOTEL, stores: ["guests"] });
-    expect(() => edited.stores(settings)).toThrow("was created with the stores rooms");
+  it("adds new stores to an existing cluster, which retains those that are no longer declared", async () => {
+    const settings = new ClusterPlan({ ...HOTEL, stores: ["rooms", "keys"] }).createSettings({});
+    const stores = ["guests", "rooms"];
+    const edited = new ClusterPlan({ ...HOTEL, stores });
+    expect(edited.stores(settings)).toEqual({ shards: stores });
+    const expected = { shards: ["rooms", "keys"], laterShards: ["guests"] };
+    expect(edited.clusterStores(settings)).toEqual(expected);
+    expect(edited.describeUndeclared(settings, expected.shards)).toContain("not declare: keys;");
+
+    const node = async () => ({ configure: (start: NodeStart) => ({ ...start, shards: stores }) });
+    for (const plan of [edited, new ClusterPlan({ ...HOTEL, stores, node })]) {
+      const { shards } = (await plan.loadNode()).configure({} as NodeStart, settings);
+      expect(shards, "a new store waits for its voters").toEqual(expected.shards);
+    }
   });
 });
 
 it.each([
   [{ nodes: 2 }, "nodes must be"],
   [{ instances: { booking: 1 } }, "declared: bookings, cleaner"],
+  [{ at: 0 }, "needs --restore"],
   [{ key: "keys" }, 'did you mean "keys"'],
 ])("start rejects %j before it creates anything", async (options, message) => {
   const parent = await mkdtemp(join(tmpdir(), "hotel-"));

@@ -106,7 +106,7 @@ export class BackedUpCluster implements AsyncDisposable {
       const { kvs } = await store.range(withPrefix(""));
       found.push(...kvs.map(({ key, value }) => `${name}: ${utf8(key)} = ${utf8(value)}`));
     }
-    return found;
+    return found.filter((line) => !line.startsWith("coordination: quorate/restored"));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,6 +1,6 @@
 import { createKey } from "@quorate/encryption";
 import { Command } from "commander";
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -185,6 +185,7 @@ describe("`backup create` and `backup restore`", () => {
       });
       const joined = {
         id: "s1",
+        folder: join(folder, "s1"),
         coordination: copy.coordination,
         fail: (error: Error) => events.push(error.message),
       };
@@ -201,6 +202,42 @@ describe("`backup create` and `backup restore`", () => {
       const resumed = isFailing ? [] : ["start with one", "stop with one"];
       expect(events).toEqual(["start with undefined", "stop with undefined", ...resumed]);
     }
+  });
+
+  it("restore into a cluster with further stores, unless it has a placement", async () => {
+    const shards = ["stock", "prices", "guests"];
+    for (const placement of [undefined, 1]) {
+      await using cluster = await BackedUpCluster.start({ placement });
+      await change(cluster, "one");
+      await create(cluster);
+      await using copy = await BackedUpCluster.start({ shards, placement });
+      expect(await restore(copy)).toMatch(
+        placement ? /but the cluster has guests/ : /guests: not in the backup/,
+      );
+      expect(await copy.all()).toEqual(placement ? ["{}"] : await cluster.all());
+    }
+  });
+
+  it("give each process an empty directory once, also if it was down during the restore", async () => {
+    await using cluster = await BackedUpCluster.start();
+    await create(cluster);
+    await using copy = await BackedUpCluster.start();
+    const found: string[][] = [];
+    const own = join(folder, "s1");
+    const part = pauseDuringRestore(async () => {
+      mkdirSync(own, { recursive: true });
+      found.push(readdirSync(own));
+      writeFileSync(join(own, `run-${found.length}`), "");
+      return { stop: async () => {} };
+    });
+    const joined = { id: "s1", folder: own, coordination: copy.coordination, warn: () => {} };
+    const runOnce = async () => (await part(joined as unknown as JoinedCluster)).stop();
+    await runOnce();
+    await restore(copy);
+    await runOnce();
+    await runOnce();
+    expect(found).toEqual([[], [], ["run-2"]]);
+    expect(readdirSync(`${own}.before-restore-1`)).toEqual(["run-1"]);
   });
 
   it("encrypt with --keys, and add no plaintext to encrypted backups", async () => {

@@ -16,6 +16,13 @@ describe("the known nodes", () => {
     expect(calls).toEqual(["remove n1", "add n3"]);
   });
 
+  it("leave an application's own messages to the application", () => {
+    const known = new KnownNodes({ addPeer: () => {}, removePeer: () => {} }, { n1: at(1) });
+    const own = ["reload", null, {}, { n1: "drain" }, { database: at(5) }];
+    const messages = [{ n1: at(1), n2: at(2) }, { isCutOff: false }];
+    expect([...own, ...messages].filter((message) => known.handles(message))).toEqual(messages);
+  });
+
   it("round-trip through command-line arguments", () => {
     const nodes = { n1: at(7_001), "a=b": { host: "::1", port: 7_002 } };
     expect(addressArguments(nodes)).toEqual(["n1=127.0.0.1:7001", "a=b=::1:7002"]);

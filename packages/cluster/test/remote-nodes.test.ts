@@ -36,6 +36,32 @@ describe("the member list", () => {
     expect(seen).toEqual([["n1"], ["n1", "n2"]]);
     await store[Symbol.asyncDispose]();
   });
+
+  it("adds a store once, and only between membership changes", async () => {
+    await using store = await startLocalKv();
+    const open = async () => new MemberList(await store.client(), ["n1"], FOUNDED.addresses);
+    const gateway = await open();
+    await gateway.keep({ change: { joins: "n2", leaves: "n1" } });
+    await using early = await open();
+    early.start(["guests"]);
+    await early.firstRead;
+    await gateway.keep({ change: undefined, nodeIds: ["n2"] });
+    await early.until(({ addedStores }) => addedStores !== undefined);
+
+    await expect(
+      gateway.keep({ change: { joins: "n3" } }),
+      "it has not seen the store",
+    ).rejects.toThrow("try again");
+    await gateway.read();
+    await gateway.keep({ nodeIds: ["n2", "n3"] });
+    await using late = await open();
+    late.start(["guests", "keys"]);
+    await late.until(({ addedStores }) => addedStores?.["keys"] !== undefined);
+    expect(late.known.addedStores).toEqual({
+      guests: { voters: ["n2"] },
+      keys: { voters: ["n2", "n3"] },
+    });
+  });
 });
 
 describe("the process of a node on another machine", () => {

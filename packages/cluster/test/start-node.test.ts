@@ -6,6 +6,7 @@ import { createLeaderlessClient } from "@quorate/leaderless-store";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 import { connectCoordination } from "../src/nodes/coordination.ts";
+import { ConnectedNodes, type ConnectedProcesses } from "../src/nodes/connected-nodes.ts";
 import { KnownNodes } from "../src/nodes/known-nodes.ts";
 import { fetchNodeReport } from "../src/nodes/node-report.ts";
 import { askNodes, shardsOf } from "../src/nodes/node-status.ts";
@@ -84,6 +85,31 @@ describe("three nodes with two stores", () => {
 
     started.set("n1", await startNode({ ...options("n1"), bootstrap: false }));
     expect(started.get("n1")!.damages).toEqual([]);
+  });
+
+  it("gain a store while they run, and the cluster has a leader in the meantime", async () => {
+    const processes = { folder: {}, processes: NODES.map((id) => ({ id, isUp: true })) };
+    const gateway = new ConnectedNodes(processes as unknown as ConnectedProcesses, client, {
+      shards: ["soups", "teas"],
+      laterShards: ["cakes"],
+      timeoutMs: 30_000,
+    });
+    stores.push(...gateway.stores.values(), gateway.coordination);
+    await expect.poll(() => gateway.status(), { timeout: 30_000 }).toHaveProperty("leader");
+    expect((await gateway.status()).shards.at(-1)).toEqual({
+      name: "cakes",
+      term: 0,
+      commitIndex: 0,
+    });
+
+    const cakes = gateway.stores.get("cakes")!;
+    const written = cakes.put("cheese", "4");
+    const voters = ["n2", "n3"];
+    for (const id of voters) await started.get(id)!.addStore("cakes", { voters, isNew: true });
+    expect(await written).toMatchObject({ kind: "committed" });
+    await started.get("n2")!.stop();
+    started.set("n2", await startNode({ ...options("n2"), addedStores: { cakes: { voters } } }));
+    expect(await cakes.getString("cheese")).toBe("4");
   });
 
   it("accept leaderless writes on a single node, and replicate them when the others return", async () => {

@@ -32,6 +32,11 @@ export type ProcessKind = Required<InstanceOptions> & { readonly name: string } 
     | { readonly process: ProcessDeclaration; readonly service?: undefined }
   );
 
+/** The setting that holds the stores that a cluster was created with, if they were a fixed list. */
+interface StoredNames {
+  readonly storeNames?: readonly string[];
+}
+
 export const validate: Validator = new Validator(invalid);
 
 /** Maximum instances of one kind on a single machine. */
@@ -156,7 +161,7 @@ export class ClusterPlan {
     throw invalid(`unknown service or process ${describeValue(name)}; declared: ${known}`);
   }
 
-  /** Returns the settings for a new cluster. They include a fixed list of stores, to detect edits. */
+  /** Returns the settings for a new cluster. They include a fixed list of its initial stores. */
   createSettings(requested: Readonly<Record<string, unknown>>, backup?: Restore): object {
     const { stores, settings } = this.declaration;
     const created = settings ? settings.create(requested, backup) : {};
@@ -176,7 +181,16 @@ export class ClusterPlan {
       );
     }
     // Older directories have no name. In these cases, `settings.check` or `stores` decides.
-    if (settings || typeof stores === "function" || "storeNames" in stored) return;
+    if (typeof stores === "function") return;
+    const { storeNames } = stored as StoredNames;
+    if (application === undefined && storeNames?.every((store) => !stores.includes(store))) {
+      throw new ClusterError(
+        "wrong-folder",
+        `${path} belongs to another application: it has the stores ${storeNames.join(", ")}, ` +
+          `and ${name} declares none of them; choose another directory`,
+      );
+    }
+    if (settings || storeNames) return;
     const [foreign] = Object.keys(stored);
     if (foreign === undefined) return;
     throw new ClusterError(
@@ -186,25 +200,47 @@ export class ClusterPlan {
     );
   }
 
-  /** @throws {ClusterError} `wrong-folder` if the cluster was created with other stores. */
+  /** Returns the declared stores, which services and processes use. */
   stores(settings: object): StoreOptions {
     const { stores } = this.declaration;
-    if (typeof stores === "function") return stores(settings);
-    const { storeNames = stores } = settings as { readonly storeNames?: readonly string[] };
-    if (storeNames.toSorted().join() === stores.toSorted().join()) return { shards: storeNames };
-    throw new ClusterError(
-      "wrong-folder",
-      `the cluster was created with the stores ${storeNames.join(", ")}, but the program ` +
-        `declares ${stores.join(", ")}; declare the original stores, or use a new data directory`,
+    return typeof stores === "function" ? stores(settings) : { shards: stores };
+  }
+
+  /**
+   * Returns the stores as nodes and gateways see them: those that the cluster was created with,
+   * even if they are no longer declared, and the declared ones that must be added.
+   */
+  clusterStores(settings: object): StoreOptions & Required<Pick<StoreOptions, "laterShards">> {
+    const declared = this.stores(settings);
+    if (typeof this.declaration.stores === "function") return { ...declared, laterShards: [] };
+    const shards = (settings as StoredNames).storeNames ?? declared.shards;
+    return { shards, laterShards: declared.shards.filter((name) => !shards.includes(name)) };
+  }
+
+  /** Returns a warning if the cluster has stores that the program does not declare. */
+  describeUndeclared(settings: object, existing: Iterable<string>): string | undefined {
+    const { shards } = this.stores(settings);
+    const undeclared = [...existing].filter((name) => !shards.includes(name));
+    if (undeclared.length === 0) return undefined;
+    return (
+      `the cluster has stores that the program does not declare: ${undeclared.join(", ")}; ` +
+      "their data is still replicated and backed up, and declaring them again gives access to it"
     );
   }
 
   async loadNode(): Promise<NodeWiring<object>> {
-    if (this.declaration.node) return this.declaration.node();
+    const wiring = await this.declaration.node?.();
     return {
+      ...wiring,
       configure: (start, settings) => {
-        const { timeoutMs: _timeoutMs, backup: _backup, ...stores } = this.stores(settings);
-        return { ...start, ...stores };
+        const { timeoutMs: _, backup: __, laterShards, ...stores } = this.clusterStores(settings);
+        if (!wiring) return { ...start, ...stores };
+        const options = wiring.configure(start, settings);
+        if (typeof this.declaration.stores === "function") return options;
+        // A later store must start with its own voters, and only once the cluster has recorded it.
+        const own = options.shards.filter((name) => !laterShards.includes(name));
+        const shards = [...new Set([...own, ...stores.shards])];
+        return { ...options, shards, addedStores: start.addedStores };
       },
     };
   }

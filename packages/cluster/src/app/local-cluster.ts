@@ -106,6 +106,9 @@ export async function startLocalCluster(
   given: StartOptions,
 ): Promise<LocalCluster> {
   const options = validate.options("start", given, START_OPTIONS);
+  if (options.at !== undefined && options.restore === undefined) {
+    throw invalid("--at selects a backup to restore, so it needs --restore");
+  }
   const ids = instanceIds(plan, options);
   checkPackageFile(plan.program, (message) => new ClusterError("node-failed", message));
   const cleanup = new CleanupStack();
@@ -116,6 +119,8 @@ export async function startLocalCluster(
     // The port and the backup are checked first, so that a mistake leaves no new cluster behind.
     await requireFree(options.port ?? DEFAULT_PORT);
     const backup = await openBackup(options);
+    const { stores } = plan.declaration;
+    if (typeof stores !== "function") backup?.requireStores(stores);
     const directory = await openDataDirectory(plan, { ...options, directory: path }, backup);
     return await startProcesses(plan, options, { directory, ids, backup }, cleanup);
   } catch (error) {
@@ -197,13 +202,15 @@ async function startProcesses(
   const { path: dataDirectory, settings } = directory;
   const application = plan.declaration.name;
   const nodes = await ClusterNodes.open(directory, {
-    ...plan.stores(settings),
+    ...plan.clusterStores(settings),
     nodeId: "gateway",
     program: plan.program,
     keys,
     args: (start) => ["node", JSON.stringify({ ...start, application, settings })],
   });
   cleanup.add(() => nodes.stop());
+  const warning = plan.describeUndeclared(settings, nodes.stores.keys());
+  if (warning) stderrPrinter().print("supervisor", warning);
   const instances = createInstances(plan, nodes, ids);
   const all = Object.values(instances).flat();
   const background = Object.entries(instances).filter(([name]) => plan.kind(name).process);
@@ -219,11 +226,14 @@ async function startProcesses(
   // These run in reverse order: the gateway drains, then the instances stop, then the nodes.
   cleanup.add(() => Promise.all(all.map((each) => each.stop())));
   cleanup.add(() => gateway.stop());
-  // No request is accepted, and no other process starts, before a restore has finished.
+  // No request is accepted, and no other process starts, before a restore has finished or the
+  // nodes have created the new stores.
+  const areNodesFirst = backup !== undefined || nodes.processes.hasNewStores;
+  if (areNodesFirst) await waitForStart(nodes.start(), nodes.processes.processes, signal);
   if (backup) await restoreInto(nodes, backup);
   const url = await listenLocally(gateway.server, port);
   const started = Promise.all([
-    backup ? undefined : nodes.start(),
+    areNodesFirst ? undefined : nodes.start(),
     ...all.map((each) => each.start()),
   ]);
   await waitForStart(started, [...nodes.processes.processes, ...all], signal);
@@ -282,9 +292,8 @@ function createInstances(
   );
 }
 
-/** Starts the nodes and restores the backup. Only then can the directory be started normally. */
+/** Restores the backup. Only then can the directory be started normally. */
 async function restoreInto(nodes: ClusterNodes<RestoreFlag>, backup: Restore): Promise<void> {
-  await nodes.start();
   await backup.into(nodes.backup);
   const { isRestoring: _, ...settings } = nodes.processes.folder.settings;
   await nodes.processes.keep({ settings });

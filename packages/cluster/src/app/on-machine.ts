@@ -23,11 +23,18 @@ export async function runOnMachine(
   await runOwn(own, (fail) => {
     if (name === "node") return startNode(plan, own, fail);
     if (name === "gateway") return startGateway(plan, own);
-    if (!plan.kind(name).service?.fetch) return startPart(declaredPart(plan, name), own, fail);
+    if (!plan.kind(name).service?.fetch) {
+      return startPart(declaredPart(plan, name), own, fail, laterShardsOf(plan));
+    }
     // The service's port serves HTTP, so its transport must not listen there.
     const part = declaredPart(plan, name, { ...listenAt(own), tls: own.tls });
-    return startPart(part, { ...own, reachedBy: "public" }, fail);
+    return startPart(part, { ...own, reachedBy: "public" }, fail, laterShardsOf(plan));
   });
+}
+
+/** The first process that declares a store adds it, so the order of a rollout does not matter. */
+function laterShardsOf(plan: ClusterPlan): (settings: object) => readonly string[] {
+  return (settings) => plan.clusterStores(settings).laterShards;
 }
 
 /** The settings count only when the cluster is created. Later edits of the file are ignored. */
@@ -40,6 +47,7 @@ async function startNode(
   const node = new MachineNode(own, {
     settings: plan.createSettings(own.file.settings),
     node: configure,
+    laterShards: laterShardsOf(plan),
     createTransport,
     fail,
     // On Windows, a real signal would end the process without calling its listeners.
@@ -57,9 +65,13 @@ async function startGateway(
   const { createAppGateway } = await import("./app-gateway.ts");
   const { file, log, tls } = own;
   const { tokens, alerts, rateLimit } = file;
-  const joined = await joinNodes(own);
+  const joined = await joinNodes(own, laterShardsOf(plan));
   const settings = joined.founding.settings as object;
-  const nodes = new RemoteCluster(own, joined, plan.stores(settings));
+  const nodes = new RemoteCluster(own, joined, plan.clusterStores(settings));
+  void joined.members.firstRead.then(() => {
+    const warning = plan.describeUndeclared(settings, nodes.stores.keys());
+    if (warning) log.warn(warning);
+  });
   const instances: Record<string, { readonly id: string }[]> = {};
   const processes: Record<string, ReturnType<RemoteCluster["helpers"]>> = {};
   for (const { name, table, service } of plan.kinds) {

@@ -24,6 +24,23 @@ export interface ClusterDirectory<S extends object = object> {
   readonly hasStarted: boolean;
   /** The application's settings, as JSON. They are fixed when the cluster is created. */
   readonly settings: S;
+  /** The stores that were added after the cluster was created. @internal */
+  readonly addedStores?: AddedStores | undefined;
+}
+
+/**
+ * The stores that a cluster has gained, by name. None is ever removed.
+ *
+ * @internal
+ */
+export type AddedStores = Readonly<Record<string, AddedStore>>;
+
+/** @internal */
+export interface AddedStore {
+  /** The initial voters of its log: the members at the time when it was added. */
+  readonly voters: readonly string[];
+  /** True if the node has never run this store, so that having no data does not mean data loss. */
+  readonly isNew?: boolean;
 }
 
 /**
@@ -41,6 +58,7 @@ interface Manifest {
   readonly version: number;
   /** The prefix keeps it apart from a setting named `application`. */
   readonly $application?: string | undefined;
+  readonly $addedStores?: AddedStores | undefined;
   readonly clusterId: string;
   readonly nodeIds: readonly string[];
   /** This field and the next two are absent until the membership changes. */
@@ -169,6 +187,7 @@ export async function keepFolder(folder: ClusterDirectory): Promise<void> {
   const manifest: Manifest = {
     version: hasInitialMembers ? VERSION : VERSION_WITH_CHANGES,
     $application: folder.application,
+    $addedStores: folder.addedStores,
     clusterId,
     nodeIds,
     ...(!hasInitialMembers && { founders, formerIds, ...(change && { change }) }),
@@ -181,7 +200,8 @@ export async function keepFolder(folder: ClusterDirectory): Promise<void> {
 
 function read<S extends object>(path: string, text: string): ClusterDirectory<S> {
   const file = join(path, MANIFEST);
-  const { version, $application, clusterId, nodeIds, ...rest } = parseManifest(file, text);
+  const { $application, $addedStores, ...manifest } = parseManifest(file, text);
+  const { version, clusterId, nodeIds, ...rest } = manifest;
   const { founders = nodeIds, formerIds = [], change, hasStarted = false, ...settings } = rest;
   if (version === 1) throw unsupportedManifest(file, "its format predates shards");
   if ((version !== VERSION && version !== VERSION_WITH_CHANGES) || !Array.isArray(nodeIds)) {
@@ -191,6 +211,7 @@ function read<S extends object>(path: string, text: string): ClusterDirectory<S>
   return {
     path,
     application: $application,
+    ...($addedStores && { addedStores: $addedStores }),
     clusterId,
     ...members,
     hasStarted,

@@ -75,6 +75,7 @@ export class ClusterNodes<S extends object = object>
     validate.options("ClusterNodes.open", options, {
       program: required(is.anything),
       shards: required(is.arrayOf(is.nonEmptyString)),
+      laterShards: is.arrayOf(is.nonEmptyString),
       args: is.function,
       nodeId: is.nonEmptyString,
       keys: critical(is.nonEmptyString),
@@ -96,6 +97,7 @@ export class ClusterNodes<S extends object = object>
     if (keys !== undefined) await openKeys(keys);
     const own = { program, args, ...(keys !== undefined && { keys }) };
     const processes = await NodeProcesses.of(folder, own);
+    await processes.addStores(options.laterShards ?? []);
     const nodes = new ClusterNodes(processes, options);
     const { transport } = nodes.known;
     nodes.#cleanup.add(() => transport.stop());
@@ -115,7 +117,7 @@ export class ClusterNodes<S extends object = object>
     this.#cleanup.add(() => this.members.stop());
     await this.processes.startAll();
     await Promise.all(this.clients().map(([name, kv]) => requireLeader(name, kv)));
-    if (!this.processes.folder.hasStarted) await this.processes.keep({ hasStarted: true });
+    await this.processes.markStarted();
     this.members.resume();
   }
 

@@ -1,11 +1,11 @@
 import { createFileSystem, type DistributedFileSystem } from "@quorate/file-system";
-import { createKvClient, type KvClient } from "@quorate/kv";
+import { createKvClient, type ExtendedKvClient, type KvClient } from "@quorate/kv";
 import type { BackupCluster } from "./backup/backup-cluster.ts";
 import { type BackupOptions, ConnectedCluster } from "./backup/connected-cluster.ts";
 import { type NamedSection, sectionsOf } from "./backup/sections.ts";
 import type { ClusterHealth } from "./cluster-health.ts";
 import type { ProcessEvent } from "../supervisor/supervised-process.ts";
-import { fetchClusterStatus, type ClusterStatus } from "./cluster-status.ts";
+import { countLeaders, fetchClusterStatus, type ClusterStatus } from "./cluster-status.ts";
 import { connectCoordination, COORDINATION } from "./coordination.ts";
 import type { KnownNodes } from "./known-nodes.ts";
 import { type ChangedMembers, type MemberDependencies, MemberChanges } from "./member-changes.ts";
@@ -32,14 +32,18 @@ export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "p
    *   for a local cluster.
    */
   expect(newNode: WantedChange["newNode"]): Promise<void>;
+  /** Reads `folder` again, if other processes can change it. */
+  refresh?(): Promise<unknown>;
   /** Returns the usage of the disks that hold the nodes' data. */
   disks(): Promise<NonNullable<ClusterHealth["disks"]>>;
 }
 
 /** The stores of a cluster, and options for their clients. */
 export interface StoreOptions extends Pick<OptionalParts, "queue" | "files" | "leaderless"> {
-  /** The names of the key-value stores. They never change. */
+  /** The names of the key-value stores that the cluster was created with. */
   readonly shards: readonly string[];
+  /** Further stores, which are added to the cluster if it lacks them. @internal */
+  readonly laterShards?: readonly string[];
   /**
    * Timeout for each operation of `stores`, including retries, in ms.
    *
@@ -73,16 +77,29 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   readonly members: MemberChanges;
   /** The whole cluster, for the `backup` commands and for `Restore.into`. */
   readonly backup: BackupCluster;
+  readonly #initialShards: readonly string[];
+  /** Returns the client of a shard, and adds it to `stores` if it is the first. */
+  readonly #connect: (name: string) => ExtendedKvClient;
+  /** The shards that the nodes run. `stores` also has those that are about to be added. */
+  readonly #shards: Map<string, ExtendedKvClient>;
+  /** The logs that membership changes and repairs cover. */
+  readonly #logs: Map<string, WritableLog>;
   #disconnected: Promise<unknown> | undefined;
 
   constructor(processes: P, known: KnownNodes, options: StoreOptions) {
-    const { shards, queue, files, timeoutMs = 5_000 } = options;
+    const { shards, laterShards = [], queue, files, timeoutMs = 5_000 } = options;
     this.processes = processes;
     this.known = known;
     const { transport, ids: nodes } = known;
-    const clients = new Map(
-      shards.map((store) => [store, createKvClient({ nodes, store, timeoutMs }, { transport })]),
-    );
+    const clients = new Map<string, ExtendedKvClient>();
+    this.#connect = (store) => {
+      const client =
+        clients.get(store) ?? createKvClient({ nodes, store, timeoutMs }, { transport });
+      clients.set(store, client);
+      return client;
+    };
+    this.#initialShards = shards;
+    this.#shards = new Map(shards.map((name) => [name, this.#connect(name)]));
     const coordination = connectCoordination(nodes, transport);
     this.stores = clients;
     this.coordination = coordination;
@@ -91,10 +108,14 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     const sections = () =>
       (loaded ??= sectionsOf({ known, coordination, config: this.config }, options));
     const knowsLeaderless = options.leaderless !== undefined;
-    const data = { shards: clients, coordination, sections, knowsLeaderless };
+    const refresh = async () => processes.refresh?.();
+    const data = { shards: this.#shards, coordination, sections, knowsLeaderless, refresh };
     this.backup = new ConnectedCluster(data, options.backup);
     const stores = new Map<string, WritableLog>(this.clients());
     if (queue) stores.set(QUEUE, writableQueue(known));
+    this.#logs = stores;
+    for (const name of laterShards) this.#connect(name);
+    this.connectAddedStores();
     const copies = nodes().length === 1 ? 1 : 3;
     this.files = files
       ? createFileSystem({ copies }, { kv: this.coordination, transport })
@@ -103,15 +124,22 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   }
 
   /** Returns the state of each node and shard, and any membership change. Takes at most 0.5 s. */
-  status<N extends Numbers = Numbers>(): Promise<ClusterStatus<N>> {
+  async status<N extends Numbers = Numbers>(): Promise<ClusterStatus<N>> {
     const { transport } = this.known;
     const { pending } = this.members;
-    return fetchClusterStatus<N>(
+    const status = await fetchClusterStatus<N>(
       transport,
       this.processes.processes,
       [...this.stores.keys()],
       pending,
     );
+    // A store that is still being added does not make the cluster look leaderless.
+    const inUse = status.shards.filter(
+      ({ name, commitIndex }) => commitIndex > 0 || this.#initialShards.includes(name),
+    );
+    const [first] = countLeaders(status.shards);
+    const isLed = first && inUse.every(({ leader }) => leader !== undefined);
+    return isLed ? { leader: first[0], ...status } : status;
   }
 
   /** Same as `members.change`. `newNode` is required on several machines, and forbidden locally. */
@@ -131,6 +159,15 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
   async disconnect(): Promise<void> {
     this.#disconnected ??= Promise.all(this.clients().map(([, kv]) => kv.stop()));
     await this.#disconnected;
+  }
+
+  /** Includes the stores that the cluster has gained, whether or not this program declares them. */
+  protected connectAddedStores(): void {
+    for (const name of Object.keys(this.processes.folder.addedStores ?? {})) {
+      const client = this.#connect(name);
+      this.#shards.set(name, client);
+      this.#logs.set(name, client);
+    }
   }
 
   /** Returns the clients of all stores, including the coordination store. */

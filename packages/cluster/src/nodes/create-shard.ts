@@ -4,6 +4,7 @@ import { createPaxosLog, LogWalStorage } from "@quorate/paxos/log";
 import { createRaftNode, type RaftHost, WalStorage } from "@quorate/raft";
 import type { FileSystem } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
+import type { AddedStore } from "./cluster-directory.ts";
 import { COORDINATION } from "./coordination.ts";
 import type { ShardNode } from "./node-votes.ts";
 
@@ -54,6 +55,8 @@ export interface ShardOptions {
   readonly replication: Replication;
   /** True if this node has never run before. */
   readonly bootstrap: boolean;
+  /** Set for a shard that was added to the cluster. Its voters replace `voters`. */
+  readonly added?: AddedStore | undefined;
   /** Used by shards with their own log. The shared log uses the file system of its `RaftHost`. */
   readonly fileSystem: FileSystem;
   readonly createLog?: (context: LogContext) => ShardNode;
@@ -136,7 +139,9 @@ function createDefaultLog(context: LogContext): ShardNode {
 }
 
 function logOptions(name: string, nodeId: string, node: ShardOptions): LogContext["options"] {
-  const { voters, shards, bootstrap } = node;
+  const { voters, isNew = false } = node.added ?? { voters: node.voters };
+  const { shards } = node;
+  const bootstrap = node.bootstrap || isNew;
   const directory = join(node.directory, name);
   const storage = { directory, voters, nodeId, segmentBytes: SEGMENT_BYTES };
   const common = {
@@ -150,7 +155,8 @@ function logOptions(name: string, nodeId: string, node: ShardOptions): LogContex
   // Initial Raft voters ask each other whether one of them has lost its data. A node that joins
   // later cannot do that, because all initial voters may have been replaced.
   const joinsLater = bootstrap && !voters.includes(nodeId);
-  const hosted = joinsLater ? { ...common, bootstrap } : common;
+  // The same holds for a node that was down while a shard was added.
+  const hosted = joinsLater || isNew ? { ...common, bootstrap } : common;
   return {
     hosted,
     raft: { ...hosted, directory },

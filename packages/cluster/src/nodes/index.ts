@@ -74,7 +74,8 @@ export {
 } from "./features.ts";
 export { folderOf, type NodeOptions, runNode, type StartedNode, startNode } from "./start-node.ts";
 export { type Admission, askMembers, serveVotes, type ShardNode } from "./node-votes.ts";
-export { type NodeRepair, putAside } from "./repair-node.ts";
+export { putAside } from "./put-aside.ts";
+export type { NodeRepair } from "./repair-node.ts";
 export { type JoinedNodes, joinNodes } from "./machines/joined-nodes.ts";
 export { MachineNode, type MachineNodeOptions } from "./machines/machine-node.ts";
 export { MemberList, type Members } from "./machines/member-list.ts";

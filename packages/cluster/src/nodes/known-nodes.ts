@@ -78,6 +78,14 @@ export class KnownNodes<T extends PeerList = TcpTransport> {
   /** Returns the current node names. Store clients take this function as their `nodes` option. */
   readonly ids = (): readonly string[] => Object.keys(this.#addresses);
 
+  /** Returns true if a message from the supervisor is meant for `told`, not for the application. */
+  handles(message: unknown): boolean {
+    const fields: Record<string, unknown> = Object(message);
+    // New addresses differ from the current ones in one node, so they share at least one name.
+    const isAddress = (id: string): boolean => "port" in Object(fields[id]);
+    return typeof fields["isCutOff"] === "boolean" || this.ids().some(isAddress);
+  }
+
   /** Handles a message from the supervisor: new `NodeAddresses` or a `CutOffMessage`. */
   readonly told = (message: unknown): void => {
     const { isCutOff } = message as Partial<CutOffMessage>;

@@ -59,7 +59,7 @@ type ChangingNodes = Pick<NodeProcesses, "folder" | "keep" | "end"> &
 export interface MemberDependencies {
   readonly nodes: ChangingNodes;
   readonly transport: Transport;
-  /** A client of each shard's store, by its name. */
+  /** A client of each shard's store, by its name. It may grow between membership changes. */
   readonly stores: ReadonlyMap<string, WritableLog>;
   /** The file system, if any. A node's blocks are moved to other nodes before it leaves. */
   readonly files?: Pick<DistributedFileSystem, "drain"> | undefined;
@@ -84,8 +84,6 @@ export class MemberChanges {
   readonly #nodes: ChangingNodes;
   readonly #transport: Transport;
   readonly #stores: MemberDependencies["stores"];
-  /** The names of all logs and of the configuration register. */
-  readonly #parts: readonly string[];
   readonly #files: MemberDependencies["files"];
   readonly #clock: Clock;
   #run: Run | undefined;
@@ -99,9 +97,13 @@ export class MemberChanges {
     this.#nodes = nodes;
     this.#transport = transport;
     this.#stores = stores;
-    this.#parts = [...stores.keys(), CONFIG];
     this.#files = files;
     this.#clock = clock;
+  }
+
+  /** The names of all logs and of the configuration register. */
+  get #parts(): readonly string[] {
+    return [...this.#stores.keys(), CONFIG];
   }
 
   /** The change that is in progress, or that failed and can be requested again. */

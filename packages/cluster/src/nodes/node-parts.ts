@@ -39,7 +39,7 @@ export interface NodeDamage {
  */
 export class NodeParts {
   readonly #directory: string;
-  readonly #parts: ReadonlyMap<string, NodePart>;
+  readonly #parts: Map<string, NodePart>;
   readonly #folderOf: (part: string) => string;
   readonly #failures: Error[] = [];
   readonly #listeners = new Listeners<[error: Error]>();
@@ -54,7 +54,7 @@ export class NodeParts {
     folderOf: (part: string) => string = (part) => part,
   ) {
     this.#directory = directory;
-    this.#parts = parts;
+    this.#parts = new Map(parts);
     this.#folderOf = folderOf;
     // Subscribes before the start, because a part can fail while others still read their logs.
     for (const part of parts.values()) part.onFailure((error) => this.#failed(error));
@@ -64,8 +64,19 @@ export class NodeParts {
    * Starts all parts and resolves with the corrupt ones. If there are any, all parts are stopped: a
    * disk that corrupted one file cannot be trusted with the others.
    */
-  async start(): Promise<readonly NodeDamage[]> {
-    const starts = [...this.#parts].map(([name, part]) => this.#start(name, part));
+  start(): Promise<readonly NodeDamage[]> {
+    return this.#startAll([...this.#parts]);
+  }
+
+  /** Starts another part while the others run. Corruption is handled as in `start`. */
+  add(name: string, part: NodePart): Promise<readonly NodeDamage[]> {
+    this.#parts.set(name, part);
+    part.onFailure((error) => this.#failed(error));
+    return this.#startAll([[name, part]]);
+  }
+
+  async #startAll(parts: readonly [string, NodePart][]): Promise<readonly NodeDamage[]> {
+    const starts = parts.map(([name, part]) => this.#start(name, part));
     const found = (await Promise.all(starts)).filter((damage) => damage !== undefined);
     if (found.length > 0) await this.stop();
     return [...this.#parts.keys()].flatMap((name) => {

@@ -7,7 +7,7 @@ import { freePorts } from "../supervisor/free-ports.ts";
 import type { ClusterHealth } from "./cluster-health.ts";
 import { StartLimiter } from "../supervisor/restarts.ts";
 import { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { type ClusterDirectory, keepFolder } from "./cluster-directory.ts";
+import { type AddedStores, type ClusterDirectory, keepFolder } from "./cluster-directory.ts";
 import type { NodeAddresses } from "./known-nodes.ts";
 import { describeDamages, damagesOf } from "./node-parts.ts";
 import type { WantedChange } from "./plan-change.ts";
@@ -28,6 +28,8 @@ export interface NodeStart {
   readonly bootstrap: boolean;
   /** The directory of the encryption keys. Without it, the node's files are not encrypted. */
   readonly keys?: string;
+  /** The stores that the node runs in addition to the cluster's initial ones. @internal */
+  readonly addedStores?: AddedStores | undefined;
 }
 
 /**
@@ -97,6 +99,31 @@ export class NodeProcesses<S extends object = object> {
     const folder = { ...this.#folder, ...changed };
     await keepFolder(folder);
     this.#folder = folder;
+  }
+
+  /** Records those of the stores that the cluster lacks. Call it before the nodes start. */
+  async addStores(names: readonly string[]): Promise<void> {
+    const { nodeIds: voters, addedStores = {} } = this.#folder;
+    const missing = names.filter((name) => !Object.hasOwn(addedStores, name));
+    if (missing.length === 0) return;
+    const added = Object.fromEntries(missing.map((name) => [name, { voters, isNew: true }]));
+    await this.keep({ addedStores: { ...addedStores, ...added } });
+  }
+
+  /** Records that the nodes have run all stores. From then on, missing data means data loss. */
+  async markStarted(): Promise<void> {
+    const { hasStarted, addedStores } = this.#folder;
+    if (hasStarted && !this.hasNewStores) return;
+    const started = Object.entries(addedStores ?? {}).map(([name, { voters }]) => [
+      name,
+      { voters },
+    ]);
+    await this.keep({ hasStarted: true, addedStores: addedStores && Object.fromEntries(started) });
+  }
+
+  /** True from `addStores` until `markStarted`, also across a crash. */
+  get hasNewStores(): boolean {
+    return Object.values(this.#folder.addedStores ?? {}).some(({ isNew }) => isNew);
   }
 
   /**
@@ -185,13 +212,14 @@ export class NodeProcesses<S extends object = object> {
 
   /** Computes the arguments for one start, with the current addresses. */
   #startArguments(nodeId: string, wasRepaired: boolean): NodeStart {
-    const { clusterId, founders: voters, change, hasStarted } = this.#folder;
+    const { clusterId, founders: voters, change, hasStarted, addedStores } = this.#folder;
     // An empty directory means data loss, except on the first run of the cluster or of a joining
     // node.
     const bootstrap = !wasRepaired && (!hasStarted || change?.joins === nodeId);
     const own = { nodeId, clusterId, directory: this.directoryOf(nodeId), bootstrap };
     const { keys } = this.#program;
-    return { ...own, nodes: this.#addresses, voters, ...(keys !== undefined && { keys }) };
+    const optional = { ...(keys !== undefined && { keys }), ...(addedStores && { addedStores }) };
+    return { ...own, nodes: this.#addresses, voters, ...optional };
   }
 
   #notify(): void {

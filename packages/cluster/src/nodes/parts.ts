@@ -108,9 +108,12 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
       warn,
       fail,
     });
+    const hooks = hooksOf(program);
+    const onMessage = (message: unknown): void =>
+      nodes.handles(message) ? nodes.told(message) : hooks.onMessage?.(message);
     return {
-      ...hooksOf(program),
-      ...hooksOf({ onMessage: nodes.told }),
+      ...hooks,
+      ...hooksOf({ onMessage }),
       stop: async () => {
         await program.stop();
         await coordination.stop();
@@ -120,11 +123,16 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
   });
 }
 
-/** Starts a part from a cluster file, for `runOwn`. Waits until the cluster has been created. */
+/**
+ * Starts a part from a cluster file, for `runOwn`. Waits until the cluster has been created.
+ *
+ * @param laterShards returns the stores to add to a cluster that was created with these settings
+ */
 export async function startPart<S>(
   part: Part<S>,
   own: OwnProcess,
   fail: Supervisor["fail"],
+  laterShards?: (settings: S) => readonly string[],
 ): Promise<SupervisedProgram> {
   // Loaded on demand, because the processes of a local cluster need none of these.
   const { joinNodes } = await import("./machines/joined-nodes.ts");
@@ -132,7 +140,7 @@ export async function startPart<S>(
   const { createRegistry } = await import("@quorate/registry");
   const { id, place, file, log, reachedBy } = own;
   const { host } = place;
-  const joined = await joinNodes(own);
+  const joined = await joinNodes(own, laterShards);
   const { nodes, coordination, founding } = joined;
   const folder = join(file.data, id);
   const program = await part({

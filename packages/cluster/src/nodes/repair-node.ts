@@ -1,4 +1,3 @@
-import { rename, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Transport } from "@quorate/transport";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
@@ -11,6 +10,7 @@ import {
   type Standing,
   reportDataLoss,
 } from "./node-votes.ts";
+import { putAside } from "./put-aside.ts";
 import { CONFIG } from "./shared-config.ts";
 
 /** The result of repairing a node. */
@@ -144,28 +144,6 @@ function unreachable(id: string): (error: Error) => never {
   return (error) => {
     throw new ClusterError("not-ready", `${id} does not respond: ${error.message}`);
   };
-}
-
-/**
- * Quarantines a directory by renaming it, and returns the new path. Returns an empty list if the
- * directory is missing, as after an interrupted repair.
- *
- * @internal
- */
-export async function putAside(folder: string): Promise<readonly string[]> {
-  if (!(await exists(folder))) return [];
-  let number = 1;
-  while (await exists(`${folder}.damaged-${number}`)) number++;
-  const name = `${folder}.damaged-${number}`;
-  await rename(folder, name);
-  return [name];
-}
-
-async function exists(path: string): Promise<boolean> {
-  return stat(path).then(
-    () => true,
-    () => false,
-  );
 }
 
 /** Readmits the node to every part in which it does not vote, and returns those parts. */

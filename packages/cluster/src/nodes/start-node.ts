@@ -7,6 +7,7 @@ import {
   makeDurableDirectory,
   CleanupStack,
   type FileSystem,
+  Listeners,
   systemFileSystem,
 } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
@@ -14,6 +15,7 @@ import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import type { Transport } from "@quorate/transport";
 import { ClusterError, validate } from "../cluster-error.ts";
 import { lockDirectory } from "../supervisor/directory-lock.ts";
+import type { AddedStore } from "./cluster-directory.ts";
 import type { LeadsReport } from "./cluster-health.ts";
 import { runSupervised } from "../supervisor/supervised-program.ts";
 import { COORDINATION } from "./coordination.ts";
@@ -80,6 +82,7 @@ const OPTION_RULES: OptionRules<CheckedOptions> = {
   voters: required(is.arrayOf(is.string)),
   bootstrap: is.boolean,
   shards: required(is.arrayOf(is.nonEmptyString)),
+  addedStores: is.object(),
   keys: critical(is.nonEmptyString),
   replication: critical(is.oneOf("multi-raft", "raft", "paxos")),
   config: is.object("ConfigRules", ["set"]),
@@ -114,6 +117,8 @@ export interface StartedNode extends AsyncDisposable {
   /** The corrupt parts. If there are any, the node neither votes nor serves requests. */
   readonly damages: readonly NodeDamage[];
   readonly nodes: KnownNodes;
+  /** Starts a replica of another store. Resolves with what is corrupt, like `damages`. */
+  addStore(name: string, added: AddedStore): Promise<readonly NodeDamage[]>;
   /** Calls `listener` for each shard that this node leads now or is elected to lead later. */
   onLeads(listener: (shard: string) => void): void;
   /** Calls `listener` once for each part that fails, including parts that have already failed. */
@@ -178,21 +183,41 @@ async function openNode<C>(
   const fileSystem = await openNodeFiles(directory, keys, transport);
   const host = await openHost(options, transport, fileSystem);
   if (host instanceof RaftHost) cleanup.add(() => host.stop());
-  const { parts, shards } = createParts({ ...options, fileSystem }, nodes, host);
+  const stored = { ...options, shards: shardsOfNode(options), fileSystem };
+  const { parts, shards, addShard } = createParts(stored, nodes, host);
   cleanup.add(() => parts.stop());
+  const elections = new Listeners<[shard: string]>();
+  const watch = (name: string, log: ShardNode): void =>
+    void log.onLeader((leader) => leader === nodeId && elections.emit(name));
+  for (const [name, log] of shards) watch(name, log);
   return {
     damages: await parts.start(),
     nodes,
+    addStore: (name, added) => {
+      const log = addShard(name, added);
+      watch(name, log);
+      return parts.add(name, log);
+    },
     onLeads: (listener) => {
-      for (const [name, log] of shards) {
-        if (log.status().role === "leader") listener(name);
-        log.onLeader((leader) => leader === nodeId && listener(name));
-      }
+      for (const [name, log] of shards) if (log.status().role === "leader") listener(name);
+      elections.add(listener);
     },
     onFailure: (listener) => parts.onFailure(listener),
     stop: () => cleanup.run(),
     [Symbol.asyncDispose]: () => cleanup.run(),
   };
+}
+
+/**
+ * Returns the names of a node's initial and added shards.
+ *
+ * @internal
+ */
+export function shardsOfNode({
+  shards,
+  addedStores = {},
+}: Pick<NodeOptions, "shards" | "addedStores">): readonly string[] {
+  return [...new Set([...shards, ...Object.keys(addedStores)])];
 }
 
 /** Opens the shared log for `multi-raft`. Returns the error if that log is corrupt. */
@@ -211,12 +236,19 @@ async function openHost(
   }
 }
 
+interface CreatedParts {
+  readonly parts: NodeParts;
+  readonly shards: ReadonlyMap<string, ShardNode>;
+  /** Creates another shard, and includes it in reports and votes. The caller starts it. */
+  readonly addShard: (name: string, added: AddedStore) => ShardNode;
+}
+
 /** Creates the node's parts. If the shared log is corrupt, each shard reports that on start. */
 function createParts<C>(
   options: StoredNode<C>,
   nodes: KnownNodes,
   host: RaftHost | ReplicationError | undefined,
-): { readonly parts: NodeParts; readonly shards: ReadonlyMap<string, ShardNode> } {
+): CreatedParts {
   const { transport } = nodes;
   const { directory, count = () => ({}), replication = "multi-raft" } = options;
   const logs = new Map<string, VotingLog>();
@@ -229,14 +261,20 @@ function createParts<C>(
     const damaged: NodePart = { start, stop: async () => {}, onFailure: () => () => {} };
     const names = [...options.shards, COORDINATION];
     const all = new Map([...names.map((name) => [name, damaged] as const), [CONFIG, config]]);
-    return { parts: new NodeParts(directory, all, folder), shards: new Map() };
+    const addShard = (): never => {
+      throw host;
+    };
+    return { parts: new NodeParts(directory, all, folder), shards: new Map(), addShard };
   }
   const all: ShardOptions = { ...options, replication };
   const order = restoreOrder(options);
   const turnOf = (name: string): Promise<void> =>
     untilServing(order.slice(0, order.indexOf(name)).map((before) => shards.get(before)!));
+  const addedStores = new Map(Object.entries(options.addedStores ?? {}));
   const create = (name: string): ShardNode =>
-    createShard(name, all, transport, host, () => turnOf(name));
+    createShard(name, { ...all, added: addedStores.get(name) }, transport, host, () =>
+      turnOf(name),
+    );
   const shards = new Map(options.shards.map((name) => [name, create(name)]));
   const coordination = createShard(COORDINATION, all, transport, host);
   const stores = new Map([...shards, [COORDINATION, coordination] as const]);
@@ -244,7 +282,13 @@ function createParts<C>(
   serveVotes(logs, config, transport);
   serveNodeReports({ shards, coordination, config, transport, count });
   const own = new Map<string, NodePart>([...stores, [CONFIG, config], ...optional]);
-  return { parts: new NodeParts(directory, own, folder), shards };
+  const addShard = (name: string, added: AddedStore): ShardNode => {
+    const log = createShard(name, { ...all, added }, transport, host);
+    shards.set(name, log);
+    logs.set(name, log);
+    return log;
+  };
+  return { parts: new NodeParts(directory, own, folder), shards, addShard };
 }
 
 /**

@@ -13,6 +13,10 @@ const S3_HELP = `
 For s3://BUCKET/PREFIX, set AWS_REGION, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an AWS
 profile or role. For a provider other than AWS, also set AWS_ENDPOINT_URL.`;
 
+const RESTORE_HELP = `
+Start the nodes and a gateway with empty data directories, run this command, and then start the
+services and background processes. Any that already run are paused, and must not have written.`;
+
 /** Adds `backup` and its subcommands. */
 export function addBackups(program: Command, format: FileFormat<string>): void {
   const name = program.name();
@@ -54,10 +58,11 @@ ${S3_HELP}`,
     .option(...KEYS)
     .action((place: string, options: KeyOptions) => run(({ verify }) => verify(place, options)));
   gatewayCommand(backup, "restore")
-    .description("Restore a backup into a new, running cluster that was never input to.")
+    .description("Restore a backup into a new, running cluster that was never written to.")
     .argument(...PLACE)
     .option("--at <time>", "use the last backup made by then (default: the newest)", timeOf)
     .option(...KEYS)
+    .addHelpText("after", RESTORE_HELP)
     .action((place: string, options: RestoreOptions) =>
       run(({ restore }) => restore(format, place, options, restoringCommand(program))),
     );

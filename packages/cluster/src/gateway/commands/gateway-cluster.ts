@@ -88,7 +88,7 @@ export class GatewayCluster implements BackupCluster {
     } catch (cause) {
       const isRejected = cause instanceof ClusterError && cause.code === "invalid-option";
       if (!isRejected || this.#alternative === undefined) throw cause;
-      const message = `${cause.message}, or create one from the backup with \`${this.#alternative}\``;
+      const message = `${cause.message}. On one machine, run \`${this.#alternative}\` with a new data directory`;
       throw new ClusterError(cause.code, message, { cause });
     }
   }

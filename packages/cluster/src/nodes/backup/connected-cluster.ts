@@ -50,6 +50,8 @@ export interface ClusterData {
   readonly shards: ReadonlyMap<string, ExtendedKvClient>;
   readonly coordination: ExtendedKvClient;
   readonly sections: () => Promise<readonly NamedSection[]>;
+  /** Adds the stores to `shards` that the cluster has just gained. */
+  readonly refresh?: () => Promise<unknown>;
   /** False if the nodes may have leaderless stores that this process was not told about. */
   readonly knowsLeaderless?: boolean;
 }
@@ -80,6 +82,7 @@ export class ConnectedCluster implements BackupCluster {
   }
 
   async layout(): Promise<ClusterLayout> {
+    await this.#data.refresh?.();
     const sections = await this.#data.sections();
     return {
       shards: [...this.#data.shards.keys()],
@@ -112,6 +115,7 @@ export class ConnectedCluster implements BackupCluster {
   async cut(): Promise<Cut> {
     const { shards, coordination } = this.#data;
     await requireNoRestore(coordination);
+    await this.#data.refresh?.();
     const sections = await this.#data.sections();
     const capture = (hasHistory: boolean, revisions: ReadonlyMap<string, number>) =>
       Promise.all(
@@ -151,7 +155,7 @@ export class ConnectedCluster implements BackupCluster {
       await this.#requireNoData();
     } catch (error) {
       // This call wrote the marker, and nothing was restored yet.
-      await unmarkRestore(coordination);
+      await unmarkRestore(coordination, "nothing");
       throw error;
     }
   }
@@ -166,7 +170,7 @@ export class ConnectedCluster implements BackupCluster {
     await this.#requireRestoring();
     const token = await this.#options.highestToken?.(shards);
     if (token) await advancePast(coordination, token);
-    await unmarkRestore(coordination);
+    await unmarkRestore(coordination, "everything");
   }
 
   async #requireNoData(): Promise<void> {
@@ -179,7 +183,10 @@ export class ConnectedCluster implements BackupCluster {
       if (!(await this.#withSection(name, (section) => section.isEmpty()))) used.push(name);
     }
     if (used.length === 0) return;
-    const message = `the cluster already has data in ${used.join(", ")}; restore into a new cluster that was never written to`;
+    const message =
+      `the cluster already has data in ${used.join(", ")}; nothing was restored. Services and ` +
+      "background processes may write as soon as they start, so start only the nodes and a " +
+      "gateway, with empty data directories, restore, and then start the rest";
     throw new ClusterError("bad-input", message);
   }
 

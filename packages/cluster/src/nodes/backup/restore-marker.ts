@@ -3,14 +3,32 @@
  * write and deletes it after its last. A working process holds a leased key, which it can write
  * only while the marker is absent. So once the marker exists and no such key is left, no process
  * is working, and none can start.
+ *
+ * A process's directory describes the stores as they were before the restore. Each process
+ * therefore moves its directory aside before it first works with the restored data.
  */
-import { type KvClient, KvError, type KvLease, put, utf8, version, withPrefix } from "@quorate/kv";
+import {
+  type KvClient,
+  KvError,
+  type KvLease,
+  put,
+  remove,
+  utf8,
+  version,
+  withPrefix,
+} from "@quorate/kv";
 import { pause, systemClock } from "@quorate/runtime";
 import { ClusterError } from "../../cluster-error.ts";
 import type { JoinedCluster, Part } from "../parts.ts";
+import { putAside } from "../put-aside.ts";
 import { hooksOf, type SupervisedProgram } from "../../supervisor/supervised-program.ts";
 
 export const RESTORE_MARKER = "quorate/restore";
+/**
+ * Written when a restore finishes. Each process writes `RESTORED/ID` once it has a new directory.
+ * No restore copies these keys, because they start with `RESTORE_MARKER`.
+ */
+const RESTORED = "quorate/restored";
 const WORKING = "quorate/working/";
 /** A restore waits this long for a process that was killed. */
 const WORKING_TTL_SECONDS = 10;
@@ -65,16 +83,23 @@ export async function untilPaused(coordination: KvClient): Promise<void> {
   }
 }
 
-/** Call it only if the restore has written everything, or nothing. */
-export async function unmarkRestore(coordination: KvClient): Promise<void> {
-  const outcome = await coordination.delete(RESTORE_MARKER, { timeoutMs: PAUSE_TIMEOUT_MS });
+/** Lets the processes resume, after a restore that has written everything or nothing. */
+export async function unmarkRestore(
+  coordination: KvClient,
+  written: "everything" | "nothing",
+): Promise<void> {
+  const success = [remove(RESTORE_MARKER), ...(written === "nothing" ? [] : [put(RESTORED, "")])];
+  const outcome = await coordination.transaction(
+    { compares: [], success, failure: [] },
+    { timeoutMs: PAUSE_TIMEOUT_MS },
+  );
   if (outcome.kind === "committed") return;
   throw new ClusterError("not-ready", `the services may still be paused: ${outcome.reason}`);
 }
 
 /**
  * Stops a part while a backup is restored into its cluster, and starts it again afterwards in the
- * same process. After a failed restore, the part stays stopped.
+ * same process, with an empty directory. After a failed restore, the part stays stopped.
  */
 export function pauseDuringRestore<S>(part: Part<S>): Part<S> {
   return async (cluster) => {
@@ -160,16 +185,44 @@ class PausablePart<S> implements SupervisedProgram {
       },
       { signal },
     );
-    if (outcome.kind === "committed") return outcome.result.succeeded;
-    await this.#release();
-    return undefined;
+    if (outcome.kind === "committed" && !outcome.result.succeeded) return false;
+    let isReady = false;
+    try {
+      isReady = outcome.kind === "committed" && (await this.#renewDirectory());
+    } finally {
+      // Without a lease, the next attempt checks everything again.
+      if (!isReady) await this.#release();
+    }
+    return isReady || undefined;
+  }
+
+  /** Moves a directory from before a restore aside. Returns false if that was not recorded. */
+  async #renewDirectory(): Promise<boolean> {
+    const { id, folder, coordination, warn } = this.#cluster;
+    const options = { signal: this.#stopping.signal };
+    const restored = await coordination.get(RESTORED, options);
+    if (!restored) return true;
+    const renewed = await coordination.get(`${RESTORED}/${id}`, options);
+    if (renewed && renewed.modRevision > restored.modRevision) return true;
+    // The part still runs if its lease expired, so that the restore did not wait for it.
+    await this.#stopProgram();
+    for (const path of await putAside(folder, "before-restore")) {
+      warn(
+        `a backup was restored, so ${id} starts with an empty directory; the old one is ${path}`,
+      );
+    }
+    return (await coordination.put(`${RESTORED}/${id}`, "", options)).kind === "committed";
   }
 
   async #pause(): Promise<void> {
+    await this.#stopProgram();
+    await this.#release();
+  }
+
+  async #stopProgram(): Promise<void> {
     const program = this.#program;
     this.#program = undefined;
     await program?.stop();
-    await this.#release();
   }
 
   async #release(): Promise<void> {

@@ -114,7 +114,8 @@ export class Restore {
    */
   into(cluster: BackupCluster): Promise<void> {
     return withClusterErrors(async () => {
-      this.#requireLayout(await cluster.layout());
+      const layout = await cluster.layout();
+      this.#requireLayout(layout);
       await cluster.requireEmpty();
       const sections = Object.entries(this.point?.sections ?? {}).map(([name, saved]) => {
         return { name, timeMs: saved.timeMs, parts: this.#catalog.chainTo(saved.part) };
@@ -145,6 +146,9 @@ export class Restore {
         const advice = "the restore is incomplete: delete this cluster's data, and start again";
         throw new ClusterError("not-ready", `${messageOf(cause)}; ${advice}`, { cause });
       }
+      for (const name of layout.shards) {
+        if (!stores.has(name)) print(`${name}: not in the backup, so it stays empty`);
+      }
       printList("Not restored", this.point?.notIncluded ?? ONLY_SHARDS);
     });
   }
@@ -163,9 +167,25 @@ export class Restore {
     });
   }
 
+  /**
+   * @throws {ClusterError} `bad-input` if the backup has a store that is not among these.
+   * @internal
+   */
+  requireStores(names: readonly string[]): void {
+    const missing = this.shards.filter((name) => !names.includes(name));
+    if (missing.length === 0) return;
+    throw new ClusterError(
+      "bad-input",
+      `${this.#place.name} has backups of ${sorted(this.shards)}, but the cluster has ` +
+        `${sorted(names)}; add ${sorted(missing)} to its stores, at least for the restore`,
+    );
+  }
+
   /** @throws {ClusterError} `bad-input` if the backup does not fit into such a cluster. */
   #requireLayout({ shards, sections, placement }: ClusterLayout): void {
-    this.#requireShards(shards);
+    // Keys are assigned to shards by name alone, unless the backup or the cluster has a placement.
+    if (this.point && placement === undefined) this.requireStores(shards);
+    else this.#requireShards(shards);
     if (!this.point) return;
     const absent = Object.keys(this.point.sections).filter(
       (name) => !sections.some((section) => section.name === name),

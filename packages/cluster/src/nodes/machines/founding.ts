@@ -11,6 +11,7 @@ import {
 import type { Transport } from "@quorate/transport";
 import { is } from "@quorate/runtime/options";
 import { ClusterError } from "../../cluster-error.ts";
+import type { AddedStores } from "../cluster-directory.ts";
 import { type Founding, type Introduction, type Origin, originOf } from "../core/founding.ts";
 import { parseMessage, type Shape } from "../json-message.ts";
 
@@ -40,12 +41,17 @@ export interface Entry {
   readonly founding: Founding;
   /** Call this once the node is a voting member. Later starts then have the kind `returns`. */
   hasEntered(): Promise<void>;
+  /** The added stores that were last passed to `keepStores`. */
+  readonly addedStores: AddedStores;
+  /** Records the added stores that the node has run, so that it can start them without a quorum. */
+  keepStores(addedStores: AddedStores): Promise<void>;
 }
 
 /** The stored format of `node.json`. */
 interface NodeRecord extends Introduction {
   readonly nodeId: string;
   readonly hasEntered: boolean;
+  readonly addedStores?: AddedStores;
 }
 
 const FILE = "node.json";
@@ -60,7 +66,12 @@ const INTRODUCTION: Shape<Introduction> = {
     accepts: (value) => is.object().accepts(Reflect.get(Object(value), "births")),
   }),
 };
-const RECORD: Shape<NodeRecord> = { ...INTRODUCTION, nodeId: is.string, hasEntered: is.boolean };
+const RECORD: Shape<NodeRecord> = {
+  ...INTRODUCTION,
+  nodeId: is.string,
+  hasEntered: is.boolean,
+  addedStores: is.optional(is.object()),
+};
 
 /**
  * Determines whether a node creates a cluster, joins one, returns to it or has lost its data. It
@@ -92,6 +103,8 @@ export async function enterCluster(
     kind,
     founding,
     hasEntered: () => persist({ founding, hasEntered: true }),
+    addedStores: record.addedStores ?? {},
+    keepStores: (addedStores) => persist({ addedStores }),
   });
   if (record.founding && record.hasEntered) return entry("returns", record.founding);
   for (let lastReason = ""; ;) {

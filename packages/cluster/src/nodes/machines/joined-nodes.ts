@@ -24,9 +24,13 @@ export interface JoinedNodes {
 /**
  * Waits until the cluster has been created, then tracks its membership.
  *
+ * @param laterShards returns the stores to add to a cluster that was created with these settings
  * @internal
  */
-export async function joinNodes(own: OwnProcess): Promise<JoinedNodes> {
+export async function joinNodes<S>(
+  own: OwnProcess,
+  laterShards?: (settings: S) => readonly string[],
+): Promise<JoinedNodes> {
   const { file, log } = own;
   const nodes = KnownNodes.connect(transportOptions(own));
   const { transport } = nodes;
@@ -40,7 +44,7 @@ export async function joinNodes(own: OwnProcess): Promise<JoinedNodes> {
   const founders = Object.keys(founding.births);
   const members = new MemberList(coordination, founders, file.places.nodes);
   members.onChange(() => nodes.update(members.addresses));
-  members.start();
+  members.start(laterShards?.(founding.settings as S));
   return {
     nodes,
     founding,

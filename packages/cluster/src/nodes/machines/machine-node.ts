@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { pause, systemClock } from "@quorate/runtime";
-import { enterCluster } from "./founding.ts";
+import type { AddedStores } from "../cluster-directory.ts";
+import { enterCluster, type Entry } from "./founding.ts";
 import { type OwnProcess, transportOptions } from "./own-process.ts";
 import { connectCoordination, COORDINATION } from "../coordination.ts";
 import { type CreateTransport, KnownNodes } from "../known-nodes.ts";
@@ -8,14 +9,21 @@ import { MemberList } from "./member-list.ts";
 import { describeDamages, type NodeDamage } from "../node-parts.ts";
 import type { NodeStart } from "../node-processes.ts";
 import { type ServedProcess, serveProcess } from "./remote-nodes.ts";
-import { putAside } from "../repair-node.ts";
+import { putAside } from "../put-aside.ts";
 import { QUEUE } from "../optional-parts.ts";
 import { CONFIG } from "../shared-config.ts";
-import { folderOf, type NodeOptions, startNode } from "../start-node.ts";
+import {
+  folderOf,
+  type NodeOptions,
+  shardsOfNode,
+  type StartedNode,
+  startNode,
+} from "../start-node.ts";
 
 /** Time for the response to a restart request to be sent before the connections close. */
 const RESPONSE_GRACE_MS = 200;
 const MAX_REPORTED_ELECTIONS = 20;
+const LOST = "its data is gone: the other nodes must restore it";
 
 /**
  * Options for `MachineNode`.
@@ -27,6 +35,8 @@ export interface MachineNodeOptions<S = unknown, C = unknown> {
   readonly settings: S;
   /** Returns the node's options. `settings` are those that the cluster was created with. */
   readonly node: (start: NodeStart, settings: S) => NodeOptions<C>;
+  /** Returns the stores to add to a cluster that was created with these settings. */
+  readonly laterShards?: (settings: S) => readonly string[];
   /** Creates the node's transport. @default TCP with a short reconnect backoff */
   readonly createTransport?: CreateTransport | undefined;
   /** Called when the node fails. It should exit the process, so that it is restarted. */
@@ -119,7 +129,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
       nodes.update(members.addresses);
       if (formerIds.includes(id)) this.#options.leave();
     });
-    members.start();
+    members.start(this.#options.laterShards?.(founding.settings as S));
     this.#stop = async () => {
       await Promise.all([members.stop(), coordination.stop()]);
       await transport.stop();
@@ -128,6 +138,14 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     if (entry.kind === "newcomer") {
       this.#wait(`${id} is not a member of the cluster yet: run quorate nodes add ${id}`);
       await members.until(({ nodeIds, change }) => [...nodeIds, change?.joins].includes(id));
+    }
+    let { addedStores } = entry;
+    if (entry.kind === "lost" || entry.kind === "newcomer") {
+      // An earlier disk may have voted in any store that exists now, so none counts as new.
+      if (entry.kind === "lost" && !isRepaired) this.#wait(LOST);
+      await members.firstRead;
+      addedStores = members.known.addedStores ?? {};
+      await entry.keepStores(addedStores);
     }
     const bootstrap = !isRepaired && (entry.kind === "founder" || entry.kind === "newcomer");
     const options = this.#options.node(
@@ -138,6 +156,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
         bootstrap,
         nodes: members.addresses,
         voters: founders,
+        addedStores,
         ...(file.keys !== undefined && { keys: file.keys }),
       },
       founding.settings as S,
@@ -158,6 +177,30 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     log.info("the node is up");
     await members.until(({ nodeIds }) => nodeIds.includes(id));
     await entry.hasEntered();
+    await this.#followStores(node, members, entry, addedStores);
+  }
+
+  /** Starts each store that the cluster gains, whether or not this program declares it. */
+  async #followStores(
+    node: StartedNode,
+    members: MemberList,
+    entry: Entry,
+    initial: AddedStores,
+  ): Promise<void> {
+    const running = { ...initial };
+    const next = () =>
+      Object.entries(members.known.addedStores ?? {}).find(
+        ([name]) => !Object.hasOwn(running, name),
+      );
+    for (;;) {
+      await members.until(() => next() !== undefined);
+      const [name, added] = next()!;
+      const damages = await node.addStore(name, { ...added, isNew: true });
+      running[name] = added;
+      await entry.keepStores({ ...running });
+      if (damages.length > 0) return this.#halt(damages);
+      this.#own.log.info(`the store ${name} was added`);
+    }
   }
 
   #recordElection(group: string): void {
@@ -169,11 +212,14 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     };
   }
 
-  #allParts({ shards, queue, replication = "multi-raft" }: NodeOptions<C>): readonly NodeDamage[] {
-    return [...shards, COORDINATION, CONFIG, ...(queue ? [QUEUE] : [])].map((part) => {
-      const folder = folderOf(part, replication);
-      return { part, folder, file: join(this.#directory, folder), reason: "its data is gone" };
-    });
+  #allParts(options: NodeOptions<C>): readonly NodeDamage[] {
+    const { queue, replication = "multi-raft" } = options;
+    return [...shardsOfNode(options), COORDINATION, CONFIG, ...(queue ? [QUEUE] : [])].map(
+      (part) => {
+        const folder = folderOf(part, replication);
+        return { part, folder, file: join(this.#directory, folder), reason: "its data is gone" };
+      },
+    );
   }
 
   #wait(reason: string): void {
@@ -182,9 +228,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
   }
 
   #halt(damages: readonly NodeDamage[], isLost = false): void {
-    const reason = isLost
-      ? "its data is gone: the other nodes must restore it"
-      : describeDamages(damages);
+    const reason = isLost ? LOST : describeDamages(damages);
     this.#state = { isUp: false, reason, damages, isLost };
     this.#own.log.error(reason);
   }

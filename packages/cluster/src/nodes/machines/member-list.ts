@@ -2,7 +2,7 @@ import { type KeyValue, type KvClient, KvError, modRevision, put, utf8 } from "@
 import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import { ClusterError } from "../../cluster-error.ts";
-import type { MemberChange } from "../cluster-directory.ts";
+import type { AddedStores, MemberChange } from "../cluster-directory.ts";
 import type { NodeAddresses } from "../known-nodes.ts";
 import { NAMES, parseMessage, type Shape } from "../json-message.ts";
 
@@ -20,9 +20,16 @@ export interface Members {
   readonly change?: MemberChange;
   /** The addresses of the members and of any joining node. */
   readonly addresses: NodeAddresses;
+  /** They are stored with the members, so that no membership change can overlook one. */
+  readonly addedStores?: AddedStores;
 }
 
-const MEMBERS: Shape<Members> = { nodeIds: NAMES, formerIds: NAMES, addresses: is.object() };
+const MEMBERS: Shape<Members> = {
+  nodeIds: NAMES,
+  formerIds: NAMES,
+  addresses: is.object(),
+  addedStores: is.optional(is.object()),
+};
 
 const KEY = "quorate/members";
 const POLL_INTERVAL_MS = 1_000;
@@ -42,6 +49,9 @@ export class MemberList implements AsyncDisposable {
   #known: Members;
   #revision = 0;
   #polling: Promise<void> | undefined;
+  #onRead!: () => void;
+  /** Resolves once polling has read the list. Until then, `known` has only the initial nodes. */
+  readonly firstRead: Promise<void> = new Promise((resolve) => (this.#onRead = resolve));
 
   /**
    * @param founders the initial nodes, which are the members until the first change
@@ -92,9 +102,9 @@ export class MemberList implements AsyncDisposable {
     return unsubscribe;
   }
 
-  /** Starts polling. */
-  start(): void {
-    this.#polling = this.#poll();
+  /** Starts polling. Those of `stores` that the list lacks are added to it as soon as possible. */
+  start(stores: readonly string[] = []): void {
+    this.#polling = this.#poll(stores);
   }
 
   async stop(): Promise<void> {
@@ -138,19 +148,34 @@ export class MemberList implements AsyncDisposable {
     if (!outcome.result.succeeded) {
       throw new ClusterError("not-ready", "another gateway is changing the nodes: try again");
     }
+    // A poll may have seen this change, and a later one, in the meantime.
+    if (outcome.result.revision <= this.#revision) return;
     this.#revision = outcome.result.revision;
     this.#publish(members);
   }
 
-  async #poll(): Promise<void> {
+  async #poll(stores: readonly string[]): Promise<void> {
     while (!this.#stopping.signal.aborted) {
       try {
         this.#applyStored(await this.#kv.get(KEY, { signal: this.#stopping.signal }));
+        this.#onRead();
+        await this.#addStores(stores);
       } catch (error) {
-        if (!(error instanceof KvError) && !this.#stopping.signal.aborted) throw error;
+        const isTransient =
+          error instanceof KvError || (error instanceof ClusterError && error.code === "not-ready");
+        if (!isTransient && !this.#stopping.signal.aborted) throw error;
       }
       await pause(this.#clock, POLL_INTERVAL_MS, [this.#stopping.signal]);
     }
+  }
+
+  /** Waits for a membership change to end, so that a new store starts with the right voters. */
+  async #addStores(stores: readonly string[]): Promise<void> {
+    const { nodeIds: voters, change, addedStores = {} } = this.#known;
+    const missing = stores.filter((name) => !Object.hasOwn(addedStores, name));
+    if (change || missing.length === 0) return;
+    const added = Object.fromEntries(missing.map((name) => [name, { voters }]));
+    await this.keep({ addedStores: { ...addedStores, ...added } });
   }
 
   #applyStored(stored: KeyValue | undefined): void {

@@ -39,6 +39,7 @@ export class RemoteCluster extends ConnectedNodes<RemoteNodes> implements AsyncD
     const founders = Object.keys(founding.births);
     super(new RemoteNodes({ members, founders }, file.cluster, known.transport), known, options);
     this.#log = log;
+    this.#cleanup.add(members.onChange(() => this.connectAddedStores()));
   }
 
   /**

@@ -239,9 +239,13 @@ export class RemoteNodes {
   }
 
   get folder(): ClusterDirectory {
-    const { nodeIds, formerIds, change } = this.#members.known;
+    const { nodeIds, formerIds, change, addedStores } = this.#members.known;
     const known = { path: "", clusterId: this.#clusterId, founders: this.#founders };
-    return { ...known, nodeIds, formerIds, change, hasStarted: true, settings: {} };
+    return { ...known, nodeIds, formerIds, change, addedStores, hasStarted: true, settings: {} };
+  }
+
+  refresh(): Promise<unknown> {
+    return this.#members.read();
   }
 
   /** The processes of the members and of any joining node. */
