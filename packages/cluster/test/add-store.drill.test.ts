@@ -92,7 +92,7 @@ describe("a store that is added to an application", { timeout: 600_000 }, () => 
       await expect.poll(() => inn.get(`guests/${name}`), SOON).toBe(name);
   });
 
-  it("reaches a node that was down until another of its first voters had been replaced", async () => {
+  it("reaches late and repaired nodes after one of its first voters has been replaced", async () => {
     const inn = await Inn.create();
     await inn.start("n1", "n2", "n3", "g1");
     await inn.untilReplicated(["rooms"], ["n1", "n2", "n3"]);
@@ -104,6 +104,13 @@ describe("a store that is added to an application", { timeout: 600_000 }, () => 
     await inn.start("n4");
     await expect.poll(() => inn.nodes("replace", "n1", "n4"), SOON).toContain("has 3 nodes");
     await inn.start("n3");
+    await inn.untilReplicated(BOTH, ["n2", "n3", "n4"]);
+
+    // This node is not among the first voters of any store.
+    await inn.stop("n4", "SIGKILL");
+    await rm(join(inn.directory, "data", "n4"), { recursive: true });
+    await inn.start("n4");
+    await expect.poll(() => inn.output("g1"), SOON).toContain("was restored from the other nodes");
     await inn.untilReplicated(BOTH, ["n2", "n3", "n4"]);
   });
 });

@@ -46,7 +46,7 @@ const inn = await defineCluster({
           );
         const run = runPipeline(pipeline, { checkpoints, checkpointIntervalMs: 200 });
         run.done.catch(fail);
-        return { stop: async () => void (await run.cancel()) };
+        return { stop: () => run.cancel() };
       },
     },
     cleaner: {

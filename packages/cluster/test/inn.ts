@@ -74,13 +74,13 @@ export class Inn {
       const command = COMMANDS[id.replace(/\d$/, "")] ?? id;
       this.#running.set(id, this.#spawn(command, "--id", id, ...this.#config));
     }
-    for (const id of ids) await expect.poll(() => this.output(id), SOON).toContain('"started"');
+    for (const id of ids) await untilPrinted(() => this.output(id), '"started"');
   }
 
   async up(data: string, ...flags: readonly string[]): Promise<void> {
     const args = ["--data", join(this.directory, data), "--port", this.port, ...flags];
     this.#running.set("up", this.#spawn("up", ...args));
-    await expect.poll(() => this.output("up"), SOON).toContain("inn is up at");
+    await untilPrinted(() => this.output("up"), "inn is up at");
   }
 
   async stop(id: string, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
@@ -139,7 +139,7 @@ export class Inn {
     const expected = nodeIds.flatMap((id) =>
       stores.map((name) => `${id} ${name} ${nodeIds.join()}`),
     );
-    await expect.poll(async () => (await replicas()).toSorted(), SOON).toEqual(expected.toSorted());
+    await untilEqual(replicas, expected);
   }
 
   #spawn(...args: readonly string[]): Child {
@@ -160,4 +160,12 @@ export class Inn {
       kill: (signal) => child.kill(signal),
     };
   }
+}
+
+async function untilPrinted(output: () => string, text: string): Promise<void> {
+  await expect.poll(output, SOON).toContain(text);
+}
+
+async function untilEqual(read: () => Promise<string[]>, expected: string[]): Promise<void> {
+  await expect.poll(async () => (await read()).toSorted(), SOON).toEqual(expected.toSorted());
 }

@@ -32,8 +32,6 @@ export interface ConnectedProcesses extends Omit<MemberDependencies["nodes"], "p
    *   for a local cluster.
    */
   expect(newNode: WantedChange["newNode"]): Promise<void>;
-  /** Reads `folder` again, if other processes can change it. */
-  refresh?(): Promise<unknown>;
   /** Returns the usage of the disks that hold the nodes' data. */
   disks(): Promise<NonNullable<ClusterHealth["disks"]>>;
 }

@@ -55,6 +55,7 @@ export interface ShardOptions {
   readonly replication: Replication;
   /** True if this node has never run before. */
   readonly bootstrap: boolean;
+  readonly isRepaired?: boolean;
   /** Set for a shard that was added to the cluster. Its voters replace `voters`. */
   readonly added?: AddedStore | undefined;
   /** Used by shards with their own log. The shared log uses the file system of its `RaftHost`. */
@@ -155,8 +156,8 @@ function logOptions(name: string, nodeId: string, node: ShardOptions): LogContex
   // Initial Raft voters ask each other whether one of them has lost its data. A node that joins
   // later cannot do that, because all initial voters may have been replaced.
   const joinsLater = bootstrap && !voters.includes(nodeId);
-  // The same holds for a node that was down while a shard was added.
-  const hosted = joinsLater || isNew ? { ...common, bootstrap } : common;
+  // The same holds for a node that was repaired, or was down while a shard was added.
+  const hosted = joinsLater || isNew || node.isRepaired ? { ...common, bootstrap: true } : common;
   return {
     hosted,
     raft: { ...hosted, directory },

@@ -64,11 +64,11 @@ export function optionalParts(
   if (options.queue) {
     add(QUEUE, async (directory, onFailure) => {
       const { createMessageQueue } = await import("@quorate/message-queue");
-      // As with shards, only a node that joins later bootstraps. Initial voters check with each
-      // other.
-      const isNew = bootstrap && !voters.includes(transport.nodeId);
+      // As with shards, only a node that joins later or was repaired bootstraps. Initial voters
+      // check with each other.
+      const isNew = options.isRepaired || (bootstrap && !voters.includes(transport.nodeId));
       const queue = await createMessageQueue(
-        { directory, voters, ...(isNew && { bootstrap }) },
+        { directory, voters, ...(isNew && { bootstrap: true }) },
         { transport, fileSystem },
       );
       queue.onFailure(onFailure);

@@ -27,6 +27,8 @@ export interface RepairedNodes {
   /** The current node processes. */
   readonly processes: readonly Pick<SupervisedProcess, "id" | "isUp" | "halted" | "startAgain">[];
   directoryOf(id: string): string;
+  /** Reads the members and the added stores again, if other processes can change them. */
+  refresh?(): Promise<void>;
 }
 
 /** A replicated store on which a repair can commit a no-op delete. */
@@ -62,6 +64,8 @@ export async function repairNode(
   const node = nodes.find(({ id }) => id === nodeId);
   if (!node) throw new ClusterError("invalid-option", `unknown node ${nodeId}`);
   const damages = damagesOf(node);
+  // The node may have voted in a store that this process has not heard of yet.
+  await dependencies.nodes.refresh?.();
   // A leaderless store has no votes, and its replicas resynchronize automatically.
   const parts = damages
     .map(({ part }) => part)

@@ -45,7 +45,7 @@ const SHARED_LOG_DIRECTORY = "raft";
 
 /** Options for `runNode` and `startNode`. */
 export interface NodeOptions<C = unknown> extends NodeStart, OptionalParts {
-  /** The names of the key-value stores. They are the same on all nodes and never change. */
+  /** The names of the initial key-value stores. They are the same on all nodes and never change. */
   readonly shards: readonly string[];
   /** @default "multi-raft" */
   readonly replication?: Replication;
@@ -83,6 +83,7 @@ const OPTION_RULES: OptionRules<CheckedOptions> = {
   bootstrap: is.boolean,
   shards: required(is.arrayOf(is.nonEmptyString)),
   addedStores: is.object(),
+  isRepaired: is.boolean,
   keys: critical(is.nonEmptyString),
   replication: critical(is.oneOf("multi-raft", "raft", "paxos")),
   config: is.object("ConfigRules", ["set"]),

@@ -27,9 +27,9 @@ export interface JoinedNodes {
  * @param laterShards returns the stores to add to a cluster that was created with these settings
  * @internal
  */
-export async function joinNodes<S>(
+export async function joinNodes(
   own: OwnProcess,
-  laterShards?: (settings: S) => readonly string[],
+  laterShards?: (settings: never) => readonly string[],
 ): Promise<JoinedNodes> {
   const { file, log } = own;
   const nodes = KnownNodes.connect(transportOptions(own));
@@ -44,7 +44,7 @@ export async function joinNodes<S>(
   const founders = Object.keys(founding.births);
   const members = new MemberList(coordination, founders, file.places.nodes);
   members.onChange(() => nodes.update(members.addresses));
-  members.start(laterShards?.(founding.settings as S));
+  members.start(laterShards?.(founding.settings as never));
   return {
     nodes,
     founding,

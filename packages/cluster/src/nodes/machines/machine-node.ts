@@ -154,6 +154,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
         clusterId: file.cluster,
         directory: this.#directory,
         bootstrap,
+        isRepaired,
         nodes: members.addresses,
         voters: founders,
         addedStores,

@@ -1,7 +1,7 @@
 import { statfs } from "node:fs/promises";
 import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
-import { is } from "@quorate/runtime/options";
+import { is, messageOf } from "@quorate/runtime/options";
 import { ClusterError } from "../../cluster-error.ts";
 import type { ClusterHealth } from "../cluster-health.ts";
 import type { Log } from "../../supervisor/log.ts";
@@ -244,8 +244,12 @@ export class RemoteNodes {
     return { ...known, nodeIds, formerIds, change, addedStores, hasStarted: true, settings: {} };
   }
 
-  refresh(): Promise<unknown> {
-    return this.#members.read();
+  /** @throws {ClusterError} `not-ready`. */
+  async refresh(): Promise<void> {
+    await this.#members.read().catch((cause: unknown) => {
+      const message = `the list of nodes cannot be read: ${messageOf(cause)}`;
+      throw new ClusterError("not-ready", message, { cause });
+    });
   }
 
   /** The processes of the members and of any joining node. */
