@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { pause, systemClock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import { ChangeRejected, ClusterError } from "../cluster-error.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
@@ -47,6 +48,8 @@ interface RepairDependencies {
 const RECONNECT_TIMEOUT_MS = 30_000;
 /** No store has this key, so deleting it commits an entry without changing any data. */
 const NO_KEY = "a repair";
+const MAX_WAKE_ATTEMPTS = 20;
+const WAKE_INTERVAL_MS = 100;
 
 /**
  * Restores a node from the other nodes. Its corrupt parts are quarantined, it restarts without
@@ -83,6 +86,7 @@ export async function repairNode(
   }
   if (damages.length > 0) await node.startAgain();
   const admitted = await admitEverywhere(nodeId, dependencies);
+  for (const part of parts) await wakeLeader(nodeId, part, dependencies);
   if (damages.length + admitted.length > 0) return { nodeId, setAside, admitted };
   throw new ClusterError("invalid-option", `${nodeId} is not damaged, and votes everywhere`);
 }
@@ -148,6 +152,25 @@ function unreachable(id: string): (error: Error) => never {
   return (error) => {
     throw new ClusterError("not-ready", `${id} does not respond: ${error.message}`);
   };
+}
+
+/**
+ * The leader of an idle log sends nothing, and a node without data contacts it only if it is an
+ * initial voter. A write wakes the leader. If these writes fail, the application's next one does.
+ */
+async function wakeLeader(
+  nodeId: string,
+  part: string,
+  { transport, stores }: RepairDependencies,
+): Promise<void> {
+  const store = stores.get(part);
+  if (!store) return;
+  for (let attempt = 0; attempt < MAX_WAKE_ATTEMPTS; attempt++) {
+    const standing = await fetchStanding(transport, nodeId, part).catch(() => undefined);
+    if (standing?.leader !== undefined) return;
+    if ((await store.delete(NO_KEY)).kind !== "committed") return;
+    await pause(systemClock, WAKE_INTERVAL_MS, []);
+  }
 }
 
 /** Readmits the node to every part in which it does not vote, and returns those parts. */
