@@ -36,7 +36,7 @@ export interface GatewayOptions extends GatewayAccess {
 
 /** The reports that the gateway serves over HTTP, for callers in the same process. */
 export interface GatewayReports {
-  /** Queries every node. Takes at most half a second. */
+  /** Queries every node. */
   readonly status: () => Promise<ClusterStatus>;
   /**
    * Returns the live counts of the last minutes, or undefined if the cluster has no streamer.

@@ -77,6 +77,8 @@ async function up(app: App, { data, nodes, rateLimit, demo, ...flags }: UpFlags)
     });
     isUp = true;
     process.stdout.write(`${app.name} is up at ${cluster.url}/ (data: ${cluster.dataDirectory})\n`);
+    const { adminPath } = app.format;
+    if (adminPath) process.stdout.write(`dashboard: ${cluster.url}${adminPath}/\n`);
     const unsubscribes = reportExits(cluster);
     await signal.received;
     for (const unsubscribe of unsubscribes) unsubscribe();

@@ -29,9 +29,9 @@ export interface ClusterDeclaration<
   /** The module that every process runs, as a path or file URL. Usually `import.meta.url`. */
   readonly program: string | URL;
   /**
-   * Names of the replicated key-value stores. Each is its own consensus group on all nodes, and the
-   * list is fixed when the cluster is created. A function derives the stores from the settings, and
-   * can add a queue, files and leaderless stores.
+   * Names of the replicated key-value stores. Each is its own consensus group on all nodes. A
+   * name that is added later creates a store, and removing a name keeps its data. A function derives
+   * a fixed set of stores from the settings, and can add a queue, files and leaderless stores.
    */
   readonly stores: readonly Store[] | ((settings: Settings) => StoreOptions);
   /** Stateless HTTP services by name. The gateway balances requests over their instances. */
@@ -142,7 +142,7 @@ export type FetchHandler<Store extends string = string, Settings extends object 
 export interface StartedService {
   readonly routes?: ApiRoutes;
   /** Called after the service has stopped accepting requests, while the stores are still open. */
-  stop?(): Promise<void> | void;
+  stop?(): unknown;
 }
 
 /** A handler, or a handler with JSON schemas for the parts of the request. */
@@ -187,7 +187,7 @@ export interface ProcessDeclaration<
 
 /** The result of a background process's `start`. */
 export interface StartedProcess extends Omit<SupervisedProgram, "stop"> {
-  stop?(): Promise<void> | void;
+  stop?(): unknown;
 }
 
 /** The cluster as a route handler or a background process sees it. */

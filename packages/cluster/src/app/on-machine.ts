@@ -1,4 +1,5 @@
 /** Runs one process of a declared cluster from `cluster.toml`, under systemd or in a container. */
+import { drainConnections } from "../gateway/http/connections.ts";
 import { joinNodes, MachineNode, RemoteCluster } from "../nodes/index.ts";
 import {
   listenAt,
@@ -92,6 +93,7 @@ async function startGateway(
   const url = await gateway.server.listen(listenAt(own));
   log.info("the gateway listens", { url });
   return {
+    drain: () => drainConnections(gateway.server.server),
     stop: async () => {
       await gateway.stop();
       await nodes.stop();

@@ -144,6 +144,8 @@ export class ServiceBalancer implements AsyncDisposable {
 /** The current state and statistics of one service instance. */
 export interface ServiceStatus {
   readonly id: string;
+  /** The declared name of its service. Set by the standard gateway. */
+  readonly service?: string;
   /**
    * Only healthy instances get requests, unless fewer than half are healthy. `unregistered` means
    * that the instance is expected but not in the registry.

@@ -121,7 +121,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
     this.members = new MemberChanges({ nodes: processes, transport, stores, files: this.files });
   }
 
-  /** Returns the state of each node and shard, and any membership change. Takes at most 0.5 s. */
+  /** Returns the state of each node and shard, and any membership change. */
   async status<N extends Numbers = Numbers>(): Promise<ClusterStatus<N>> {
     const { transport } = this.known;
     const { pending } = this.members;

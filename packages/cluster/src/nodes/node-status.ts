@@ -45,7 +45,7 @@ export interface ShardStatus<N extends Numbers = Numbers> {
 /** After this time, the previous result stands in for a node's report. */
 const MAX_WAIT_MS = 500;
 /** A node that leaves a request unanswered for this long is down. */
-const REPORT_TIMEOUT_MS = 3_000;
+export const REPORT_TIMEOUT_MS = 3_000;
 
 type ReportResult = { readonly report: NodeReport } | { readonly failure: string };
 

@@ -25,7 +25,7 @@ export interface ProcessOptions {
   readonly args?:
     | readonly string[]
     | ((start: { readonly wasHalted: boolean }) => readonly string[]);
-  /** Node.js flags. @default the module-loading flags of this process */
+  /** Node.js flags. @default those of this process, except such as `--inspect` and `--watch` */
   readonly nodeFlags?: readonly string[];
   /** Environment variables in addition to those of this process. Read at each start. */
   readonly env?: Readonly<Record<string, string>>;

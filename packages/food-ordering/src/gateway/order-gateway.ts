@@ -92,7 +92,7 @@ export class OrderGateway {
     return { process: pipelineProcess(streamer), ...report };
   };
 
-  /** Queries every node, and adds the order counts and the services. Takes at most half a second. */
+  /** Queries every node, and adds the order counts and the services. */
   readonly status = async (): Promise<ClusterStatus> => {
     const { nodes, ring, services, streamer } = this.#dependencies;
     const [cluster, counted] = await Promise.all([

@@ -13,7 +13,7 @@ export interface AdministeredStatus extends Omit<ClusterStatus, "shards" | "node
   readonly nodes: readonly NodeStatus[];
   readonly shards: readonly Omit<ClusterStatus["shards"][number], "state">[];
   /** The services that the gateway balances over. */
-  readonly services: readonly (ServiceStatus & { readonly service?: string })[];
+  readonly services: readonly ServiceStatus[];
 }
 
 /**

@@ -3,6 +3,7 @@ import { type Clock, Listeners, pause, systemClock } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { is, messageOf } from "@quorate/runtime/options";
 import { ClusterError } from "../../cluster-error.ts";
+import { REPORT_TIMEOUT_MS } from "../node-status.ts";
 import type { ClusterHealth } from "../cluster-health.ts";
 import type { Log } from "../../supervisor/log.ts";
 import type { ProcessEvent } from "../../supervisor/supervised-process.ts";
@@ -48,7 +49,6 @@ type ProcessRequest = "report" | "start-again" | "leave";
 
 const PROTOCOL = "quorate/cluster/process";
 const POLL_INTERVAL_MS = 500;
-const REPORT_TIMEOUT_MS = 1_000;
 /** Timeout for a repaired node to start. It has little data to read. */
 const START_TIMEOUT_MS = 60_000;
 const REPAIR_INTERVAL_MS = 5_000;
