@@ -26,6 +26,8 @@ const SUPPORTING_PACKAGES = packagesInDependencyOrder()
 const REFERENCE = readdirSync(join(REPOSITORY, "docs/reference"))
   .filter((file) => file !== "index.md")
   .map((file) => file.slice(0, -".md".length));
+/** In reading order. */
+const CLUSTER_PAGES = ["cluster-declare", "cluster-requests", "cluster-deploy", "cluster-operate"];
 
 /** API pages are static files, so links to them must bypass the VitePress router. */
 const STATIC_PAGE = { target: "_self" };
@@ -86,7 +88,6 @@ export default defineConfig({
           { text: "Architecture", link: "/architecture" },
           { text: "Kubernetes and Compose", link: "/deploy" },
           { text: "Several machines", link: "/several-machines" },
-          { text: "From the demo to three machines", link: "/three-machines" },
           { text: "Operations", link: "/operations" },
           { text: "Run a job on one instance", link: "/run-a-job-once" },
           { text: "Protect a resource with a fencing token", link: "/fencing-tokens" },
@@ -107,6 +108,10 @@ export default defineConfig({
           { text: "Step 8: three machines", link: "/build-your-own-cluster-machines" },
         ],
       },
+      {
+        text: "Run a service",
+        items: CLUSTER_PAGES.map((page) => ({ text: titleOf(page), link: `/reference/${page}` })),
+      },
       { text: "Headline packages", items: HEADLINE_PACKAGES.map(pagesOf) },
       { text: "Supporting packages", items: SUPPORTING_PACKAGES.map(pagesOf) },
       {
@@ -123,9 +128,10 @@ export default defineConfig({
 
 /** A package's sidebar group: its README, reference pages, design and API pages. */
 function pagesOf(name: string): DefaultTheme.SidebarItem {
-  const topics = REFERENCE.filter(
-    (page) => page === name || page.startsWith(`${name}-`),
-  ).toSorted();
+  const topics =
+    name === "cluster"
+      ? CLUSTER_PAGES
+      : REFERENCE.filter((page) => page === name || page.startsWith(`${name}-`)).toSorted();
   return {
     text: name,
     link: `/packages/${name}`,
