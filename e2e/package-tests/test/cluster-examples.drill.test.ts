@@ -58,6 +58,8 @@ it("the programs are strict TypeScript", { timeout: 240_000 }, async () => {
     writeFileSync(join(cwd, `${name}.mts`), code);
   const flags = "--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --types node";
   const args = [join(ROOT, "node_modules/typescript/bin/tsc"), ...flags.split(" ")];
+  // Node.js can run a file only if removing its types is enough.
+  args.push("--erasableSyntaxOnly", "--verbatimModuleSyntax");
   const files = Object.keys(PROGRAMS).map((name) => `${name}.mts`);
   const ran = await run(process.execPath, [...args, ...files], { cwd, timeoutMs: 200_000 });
   expect(ran.exitCode, ran.report).toBe(0);
