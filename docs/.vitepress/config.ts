@@ -105,7 +105,7 @@ export default defineConfig({
         items: [
           { text: "Steps 1 to 4: bookings", link: "/build-your-own-cluster" },
           { text: "Steps 5 to 7: background jobs", link: "/build-your-own-cluster-jobs" },
-          { text: "Step 8: three machines", link: "/build-your-own-cluster-machines" },
+          { text: "Step 8: one declaration", link: "/build-your-own-cluster-machines" },
         ],
       },
       {
