@@ -66,6 +66,12 @@ describe("the cluster commands", () => {
     expect(printed).not.toContain("\u009b");
   });
 
+  it("show the settings of an application that defines no rules for them", async () => {
+    respond = () => ({ motd: "closed today" });
+    await run("config", "get", "--port", String(port()));
+    expect([errors, printed]).toEqual(["", expect.stringMatching(/motd.+closed today/)]);
+  });
+
   it("change a setting, and print the resulting configuration", async () => {
     const requests: unknown[] = [];
     respond = async (request) => {

@@ -3,6 +3,7 @@
  * retries.
  *
  * @packageDocumentation
+ * @internal
  */
 import {
   type Endpoint,

@@ -105,13 +105,14 @@ export async function askGateway<T>(
   options: GatewayOptions,
   format: FileFormat<string>,
   path: string,
-  field: keyof T & string,
+  field: (keyof T & string) | undefined,
   call: GatewayCall = {},
 ): Promise<T> {
   const answer = await sendToGateway(options, format, path, call);
   const value = parseObject(await bodyOf(answer, call));
-  if (value && field in value) return value as T;
-  throw notRunning(answer.url, new Error(`the response has status 200 but no "${field}" field`));
+  if (value && (field === undefined || field in value)) return value as T;
+  const expected = field === undefined ? "JSON object" : `"${field}" field`;
+  throw notRunning(answer.url, new Error(`the response has status 200 but no ${expected}`));
 }
 
 /** A response whose body has not been read yet. */

@@ -70,8 +70,7 @@ function addConfig(program: Command, format: FileFormat<string>): void {
     .command("config")
     .description("Show or change the settings of a running cluster.");
   const request = async ({ json, ...gateway }: Options, call?: GatewayCall): Promise<void> => {
-    type Config = { readonly revision: number };
-    show(json, await askGateway<Config>(gateway, format, "/config", "revision", call), configTable);
+    show(json, await askGateway<object>(gateway, format, "/config", undefined, call), configTable);
   };
   gatewayCommand(config, "get")
     .description("Show all settings.")

@@ -12,6 +12,7 @@
  * ```
  *
  * @packageDocumentation
+ * @internal
  */
 import { is, messageOf, required } from "@quorate/runtime/options";
 import type { Command } from "commander";

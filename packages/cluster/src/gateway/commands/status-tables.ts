@@ -159,8 +159,11 @@ function percent(share: number): string {
 }
 
 /** Formats the shared configuration: its revision, and one `group.name` row per setting. */
-export function configTable({ revision, ...groups }: { readonly revision: number }): string {
-  const rows = Object.entries(groups as Readonly<Record<string, object>>)
+export function configTable(config: object): string {
+  const { revision, ...rest } = config as { readonly revision?: unknown };
+  // The default rules have no revision, and their settings are strings without groups.
+  if (typeof revision !== "number") return tableOf(["setting", "value"], Object.entries(config));
+  const rows = Object.entries(rest as Readonly<Record<string, object>>)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .flatMap(([group, settings]) =>
       Object.entries(settings).map(([name, value]) => {

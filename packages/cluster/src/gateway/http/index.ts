@@ -3,6 +3,7 @@
  * HTTP and the cluster's transport.
  *
  * @packageDocumentation
+ * @internal
  */
 export {
   type ApiResponse,

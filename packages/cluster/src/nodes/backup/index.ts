@@ -11,6 +11,7 @@
  * ```
  *
  * @packageDocumentation
+ * @internal
  */
 export type { BackupCluster } from "./backup-cluster.ts";
 export { Restore, type RestoreOptions } from "./restore.ts";
