@@ -1,6 +1,5 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { Inn, SOON } from "./inn.ts";
 
@@ -50,7 +49,6 @@ describe("a store that is added to an application", { timeout: 600_000 }, () => 
       for (let key = 0; !rollout.signal.aborted; key++) {
         const status = await inn.put(`rooms/${key}`);
         if (status !== 200) failures.push(`PUT: ${status}`);
-        await sleep(20);
       }
     })();
     inn.stores = "rooms,guests";

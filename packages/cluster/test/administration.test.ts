@@ -8,6 +8,7 @@ import {
   Administration,
   type AdministrationOptions,
 } from "../src/gateway/administration/index.ts";
+import { ClusterApp } from "../src/app/index.ts";
 import { backupRoutes } from "../src/gateway/administration/backup-routes.ts";
 import { ChangeRejected, ClusterError } from "../src/cluster-error.ts";
 import { statusTables } from "../src/gateway/commands/status-tables.ts";
@@ -71,6 +72,31 @@ describe("Administration", () => {
     new Administration(gateway, { nodes, ...more });
   const post = async (url: string, payload?: object) =>
     (await gateway.inject({ method: "POST", url, ...(payload && { payload }) })).json();
+
+  it("with a prefix has no route, and no file of the dashboard, outside it", async () => {
+    const urls: string[] = [];
+    gateway.addHook("onRoute", ({ url }) => void urls.push(url));
+    administer({ isPrefixed: true, isDemo: true });
+    const { body } = await gateway.inject("/_cluster/");
+    const files = [...body.matchAll(/"(\/[^"]*\.(?:js|css))"/g)].map(([, url]) => url);
+    expect(files).toContain("/_cluster/dashboard/frame/cluster-page.js");
+    expect(urls).toEqual(expect.arrayContaining([...files, "/_cluster/healthz"]));
+    expect(urls.filter((url) => !url.startsWith("/_cluster"))).toEqual([]);
+  });
+
+  it("without a prefix has only paths that a service cannot declare", async () => {
+    const paths = new Set<string>();
+    gateway.addHook("onRoute", ({ url }) => void paths.add(url.split("/", 2).join("/")));
+    administer({ nodes: { ...nodes, stores: new Map(), backup: {} }, isDemo: true });
+    await gateway.ready();
+    paths.delete("/");
+    expect(paths).toContain("/backup");
+    for (const path of paths) {
+      const services = { api: { fetch, path } };
+      const declaration = { name: "hotel", program: import.meta.url, stores: ["a"], services };
+      expect(() => new ClusterApp(declaration), path).toThrow("reserved");
+    }
+  });
 
   it("repairs a node, with 400 if it is intact and 503 if it is not ready", async () => {
     administer();

@@ -52,6 +52,7 @@ it(
     await expect.poll(hotel.output, POLL).toContain("is down: its process ended by SIGKILL");
 
     expect((await fetch(`${hotel.url}/metrics`)).status).toBe(200);
+    expect(await hotel.get("/health")).toMatchObject({ detail: "the payment provider is down" });
     expect((await fetch(`${hotel.url}/broken`)).status).toBe(500);
     await expect.poll(hotel.output, POLL).toContain("the minibar is empty");
     expect(await hotel.stop()).toBe(0);

@@ -26,7 +26,7 @@ const TIMEOUT_MS = 60_000;
 const ADMIN = generateToken("ada", "admin");
 
 /** A gateway with tokens in front of two instances, whose timeouts follow a manual clock. */
-async function setUp(handle, { path = "/", isPublic = true, tls = undefined, proxy = {} } = {}) {
+async function setUp(handle, { path = "/", isPublic = true, tls, proxy = {} } = {}) {
   const clock = new VirtualClock();
   const instances = await Promise.all(
     ["s1", "s2"].map((id) =>
@@ -170,7 +170,7 @@ describe("a fetch service", () => {
       return new Response(new ReadableStream({ start }));
     });
     const reader = (await send("/events")).body!.getReader();
-    expect(Buffer.from((await reader.read()).value!).toString()).toBe("data: 1\n\n");
+    expect(Buffer.from((await reader.read()).value).toString()).toBe("data: 1\n\n");
     await reader.cancel();
     await aborted.opened;
   });
@@ -183,7 +183,7 @@ describe("a fetch service", () => {
     (await stream.opened).enqueue(Buffer.from("row 1"));
     const response = await sent;
     (await stream.opened).error(new Error("the scan failed"));
-    await expect(response.text()).rejects.toThrow();
+    await expect(response.text()).rejects.toThrow("terminated");
   });
 
   it.each(["GET", "HEAD", "PUT"])(
@@ -248,6 +248,6 @@ describe("a fetch service", () => {
     const anonymous = { host: HOST, port: instances[0]!.port, agent: new Agent({ ca: tls.ca }) };
     await expect(
       new Promise((resolve, reject) => get(anonymous, resolve).on("error", reject)),
-    ).rejects.toThrow();
+    ).rejects.toThrow(/certificate required|socket hang up|ECONNRESET/);
   });
 });

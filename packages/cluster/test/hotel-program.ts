@@ -24,6 +24,7 @@ const hotel = await defineCluster({
         },
         "GET /rooms/:room": async ({ params: { room = "" } }, { stores }) =>
           respond(200, (await stores.rooms.getString(room)) ?? null),
+        "GET /health": () => problem(503, "the payment provider is down"),
         "GET /broken": () => {
           throw new Error("the minibar is empty");
         },

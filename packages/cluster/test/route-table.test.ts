@@ -94,7 +94,7 @@ describe("a call over the transport", () => {
   }
 
   it("to a slow handler gives 504, which the gateway does not retry", async () => {
-    const handle = vi.fn(() => new Promise(() => {}));
+    const handle = vi.fn<() => Promise<never>>(() => new Promise(() => {}));
     const { clock, problem } = await serve(handle);
     await expect.poll(() => handle).toHaveBeenCalled();
     await clock.advance(50);

@@ -11,8 +11,7 @@ import {
   Validator,
 } from "@quorate/runtime/options";
 import { ClusterError } from "../cluster-error.ts";
-import { ADMIN_PATH } from "../gateway/http/admin-path.ts";
-import { REQUEST_TIMEOUT_MS } from "../gateway/http/request-timeout.ts";
+import { ADMIN_PATH, REQUEST_TIMEOUT_MS } from "../gateway/http/service-protocol.ts";
 import type { Restore } from "../nodes/backup/index.ts";
 import type { ClusterDirectory } from "../nodes/cluster-directory.ts";
 import type { StoreOptions } from "../nodes/connected-nodes.ts";

@@ -25,12 +25,12 @@ export { modRevision, put, remove, utf8, version } from "@quorate/kv";
 export { ClusterError, type ClusterErrorCode } from "../cluster-error.ts";
 export {
   type ApiResponse,
+  errorResponse,
   problem,
   respond,
   /** @deprecated Use `respond`. */
   respond as answered,
 } from "../gateway/http/answers.ts";
-export { errorResponse } from "../gateway/http/fetch-responses.ts";
 export type {
   AppGateway,
   CreateBalancer,

@@ -6,11 +6,9 @@ import type { Endpoint } from "@quorate/load-balancer";
 import { createProxyHandler, type ProxyHandlerOptions } from "@quorate/load-balancer/http";
 import type { FastifyInstance } from "fastify";
 import type { TlsFiles } from "../nodes/machines/certificates.ts";
-import { ADMIN_PATH } from "./http/admin-path.ts";
 import type { ForwardedRoute } from "./http/forwarded-route.ts";
-import { RESPONSE_GRACE_MS } from "./http/request-timeout.ts";
 import { isReadMethod } from "./http/route-name.ts";
-import { READY_PATH, WORKED_MS } from "./http/service-protocol.ts";
+import { ADMIN_PATH, READY_PATH, RESPONSE_GRACE_MS, WORKED_MS } from "./http/service-protocol.ts";
 import {
   type BalancerOptions,
   isInstanceFailure,

@@ -21,7 +21,7 @@ import { validate } from "../cluster-error.ts";
 import type { ApiResponse } from "./http/answers.ts";
 import { type ApiRequest, callApi, TRANSPORT_PORT } from "./http/api.ts";
 import type { ConnectedNodes } from "../nodes/connected-nodes.ts";
-import { REQUEST_TIMEOUT_MS, RESPONSE_GRACE_MS } from "./http/request-timeout.ts";
+import { REQUEST_TIMEOUT_MS, RESPONSE_GRACE_MS } from "./http/service-protocol.ts";
 import { isInstanceFailure, ServiceBalancer, type ServiceProcess } from "./service-balancer.ts";
 
 export { type ForwardOptions, forwardRoutes } from "./forward-routes.ts";

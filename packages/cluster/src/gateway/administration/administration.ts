@@ -15,7 +15,7 @@ import { type ConnectedNodes, WatchedConfig } from "../../nodes/index.ts";
 import { OutageLog } from "../outage-log.ts";
 import type { BalancedServices, ServiceProcess } from "../services.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
-import { ADMIN_PATH, withoutAdminPath } from "../http/admin-path.ts";
+import { ADMIN_PATH, withoutAdminPath } from "../http/service-protocol.ts";
 import { backupRoutes } from "./backup-routes.ts";
 import { guard, rejectCrossSite } from "./guard.ts";
 import type { HealthSummary } from "./health-summary.ts";

@@ -1,6 +1,6 @@
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { Access, Role } from "../../nodes/machines/access.ts";
-import { withoutAdminPath } from "../http/admin-path.ts";
+import { withoutAdminPath } from "../http/service-protocol.ts";
 import { sendProblem } from "../http/answers.ts";
 import { forwardingOf } from "../http/forwarded-route.ts";
 import { isReadMethod } from "../http/route-name.ts";

@@ -1,7 +1,7 @@
 import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { FastifyInstance } from "fastify";
 import type { Access } from "../../nodes/machines/access.ts";
-import { withoutAdminPath } from "../http/admin-path.ts";
+import { withoutAdminPath } from "../http/service-protocol.ts";
 import { sendProblem } from "../http/answers.ts";
 
 /** Limits each client to `requests` per fixed window. Further requests get 429. */

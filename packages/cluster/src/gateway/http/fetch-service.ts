@@ -8,9 +8,8 @@ import { describeKind, messageOf } from "@quorate/runtime/options";
 import { createRequest, sendResponse } from "@remix-run/node-fetch-server";
 import type { TlsFiles } from "../../nodes/machines/certificates.ts";
 import { READY_PATH, SERVED_BY, WORKED_MS } from "./service-protocol.ts";
-import { type ApiResponse, problem, timedOut } from "./answers.ts";
 import { trackConnections } from "./connections.ts";
-import { errorResponse } from "./fetch-responses.ts";
+import { type ApiResponse, errorResponse, problem, timedOut } from "./answers.ts";
 import type { ListeningInstance } from "./registration.ts";
 
 /** Where an instance listens. With `tls`, it accepts only the cluster's own certificates. */

@@ -12,7 +12,7 @@ import type { Log } from "../../supervisor/log.ts";
 import { problem, responseToError, sendAnswer, sendProblem } from "./answers.ts";
 import { trackConnections } from "./connections.ts";
 import { forwardingOf } from "./forwarded-route.ts";
-import { REQUEST_TIMEOUT_MS, RESPONSE_GRACE_MS } from "./request-timeout.ts";
+import { REQUEST_TIMEOUT_MS, RESPONSE_GRACE_MS } from "./service-protocol.ts";
 import { ajv, describeSchemaErrors } from "./schemas.ts";
 
 /** Options for `createProblemServer` and `Api`. */

@@ -7,7 +7,7 @@ import { problem, respond } from "./answers.ts";
 import { Api, type ApiRoute, type ApiRoutes, TRANSPORT_PORT } from "./api.ts";
 import { createProblemServer } from "./problem-server.ts";
 import { registerInstance } from "./registration.ts";
-import { REQUEST_TIMEOUT_MS } from "./request-timeout.ts";
+import { REQUEST_TIMEOUT_MS } from "./service-protocol.ts";
 
 const HOST = "127.0.0.1";
 const READY = "GET /health/ready";
