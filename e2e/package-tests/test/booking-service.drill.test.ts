@@ -135,6 +135,9 @@ it(
     ];
     expect((await Promise.all(refused)).map(({ status }) => status)).toEqual(Array(5).fill(401));
 
+    // No process is restarted here, so each must survive an unhandled rejection.
+    expect((await send("GET", "/bug")).status).toBe(204);
+
     let booked = 0;
     const failures = [];
     const releases = new Set<string>();

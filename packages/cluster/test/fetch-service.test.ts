@@ -162,17 +162,40 @@ describe("a fetch service", () => {
     },
   );
 
-  it("streams its response, and is told when the client leaves", async () => {
+  it("sends its headers before its first chunk, and is told when the client leaves", async () => {
     const aborted = latch();
+    const stream = latch<ReadableStreamDefaultController>();
     const { send } = await setUp(({ signal }: Request) => {
       signal.addEventListener("abort", () => aborted.open());
-      const start = (stream) => stream.enqueue(Buffer.from("data: 1\n\n"));
-      return new Response(new ReadableStream({ start }));
+      return new Response(new ReadableStream({ start: stream.open }));
     });
     const reader = (await send("/events")).body!.getReader();
+    (await stream.opened).enqueue(Buffer.from("data: 1\n\n"));
     expect(Buffer.from((await reader.read()).value).toString()).toBe("data: 1\n\n");
     await reader.cancel();
     await aborted.opened;
+  });
+
+  it.each([
+    ["has not read", () => {}],
+    ["has read in part", ({ body }: Request) => body!.getReader().read()],
+  ])("serves further requests after an upload that it %s", async (_how, read) => {
+    const { send } = await setUp(async (request: Request) => {
+      await read(request);
+      return new Response("too large", { status: 413 });
+    });
+    for (const size of Array(8).fill(200_000)) {
+      const response = await send("/", { method: "POST", body: randomBytes(size) });
+      expect([response.status, await response.text()]).toEqual([413, "too large"]);
+    }
+  });
+
+  it("can return the response of a server that compresses", async () => {
+    const text = "room ".repeat(1_000);
+    const headers = { "content-encoding": "gzip" };
+    const upstream = await setUp(() => new Response(gzipSync(text), { headers }));
+    const { send } = await setUp(() => upstream.send("/"));
+    expect(await (await send("/")).text()).toBe(text);
   });
 
   it("never presents a failed stream as complete", async () => {
@@ -214,12 +237,15 @@ describe("a fetch service", () => {
     expect([(await send("/", { method })).status, calls]).toEqual([status, expected]);
   });
 
-  it("gets a write that a stopped instance refused", async () => {
+  it("gets a write that a stopped instance refused, and without an instance it is 503", async () => {
     const { send, instances } = await setUp(async (request) => new Response(await request.text()));
     await instances[0]!.close();
     const bodies = ["a", "b", "c", "d", "e", "f"];
     const post = async (body: string) => (await send("/", { method: "POST", body })).text();
     expect(await Promise.all(bodies.map(post))).toEqual(bodies);
+    await instances[1]!.close();
+    // The first request may still meet a connection that has just closed.
+    await expect.poll(() => post("g")).toMatch(/^503 /);
   });
 
   it("finishes a request while it and the gateway close, and ends that connection", async () => {

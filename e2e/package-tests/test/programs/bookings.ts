@@ -44,6 +44,10 @@ api.post("/payments", async (c) => {
   committed(await c.env.stores.rooms.put(`paid/${room}`, ""));
   return c.body(null, 204);
 });
+api.get("/bug", (c) => {
+  void Promise.reject(new Error("nobody awaits this"));
+  return c.body(null, 204);
+});
 api.use("/rooms/*", jwt({ secret: SECRET, alg: "HS256" }));
 api.put("/rooms/:room", async (c) => {
   const key = `booking/${c.req.param("room")}`;

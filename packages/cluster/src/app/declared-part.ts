@@ -1,7 +1,7 @@
 /** Runs one instance of a declared service or background process, locally or on its own machine. */
 import { createKvClient } from "@quorate/kv";
 import { CleanupStack } from "@quorate/runtime";
-import { describeValue } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { ServiceAddress } from "../gateway/http/fetch-service.ts";
 import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
@@ -90,6 +90,15 @@ async function startService(
   if (fetch) {
     const { serveFetch } = await import("../gateway/http/fetch-service.ts");
     const { registerInstance } = await import("../gateway/http/registration.ts");
+    // One request's bug must not end the process, and with it the other requests in flight.
+    const log = (error: unknown): void =>
+      context.warn(
+        new Error(
+          `unhandled rejection: ${(error instanceof Error && error.stack) || messageOf(error)}`,
+        ),
+      );
+    process.on("unhandledRejection", log);
+    cleanup.add(() => process.off("unhandledRejection", log));
     const handle = (request: Request): ReturnType<typeof fetch> => fetch(request, context);
     const instance = await serveFetch({ id: context.id, handle, timeoutMs }, address);
     return registerInstance(registeredAs, instance, context);

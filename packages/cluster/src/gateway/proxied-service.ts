@@ -45,6 +45,7 @@ export function proxyService(
     // Even an idempotent write can undo a later one if its first attempt finishes late.
     isIdempotent: ({ method = "" }) => isReadMethod(method),
     isFailure: isInstanceFailure,
+    connectFailureStatus: 503,
     headersTimeoutMs: requestTimeoutMs + RESPONSE_GRACE_MS,
     rewriteResponse: ({ headers, endpoint }) => {
       instances.recordWork(endpoint.id, Number(headers.get(WORKED_MS)));

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Clock, Timer } from "@quorate/runtime";
 import type { Endpoint } from "../endpoint.ts";
+import { failureReason } from "../evidence.ts";
 import type { RawHandler, RawHeaders } from "../undici/raw-handler.ts";
 import { endAfterUpload, errorStatus, RefusedRequest, sendError } from "./error-response.ts";
 import { runResponseHook } from "./hooks.ts";
@@ -170,7 +171,9 @@ export class Exchange implements RawHandler {
       else response.destroy(error);
       return;
     }
-    const status = errorStatus(error);
+    const { connectFailureStatus } = this.#context.settings;
+    const status =
+      (failureReason(error) === "connect" && connectFailureStatus) || errorStatus(error);
     sendError(this.#request, response, status, error);
     this.#context.settings.onError?.(error, this.#request, status);
   }

@@ -76,6 +76,13 @@ export interface ProxyHandlerOptions extends Pick<
   readonly rewriteResponse?: (upstream: UpstreamResponse, request: IncomingMessage) => void;
   /** Timeout for connecting, in ms. The proxy then retries or responds with 504. @default 5000 */
   readonly connectTimeoutMs?: number;
+  /**
+   * The status if the last attempt could not connect. A request that is not idempotent has then
+   * reached no endpoint, which 503 can tell the client.
+   *
+   * @default 502, or 504 after a timeout
+   */
+  readonly connectFailureStatus?: 502 | 503;
   /** Timeout from sending a request to receiving the response headers, in ms. @default 30000 */
   readonly headersTimeoutMs?: number;
   /**
@@ -153,6 +160,7 @@ const RULES: OptionRules<ProxyHandlerOptions> = {
   rewriteRequest: is.function,
   rewriteResponse: is.function,
   connectTimeoutMs: TIMEOUT,
+  connectFailureStatus: is.oneOf(502, 503),
   headersTimeoutMs: TIMEOUT,
   idleTimeoutMs: TIMEOUT,
   totalTimeoutMs: TIMEOUT,

@@ -66,6 +66,7 @@ async function respond(
   } catch (error) {
     return abandon(outgoing, problem(400, messageOf(error)));
   }
+  outgoing.once("finish", () => incoming.complete || discardUpload(incoming));
   let timer: Timer | undefined;
   const startTimer = (): void => {
     timer = clock.setTimer(timeoutMs, () => abandon(outgoing, timedOut(request.method, timeoutMs)));
@@ -79,7 +80,10 @@ async function respond(
   if (!response || outgoing.headersSent) return void response?.body?.cancel().catch(() => {});
   outgoing.setHeader(WORKED_MS, clock.now() - startMs);
   try {
-    await sendResponse(outgoing, response);
+    const sent = sendResponse(outgoing, withTrueEncoding(response));
+    // The head otherwise waits for the first chunk, which a stream of events may not have for long.
+    setImmediate(() => outgoing.headersSent && !outgoing.writableEnded && outgoing.flushHeaders());
+    await sent;
   } catch (error) {
     if (request.signal.aborted) return;
     const failure = errorResponse(error, request);
@@ -101,6 +105,20 @@ async function call(
   } catch (error) {
     return request.signal.aborted ? undefined : errorResponse(error, request);
   }
+}
+
+/** Frees the connection for the next request. A handler that still reads the body gets an error. */
+function discardUpload(incoming: IncomingMessage): void {
+  incoming.removeAllListeners("data").removeAllListeners("end").resume();
+}
+
+/** A response from `fetch` has a decompressed body, but the headers of the compressed one. */
+function withTrueEncoding(response: Response): Response {
+  const encoding = response.url ? response.headers.get("content-encoding") : null;
+  if (!encoding || !/^(gzip|deflate|br)$/i.test(encoding)) return response;
+  const corrected = new Response(response.body, response);
+  for (const name of ["content-encoding", "content-length"]) corrected.headers.delete(name);
+  return corrected;
 }
 
 /** Sends a complete response, but closes the connection instead of ending it, to abort the signal. */
