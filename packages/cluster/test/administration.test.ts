@@ -12,6 +12,7 @@ import { ClusterApp } from "../src/app/index.ts";
 import { backupRoutes } from "../src/gateway/administration/backup-routes.ts";
 import { ChangeRejected, ClusterError } from "../src/cluster-error.ts";
 import { statusTables } from "../src/gateway/commands/status-tables.ts";
+import { drainConnections } from "../src/gateway/http/connections.ts";
 import { createProblemServer } from "../src/gateway/http/index.ts";
 import { type ClusterStatus, type ConnectedNodes, featureRules } from "../src/nodes/index.ts";
 import type { ServiceStatus } from "../src/gateway/services.ts";
@@ -96,6 +97,13 @@ describe("Administration", () => {
       const declaration = { name: "hotel", program: import.meta.url, stores: ["a"], services };
       expect(() => new ClusterApp(declaration), path).toThrow("reserved");
     }
+  });
+
+  it("fails its health check as soon as the gateway drains", async () => {
+    administer();
+    expect((await gateway.inject("/healthz")).statusCode).toBe(200);
+    void drainConnections(gateway.server);
+    expect((await gateway.inject("/healthz")).statusCode).toBe(503);
   });
 
   it("repairs a node, with 400 if it is intact and 503 if it is not ready", async () => {

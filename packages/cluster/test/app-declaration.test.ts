@@ -112,8 +112,9 @@ describe("a route", () => {
   const call = (name: string, route: Route) =>
     bindRoute(name, route, {} as never).handle({ params: {}, query: {}, headers: {}, body: 0 });
 
-  it("responds 503 to a rejected write, and 504 to an unknown outcome", () => {
+  it("responds 503 to a rejected write, 413 to an oversized one, and 504 to an unknown outcome", () => {
     expect(uncommitted({ kind: "rejected", reason: "unavailable" }).status).toBe(503);
+    expect(uncommitted({ kind: "rejected", reason: "request-too-large" }).status).toBe(413);
     expect(uncommitted({ kind: "unknown", reason: "timeout" }).status).toBe(504);
   });
 

@@ -28,9 +28,11 @@ const ADMIN = generateToken("ada", "admin");
 /** A gateway with tokens in front of two instances, whose timeouts follow a manual clock. */
 async function setUp(handle, { path = "/", isPublic = true, tls, proxy = {} } = {}) {
   const clock = new VirtualClock();
+  const warnings: string[] = [];
+  const warn = (message: string) => void warnings.push(message);
   const instances = await Promise.all(
     ["s1", "s2"].map((id) =>
-      serveFetch({ id, handle, timeoutMs: TIMEOUT_MS }, { host: HOST, port: 0, tls }, clock),
+      serveFetch({ id, handle, timeoutMs: TIMEOUT_MS, warn }, { host: HOST, port: 0, tls }, clock),
     ),
   );
   const endpoints = instances.map(({ port, scheme = "http" }, at) => ({
@@ -52,7 +54,7 @@ async function setUp(handle, { path = "/", isPublic = true, tls, proxy = {} } = 
     await Promise.all(instances.map((instance) => instance.close()));
   });
   const send = (target: string, init?: RequestInit) => fetch(url + target, init);
-  return { url, send, gateway, instances, balancer, clock };
+  return { url, send, gateway, instances, balancer, clock, warnings };
 }
 
 /** A promise that the test settles. */
@@ -213,15 +215,20 @@ describe("a fetch service", () => {
     "runs a slow %s once, aborts its signal and responds 504",
     async (method) => {
       const signals: AbortSignal[] = [];
-      const { send, clock } = await setUp(async (request: Request) => {
+      const { send, clock, warnings, balancer } = await setUp(async (request: Request) => {
         await request.text();
         signals.push(request.signal);
         return new Promise(() => {});
       });
-      const response = send("/", { method, ...(method === "PUT" && { body: "a" }) });
+      const response = send("/reset/secret?code=1", {
+        method,
+        ...(method === "PUT" && { body: "a" }),
+      });
       await expect.poll(() => signals).toHaveLength(1);
       await clock.advance(TIMEOUT_MS);
       expect((await response).status).toBe(504);
+      expect(warnings).toEqual([`${method} /reset/* exceeded requestTimeoutMs, ${TIMEOUT_MS} ms`]);
+      expect(balancer.latencySums().processingMs).toBe(TIMEOUT_MS);
       await expect.poll(() => signals.map(({ aborted }) => aborted)).toEqual([true]);
     },
   );

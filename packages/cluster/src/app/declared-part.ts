@@ -90,17 +90,14 @@ async function startService(
   if (fetch) {
     const { serveFetch } = await import("../gateway/http/fetch-service.ts");
     const { registerInstance } = await import("../gateway/http/registration.ts");
+    const { id, warn } = context;
     // One request's bug must not end the process, and with it the other requests in flight.
     const log = (error: unknown): void =>
-      context.warn(
-        new Error(
-          `unhandled rejection: ${(error instanceof Error && error.stack) || messageOf(error)}`,
-        ),
-      );
+      warn(`unhandled rejection: ${(error instanceof Error && error.stack) || messageOf(error)}`);
     process.on("unhandledRejection", log);
     cleanup.add(() => process.off("unhandledRejection", log));
     const handle = (request: Request): ReturnType<typeof fetch> => fetch(request, context);
-    const instance = await serveFetch({ id: context.id, handle, timeoutMs }, address);
+    const instance = await serveFetch({ id, handle, timeoutMs, warn }, address);
     return registerInstance(registeredAs, instance, context);
   }
   const { startRegisteredApi } = await import("../gateway/http/registered-api.ts");

@@ -1,4 +1,5 @@
 /** Runs one process of a declared cluster from `cluster.toml`, under systemd or in a container. */
+import { pause, systemClock } from "@quorate/runtime";
 import { drainConnections } from "../gateway/http/connections.ts";
 import { joinNodes, MachineNode, RemoteCluster } from "../nodes/index.ts";
 import {
@@ -12,6 +13,9 @@ import { startPart } from "../nodes/parts.ts";
 import type { SupervisedProgram, Supervisor } from "../supervisor/supervised-program.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
 import { declaredPart } from "./declared-part.ts";
+
+/** How long a gateway waits for the list of services before it listens. */
+const START_WAIT_MS = 5_000;
 
 /** Runs `node`, `gateway`, or a declared service or process until SIGTERM or Ctrl-C. */
 export async function runOnMachine(
@@ -89,9 +93,12 @@ async function startGateway(
     administration: { others: Object.values(processes).flat(), tokens, alerts, rateLimit, log },
   });
   nodes.start();
-  await gateway.start();
+  const started = gateway.start();
+  // Starting needs a majority of the nodes. Without one, the gateway must still report the outage.
+  await pause(systemClock, START_WAIT_MS, [], started);
   const url = await gateway.server.listen(listenAt(own));
   log.info("the gateway listens", { url });
+  await started;
   return {
     drain: () => drainConnections(gateway.server.server),
     stop: async () => {

@@ -10,6 +10,15 @@ interface Uncommitted {
   readonly reason: string;
 }
 
+/** The rejections that a retry would meet again, so that they must not get 503. */
+const PERMANENT: Readonly<Record<string, number>> = {
+  "request-too-large": 413,
+  "key-too-large": 413,
+  "too-many-operations": 413,
+  "empty-key": 422,
+  "duplicate-key": 422,
+};
+
 /**
  * Returns the result of a write. If it did not commit, throws an error that becomes the response
  * of `uncommitted`, both in a Hono app and in a plain handler.
@@ -23,12 +32,14 @@ export function committed<Result>(
 
 /**
  * Returns the response for a write that did not commit: 503 if it was rejected and will never be
- * applied, or 504 if its outcome is unknown. If the handler has already committed another write,
- * a 503 would mislead the client; respond with `problem(504, ...)` instead.
+ * applied, 413 or 422 if the store would reject it again, or 504 if its outcome is unknown. If the
+ * handler has already committed another write, a rejection would mislead the client; respond with
+ * `problem(504, ...)` instead.
  */
 export function uncommitted(outcome: Uncommitted): ApiResponse {
   const { kind, reason } = outcome;
-  if (kind === "rejected") return problem(503, `the write was not applied: ${reason}`);
+  if (kind === "rejected")
+    return problem(PERMANENT[reason] ?? 503, `the write was not applied: ${reason}`);
   if (kind !== "unknown") {
     throw new TypeError(`uncommitted takes a rejected or unknown outcome, not ${String(kind)}`);
   }

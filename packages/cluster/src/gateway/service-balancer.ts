@@ -112,7 +112,9 @@ export class ServiceBalancer implements AsyncDisposable {
   }
 
   #registered(): ReadonlyMap<string, Registered> {
-    const { picks: all, endpoints: metrics } = this.balancer.metrics();
+    const { endpoints: metrics } = this.balancer.metrics();
+    // The balancer's own total includes the instances that have left.
+    const all = metrics.reduce((sum, { picks }) => sum + picks, 0);
     const registered = new Map<string, Registered>();
     for (const [at, { endpoint, state }] of this.balancer.endpoints.entries()) {
       const { id, port, priority = 0 } = endpoint;
@@ -161,7 +163,7 @@ export interface ServiceStatus {
   readonly reason?: string;
   /** Number of attempts sent to this instance. */
   readonly picks: number;
-  /** This instance's fraction of all attempts, from 0 to 1. */
+  /** This instance's fraction of the attempts on the current instances, from 0 to 1. */
   readonly share: number;
   readonly failures: number;
   /** Attempts that were retries of a request that had failed elsewhere. */

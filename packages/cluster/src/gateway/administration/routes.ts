@@ -8,6 +8,7 @@ import { type BackgroundStatus, unavailableServices } from "../core/availability
 import type { EventLog } from "../event-log.ts";
 import type { HealthWatch } from "../health-watch.ts";
 import { sendProblem } from "../http/answers.ts";
+import { isDraining } from "../http/connections.ts";
 import type {
   ConnectedNodes,
   MemberChanges,
@@ -146,6 +147,7 @@ export function statusRoutes(
     };
   });
   gateway.get("/healthz", async (_request, reply) => {
+    if (isDraining(gateway.server)) return sendProblem(reply, 503, "the gateway is stopping");
     const current = await status();
     const { leader, shards, services } = current;
     if (needsServices && services.every(({ state }) => state !== "healthy")) {

@@ -182,11 +182,15 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
  * app.onError((error, c) => errorResponse(error, c.req.raw));
  * ```
  */
-export function errorResponse(error: unknown, request: Pick<Request, "method">): Response {
+export function errorResponse(error: unknown, request: Pick<Request, "method" | "url">): Response {
   const thrown = Object(error) as { getResponse?(): Response };
   if (typeof thrown.getResponse === "function") return thrown.getResponse();
-  // The route's pattern is unknown here, and the URL may contain secrets.
-  return toResponse(responseToError(error, { method: request.method, url: "request" }));
+  return toResponse(responseToError(error, { method: request.method, url: pathForLog(request) }));
+}
+
+/** Returns only the first segment of the path, because the rest may contain secrets. */
+export function pathForLog({ url }: Pick<Request, "url">): string {
+  return new URL(url).pathname.replace(/^(\/[^/]*)\/.*/, "$1/*");
 }
 
 /** Checks the name instead of the class, so that this module does not load the lock package. */

@@ -40,3 +40,7 @@ export async function drainConnections(server: Server): Promise<void> {
   server.maxRequestsPerSocket = 1;
   await pause(systemClock, DRAIN_MS);
 }
+
+export function isDraining(server: Server): boolean {
+  return server.maxRequestsPerSocket === 1;
+}

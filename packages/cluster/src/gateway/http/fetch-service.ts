@@ -9,7 +9,7 @@ import { createRequest, sendResponse } from "@remix-run/node-fetch-server";
 import type { TlsFiles } from "../../nodes/machines/certificates.ts";
 import { READY_PATH, SERVED_BY, WORKED_MS } from "./service-protocol.ts";
 import { trackConnections } from "./connections.ts";
-import { type ApiResponse, errorResponse, problem, timedOut } from "./answers.ts";
+import { type ApiResponse, errorResponse, pathForLog, problem, timedOut } from "./answers.ts";
 import type { ListeningInstance } from "./registration.ts";
 
 /** Where an instance listens. With `tls`, it accepts only the cluster's own certificates. */
@@ -23,6 +23,7 @@ interface FetchService {
   readonly id: string;
   readonly handle: (request: Request) => Promise<Response> | Response;
   readonly timeoutMs: number;
+  readonly warn: (message: string) => void;
 }
 
 export async function serveFetch(
@@ -52,7 +53,7 @@ export async function serveFetch(
 }
 
 async function respond(
-  { id, handle, timeoutMs }: FetchService,
+  { id, handle, timeoutMs, warn }: FetchService,
   incoming: IncomingMessage,
   outgoing: ServerResponse,
   clock: Clock,
@@ -69,7 +70,11 @@ async function respond(
   outgoing.once("finish", () => incoming.complete || discardUpload(incoming));
   let timer: Timer | undefined;
   const startTimer = (): void => {
-    timer = clock.setTimer(timeoutMs, () => abandon(outgoing, timedOut(request.method, timeoutMs)));
+    timer = clock.setTimer(timeoutMs, () => {
+      warn(`${request.method} ${pathForLog(request)} exceeded requestTimeoutMs, ${timeoutMs} ms`);
+      outgoing.setHeader(WORKED_MS, clock.now() - startMs);
+      abandon(outgoing, timedOut(request.method, timeoutMs));
+    });
   };
   // The time of an upload is the client's, not the handler's.
   if (request.body) incoming.once("end", startTimer);

@@ -177,7 +177,7 @@ export class Restore {
     throw new ClusterError(
       "bad-input",
       `${this.#place.name} has backups of ${sorted(this.shards)}, but the cluster has ` +
-        `${sorted(names)}; add ${sorted(missing)} to its stores, at least for the restore`,
+        `${sorted(names)}; add ${sorted(missing)} to its stores and restart it, at least for the restore`,
     );
   }
 
