@@ -161,7 +161,7 @@ export class ConnectedNodes<P extends ConnectedProcesses = ConnectedProcesses> {
 
   /** Includes the stores that the cluster has gained, whether or not this program declares them. */
   protected connectAddedStores(): void {
-    for (const name of Object.keys(this.processes.folder.addedStores ?? {})) {
+    for (const name of Object.keys(this.processes.folder?.addedStores ?? {})) {
       const client = this.#connect(name);
       this.#shards.set(name, client);
       this.#logs.set(name, client);
