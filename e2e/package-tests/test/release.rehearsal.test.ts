@@ -62,7 +62,7 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
     ["distributed-lock", ["runtime"], []],
     ["load-balancer", ["consistent-hashing", "runtime"], []],
     ["mapreduce", ["records", "runtime", "transport", "wal"], FOR_MAPREDUCE],
-    ["stream", ["records", "runtime"], ["eventsource-parser", "fzstd"]],
+    ["stream", ["records", "runtime"], ["eventsource-parser", "fzstd", "jiti"]],
   ])("%s installs alone, with nothing but %j", async (name, siblings, thirdParty) => {
     const command = await workspace.run("pnpm", ["pack:one", name]);
     const [, tarballs] = /^npm install (.+)$/m.exec(command);
