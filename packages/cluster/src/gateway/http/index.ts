@@ -25,13 +25,7 @@ export {
   /** @deprecated Use `callApi`. */
   callApi as askApi,
 } from "./api.ts";
-export {
-  createProblemServer,
-  /** @internal */
-  negotiateReads,
-  /** @internal */
-  type ServerOptions,
-} from "./problem-server.ts";
+export { createProblemServer, negotiateReads, type ServerOptions } from "./problem-server.ts";
 export { healthRoutes, startRegisteredApi } from "./registered-api.ts";
 export {
   ajv,

@@ -1,7 +1,7 @@
 /** The registration of a service instance, and the order in which the instance stops. */
-import { isIPv6 } from "node:net";
 import { createRegistry } from "@quorate/registry";
 import { pause, systemClock } from "@quorate/runtime";
+import { formatAddress } from "@quorate/transport/tcp";
 import type { JoinedCluster } from "../../nodes/parts.ts";
 import type { SupervisedProgram } from "../../supervisor/supervised-program.ts";
 import { DRAIN_MS } from "./connections.ts";
@@ -31,7 +31,7 @@ export async function registerInstance(
   { id, host, priority = 0, coordination }: JoinedCluster,
 ): Promise<SupervisedProgram> {
   const { port, scheme, metadata = {} } = instance;
-  const url = scheme && { url: `${scheme}://${isIPv6(host) ? `[${host}]` : host}:${port}` };
+  const url = scheme && { url: `${scheme}://${formatAddress({ host, port })}` };
   const registration = await createRegistry(coordination)
     .register({ service, id, host, port, ...url, metadata, priority }, { ttlSeconds: TTL_SECONDS })
     .catch(async (error: unknown) => {
