@@ -5,17 +5,52 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 40,
   mutants: [
     {
-      bug: "a running job is not recorded",
-      file: "packages/message-queue/src/client/partition-jobs.ts",
-      original:
-        "progress.record(record.offset, [slot.isAlone ? attempt : attempt - 1, 0, 0, interruptions + 1]);",
+      bug: "the death of a worker is not counted for its jobs",
+      file: "packages/message-queue/src/core/consumer-group.ts",
+      original: "if (leases) interruptJobs(group, leases);",
       planted: "",
     },
     {
-      bug: "the suspects of a crash are retried together",
-      file: "packages/message-queue/src/client/partition-jobs.ts",
-      original: "interruptions > 0 ? context.isolationMs(interruptions) : undefined",
-      planted: "undefined",
+      bug: "every job of a dead worker is blamed",
+      file: "packages/message-queue/src/core/job-leases.ts",
+      original: "leases.held.size === 1 && isLastRun(job, leases)",
+      planted: "interruptions > 0",
+    },
+    {
+      bug: "a job that kills its process never runs alone",
+      file: "packages/message-queue/src/core/job-leases.ts",
+      original: "return interruptions >= Math.max(",
+      planted: "return -1 >= Math.max(",
+    },
+    {
+      bug: "a new leader leases the running jobs again",
+      file: "packages/message-queue/src/jobs/job-planner.ts",
+      original: "if (!leased.has(leaseId(key, offset)))",
+      planted: "if (leased)",
+    },
+    {
+      bug: "a grant whose response was lost is not sent again",
+      file: "packages/message-queue/src/jobs/dispatcher.ts",
+      original: "await planner.lastGrant(leases)",
+      planted: "[]",
+    },
+    {
+      bug: "a repeated report ends a later lease of the job",
+      file: "packages/message-queue/src/core/job-leases.ts",
+      original: "(held.get(id)?.[3] ?? Infinity) > report.received",
+      planted: "!held.has(id)",
+    },
+    {
+      bug: "two workers get jobs with the same key",
+      file: "packages/message-queue/src/jobs/job-planner.ts",
+      original: "return (this.#keyHolders.get(keyHash) ?? member) === member;",
+      planted: "return true;",
+    },
+    {
+      bug: "retention removes an unfinished job",
+      file: "packages/message-queue/src/upkeep.ts",
+      original: "offset = job.offset;",
+      planted: "",
     },
     {
       bug: "a timeout does not end a hung job",
@@ -25,16 +60,15 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the result of a job that blocked its worker is discarded",
-      firstSeed: 10,
-      file: "packages/message-queue/src/client/partition-jobs.ts",
-      original: "this.#context.lateResults.add(lease.key, offset, result);",
-      planted: "void [lease, offset, result];",
+      file: "packages/message-queue/src/core/job-leases.ts",
+      original: "if (result === null) jobs?.delete(offset);",
+      planted: "if (result === null && held) jobs?.delete(offset);",
     },
     {
       bug: "a group skips the first messages of an added partition",
       file: "packages/message-queue/src/core/positions.ts",
-      original: "version < 2 ? [lease.key] :",
-      planted: "version > 0 ? [lease.key] :",
+      original: "return position?.resetOffset ?? partition.start;",
+      planted: "return position?.resetOffset ?? partition.end;",
     },
     {
       bug: "a Kafka client's commit removes the waiting jobs",

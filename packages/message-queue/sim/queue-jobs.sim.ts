@@ -1,7 +1,7 @@
 // Workers run in processes of their own, with jobs that fail, crash the process, block it or hang.
 // An application publishes the jobs, adds partitions and redeploys the workers, and Kafka clients
 // use the workers' group in between. Every acknowledged job must succeed, or be dead-lettered for a
-// failure of its own.
+// failure of its own. No job is repeated without a cause, and retention removes none too early.
 import { type Clock, integerBetween, pause, pick, type Random } from "@quorate/runtime";
 import {
   FAULT_KINDS,
@@ -23,6 +23,7 @@ import {
 } from "../src/index.ts";
 import { MessageQueue } from "../src/message-queue.ts";
 import { hasCode, isTransient, QueueError } from "../src/queue-error.ts";
+import { RETRY_GROUP_HEADER } from "../src/records.ts";
 
 const GROUP = "workers";
 const ATTEMPTS = 3;
@@ -44,11 +45,20 @@ interface JobHistory {
   behavior: Behavior;
   runs: number;
   hasSucceeded: boolean;
+  /** The attempts that have started, and whose signals have not aborted. */
+  readonly attempts: Set<number>;
 }
 
 const target: SimulationTarget = swarmTarget<MessageQueue>({
   name: "queue-jobs",
-  coverage: [...RARE, "dead letters", "duplicate IDs", "added partitions", "Kafka commits"],
+  coverage: [
+    ...RARE,
+    "dead letters",
+    "duplicate IDs",
+    "added partitions",
+    "Kafka commits",
+    "retention",
+  ],
   clusterSizes: [1, 3],
   durationMs: 15_000,
   faults: FAULT_KINDS.filter((kind) => kind !== "wipe" && kind !== "bit-rot"),
@@ -91,18 +101,26 @@ class JobsRun implements SwarmRun<MessageQueue> {
   readonly #context: SwarmContext<MessageQueue>;
   readonly #jobs: JobHistory[] = [];
   readonly #workers: SimulatedNode<QueueClient>[] = [];
+  readonly #hasRetention: boolean;
   #isRedeploying = false;
   #isVerified = false;
 
   constructor(context: SwarmContext<MessageQueue>) {
     this.#context = context;
+    this.#hasRetention = context.random.next() < 0.3;
   }
 
   async boot(environment: NodeEnvironment): Promise<MessageQueue> {
     const context = this.#context;
     await environment.transport.start();
     const queue = await createMessageQueue(
-      { directory: "/queue", voters: context.swarm.names, bootstrap: true, checkpointBytes: 8_192 },
+      {
+        directory: "/queue",
+        voters: context.swarm.names,
+        bootstrap: true,
+        checkpointBytes: 8_192,
+        cleanEveryMs: this.#hasRetention ? 700 : 60_000,
+      },
       environment,
     );
     queue.onFailure(() => context.replace(environment.name, (instance) => instance === queue));
@@ -111,7 +129,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
 
   startUsers(): void {
     const { world, random } = this.#context;
-    for (const name of ["w1", "w2"].slice(0, integerBetween(random, 1, 2))) {
+    for (const name of ["w1", "w2", "w3"].slice(0, integerBetween(random, 1, 3))) {
       const node: SimulatedNode<QueueClient> = world.node(name, (environment) =>
         this.#startWorker(node, environment),
       );
@@ -140,6 +158,16 @@ class JobsRun implements SwarmRun<MessageQueue> {
   }
 
   check(): void {
+    const consumers = this.#leaderBroker()?.state.groups.get(GROUP)?.consumers ?? [];
+    const holders = new Map<string | number, string>();
+    for (const [member, { leases }] of consumers) {
+      for (const [id, [, , keyHash]] of leases?.held ?? []) {
+        for (const held of keyHash === 0 ? [id] : [id, keyHash]) {
+          assert.equal(holders.get(held) ?? member, member, "two workers hold a job or its key");
+          holders.set(held, member);
+        }
+      }
+    }
     if (this.#isRedeploying) return;
     for (const node of this.#workers) if (node.state === "down") void node.start();
   }
@@ -188,13 +216,18 @@ class JobsRun implements SwarmRun<MessageQueue> {
   }
 
   async #runJob(
-    { value, attempt }: Job<number>,
+    { value, attempt, interruptions, signal, headers }: Job<number>,
     node: SimulatedNode,
     { clock, random }: NodeEnvironment,
   ): Promise<void> {
     const { world } = this.#context;
     const job = this.#jobs[value]!;
     if (attempt > ATTEMPTS) world.fail(new Error(`job ${value} has attempt ${attempt}`));
+    const isRepeated = job.attempts.has(attempt) && !(RETRY_GROUP_HEADER in headers);
+    if (isRepeated && interruptions === 0 && job.behavior !== "failing")
+      world.fail(new Error(`attempt ${attempt} of job ${value} is repeated without a cause`));
+    job.attempts.add(attempt);
+    signal.addEventListener("abort", () => job.attempts.delete(attempt));
     if (RARE.includes(job.behavior)) this.#context.cover(job.behavior);
     const run = ++job.runs;
     // A crash comes before any other job can finish.
@@ -214,7 +247,11 @@ class JobsRun implements SwarmRun<MessageQueue> {
   async #runApp(environment: NodeEnvironment): Promise<void> {
     const { clock, random } = environment;
     const queue = await this.#connect(environment);
-    await persistently(() => queue.createTopic("jobs", { partitions: 2 }));
+    const settings = {
+      partitions: integerBetween(random, 1, 2),
+      retention: this.#hasRetention ? { ageMs: 500 } : {},
+    };
+    await persistently(() => queue.createTopic("jobs", settings));
     await persistently(() => queue.createTopic("jobs.dead"));
     // Jobs count from the moment at which the group has chosen its starting point.
     while (!this.#leaderBroker()?.state.groups.get(GROUP)?.positions.size)
@@ -244,8 +281,14 @@ class JobsRun implements SwarmRun<MessageQueue> {
 
   /** Publishes again after any other outcome, and sometimes after `committed` too. */
   async #publish(queue: QueueClient, behavior: Behavior, random: Random): Promise<void> {
-    const value = this.#jobs.push({ behavior, runs: 0, hasSucceeded: false }) - 1;
-    const message = { value, jobId: `job ${value}`, delayMs: pick(random, [0, 0, 0, 3_000]) };
+    const value =
+      this.#jobs.push({ behavior, runs: 0, hasSucceeded: false, attempts: new Set() }) - 1;
+    const message = {
+      value,
+      jobId: `job ${value}`,
+      delayMs: pick(random, [0, 0, 0, 3_000]),
+      ...(random.next() < 0.3 && { key: pick(random, ["a", "b"]) }),
+    };
     for (;;) {
       const outcome = await queue.topic("jobs").publish(message);
       if (outcome.kind !== "committed") continue;
@@ -261,9 +304,13 @@ class JobsRun implements SwarmRun<MessageQueue> {
     this.#context.cover("added partitions");
   }
 
-  /** Stops all workers gracefully, and lets Kafka clients use their group until they restart. */
+  /** Restarts the workers one by one. Then stops them all, and lets Kafka clients use their group until they restart. */
   async #redeploy(clock: Clock, random: Random): Promise<void> {
-    await pause(clock, 10_000 * random.next(), []);
+    for (const node of this.#workers) {
+      await pause(clock, 3_000 * random.next(), []);
+      await node.stop().catch(() => {});
+    }
+    await pause(clock, 5_000 * random.next(), []);
     this.#isRedeploying = true;
     // A crashing job may kill its process during the stop.
     await Promise.allSettled(this.#workers.map((node) => node.stop()));
@@ -300,8 +347,11 @@ class JobsRun implements SwarmRun<MessageQueue> {
   }
 
   async #verify(queue: QueueClient): Promise<void> {
-    const stored = await sortedValuesIn(queue, "jobs");
-    assert.deepEqual(stored, [...this.#jobs.keys()], "a job is missing or duplicated");
+    if (this.#hasRetention) this.#context.cover("retention");
+    else {
+      const stored = await sortedValuesIn(queue, "jobs");
+      assert.deepEqual(stored, [...this.#jobs.keys()], "a job is missing or duplicated");
+    }
     const dead = await sortedValuesIn(queue, "jobs.dead");
     assert.equal(new Set(dead).size, dead.length, "a job has two dead letters");
     this.#context.cover("dead letters", dead.length);
@@ -329,8 +379,9 @@ class JobsRun implements SwarmRun<MessageQueue> {
       failing.every(({ hasSucceeded }) => hasSucceeded),
       "a retried job did not run",
     );
-    const stored = await sortedValuesIn(queue, "jobs");
-    assert.equal(stored.length, this.#jobs.length + ids.length, "a letter was retried twice");
+    const { offsets } = await persistently(() => queue.describeTopic("jobs"));
+    const stored = offsets.reduce((sum, { end }) => sum + end, 0);
+    assert.equal(stored, this.#jobs.length + ids.length, "a letter was retried twice");
     const after = await collect(() => deadLetters.list());
     assert.equal(after.length, before.length - ids.length, "a retried letter is still listed");
   }

@@ -17,6 +17,12 @@ import {
   stableOf,
 } from "./core/state.ts";
 import { type Fetched, fetchFrom, findTime, outOfRange, type Timed, type Wanted } from "./fetch.ts";
+import {
+  Dispatchers,
+  type Exchange,
+  type ExchangeResponse,
+  type WorkerIdentity,
+} from "./jobs/dispatcher.ts";
 import { type CallResponse, pack, unpack, valueOf } from "./packing.ts";
 import { hasCode, QueueError } from "./queue-error.ts";
 import type { Commands, QueueMachine } from "./storage/queue-machine.ts";
@@ -36,6 +42,8 @@ export type Calls = Commands &
   BackupCalls &
   typeof queries & {
     readJobs: typeof readJobs;
+    exchangeJobs(_: unknown, exchange: Exchange): ExchangeResponse;
+    waitForJobs(_: unknown, worker: WorkerIdentity): void;
     fetch(_: unknown, request: FetchRequest): FetchResponse;
     findTime(
       _: unknown,
@@ -73,6 +81,7 @@ export class Broker {
   /** Describes corruption that was found in this node's files. */
   damage: string | undefined;
   readonly compactionHolds: CompactionHolds = new CompactionHolds();
+  readonly dispatchers: Dispatchers = new Dispatchers(this);
   readonly #waiting = new Map<string, Set<() => void>>();
   /** By topic ID, for the topics that members watch. */
   readonly #trackers = new Map<string, ChangeTracker>();
@@ -101,6 +110,7 @@ export class Broker {
     this.leader = leader;
     this.deadlines = new Deadlines();
     this.#trackers.clear();
+    this.dispatchers.prune(true);
     for (const subject of this.#waiting.keys()) this.#wake(subject);
   }
 
@@ -120,6 +130,12 @@ export class Broker {
     this.requireLeader();
     if (name === "fetch") return this.#poll(argument, signal);
     if (name === "reconcile") return this.heartbeat(argument);
+    if (name === "exchangeJobs") {
+      const { group, member } = argument;
+      this.deadlines.heard(group, member);
+      return this.dispatchers.of(argument).exchange(argument);
+    }
+    if (name === "waitForJobs") return this.dispatchers.of(argument).waitForJobs(argument, signal);
     if (name === "captureBackup") return captureBackup(this, timeoutMs);
     if (name === "readBackup") return readBackup(this, argument);
     if (name === "findTime") {
@@ -242,6 +258,7 @@ export class Broker {
   /** @param subject A partition key or a group name. */
   #onChange(subject: string): void {
     this.#wake(subject);
+    this.dispatchers.onChange(subject);
     if (this.#trackers.size === 0 || !this.state.partitions.has(subject)) return;
     const [topicId] = splitKey(subject);
     this.#trackers.get(topicId)?.record(subject);

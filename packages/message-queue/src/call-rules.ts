@@ -41,6 +41,8 @@ const SETTINGS: Fields = {
   resetsConfigs: ABSENT,
 };
 const LEASE: Fields = { group: TEXT, member: TEXT, key: TEXT, lease: TEXT };
+const WORKER: Fields = { group: TEXT, topic: TEXT, member: TEXT };
+const JOB_RESULT = is.either(is.oneOf(null, "returned"), tupleOf(COUNT, COUNT));
 
 /** A command without an entry is used only within a node, and is rejected from the network. */
 const RULES: { readonly [Name in keyof Calls]?: Fields } = {
@@ -75,7 +77,7 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     topics: orNull(listOf(TEXT)),
     owned: orNull(listOf(TEXT)),
     assigned: is.optional(COUNT),
-    finished: is.optional(listOf(pairOf(TEXT, COUNT))),
+    finished: is.optional(listOf(tupleOf(TEXT, COUNT))),
   },
   take: { ...LEASE, from: is.oneOf("earliest", "latest"), maxJobs: is.optional(COUNT) },
   advance: {
@@ -85,6 +87,23 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     jobs: is.optional(mapOf(COUNT, orNull(JOB_STATE))),
   },
   bury: { ...LEASE, offset: COUNT, topic: TEXT, batch: is.bytes },
+  joinWorker: {
+    ...WORKER,
+    host: TEXT,
+    life: TEXT,
+    sessionMs: COUNT,
+    attempts: COUNT,
+    skips: is.optional(TOPIC_ID),
+  },
+  exchangeJobs: {
+    ...WORKER,
+    received: COUNT,
+    slots: COUNT,
+    results: listOf(tupleOf(TEXT, COUNT, JOB_RESULT)),
+  },
+  waitForJobs: WORKER,
+  removeMembers: { group: TEXT, members: listOf(TEXT) },
+  buryJob: { ...WORKER, key: TEXT, offset: COUNT, batch: is.bytes },
   restoreBatches: { key: TEXT, from: COUNT, end: COUNT, batches: is.bytes },
   restorePosition: {
     group: TEXT,
@@ -140,10 +159,10 @@ export function parseCall(request: unknown): readonly [name: keyof Calls, argume
     validate.argument(`${name}.${field}`, argument[field], rule);
   if (!isShallow(argument, MAX_DEPTH))
     throw new QueueError("invalid-option", `the argument of a call is nested too deeply`);
-  if (name === "append" || name === "bury") {
+  if (name === "append" || name === "bury" || name === "buryJob") {
     const batch = argument["batch"] as Buffer;
     requireBatch(batch);
-    if (name === "bury" && headerOf(batch).span !== 1)
+    if (name !== "append" && headerOf(batch).span !== 1)
       throw new QueueError("corrupt", "a dead letter must be a batch of one record");
   }
   return [name as keyof Calls, argument as never];
@@ -171,15 +190,15 @@ function listOf(item: Rule): Rule {
   };
 }
 
-function pairOf(first: Rule, second: Rule): Rule {
+function tupleOf(...items: readonly Rule[]): Rule {
   return {
-    expected: `a pair of ${first.expected} and ${second.expected}`,
-    accepts: (value) => Array.isArray(value) && first.accepts(value[0]) && second.accepts(value[1]),
+    expected: `an array of ${items.map(({ expected }) => expected).join(", then ")}`,
+    accepts: (value) => Array.isArray(value) && items.every((item, at) => item.accepts(value[at])),
   };
 }
 
 function mapOf(key: Rule, item: Rule): Rule {
-  const entries = listOf(pairOf(key, item));
+  const entries = listOf(tupleOf(key, item));
   return {
     expected: `a map from ${key.expected} to ${item.expected}`,
     accepts: (value) => value instanceof Map && entries.accepts([...value]),

@@ -38,7 +38,7 @@ export async function fetchFrom(
   // Retention may have passed the offset during the read, which would leave a gap in the result.
   const { start } = partition;
   const batches = offset < start ? [] : found;
-  const next = batches.at(-1)?.end ?? Math.max(offset, to);
+  const next = offset < start ? offset : (batches.at(-1)?.end ?? Math.max(offset, to));
   const aborted = abortedWithin(partition.aborted, offset, next);
   return { start, stable, end, records: joined(batches), aborted, next };
 }

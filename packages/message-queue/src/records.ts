@@ -2,6 +2,7 @@ import { Decompress } from "fzstd";
 import { gunzipSync } from "node:zlib";
 import snappy from "snappyjs";
 import {
+  batchesIn,
   type BatchHeader,
   decodeRecords,
   HEADER_BYTES,
@@ -178,4 +179,30 @@ class Output {
       this.#buffer = Buffer.concat([this.#buffer], Math.min(2 * this.#length, MAX_BYTES));
     return at;
   }
+}
+
+/** Decodes fetched batches from `offset` on, without markers and aborted transactions. */
+export function committedRecords(
+  { records, aborted }: { readonly records: Buffer; readonly aborted: readonly Aborted[] },
+  offset: number,
+): StoredRecord[] {
+  return [...batchesIn(records)]
+    .flatMap((batch) => {
+      const header = headerOf(batch);
+      return header.isControl || isAborted(header, aborted) ? [] : recordsOf(batch);
+    })
+    .filter((each) => each.offset >= offset);
+}
+
+/** Marks a retried dead letter. Only the group that it names runs the job. */
+export const RETRY_GROUP_HEADER = "quorate-retry-group";
+const RETRY_GROUP = Buffer.from(RETRY_GROUP_HEADER);
+
+/** Drops the dead letters that were retried for other groups. */
+export function recordsForGroup(records: readonly StoredRecord[], group: string): StoredRecord[] {
+  const groupBytes = Buffer.from(group);
+  return records.filter(({ headers }) => {
+    const target = headers.findLast(([name]) => RETRY_GROUP.equals(name))?.[1];
+    return !target || groupBytes.equals(target);
+  });
 }

@@ -1,6 +1,7 @@
 import { startTicking } from "@quorate/replication/driver";
 import { pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "./broker.ts";
+import { oldestJob } from "./core/positions.ts";
 import {
   keysOf,
   type PartitionKey,
@@ -70,6 +71,7 @@ export class Upkeep {
         .finally(() => (this.#resizing = undefined));
     }
     if (!broker.leads) return;
+    broker.dispatchers.prune();
     const { members, transactions } = broker.deadlines.tick(broker.state, elapsedMs);
     const commands = [
       ...members.map((each) => broker.command("removeMembers", each)),
@@ -125,7 +127,7 @@ export class Upkeep {
       if (!byKey && (ageMs ?? bytes) === undefined) continue;
       for (const key of keysOf(topic)) {
         if (this.#stopping.signal.aborted) return;
-        const nextMs = await this.#cleanPartition(key).catch((error: Error) => {
+        const nextMs = await this.#cleanPartition(key, problems).catch((error: Error) => {
           if (!isTransient(error) && !hasCode(error, "unknown-topic"))
             problems.add(`cannot apply the retention of "${topic.name}": ${error.message}`);
           return 0;
@@ -138,27 +140,38 @@ export class Upkeep {
   }
 
   /** Returns the time of the next visit that the partition needs if no command changes it. */
-  async #cleanPartition(key: PartitionKey): Promise<number> {
+  async #cleanPartition(key: PartitionKey, problems: Set<string>): Promise<number> {
     const { state } = this.#broker;
     // A round can take long, so the settings are read again for each partition.
     const topic = topicOf(state, partitionOf(state, key).topic);
-    return Math.min(await this.#expire(key, topic), await this.#compact(key, topic));
+    return Math.min(await this.#expire(key, topic, problems), await this.#compact(key, topic));
   }
 
   /** Only the leader applies age and size limits, because clocks and files differ between nodes. */
-  async #expire(key: PartitionKey, { retention }: TopicState): Promise<number> {
+  async #expire(key: PartitionKey, topic: TopicState, problems: Set<string>): Promise<number> {
     const broker = this.#broker;
+    const { retention } = topic;
     if (!broker.leads || (retention.ageMs ?? retention.bytes) === undefined) return Infinity;
     const log = broker.raft.machine.logOf(key);
     const expired = await log.findExpired(retention, broker.env.clock.wallTime());
     const partition = partitionOf(broker.state, key);
-    const offset = Math.min(stableOf(partition), expired.offset);
+    let offset = Math.min(stableOf(partition), expired.offset);
+    const job = offset > partition.start ? oldestJob(broker.state, key) : undefined;
+    if (job && job.offset < offset) {
+      offset = job.offset;
+      const group = JSON.stringify(job.group);
+      if (broker.state.groups.get(job.group)?.consumers.size === 0) {
+        problems.add(
+          `the retention of "${topic.name}" waits for unfinished jobs of the group ${group}, which has no workers; start one, or delete the group`,
+        );
+      }
+    }
     if (offset > partition.start) await broker.command("dropBefore", { key, offset });
     return expired.nextMs;
   }
 
   async #compact(key: PartitionKey, topic: TopicState): Promise<number> {
-    const { raft, env, compactionHolds } = this.#broker;
+    const { raft, env, state, compactionHolds } = this.#broker;
     const { byKey, tombstoneMs = DEFAULT_TOMBSTONE_MS } = topic.retention;
     if (!byKey) return Infinity;
     // Compaction writes a new segment before it frees the old ones.
@@ -167,7 +180,10 @@ export class Upkeep {
       nowMs: env.clock.wallTime(),
       tombstoneMs,
       minLagMs: minCompactionLagMsOf(topic),
-      limit: compactionHolds.limitOf(key, env.clock.now()),
+      limit: Math.min(
+        compactionHolds.limitOf(key, env.clock.now()),
+        oldestJob(state, key)?.offset ?? Infinity,
+      ),
       signal: this.#stopping.signal,
     });
   }

@@ -22,6 +22,8 @@ it("keeps running when any field of a real call is malformed", async () => {
   await run(app.client.topic("t").publish({ value: 1 }));
   await run(app.client.topic("t").publish({ value: 2, jobId: "id" }));
   app.work({ attempts: 1, sessionTimeoutMs: 600_000 }, () => Promise.reject("failed"));
+  const { value: batch } = await run(app.client.topic("t").subscribe({ group: "s" }).next());
+  await run(batch.commit());
   await clock.advance(100);
   app.isCutOff = true;
 
@@ -29,7 +31,9 @@ it("keeps running when any field of a real call is malformed", async () => {
   const calls = [...new Map(app.calls.map(({ name, argument }) => [name, argument]))];
   const order = ["take", "reconcile"];
   calls.sort(([a], [b]) => order.indexOf(a) - order.indexOf(b));
-  expect(calls.map(([name]) => name)).toEqual(expect.arrayContaining(["advance", "bury"]));
+  expect(calls.map(([name]) => name)).toEqual(
+    expect.arrayContaining(["advance", "exchangeJobs", "buryJob"]),
+  );
   for (const [name, argument] of calls) {
     for (const value of MALFORMED) await send(pack([name, value]));
     for (const field of Object.keys(argument))

@@ -155,7 +155,7 @@ describe("work", () => {
         if (value === "bad") throw new Error("no such address");
       },
     );
-    await until(async () => expect([await lag(), warnings.length]).toEqual([1, 1]));
+    await until(async () => expect([await lag(), warnings.length]).toEqual([1, 3]));
     expect(runs.toSorted((a, b) => a.localeCompare(b))).toEqual([
       "bad 1",
       "bad 2",
@@ -184,12 +184,15 @@ describe("work", () => {
     let failed = 0;
     await Promise.all(upTo(1_000).map(() => topic.publish({ value: ".".repeat(500) })));
     // They fail in another order than that of their offsets.
-    topic.work({ group: "g", concurrency: 1_000, backoffMs: 0 }, async ({ attempt, offset }) => {
-      if (attempt > 1) return;
-      if (++failed === 1_000) open();
-      for (let turn = 0; turn <= offset % 100; turn++) await gate;
-      throw new Error("later");
-    });
+    topic.work(
+      { group: "g", concurrency: 1_000, backoffMs: 0, onWarning() {} },
+      async ({ attempt, offset }) => {
+        if (attempt > 1) return;
+        if (++failed === 1_000) open();
+        for (let turn = 0; turn <= offset % 100; turn++) await gate;
+        throw new Error("later");
+      },
+    );
     await gate;
     await until(async () => expect(await lag()).toBe(0));
     expect(fetch.mock.calls.length).toBeLessThan(100);

@@ -51,7 +51,7 @@ class SettlingClock extends VirtualClock {
 }
 
 /** One node with the topic "t", and client processes that can be cut off, all in virtual time. */
-export async function virtualQueue(settings = {}) {
+export async function virtualQueue(settings = {}, options = {}) {
   const clock = new SettlingClock();
   const env = { clock, random: seededRandom(1) };
   const network = createMemoryNetwork({}, env);
@@ -61,7 +61,9 @@ export async function virtualQueue(settings = {}) {
     return transport;
   };
   const run = (promise) => clock.until(promise);
-  const queue = await run(createMessageQueue({}, { ...env, transport: await transportOf("n1") }));
+  const queue = await run(
+    createMessageQueue(options, { ...env, transport: await transportOf("n1") }),
+  );
   await run(queue.createTopic("t", settings));
   let processes = 0;
 
@@ -73,6 +75,7 @@ export async function virtualQueue(settings = {}) {
       calls: [],
       warnings: [],
       rewrite: (argument) => argument,
+      loses: (_name) => false,
       transport,
       work: (options, handle) =>
         client.topic("t").work({ ...defaults, ...options }, (job) => handle(job, app)),
@@ -85,6 +88,7 @@ export async function virtualQueue(settings = {}) {
       const rewritten = pack([name, app.rewrite(argument)]);
       const response = await transport.request(node, protocol, rewritten, options);
       call.bytes += response.length;
+      if (app.loses(name)) throw new TransportError("timeout", "the response was lost");
       return response;
     };
     const client = connectMessageQueue(

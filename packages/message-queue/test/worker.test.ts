@@ -1,7 +1,6 @@
-import { VirtualClock } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { describeFailure } from "../src/client/job-failure.ts";
-import { MAX_ABANDONED_HANDLERS, Slots } from "../src/client/slots.ts";
+import { MAX_ABANDONED_HANDLERS } from "../src/client/job-runner.ts";
 import { QueueClient } from "../src/client/queue-client.ts";
 import { upTo } from "./fixtures.ts";
 import { never, virtualQueue } from "./worker-fixtures.ts";
@@ -42,10 +41,15 @@ describe("a job that kills its process", () => {
       }
       app.running--;
     };
-    await restartAfterCrashes(world, { concurrency: 20, attempts }, handle, 4 * attempts + 6);
+    await restartAfterCrashes(world, { concurrency: 20, attempts }, handle, 4 * attempts + 12);
     expect(fatalRuns).toEqual([
       { attempt: 1, interruptions: 0, running: 10 },
-      ...upTo(attempts).map((at) => ({ attempt: at + 1, interruptions: at + 1, running: 1 })),
+      { attempt: 1, interruptions: 1, running: 10 },
+      ...upTo(Math.max(1, attempts - 1)).map((at) => ({
+        attempt: 1,
+        interruptions: at + 2,
+        running: 1,
+      })),
     ]);
     expect(await world.deadLetters()).toMatchObject([{ value: "fatal" }]);
     expect(await world.lag()).toBe(0);
@@ -58,9 +62,27 @@ describe("a job that kills its process", () => {
       await world.sleep(value === "fatal" ? 10 : 30);
       if (value !== "healthy") await (value === "fatal" ? crash(app) : never());
     };
-    await restartAfterCrashes(world, { concurrency: 5, attempts: 1 }, handle, 25);
+    await restartAfterCrashes(world, { concurrency: 5, attempts: 1 }, handle, 120);
     expect(await world.deadLetters()).toMatchObject([{ value: "fatal" }]);
     expect(await world.lag()).toBe(1);
+  });
+});
+
+describe("a backlog with many jobs that kill their process", () => {
+  it("loses no other job to the dead letters, even with one attempt", async () => {
+    const world = await virtualQueue();
+    const isFatal = (value) => value % 9 === 4;
+    await world.publish(upTo(40));
+    const handle = async ({ value }, app) => {
+      await world.sleep(isFatal(value) ? 10 : 300);
+      if (isFatal(value)) await crash(app);
+    };
+    await restartAfterCrashes(world, { concurrency: 8, attempts: 1 }, handle, 90);
+    const dead = (await world.deadLetters()).map(({ value }) => value);
+    expect([dead.toSorted((a, b) => a - b), await world.lag()]).toEqual([
+      upTo(40).filter(isFatal),
+      0,
+    ]);
   });
 });
 
@@ -93,12 +115,9 @@ describe("a worker that cannot reach the queue", () => {
 });
 
 describe("a worker that loses its membership", () => {
-  it.each([
-    ["with a heartbeat", (argument) => argument],
-    ["to a node of an earlier version", ({ finished: _finished, ...argument }) => argument],
-  ])("warns, rejoins, and reports a job's success %s", async (_, rewrite) => {
+  it("warns, rejoins, and reports a job's success", async () => {
     const { clock, connect, publish, sleep, lag, deadLetters } = await virtualQueue();
-    const app = Object.assign(await connect(), { rewrite });
+    const app = await connect();
     const runs = [];
     app.work({ attempts: 1 }, async ({ value }) => {
       runs.push(value);
@@ -110,10 +129,10 @@ describe("a worker that loses its membership", () => {
     await publish(["blocking", "next"]);
     await clock.advance(8_000);
     expect([runs, await lag(), await deadLetters()]).toEqual([["blocking", "next"], 0, []]);
-    expect(app.warnings).toEqual([expect.stringContaining("lost its partitions and will rejoin")]);
+    expect(app.warnings).toEqual([expect.stringContaining("lost its jobs and will rejoin")]);
   });
 
-  it("finishes a job whose partition now belongs to another worker", async () => {
+  it("finishes a job that now belongs to another worker", async () => {
     const { clock, connect, publish, sleep, lag } = await virtualQueue();
     await publish([1]);
     (await connect()).work({}, async (_, app) => {
@@ -142,27 +161,6 @@ describe("a worker that loses its membership", () => {
 });
 
 describe("a hung job", () => {
-  it("is abandoned in a handover without stopping its worker or becoming a dead letter", async () => {
-    const { clock, connect, publish, run, deadLetters } = await virtualQueue({ partitions: 2 });
-    for (const partition of [0, 1]) await publish(["hung"], { partition });
-    const done = [];
-    const options = { concurrency: 5, attempts: 1, rebalanceTimeoutMs: 2_000, stopTimeoutMs: 0 };
-    const handle = ({ value }) => (value === "hung" ? never() : done.push(value));
-    const app = await connect();
-    app.work(options, handle);
-    await clock.advance(500);
-    const second = (await connect()).work(options, handle);
-    await clock.advance(4_000);
-    await run(second.stop());
-    for (const partition of [0, 1]) await publish([partition], { partition });
-    await clock.advance(2_000);
-    expect([done, await deadLetters()]).toEqual([[0, 1], []]);
-    expect(app.warnings).toEqual([expect.stringContaining("it was abandoned")]);
-    expect(QueueClient.linkOf(app.client).explain()).toEqual([
-      expect.stringContaining("abandoned handlers"),
-    ]);
-  });
-
   it("times out, which aborts its signal, uses an attempt and frees its slot", async () => {
     const { clock, connect, publish, lag, deadLetters } = await virtualQueue();
     await publish(["hung", "quick"]);
@@ -184,17 +182,18 @@ describe("a hung job", () => {
   });
 
   it("keeps its slot once the limit of abandoned handlers is reached", async () => {
-    const slots = new Slots(1, new VirtualClock());
-    const { signal } = new AbortController();
-    for (const _ of upTo(MAX_ABANDONED_HANDLERS))
-      expect(slots.abandon(await slots.acquire(signal), never())).toBe(true);
-    let finish;
-    const returned = new Promise((resolve) => (finish = resolve));
-    expect(slots.abandon(await slots.acquire(signal), returned)).toBe(false);
-    const next = slots.acquire(signal);
-    expect(await Promise.race([next, Promise.resolve("waiting")])).toBe("waiting");
-    finish();
-    expect(await next).toBeDefined();
+    const { clock, connect, publish } = await virtualQueue();
+    await publish(upTo(MAX_ABANDONED_HANDLERS + 200));
+    const app = await connect();
+    const finishers = [];
+    const options = { concurrency: 100, timeoutMs: 10, backoffMs: 60_000 };
+    app.work(options, () => new Promise((resolve) => finishers.push(resolve)));
+    await clock.advance(1_000);
+    expect(finishers).toHaveLength(MAX_ABANDONED_HANDLERS + 100);
+    expect(QueueClient.linkOf(app.client).explain()).toEqual([expect.stringContaining("1100")]);
+    finishers[0]();
+    await clock.advance(1_000);
+    expect(finishers).toHaveLength(MAX_ABANDONED_HANDLERS + 101);
   });
 });
 
@@ -223,6 +222,19 @@ describe("stop", () => {
     await clock.advance(500);
     expect(runs).toMatchObject(upTo(3).map(() => ({ attempt: 1, interruptions: 0 })));
   });
+
+  it.each([{}, { timeoutMs: 60_000 }])(
+    "leaves the signals of finished jobs alone, with %j",
+    async (options) => {
+      const { clock, connect, publish, run } = await virtualQueue();
+      await publish(upTo(3));
+      const signals = [];
+      const worker = (await connect()).work(options, (job) => signals.push({ ...job }.signal));
+      await clock.advance(100);
+      await run(worker.stop());
+      expect([new Set(signals).size, signals.some(({ aborted }) => aborted)]).toEqual([3, false]);
+    },
+  );
 
   it("aborts the signal of a job that has a timeout", async () => {
     const { clock, connect, publish, run } = await virtualQueue();
@@ -275,6 +287,21 @@ describe("a failure", () => {
     expect(letters.map(({ value }) => value)).toEqual(upTo(4));
     expect(letters[3].headers["quorate-error"]).toHaveLength(4_096);
     expect(letters[3].headers["quorate-error-stack"]).toHaveLength(8_192);
+  });
+
+  it("is reported in every attempt, with the thrown value as the cause", async () => {
+    const { clock, connect, publish } = await virtualQueue();
+    await publish([1]);
+    const [error, warnings] = [new ReferenceError("typo"), []];
+    const onWarning = ({ message, cause }) => warnings.push([message, cause]);
+    (await connect()).work({ attempts: 3, backoffMs: 10, onWarning }, () => Promise.reject(error));
+    await clock.advance(500);
+    expect(warnings).toEqual(
+      [1, 2, 3].map((attempt) => [
+        expect.stringMatching(`t/0/0 .*attempt ${attempt}.*typo`),
+        error,
+      ]),
+    );
   });
 
   it("replaces the headers of an earlier failure", async () => {
@@ -347,7 +374,7 @@ describe("work", () => {
     expect(runs).toEqual(delays.toSorted((a, b) => a - b).map((delayMs) => [delayMs, true]));
   });
 
-  it("takes over more jobs than fit in one response", async () => {
+  it("takes over more delayed jobs than one round handles", async () => {
     const { clock, connect, publish, run, lag } = await virtualQueue();
     await publish(upTo(12_000), { delayMs: 5_000 });
     const first = (await connect()).work({}, never);
@@ -358,18 +385,23 @@ describe("work", () => {
     app.work({ concurrency: 1_000 }, ({ value }) => values.push(value));
     await clock.advance(10_000);
     expect([values.length, new Set(values).size, await lag()]).toEqual([12_000, 12_000, 0]);
-    expect(app.calls.filter(({ name }) => name === "readJobs")).toHaveLength(4);
   });
 });
 
-describe("an idle member", () => {
+describe.each(["work", "subscribe"])("an idle member that uses %s", (method) => {
+  async function follow(app, values) {
+    if (method === "work") return app.work({}, ({ value }) => values.push(value));
+    for await (const { messages } of app.client.topic("t").subscribe(app.defaults))
+      values.push(...messages.map(({ value }) => value));
+  }
+
   it("sends as many calls and bytes with 200 partitions as with 2", async () => {
     const traffic = [];
     for (const partitions of [2, 200]) {
       const { clock, connect, publish } = await virtualQueue({ partitions });
       const app = await connect();
       const values = [];
-      app.work({}, ({ value }) => values.push(value));
+      void follow(app, values);
       await clock.advance(3_000);
       app.calls.length = 0;
       await clock.advance(8_000);
@@ -382,12 +414,12 @@ describe("an idle member", () => {
     expect(traffic[1][1]).toBeLessThan(traffic[0][1] * 1.1);
   });
 
-  it("polls each partition if the leader is of an earlier version", async () => {
+  it("gets a new message at once from a leader that does not support watching", async () => {
     const { clock, connect, publish } = await virtualQueue({ partitions: 3 });
     const app = await connect();
     app.rewrite = ({ watch: _watch, assigned: _assigned, ...argument }) => argument;
     const values = [];
-    app.work({}, ({ value }) => values.push(value));
+    void follow(app, values);
     await clock.advance(3_000);
     await publish(["new"], { partition: 2 });
     await clock.advance(50);

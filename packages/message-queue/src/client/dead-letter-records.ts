@@ -3,6 +3,7 @@
 import { messageOf as errorMessageOf } from "@quorate/runtime/options";
 import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
 import { asBuffer } from "../packing.ts";
+import { RETRY_GROUP_HEADER } from "../records.ts";
 import {
   bytes,
   type Codec,
@@ -12,7 +13,6 @@ import {
   headersOf,
   type Message,
   messageOf,
-  RETRY_GROUP_HEADER,
 } from "./messages.ts";
 
 /** Where and why a job failed. */

@@ -1,11 +1,13 @@
 import { inspect, types } from "node:util";
 import { randomId } from "../broker.ts";
-import { encodeBatch, type StoredRecord } from "../core/record-batch.ts";
+import { encodeBatch, type NewRecord } from "../core/record-batch.ts";
+import { splitKey } from "../core/state.ts";
+import type { WaitingJob } from "../jobs/waiting-jobs.ts";
 import { asBuffer } from "../packing.ts";
 import { hasCode } from "../queue-error.ts";
-import type { Claim } from "./claim.ts";
+import { RETRY_GROUP_HEADER } from "../records.ts";
 import type { LeaderLink } from "./leader-link.ts";
-import { encodeHeaders, RETRY_GROUP_HEADER } from "./messages.ts";
+import { encodeHeaders } from "./messages.ts";
 
 /** Limits of the dead letter's headers, in characters. */
 const MAX_ERROR_LENGTH = 4_096;
@@ -57,10 +59,20 @@ function propertyOf(value: unknown, name: string): unknown {
 }
 
 export interface FailedJob {
-  readonly record: StoredRecord;
+  readonly job: WaitingJob & { readonly record: NewRecord };
+  /** The member that holds the job's lease. */
+  readonly member: string;
   readonly attempts: number;
   /** The value that the last attempt threw. */
   readonly error: unknown;
+}
+
+interface DeadLetterContext {
+  readonly link: LeaderLink;
+  readonly topic: string;
+  readonly group: string;
+  readonly deadLetters: string;
+  readonly signal: AbortSignal;
 }
 
 /**
@@ -68,21 +80,15 @@ export interface FailedJob {
  * Returns the warning for the user.
  */
 export async function deadLetter(
-  {
-    link,
-    topic,
-    deadLetters,
-  }: { readonly link: LeaderLink; readonly topic: string; readonly deadLetters: string },
-  { lease, partition, disconnected: signal }: Claim,
-  { record, attempts, error }: FailedJob,
+  { link, topic, group, deadLetters, signal }: DeadLetterContext,
+  { job: { key, offset, record }, member, attempts, error }: FailedJob,
 ): Promise<Error> {
-  const { offset } = record;
   const reason = describeFailure(error);
   const stack = propertyOf(error, "stack");
-  const origin = `${topic}/${partition}/${offset}`;
+  const origin = `${topic}/${splitKey(key)[1]}/${offset}`;
   const added = {
     "quorate-origin": origin,
-    "quorate-group": lease.group,
+    "quorate-group": group,
     "quorate-attempts": `${attempts}`,
     "quorate-error": reason,
     ...(typeof stack === "string" && { [STACK_HEADER]: stack.slice(0, MAX_STACK_LENGTH) }),
@@ -100,7 +106,7 @@ export async function deadLetter(
   } catch (failure) {
     if (!hasCode(failure, "topic-exists")) throw failure;
   }
-  await link.call("bury", { ...lease, offset, topic: deadLetters, batch }, { signal });
+  await link.call("buryJob", { group, member, key, offset, topic: deadLetters, batch }, { signal });
   return new Error(
     `job ${origin} is in "${deadLetters}" after attempt ${attempts}: ${JSON.stringify(reason)}`,
     { cause: error },

@@ -1,80 +1,69 @@
 import type { Clock, Timer } from "@quorate/runtime";
 
-/** Why a worker stopped waiting for a handler that ignored its signal. */
-export type AbandonReason = "stop" | "handover";
-
 export type RunOutcome =
   | { readonly kind: "succeeded" }
-  /** The handler threw after the partition's signal had aborted, or was never called. */
+  /** The handler threw after the worker had aborted its signal. */
   | { readonly kind: "cancelled" }
   | { readonly kind: "failed"; readonly error: unknown }
-  | { readonly kind: "abandoned"; readonly reason: AbandonReason };
+  /** The worker stopped waiting for a handler that ignored its signal. */
+  | { readonly kind: "abandoned" };
 
 const SUCCEEDED: RunOutcome = { kind: "succeeded" };
-export const CANCELLED: RunOutcome = { kind: "cancelled" };
-
-interface RunOptions {
-  readonly clock: Clock;
-  readonly timeoutMs: number;
-  /** Shared by the jobs of a partition. */
-  readonly signal: AbortSignal;
-}
 
 /** One call of a handler. Its outcome can be decided before the handler returns. */
 export class JobRun {
   /** Never rejects. */
   readonly outcome: Promise<RunOutcome>;
-  /** Resolves when the handler has returned (true) or thrown (false). */
-  readonly returned: Promise<boolean>;
   hasReturned = false;
-  /** Only a job with a timeout has its own controller, because creating one is slow. */
-  readonly #controller: AbortController | undefined;
-  readonly #timer: Timer | undefined;
+  #controller: AbortController | undefined;
+  #timer: Timer | undefined;
+  #isDecided = false;
   #resolve: (outcome: RunOutcome) => void = () => {};
 
-  constructor({ clock, timeoutMs, signal }: RunOptions, handle: (signal: AbortSignal) => unknown) {
+  constructor() {
     this.outcome = new Promise((resolve) => (this.#resolve = resolve));
+  }
+
+  /** Created on first use, because creating a controller costs more than an empty job. */
+  get signal(): AbortSignal {
+    return (this.#controller ??= new AbortController()).signal;
+  }
+
+  /** Resolves when the handler has returned or thrown. */
+  async start(handle: () => unknown, clock: Clock, timeoutMs: number): Promise<void> {
     if (timeoutMs !== Infinity) {
-      this.#controller = new AbortController();
       this.#timer = clock.setTimer(timeoutMs, () => {
         const error = new Error(`the job timed out after ${timeoutMs} ms`);
         error.name = "TimeoutError";
         // The stack would show only this timer.
         delete error.stack;
+        this.abort(error);
         this.#decide({ kind: "failed", error });
-        this.#controller?.abort(error);
       });
     }
-    this.returned = this.#call(handle, signal);
-  }
-
-  /** Forwards the abort of the partition's signal. */
-  abort(): void {
-    this.#controller?.abort();
-  }
-
-  abandon(reason: AbandonReason): void {
-    this.#decide({ kind: "abandoned", reason });
-  }
-
-  async #call(handle: (signal: AbortSignal) => unknown, shared: AbortSignal): Promise<boolean> {
     try {
-      const result = handle(this.#controller?.signal ?? shared);
-      // The handler may have stopped the worker before this run was registered.
-      if (shared.aborted) this.abort();
-      await result;
+      await handle();
       this.#decide(SUCCEEDED);
-      return true;
     } catch (error) {
-      this.#decide(shared.aborted ? CANCELLED : { kind: "failed", error });
-      return false;
+      const isAborted = this.#controller?.signal.aborted;
+      this.#decide(isAborted ? { kind: "cancelled" } : { kind: "failed", error });
     } finally {
       this.hasReturned = true;
     }
   }
 
+  abort(reason?: Error): void {
+    if (!this.#isDecided) (this.#controller ??= new AbortController()).abort(reason);
+  }
+
+  abandon(): void {
+    this.abort();
+    this.#decide({ kind: "abandoned" });
+  }
+
   /** The first outcome counts. */
   #decide(outcome: RunOutcome): void {
+    this.#isDecided = true;
     this.#timer?.cancel();
     this.#resolve(outcome);
   }

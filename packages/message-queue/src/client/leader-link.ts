@@ -58,7 +58,10 @@ const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
   "appendJobs",
   "resolveDeadLetters",
   "resolvedDeadLetters",
-  "readJobs",
+  "joinWorker",
+  "exchangeJobs",
+  "waitForJobs",
+  "buryJob",
 ] as const);
 
 function protocolOf(name: string, isNewer: boolean): string {

@@ -7,56 +7,49 @@ import { DEAD_LETTER_GROUP } from "../core/dead-letters.ts";
 import type { TopicInfo } from "../core/queries.ts";
 import { type PartitionKey, splitKey } from "../core/state.ts";
 import { hasCode, isTransient, QueueError, validate } from "../queue-error.ts";
-import { Claim, takePartition } from "./claim.ts";
+import { Claim } from "./claim.ts";
 import { describeFailure } from "./job-failure.ts";
-import type { LateResults } from "./job-progress.ts";
-import { type CallOptions, type LeaderLink, sharedController } from "./leader-link.ts";
+import { type LeaderLink, sharedController } from "./leader-link.ts";
 import { TopicWatcher } from "./topic-watcher.ts";
 
 /** Options that `Topic.subscribe` and `Topic.work` share. */
 export interface GroupOptions {
-  /** The group's name. Its members share the partitions and resume at the group's positions. */
+  /** The group's name. Its members share the messages and resume at the group's positions. */
   readonly group: string;
   /** Where a new group starts reading. @default "earliest" */
   readonly from?: "earliest" | "latest";
   /**
-   * A member that sends no heartbeat for this many ms loses its partitions. At least 1,000.
+   * A member that sends no heartbeat for this many ms loses its partitions or jobs. At least 1,000.
    *
    * @default 30_000
    */
   readonly sessionTimeoutMs?: number;
-  /** Time that a member has to hand a partition over, in ms. At least 1,000. @default 300_000 */
+  /**
+   * Time that a subscriber has to hand a partition over, in ms. At least 1,000. For a worker, it
+   * only sets the default of `stopTimeoutMs`.
+   *
+   * @default 300_000
+   */
   readonly rebalanceTimeoutMs?: number;
   /** Aborting it makes the member leave the group. */
   readonly signal?: AbortSignal;
   /**
-   * Called for dead letters, abandoned jobs, an unreachable queue, a lost membership, and messages
-   * that retention removed before the group read them.
+   * Called for failed attempts, dead letters, interrupted and abandoned jobs, an unreachable queue,
+   * a lost membership, and messages that were removed before the group read them. If a handler
+   * threw, `cause` is the thrown value.
    *
    * @default process.emitWarning
    */
   readonly onWarning?: (warning: Error) => void;
 }
 
-/** The behavior of a subscriber or a worker. */
-export interface Role {
-  readonly topic: string;
-  readonly protocolType: "consumer" | "worker";
-  /** A worker's results that are reported with heartbeats. */
-  readonly lateResults?: LateResults;
-  /** Processes a partition. The member does not hand it over until the promise settles. */
-  serve(claim: Claim): Promise<void>;
-}
-
 interface ServedPartition {
   readonly controller: AbortController;
   readonly ended: Promise<void>;
-  /** The leader has removed the member since it took the partition. */
-  isLost: boolean;
 }
 
 /** If the request to leave times out, the member is removed when its session expires. */
-const LEAVE_TIMEOUT_MS = 2_000;
+export const LEAVE_TIMEOUT_MS = 2_000;
 const MAX_NAME_LENGTH = 1_000;
 
 const GROUP_NAME: Rule = {
@@ -89,17 +82,46 @@ export function requireGroupName(group: string): void {
     throw new QueueError("invalid-name", `the group name "${group}" is reserved`);
 }
 
-/** Keeps a member in its group with heartbeats, and serves each partition that it is assigned. */
+/** Returns a function that calls `onWarning`. If that throws or rejects, it emits a process warning. */
+export function warnerOf({ onWarning }: GroupOptions): (warning: Error) => void {
+  const report = onWarning ?? ((warning) => process.emitWarning(warning));
+  return (warning) => {
+    new Promise((resolve) => resolve(report(warning))).catch((error: unknown) => {
+      process.emitWarning(`onWarning threw ${describeFailure(error)} for: ${warning.message}`);
+    });
+  };
+}
+
+/** Waits for the queue without a limit, but throws for a misspelled topic. */
+export async function findTopic(
+  link: LeaderLink,
+  name: string,
+  settings: GroupOptions & GroupDefaults,
+  signal: AbortSignal,
+): Promise<TopicInfo> {
+  try {
+    return await link.call("topic", { name }, { timeoutMs: settings.sessionTimeoutMs, signal });
+  } catch (cause) {
+    if (!isTransient(cause)) throw cause;
+    const member = `a member of the group ${JSON.stringify(settings.group)}`;
+    const message = `${member} cannot join yet and keeps retrying: ${messageOf(cause)}`;
+    warnerOf(settings)(new QueueError("unavailable", message, { cause }));
+    return link.call("topic", { name }, { timeoutMs: Infinity, signal });
+  }
+}
+
+/** Keeps a subscriber in its group with heartbeats, and serves each partition that it is assigned. */
 export class Membership {
   /** Resolves when the member has left. Rejects with an error that a retry cannot fix. */
   readonly done: Promise<void>;
   readonly #link: LeaderLink;
-  readonly #role: Role;
+  readonly #topic: string;
+  readonly #process: (claim: Claim) => Promise<void>;
+  readonly #warn: (warning: Error) => void;
   readonly #options: GroupOptions & GroupDefaults;
   readonly #identity: Omit<Heartbeat, "epoch" | "owned">;
   readonly #served = new Map<PartitionKey, ServedPartition>();
   readonly #stopping = new AbortController();
-  readonly #disconnected = sharedController();
   /** Aborted to send the next heartbeat immediately. */
   #wakeUp = new AbortController();
   /** The last assignment, as long as the member is serving exactly those partitions. */
@@ -108,11 +130,21 @@ export class Membership {
   #watcher: TopicWatcher | undefined;
   #failure: unknown;
 
-  /** @param options Already validated with `GROUP_RULES`. */
-  constructor(link: LeaderLink, options: GroupOptions & GroupDefaults, role: Role) {
+  /**
+   * @param options Already validated with `GROUP_RULES`.
+   * @param process Processes a partition, which is not handed over until the promise settles.
+   */
+  constructor(
+    link: LeaderLink,
+    options: GroupOptions & GroupDefaults,
+    topic: string,
+    process: (claim: Claim) => Promise<void>,
+  ) {
     requireGroupName(options.group);
     this.#link = link;
-    this.#role = role;
+    this.#topic = topic;
+    this.#process = process;
+    this.#warn = warnerOf(options);
     this.#options = options;
     this.#identity = {
       group: options.group,
@@ -123,20 +155,15 @@ export class Membership {
       life: link.life,
       sessionMs: options.sessionTimeoutMs,
       rebalanceMs: options.rebalanceTimeoutMs,
-      protocolType: role.protocolType,
+      protocolType: "consumer",
       assignor: null,
-      topics: [role.topic],
+      topics: [topic],
     };
     const { signal } = options;
     const leave = (): void => this.leave();
     if (signal?.aborted) leave();
     signal?.addEventListener("abort", leave);
     this.done = this.#run().finally(() => signal?.removeEventListener("abort", leave));
-  }
-
-  /** Aborts when the member starts to leave, before the signals of its claims. */
-  get stopping(): AbortSignal {
-    return this.#stopping.signal;
   }
 
   /** Ends all claims, and leaves the group once they have been served. */
@@ -146,23 +173,10 @@ export class Membership {
     this.#wakeUp.abort();
   }
 
-  /** Stops waiting for pending heartbeats and commits. Call it only after `leave`. */
-  disconnect(): void {
-    this.#disconnected.abort();
-  }
-
-  /** Calls `onWarning`. If that throws or rejects, emits a process warning instead. */
-  warn(warning: Error): void {
-    const onWarning = this.#options.onWarning ?? ((each) => process.emitWarning(each));
-    new Promise((resolve) => resolve(onWarning(warning))).catch((error: unknown) => {
-      process.emitWarning(`onWarning threw ${describeFailure(error)} for: ${warning.message}`);
-    });
-  }
-
   async #run(): Promise<void> {
-    const signal = this.stopping;
+    const { signal } = this.#stopping;
     try {
-      this.#firstTopicId = (await this.#findTopic()).id;
+      this.#firstTopicId = (await findTopic(this.#link, this.#topic, this.#options, signal)).id;
       await this.#sendHeartbeats();
     } catch (error) {
       if (!signal.aborted) this.#failure ??= error;
@@ -170,28 +184,9 @@ export class Membership {
     this.leave();
     await this.#allEnded();
     this.#watcher?.stop();
-    await this.#send({ epoch: LEAVES, owned: [] }, { timeoutMs: LEAVE_TIMEOUT_MS }).catch(() => {});
-    const unreported = this.#role.lateResults?.unsent ?? 0;
-    if (unreported > 0) {
-      const message = `the worker stopped before the queue confirmed the success of ${unreported} of its jobs, so they may run again`;
-      this.warn(new QueueError("unknown", message));
-    }
+    const beat = { ...this.#identity, epoch: LEAVES, owned: [] };
+    await this.#link.call("reconcile", beat, { timeoutMs: LEAVE_TIMEOUT_MS }).catch(() => {});
     if (this.#failure) throw this.#failure;
-  }
-
-  /** Waits for the queue without a limit, but throws for a misspelled topic. */
-  async #findTopic(): Promise<TopicInfo> {
-    const find = (timeoutMs: number): Promise<TopicInfo> =>
-      this.#link.call("topic", { name: this.#role.topic }, { timeoutMs, signal: this.stopping });
-    try {
-      return await find(this.#identity.sessionMs);
-    } catch (cause) {
-      if (!isTransient(cause)) throw cause;
-      const member = `a member of the group ${JSON.stringify(this.#identity.group)}`;
-      const message = `${member} cannot join yet and keeps retrying: ${messageOf(cause)}`;
-      this.warn(new QueueError("unavailable", message, { cause }));
-      return find(Infinity);
-    }
   }
 
   async #sendHeartbeats(): Promise<void> {
@@ -200,20 +195,19 @@ export class Membership {
     let epoch = JOINS;
     /** When the last acknowledged heartbeat was sent. Infinity while the member has no session. */
     let renewedAtMs = Infinity;
-    while (!this.stopping.aborted || this.#served.size > 0) {
+    while (!this.#stopping.signal.aborted || this.#served.size > 0) {
       const sentAtMs = clock.now();
       this.#wakeUp = new AbortController();
       let assignment: Assignment;
       try {
         assignment = await this.#heartbeat(epoch);
       } catch (error) {
-        if (this.#disconnected.signal.aborted) return;
         const isRemoved = hasCode(error, "unknown-member", "fenced-member");
         if (!isRemoved && !isTransient(error)) throw error;
         if (!isRemoved && clock.now() - renewedAtMs < sessionMs) continue;
         await this.#loseMembership(isRemoved, renewedAtMs !== Infinity);
         renewedAtMs = Infinity;
-        if (isRemoved && this.stopping.aborted) return;
+        if (isRemoved && this.#stopping.signal.aborted) return;
         if (isRemoved) epoch = JOINS;
         continue;
       }
@@ -229,26 +223,14 @@ export class Membership {
   async #heartbeat(epoch: number): Promise<Assignment> {
     const steady = this.#steady;
     // A leader that has responded with `isUnchanged` is known to understand `assigned`.
-    const owned = steady?.isUnchanged
-      ? null
-      : [...this.#served].filter(([, { isLost }]) => !isLost).map(([key]) => key);
-    const beat = { epoch, owned, assigned: steady?.keys.length };
-    const { signal } = this.#disconnected;
-    const response = await this.#send(beat, { timeoutMs: this.#identity.sessionMs / 3, signal });
+    const owned = steady?.isUnchanged ? null : [...this.#served.keys()];
+    const beat = { ...this.#identity, epoch, owned, assigned: steady?.keys.length };
+    const response = await this.#link.call("reconcile", beat, { timeoutMs: beat.sessionMs / 3 });
     return response.isUnchanged && steady ? { ...response, keys: steady.keys } : response;
   }
 
-  #send(
-    beat: Pick<Heartbeat, "epoch" | "owned" | "assigned">,
-    options: CallOptions,
-  ): Promise<Assignment> {
-    const send = (finished?: Heartbeat["finished"]): Promise<Assignment> =>
-      this.#link.call("reconcile", { ...this.#identity, ...beat, finished }, options);
-    return this.#role.lateResults?.report(send) ?? send();
-  }
-
   #follow(assignment: Assignment): void {
-    if (this.stopping.aborted) return;
+    if (this.#stopping.signal.aborted) return;
     if (!assignment.isUnchanged || !this.#steady) this.#serveOnly(assignment.keys);
     if (this.#served.size === assignment.keys.length) this.#steady = assignment;
   }
@@ -256,17 +238,16 @@ export class Membership {
   async #loseMembership(isRemoved: boolean, shouldWarn: boolean): Promise<void> {
     const { group, sessionMs } = this.#identity;
     this.#serveOnly([]);
-    if (isRemoved) for (const served of this.#served.values()) served.isLost = true;
     if (shouldWarn) {
       const cause = isRemoved
         ? "it missed sessionTimeoutMs or rebalanceTimeoutMs, for example because the event loop was blocked"
         : `no heartbeat was acknowledged for ${sessionMs} ms`;
-      const next = this.stopping.aborted ? "" : " and will rejoin";
+      const next = this.#stopping.signal.aborted ? "" : " and will rejoin";
       const member = `a member of the group ${JSON.stringify(group)}`;
-      this.warn(new QueueError("revoked", `${member} lost its partitions${next}: ${cause}`));
+      this.#warn(new QueueError("revoked", `${member} lost its partitions${next}: ${cause}`));
     }
-    // A subscriber whose loop is stuck could not process any partition. A worker has other slots.
-    if (this.#role.protocolType === "consumer") await this.#allEnded();
+    // A subscriber whose loop is stuck could not process any partition.
+    await this.#allEnded();
   }
 
   #serveOnly(keys: readonly PartitionKey[]): void {
@@ -275,7 +256,7 @@ export class Membership {
     for (const [key, { controller }] of this.#served) if (!missing.delete(key)) controller.abort();
     for (const key of missing) {
       const controller = sharedController();
-      this.#served.set(key, { controller, ended: this.#serve(key, controller), isLost: false });
+      this.#served.set(key, { controller, ended: this.#serve(key, controller) });
     }
   }
 
@@ -292,11 +273,9 @@ export class Membership {
     const from = topicId === this.#firstTopicId ? this.#options.from : "earliest";
     const watcher = this.#watcherOf(topicId);
     try {
-      const position = await takePartition(link, { ...lease, from }, controller.signal);
-      const warn = (warning: Error): void => this.warn(warning);
-      const disconnected = this.#disconnected.signal;
-      const dependencies = { link, watcher, controller, disconnected, warn };
-      await this.#role.serve(new Claim(lease, position, dependencies));
+      const position = await link.call("take", { ...lease, from }, { signal: controller.signal });
+      const dependencies = { link, watcher, controller, warn: this.#warn };
+      await this.#process(new Claim(lease, position, dependencies));
     } catch (error) {
       // The partition is taken again if the next heartbeat still assigns it to this member.
       if (isTransient(error) || hasCode(error, "revoked", "closed", "unknown-topic")) return;

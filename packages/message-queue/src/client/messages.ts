@@ -7,10 +7,11 @@ import {
   type OptionRules,
   type Rule,
 } from "@quorate/runtime/options";
-import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
+import type { NewRecord } from "../core/record-batch.ts";
 import type { JobState } from "../core/state.ts";
 import { asBuffer } from "../packing.ts";
 import { QueueError, validate } from "../queue-error.ts";
+import { RETRY_GROUP_HEADER } from "../records.ts";
 
 /** Converts a topic's values to and from bytes. `null` is a tombstone, which deletes its key. */
 export interface Codec<T> {
@@ -61,8 +62,6 @@ export interface Message<T> {
 
 export const DUE_AT_HEADER = "quorate-due-at";
 export const DELAY_HEADER = "quorate-delay-ms";
-/** Marks a retried dead letter. Only the group that it names runs the job. */
-export const RETRY_GROUP_HEADER = "quorate-retry-group";
 const JOB_ID_HEADER = "quorate-job-id";
 const MAX_JOB_ID_LENGTH = 1_024;
 /** The start of the year 10000. */
@@ -194,7 +193,11 @@ function headersToStore(message: NewMessage<unknown>, nowMs: number): Record<str
 }
 
 /** Decodes a record. @throws {QueueError} `undecodable`. */
-export function messageOf<T>(record: StoredRecord, partition: number, codec: Codec<T>): Message<T> {
+export function messageOf<T>(
+  record: NewRecord & { readonly offset: number },
+  partition: number,
+  codec: Codec<T>,
+): Message<T> {
   const { key, offset, timestampMs } = record;
   let value: T;
   try {
@@ -218,7 +221,8 @@ export function messageOf<T>(record: StoredRecord, partition: number, codec: Cod
 }
 
 /** Returns the state of a job that no worker has attempted yet. */
-export function newJobOf(record: StoredRecord): JobState {
+export function newJobOf(record: NewRecord): JobState {
+  if (record.headers.length === 0) return [0];
   const headers = headersOf(record);
   const dueAtMs = Number(headers[DUE_AT_HEADER]);
   const delayMs = Number(headers[DELAY_HEADER]);

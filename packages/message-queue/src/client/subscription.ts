@@ -71,7 +71,7 @@ export async function* subscribe<T>(
       claim.signal.removeEventListener("abort", withdraw);
     }
   };
-  const membership = new Membership(link, settings, { topic, protocolType: "consumer", serve });
+  const membership = new Membership(link, settings, topic, serve);
   const left = membership.done
     .catch(() => {}) // The loop below rethrows it.
     .then(() => {
@@ -115,7 +115,7 @@ async function* batchesOf<T>(
   const commit = async (offset: number): Promise<CommitOutcome> => {
     processed = Math.max(processed, offset);
     try {
-      await claim.advance({ offset: processed });
+      await claim.advance(processed);
       return { kind: "committed" };
     } catch (error) {
       if (isTransient(error)) return { kind: "unknown" };

@@ -1,21 +1,27 @@
-import { backoffBoundMs, pause } from "@quorate/runtime";
+import { pause } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import { splitKey } from "../core/state.ts";
 import { requireName } from "../core/topics.ts";
 import { QueueError, validate } from "../queue-error.ts";
-import { LateResults } from "./job-progress.ts";
-import type { LeaderLink } from "./leader-link.ts";
-import { GROUP_DEFAULTS, GROUP_RULES, type GroupOptions, Membership } from "./membership.ts";
+import { JobRunner } from "./job-runner.ts";
+import { type LeaderLink, sharedController } from "./leader-link.ts";
+import {
+  GROUP_DEFAULTS,
+  GROUP_RULES,
+  type GroupOptions,
+  requireGroupName,
+  warnerOf,
+} from "./membership.ts";
 import { type Codec, type Message, messageOf } from "./messages.ts";
-import { PartitionJobs, type WorkerContext } from "./partition-jobs.ts";
-import { Slots } from "./slots.ts";
+import { WorkerSession } from "./worker-session.ts";
 
 /** Options for `Topic.work`. */
 export interface WorkOptions extends GroupOptions {
   /** Maximum number of jobs that this worker runs concurrently, up to 10,000. @default 1 */
   readonly concurrency?: number;
   /**
-   * Number of failed attempts after which a job is dead-lettered. A crash counts only if the job
-   * was being retried alone after an earlier crash.
+   * Number of failed attempts after which a job is dead-lettered. A job that kills its process is
+   * dead-lettered after one crash more than this, and after three at the earliest.
    *
    * @default 5
    */
@@ -53,11 +59,11 @@ export interface WorkOptions extends GroupOptions {
 export interface Job<T> extends Message<T> {
   /** The number of this attempt, from 1. It repeats after a run that did not count. */
   readonly attempt: number;
-  /** How many runs since the last failed attempt ended without a result, as in a crash. */
+  /** How many runs since the last failed attempt ended with the death of their worker. */
   readonly interruptions: number;
   /**
-   * Aborts when the job times out, the worker stops, or the partition moves to another member.
-   * Except after a timeout, throwing once it has aborted costs no attempt.
+   * Aborts if the job is still running when it times out, or when the worker stops or loses its
+   * session. Except after a timeout, throwing once it has aborted costs no attempt.
    */
   readonly signal: AbortSignal;
 }
@@ -74,8 +80,6 @@ export interface Worker extends AsyncDisposable {
 }
 
 const MAX_CONCURRENCY = 10_000;
-/** Time to commit and report a handover before the leader's rebalance timeout expires. */
-const HANDOVER_MARGIN_MS = 3_000;
 /** Time to commit results after `stopTimeoutMs`. */
 const LAST_COMMIT_MS = 2_000;
 const DURATION = is.number({ min: 0, max: Infinity });
@@ -92,7 +96,7 @@ const WORK_RULES: OptionRules<WorkOptions> = {
   deadLetters: is.anything,
 };
 
-type WorkSettings = WorkOptions & Required<Omit<WorkOptions, "signal" | "onWarning">>;
+export type WorkSettings = WorkOptions & Required<Omit<WorkOptions, "signal" | "onWarning">>;
 
 function settingsOf(topic: string, options: WorkOptions): WorkSettings {
   const settings = {
@@ -107,6 +111,7 @@ function settingsOf(topic: string, options: WorkOptions): WorkSettings {
     ...validate.options("work", options, WORK_RULES),
   };
   const { graceMs, rebalanceTimeoutMs, stopTimeoutMs = graceMs + rebalanceTimeoutMs } = settings;
+  requireGroupName(settings.group);
   requireName(settings.deadLetters);
   if (settings.deadLetters === topic)
     throw new QueueError("invalid-option", `deadLetters must be a topic other than "${topic}"`);
@@ -117,7 +122,7 @@ function settingsOf(topic: string, options: WorkOptions): WorkSettings {
   return { ...settings, stopTimeoutMs };
 }
 
-/** Joins the group and processes the jobs of the partitions that the worker is assigned. */
+/** Joins the group and processes jobs until the worker is stopped. */
 export function startWorker<T>(
   link: LeaderLink,
   topic: string,
@@ -127,74 +132,89 @@ export function startWorker<T>(
 ): Worker {
   const settings = settingsOf(topic, options);
   validate.argument("the job handler", handle, is.function);
-  const { clock, random } = link.options;
-  const { concurrency, backoffMs, maxBackoffMs, sessionTimeoutMs, rebalanceTimeoutMs } = settings;
-  const partitions = new Set<PartitionJobs>();
-  const context: WorkerContext = {
+  const [stopping, disconnected, stopped] = [
+    sharedController(),
+    sharedController(),
+    sharedController(),
+  ];
+  const failures: unknown[] = [];
+  let onIdle = (): void => {};
+  const context = {
     link,
     topic,
-    attempts: settings.attempts,
-    timeoutMs: settings.timeoutMs,
-    deadLetters: settings.deadLetters,
-    slots: new Slots(concurrency, clock),
-    lateResults: new LateResults(),
-    handoverMs: Math.max(rebalanceTimeoutMs / 2, rebalanceTimeoutMs - HANDOVER_MARGIN_MS),
-    isStopping: () => membership.stopping.aborted,
-    backoffMs: (attempt) =>
-      backoffBoundMs(backoffMs, attempt - 1, maxBackoffMs) * (1 - random.next() / 4),
-    // The limit doubles, so a job that crashes only after a long time is eventually identified.
-    isolationMs: (interruptions) =>
-      concurrency === 1 ? Infinity : sessionTimeoutMs * 2 ** Math.min(interruptions - 1, 20),
-    handle: ({ record, attempt, interruptions }, partition, signal) =>
-      // Spreading the message instead would be the largest cost of an empty job.
-      handle(
-        Object.assign(messageOf(record, partition, codec), { attempt, interruptions, signal }),
-      ),
-    warn: (warning) => membership.warn(warning),
+    settings,
+    warn: warnerOf(settings),
+    disconnected: disconnected.signal,
   };
-  const membership: Membership = new Membership(link, settings, {
-    topic,
-    protocolType: "worker",
-    lateResults: context.lateResults,
-    serve: (claim) => {
-      const jobs = new PartitionJobs(context, claim);
-      partitions.add(jobs);
-      return jobs.run().finally(() => partitions.delete(jobs));
+  const runner = new JobRunner({
+    ...context,
+    handle: ({ key, offset, record, state }, attempt, run) => {
+      const message = messageOf(Object.assign(record, { offset }), splitKey(key)[1], codec);
+      // Spreading the message instead would be the largest cost of an empty job.
+      const job = Object.assign(message, { attempt, interruptions: state[3] ?? 0 });
+      const signal = { get: () => run.signal, enumerable: true, configurable: true };
+      return handle(Object.defineProperty(job, "signal", signal) as Job<T>);
+    },
+    onChange: () => {
+      session.wake();
+      if (runner.active === 0) onIdle();
+    },
+    onFailure: (error) => {
+      failures.push(error);
+      startStopping();
     },
   });
-  // The caller sees a failure through `done`.
-  const stopped = membership.done.catch(() => {});
-  const stop = (): Promise<void> => {
-    membership.leave();
-    return stopped;
+  const session = new WorkerSession({ ...context, runner, stopping: stopping.signal });
+  const startStopping = (): void => {
+    if (stopping.signal.aborted) return;
+    stopping.abort();
+    session.wake();
+    const wait = (ms: number): Promise<void> => pause(link.options.clock, ms, [stopped.signal]);
+    void drain(runner, settings, wait).then(() => {
+      disconnected.abort();
+      session.wake();
+    });
   };
-  membership.stopping.addEventListener("abort", () => {
-    void drain(membership, partitions, settings, (ms) => pause(clock, ms, [], stopped));
-  });
-  const user = { stop, explain: () => explainAbandoned(context, settings.group) };
+  const run = async (): Promise<void> => {
+    await session.run().catch((error: unknown) => stopping.signal.aborted || failures.push(error));
+    startStopping();
+    if (runner.active > 0) await new Promise<void>((resolve) => (onIdle = resolve));
+    await session.leave();
+    stopped.abort();
+    settings.signal?.removeEventListener("abort", startStopping);
+    link.users.delete(user);
+  };
+  if (settings.signal?.aborted) startStopping();
+  settings.signal?.addEventListener("abort", startStopping);
+  const ended = run();
+  const stop = (): Promise<void> => {
+    startStopping();
+    return ended;
+  };
+  const user = { stop, explain: () => explainAbandoned(runner, settings.group, topic) };
   link.users.add(user);
-  const done = membership.done.finally(() => link.users.delete(user));
+  const done = ended.then(() => {
+    if (failures.length > 0) throw failures[0];
+  });
   return { done, stop, [Symbol.asyncDispose]: stop };
 }
 
 /** Enforces the deadlines of a shutdown. `wait` returns early once the worker has stopped. */
 async function drain(
-  membership: Membership,
-  partitions: ReadonlySet<PartitionJobs>,
+  runner: JobRunner,
   { graceMs, stopTimeoutMs }: WorkSettings,
   wait: (ms: number) => Promise<void>,
 ): Promise<void> {
   const deadline = wait(stopTimeoutMs);
   if (graceMs > 0) await wait(graceMs);
-  for (const jobs of partitions) jobs.cancelJobs();
+  runner.abortAll();
   await deadline;
-  for (const jobs of partitions) jobs.abandonJobs("stop");
+  runner.abandonAll();
   await wait(LAST_COMMIT_MS);
-  membership.disconnect();
 }
 
-function explainAbandoned({ slots, topic }: WorkerContext, group: string): string[] {
-  if (slots.abandoned === 0) return [];
+function explainAbandoned({ abandoned }: JobRunner, group: string, topic: string): string[] {
+  if (abandoned === 0) return [];
   const worker = `a worker of the group ${JSON.stringify(group)} on "${topic}"`;
-  return [`${worker} has abandoned handlers that ignore job.signal: ${slots.abandoned}`];
+  return [`${worker} has abandoned handlers that ignore job.signal: ${abandoned}`];
 }

@@ -3,6 +3,7 @@
 export { joinGroup, syncGroup } from "./classic-group.ts";
 export { reconcile, removeMembers } from "./consumer-group.ts";
 export { resolveDeadLetters } from "./dead-letters.ts";
+export { buryJob, dispatchJobs, joinWorker } from "./job-leases.ts";
 export { advance, bury, commitOffsets, deleteGroup, deleteOffsets, take } from "./positions.ts";
 export { append, appendJobs, forgetIdle, newProducer } from "./producers.ts";
 export { finishRestore, restoreBatches, restorePosition } from "./restore.ts";

@@ -1,11 +1,13 @@
 import { QueueError } from "../queue-error.ts";
 import { rebalance } from "./classic-group.ts";
 import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
+import { interruptJobs } from "./job-leases.ts";
 import {
   type Consumer,
   type Group,
   groupOf,
   keysOf,
+  type Leases,
   type Member,
   memberAs,
   type PartitionKey,
@@ -14,7 +16,7 @@ import {
   type Step,
 } from "./state.ts";
 
-// Kafka's consumer group protocol (KIP-848), which Quorate's own members use too. The queue computes
+// Kafka's consumer group protocol (KIP-848), which Quorate's subscribers use too. The queue computes
 // a target assignment, and each heartbeat moves one member toward it. A member gets a partition only
 // after its previous owner has released it.
 
@@ -26,13 +28,11 @@ const PAUSES = -2;
 const HEARTBEAT_MS = 1_000;
 const WAITING_HEARTBEAT_MS = 100;
 
-export type FinishedJobs = readonly (readonly [key: PartitionKey, offset: number])[];
-
 export interface Heartbeat extends Member, Pick<Consumer, "life"> {
   readonly group: string;
   readonly member: string;
   readonly epoch: number;
-  /** `consumer`, or `worker` for a member that runs jobs. */
+  /** `consumer`, or `worker` for a worker of an earlier version, which owns partitions. */
   readonly protocolType: string;
   /** `assignor`, `topics` and `owned` are null if they have not changed. */
   readonly assignor: string | null;
@@ -43,9 +43,11 @@ export interface Heartbeat extends Member, Pick<Consumer, "life"> {
    * leader respond with `isUnchanged` in constant time.
    */
   readonly assigned?: number | undefined;
-  /** Jobs that succeeded after the member had lost their partitions. */
-  readonly finished?: FinishedJobs | undefined;
+  /** From a worker that owns partitions: jobs that succeeded after it had lost them. */
+  readonly finished?: readonly (readonly [key: PartitionKey, offset: number])[] | undefined;
 }
+
+type Admission = Omit<Heartbeat, "epoch" | "owned">;
 
 export interface Assignment {
   readonly epoch: number;
@@ -110,7 +112,7 @@ function finishJobs({ version }: Step, { positions }: Group, { finished = [] }: 
 }
 
 /** @throws {QueueError} `other-protocol` if the group has members or jobs of another kind. */
-function requireProtocol(group: Group, beat: Heartbeat, version: number): void {
+function requireProtocol(group: Group, beat: Admission, version: number): void {
   const hasJobs = [...group.positions.values()].some(({ jobs }) => jobs?.size);
   // In version 1, a Kafka consumer could overwrite the protocol type of a group that had jobs.
   const jobsType = version < 2 ? group.protocolType : "worker";
@@ -125,7 +127,12 @@ function requireProtocol(group: Group, beat: Heartbeat, version: number): void {
 }
 
 /** Adds a member. It starts without partitions, even if the group already knows its ID. */
-function admit({ state, version }: Step, group: Group, beat: Heartbeat): Consumer {
+export function admit(
+  { state, version }: Step,
+  group: Group,
+  beat: Admission,
+  leases?: Leases,
+): Consumer {
   const { consumers } = group;
   const { member: id, instance, client, host, life, sessionMs, rebalanceMs, protocolType } = beat;
   requireProtocol(group, beat, version);
@@ -140,7 +147,7 @@ function admit({ state, version }: Step, group: Group, beat: Heartbeat): Consume
   consumers.delete(formerId);
   // Remove the members of earlier runs of the same process without waiting for their sessions.
   for (const [otherId, other] of consumers) {
-    if (life && other.life && other.host === host && other.life !== life) consumers.delete(otherId);
+    if (life && other.life && other.host === host && other.life !== life) remove(group, otherId);
   }
   const member: Consumer = {
     instance,
@@ -155,6 +162,7 @@ function admit({ state, version }: Step, group: Group, beat: Heartbeat): Consume
     target: former?.target ?? [],
     held: new Map(),
     revoking: [],
+    leases,
   };
   group.protocolType = protocolType;
   group.protocol = beat.assignor ?? (consumers.size > 0 ? group.protocol : "uniform");
@@ -184,7 +192,13 @@ export function removeMembers(
   const group = state.groups.get(name);
   if (!group) return;
   if (members.filter((id) => group.classic.delete(id)).length > 0) rebalance(group);
-  if (members.filter((id) => group.consumers.delete(id)).length > 0) reassign(state, group);
+  if (members.filter((id) => remove(group, id)).length > 0) reassign(state, group);
+}
+
+function remove(group: Group, id: string): boolean {
+  const leases = group.consumers.get(id)?.leases;
+  if (leases) interruptJobs(group, leases);
+  return group.consumers.delete(id);
 }
 
 function hasOtherTopics(member: Consumer, { topics }: Heartbeat): boolean {
@@ -200,7 +214,10 @@ function availableFor(group: Group, member: Consumer): PartitionKey[] {
   const missing = member.target.filter((key) => !member.held.has(key));
   if (missing.length === 0) return missing;
   const all = [...group.consumers.values()];
-  return missing.filter((key) => !all.some(({ held }) => held.has(key)));
+  const leased = new Set(
+    all.flatMap(({ leases }) => Array.from(leases?.held.values() ?? [], ([key]) => key)),
+  );
+  return missing.filter((key) => !leased.has(key) && !all.some(({ held }) => held.has(key)));
 }
 
 export function assignmentOf({ epoch, held, revoking, target }: Consumer): Assignment {
@@ -221,11 +238,15 @@ export function reassign(state: QueueState, group: Group): void {
   );
   group.epoch++;
   group.phase = members.length === 0 ? "Empty" : "Stable";
-  for (const member of members) member.target = [];
+  for (const member of members) {
+    member.target = [];
+    if (member.leases) member.epoch = group.epoch;
+  }
   for (const name of [...new Set(members.flatMap(({ topics }) => topics))].toSorted()) {
     const topic = state.topics.get(name);
     if (!topic) continue;
-    const readers = members.filter(({ topics }) => topics.includes(name));
+    const readers = members.filter(({ topics, leases }) => !leases && topics.includes(name));
+    if (readers.length === 0) continue;
     if (group.protocol === "range") shareByRange(keysOf(topic), readers);
     else shareEvenly(keysOf(topic), readers, before);
   }

@@ -1,6 +1,6 @@
 // A group's position in a partition: the next offset to read, and the unfinished jobs before it.
-// Kafka clients set positions with `commitOffsets`. Quorate's own members lease a partition with
-// `take` and then report their progress with `advance`.
+// Kafka clients set positions with `commitOffsets`. Quorate's subscribers lease a partition with
+// `take` and then report their progress with `advance`. So do the workers of earlier versions.
 import { QueueError } from "../queue-error.ts";
 import { type Identity, requireGeneration } from "./classic-group.ts";
 import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
@@ -16,6 +16,7 @@ import {
   type Position,
   type QueueState,
   sizeOf,
+  splitKey,
   stableOf,
   type Step,
   topicOf,
@@ -155,7 +156,7 @@ export function take(
  * Positions a group that is new to a topic at the end of all its partitions, atomically. A partition
  * that has no position afterwards was added later, so the group reads it from the start.
  */
-function startAtEnd(
+export function startAtEnd(
   state: QueueState,
   positions: Group["positions"],
   keys: readonly PartitionKey[],
@@ -187,16 +188,50 @@ export function advance(
   }
 }
 
-/** Finishes a job and appends its dead letter, a batch of one record, atomically and once. */
-export function bury(
-  step: Step,
-  letter: Lease & { readonly offset: number; readonly topic: string; readonly batch: Buffer },
-): void {
+export interface DeadLetterBatch {
+  /** The job's partition and offset. */
+  readonly key: PartitionKey;
+  readonly offset: number;
+  /** The dead-letter topic. */
+  readonly topic: string;
+  /** A batch of one record. */
+  readonly batch: Buffer;
+}
+
+/** Same as `buryJob`, for a worker that owns the partition. */
+export function bury(step: Step, letter: Lease & DeadLetterBatch): void {
+  storeDeadLetter(step, requireLease(step.state, letter).jobs, letter);
+}
+
+/** Finishes a job and appends its dead letter, unless it has finished already. */
+export function storeDeadLetter(step: Step, jobs: Position["jobs"], letter: DeadLetterBatch): void {
   const { state } = step;
-  const { jobs } = requireLease(state, letter);
   const { id, partitions } = topicOf(state, letter.topic);
   const key = keyOf(id, partitionOf(state, letter.key).index % partitions);
   if (jobs?.delete(letter.offset)) step.store(key, partitionOf(state, key).end++, letter.batch);
+}
+
+/** Returns the oldest job of a partition that a group has not finished. It may still be unread. */
+export function oldestJob(
+  state: QueueState,
+  key: PartitionKey,
+): { readonly group: string; readonly offset: number } | undefined {
+  const partition = partitionOf(state, key);
+  // Workers position their group in every partition, so this one stands for those added later.
+  const firstKey = keyOf(splitKey(key)[0], 0);
+  let oldest;
+  for (const [group, { protocolType, positions, consumers }] of state.groups) {
+    if (protocolType !== "worker") continue;
+    const position = positions.get(key);
+    const isReading = [...consumers.values()].some(({ topics }) =>
+      topics.includes(partition.topic),
+    );
+    if (!position && !positions.has(firstKey) && !isReading) continue;
+    let offset = nextOffsetOf(partition, position);
+    for (const each of position?.jobs?.keys() ?? []) if (each < offset) offset = each;
+    if (offset < (oldest?.offset ?? Infinity)) oldest = { group, offset };
+  }
+  return oldest;
 }
 
 function requireHolder(state: QueueState, { group: name, member, key }: Lease): Group {

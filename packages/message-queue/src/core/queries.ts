@@ -67,11 +67,9 @@ export function lag(state: QueueState, { name }: { readonly name: string }): Par
   const group = state.groups.get(name);
   if (!group || name === DEAD_LETTER_GROUP)
     throw new QueueError("unknown-group", `the group ${JSON.stringify(name)} does not exist`);
-  const known = [
-    ...group.positions.keys(),
-    ...[...group.consumers.values()].flatMap(({ target }) => target),
-  ];
-  const names = new Set(known.map((key) => partitionOf(state, key).topic));
+  const names = new Set([...group.positions.keys()].map((key) => partitionOf(state, key).topic));
+  for (const { topics: subscribed } of group.consumers.values())
+    for (const each of subscribed) if (state.topics.has(each)) names.add(each);
   const keys = [...names].toSorted().flatMap((each) => keysOf(topicOf(state, each)));
   return keys.map((key) => {
     const partition = partitionOf(state, key);

@@ -42,7 +42,10 @@ export interface Step {
 /** `TOPIC_ID/INDEX`. With the ID, a recreated topic shares nothing with the deleted one. */
 export type PartitionKey = string;
 
-/** Rules for removing a topic's messages. Without a rule, messages are retained forever. */
+/**
+ * Rules for removing a topic's messages. Without a rule, messages are retained forever. No rule
+ * removes a job that a group of workers has not finished.
+ */
 export interface Retention {
   /** Removes messages this many ms after they were stored, regardless of their timestamps. */
   readonly ageMs?: number | undefined;
@@ -146,6 +149,8 @@ export interface Group {
   /** Members that use KIP-848, which include Quorate's subscribers and workers. */
   readonly consumers: Map<string, Consumer>;
   readonly positions: Map<PartitionKey, Position>;
+  /** The number of `dispatchJobs` commands so far, by topic. */
+  dispatches?: Map<string, number>;
 }
 
 export interface Member {
@@ -177,6 +182,19 @@ export interface Consumer extends Member {
   readonly held: Map<PartitionKey, number>;
   /** The owned partitions that the member must release. */
   revoking: readonly PartitionKey[];
+  /** Set for a worker, which holds jobs instead of partitions. */
+  readonly leases?: Leases | undefined;
+}
+
+export interface Leases {
+  /** The worker's limit of attempts. */
+  readonly attempts: number;
+  /** The number of the last grant of jobs. */
+  grants: number;
+  readonly held: Map<
+    string,
+    readonly [key: PartitionKey, offset: number, keyHash: number, grant: number]
+  >;
 }
 
 /** A group's progress in a partition. */
@@ -196,7 +214,7 @@ export interface Position {
 
 /**
  * An unfinished job. It waits until `dueAtMs` but at most `delayMs`, because the clock that set the
- * time may be ahead. `interruptions` is set for a job that may have crashed its worker.
+ * time may be ahead. `interruptions` counts the workers that died since its last failed attempt.
  */
 export type JobState = readonly [
   attempts: number,

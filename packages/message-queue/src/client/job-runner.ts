@@ -1,0 +1,144 @@
+import { backoffBoundMs } from "@quorate/runtime";
+import type { JobLocation, JobResult } from "../core/job-leases.ts";
+import { splitKey } from "../core/state.ts";
+import type { LeasedJob } from "../jobs/job-planner.ts";
+import { hasCode, isTransient } from "../queue-error.ts";
+import { missedWarning } from "./claim.ts";
+import { deadLetter, describeFailure, type FailedJob } from "./job-failure.ts";
+import { JobRun } from "./job-run.ts";
+import type { LeaderLink } from "./leader-link.ts";
+import type { WorkSettings } from "./worker.ts";
+
+/** Beyond this many abandoned handlers, each further one occupies its slot until it returns. */
+export const MAX_ABANDONED_HANDLERS = 1_000;
+
+/** A result that the queue has not confirmed, with the member ID under which the job was leased. */
+export type PendingResult = readonly [...JobLocation, result: JobResult, member: string];
+
+interface RunnerContext {
+  readonly link: LeaderLink;
+  readonly topic: string;
+  readonly settings: WorkSettings;
+  /** Aborts when a stopping worker gives up on the queue. */
+  readonly disconnected: AbortSignal;
+  handle(job: FailedJob["job"], attempt: number, run: JobRun): unknown;
+  warn(warning: Error): void;
+  /** Called when a job has ended or a slot has become free. */
+  onChange(): void;
+  /** Called with an error that a retry cannot fix. */
+  onFailure(error: unknown): void;
+}
+
+/** Runs the jobs that a worker has leased, and collects their results. */
+export class JobRunner {
+  readonly results: PendingResult[] = [];
+  /** The number of handlers that are still running although their jobs have been abandoned. */
+  abandoned = 0;
+  /** The number of jobs that have no result yet. */
+  active = 0;
+  readonly #context: RunnerContext;
+  readonly #runs = new Set<JobRun>();
+
+  constructor(context: RunnerContext) {
+    this.#context = context;
+  }
+
+  get freeSlots(): number {
+    const occupied = this.active + Math.max(0, this.abandoned - MAX_ABANDONED_HANDLERS);
+    return Math.max(0, this.#context.settings.concurrency - occupied);
+  }
+
+  async start(job: LeasedJob, member: string): Promise<void> {
+    this.active++;
+    let result: JobResult | undefined = "returned";
+    try {
+      result = await this.#attempt(job, member);
+    } catch (error) {
+      // The dead letter was not stored, so the job runs again.
+      const isExpected = isTransient(error) || hasCode(error, "revoked", "closed", "unknown-topic");
+      if (!isExpected) this.#context.onFailure(error);
+    }
+    if (result !== undefined) this.results.push([job.key, job.offset, result, member]);
+    this.active--;
+    this.#context.onChange();
+  }
+
+  /** Aborts the signals of the running jobs. */
+  abortAll(): void {
+    for (const run of this.#runs) run.abort();
+  }
+
+  /** Stops waiting for the running jobs. */
+  abandonAll(): void {
+    for (const run of this.#runs) run.abandon();
+  }
+
+  /** Resolves with undefined for a job that has become a dead letter. */
+  async #attempt(leased: LeasedJob, member: string): Promise<JobResult | undefined> {
+    const context = this.#context;
+    const { settings } = context;
+    const { clock, random } = context.link.options;
+    const { key, offset, record } = leased;
+    if (!record) {
+      context.warn(missedWarning(settings.group, key, offset, offset));
+      return null;
+    }
+    const job = { key, offset, record, state: this.#stateOf(leased) };
+    const [attempts, , , interruptions = 0] = job.state;
+    if (attempts >= settings.attempts) {
+      const error = interruptions
+        ? "its worker died or lost its session while the job was running alone"
+        : "the job had already used all the attempts that this worker allows";
+      return this.#deadLetter({ job, member, attempts, error });
+    }
+    const attempt = attempts + 1;
+    const run = new JobRun();
+    this.#runs.add(run);
+    const returned = run.start(() => context.handle(job, attempt, run), clock, settings.timeoutMs);
+    const outcome = await run.outcome;
+    this.#runs.delete(run);
+    if (!run.hasReturned) this.#trackAbandoned(returned);
+    if (outcome.kind === "succeeded") return null;
+    const name = `job ${context.topic}/${splitKey(key)[1]}/${offset}`;
+    if (outcome.kind === "abandoned") {
+      const problem =
+        "was still running when the worker stopped; it was abandoned and will run again";
+      context.warn(new Error(`${name} ${problem}`));
+    }
+    if (outcome.kind !== "failed") return "returned";
+    const { error } = outcome;
+    if (attempt >= settings.attempts)
+      return this.#deadLetter({ job, member, attempts: attempt, error });
+    const boundMs = backoffBoundMs(settings.backoffMs, attempt - 1, settings.maxBackoffMs);
+    const delayMs = Math.ceil(boundMs * (1 - random.next() / 4));
+    const problem = `failed in attempt ${attempt} of ${settings.attempts}, and is retried in ${delayMs} ms`;
+    const reason = JSON.stringify(describeFailure(error));
+    context.warn(new Error(`${name} ${problem}: ${reason}`, { cause: error }));
+    return [attempt, delayMs];
+  }
+
+  /** The first version stored a running job as `[attempt]`. */
+  #stateOf({ state }: LeasedJob): LeasedJob["state"] {
+    if (state.length > 1 || state[0] === 0) return state;
+    return [Math.min(state[0], this.#context.settings.attempts - 1), 0, 0, 1];
+  }
+
+  #trackAbandoned(returned: Promise<void>): void {
+    const context = this.#context;
+    if (++this.abandoned > MAX_ABANDONED_HANDLERS) {
+      const problem = `more than ${MAX_ABANDONED_HANDLERS} abandoned handlers of "${context.topic}" are still running`;
+      context.warn(new Error(`${problem}, so each further one keeps its slot; honor job.signal`));
+    }
+    void returned.then(() => {
+      this.abandoned--;
+      context.onChange();
+    });
+  }
+
+  async #deadLetter(failed: FailedJob): Promise<undefined> {
+    const { link, topic, settings, disconnected: signal, warn } = this.#context;
+    const { group, deadLetters } = settings;
+    warn(await deadLetter({ link, topic, group, deadLetters, signal }, failed));
+    return undefined;
+  }
+}

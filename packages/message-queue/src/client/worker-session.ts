@@ -1,0 +1,203 @@
+import { pause } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+import { randomId } from "../broker.ts";
+import { type ExchangeResponse, MAX_RESULTS, type WorkerIdentity } from "../jobs/dispatcher.ts";
+import { hasCode, isTransient, QueueError } from "../queue-error.ts";
+import { missedWarning } from "./claim.ts";
+import type { JobRunner } from "./job-runner.ts";
+import type { LeaderLink } from "./leader-link.ts";
+import { findTopic, LEAVE_TIMEOUT_MS } from "./membership.ts";
+import type { WorkSettings } from "./worker.ts";
+
+const HEARTBEAT_MS = 1_000;
+/** A join that takes longer causes a warning. */
+const JOIN_WARNING_MS = 5_000;
+
+interface SessionContext {
+  readonly link: LeaderLink;
+  readonly topic: string;
+  readonly settings: WorkSettings;
+  readonly runner: JobRunner;
+  readonly stopping: AbortSignal;
+  /** Aborts when a stopping worker gives up on the queue. */
+  readonly disconnected: AbortSignal;
+  warn(warning: Error): void;
+}
+
+/**
+ * A worker's conversation with the queue. One exchange is in flight at a time. It reports all
+ * results since the last one, leases jobs for the free slots, and renews the session.
+ */
+export class WorkerSession {
+  readonly #context: SessionContext;
+  #identity: WorkerIdentity;
+  #received = 0;
+  /** Whether an exchange is due before the next heartbeat. */
+  #isDue = false;
+  #resume: () => void = () => {};
+  #isWaitingForJobs = false;
+
+  constructor(context: SessionContext) {
+    this.#context = context;
+    this.#identity = { group: context.settings.group, topic: context.topic, member: "" };
+  }
+
+  /** Starts the next exchange as soon as possible. */
+  wake(): void {
+    this.#isDue = true;
+    this.#resume();
+  }
+
+  /** Resolves when the worker is stopping and the queue has all its results. */
+  async run(): Promise<void> {
+    const { link, topic, settings, stopping } = this.#context;
+    const { id } = await findTopic(link, topic, settings, stopping);
+    // Every message of a topic that was created again is newer than this worker.
+    const skips = settings.from === "latest" ? id : undefined;
+    do {
+      if (!stopping.aborted) await this.#join(skips);
+      await this.#exchangeWhileMember();
+    } while (!this.#isFinished());
+  }
+
+  /** Leaves the group. If that times out, the worker is removed when its session expires. */
+  async leave(): Promise<void> {
+    const { link, runner, warn } = this.#context;
+    const { group, member } = this.#identity;
+    const options = { timeoutMs: LEAVE_TIMEOUT_MS };
+    if (member)
+      await link.call("removeMembers", { group, members: [member] }, options).catch(() => {});
+    const unreported = runner.results.filter(([, , result]) => result === null).length;
+    if (unreported === 0) return;
+    const message = `the worker stopped before the queue confirmed the success of ${unreported} of its jobs, so they may run again`;
+    warn(new QueueError("unknown", message));
+  }
+
+  #isFinished(): boolean {
+    const { runner, stopping, disconnected } = this.#context;
+    if (disconnected.aborted) return true;
+    return stopping.aborted && runner.active === 0 && runner.results.length === 0;
+  }
+
+  /** Each session has its own member ID, so that no late call of an earlier one affects it. */
+  async #join(skips: string | undefined): Promise<void> {
+    const { link, settings, stopping: signal, warn } = this.#context;
+    const { clock, random, transport } = link.options;
+    this.#identity = { ...this.#identity, member: randomId(random) };
+    this.#received = 0;
+    const { attempts, sessionTimeoutMs: sessionMs } = settings;
+    const process = { host: transport.nodeId, life: link.life };
+    const join = { ...this.#identity, ...process, sessionMs, attempts, skips };
+    for (let hasWarned = false; ; hasWarned = true) {
+      try {
+        return await link.call("joinWorker", join, { timeoutMs: JOIN_WARNING_MS, signal });
+      } catch (cause) {
+        if (signal.aborted) return;
+        const isOld = hasCode(cause, "invalid-option") && messageOf(cause).includes("unknown call");
+        if (!isOld && !isTransient(cause)) throw cause;
+        const problem = isOld ? "upgrade the nodes of the queue" : messageOf(cause);
+        const message = `${this.#describe()} cannot join yet and keeps retrying: ${problem}`;
+        if (!hasWarned) warn(new QueueError("unavailable", message, { cause }));
+        if (isOld) await pause(clock, HEARTBEAT_MS, [signal]);
+      }
+    }
+  }
+
+  async #exchangeWhileMember(): Promise<void> {
+    const { link, settings, runner } = this.#context;
+    const { clock } = link.options;
+    const sessionMs = settings.sessionTimeoutMs;
+    /** When the last acknowledged exchange was sent. Infinity once the session may have expired. */
+    let renewedAtMs = clock.now();
+    while (!this.#isFinished()) {
+      const sentAtMs = clock.now();
+      this.#isDue = false;
+      const response = await this.#exchange();
+      if (response?.grant !== undefined) {
+        renewedAtMs = sentAtMs;
+        this.#received = response.grant;
+        this.#accept(response);
+      } else if (response) {
+        const cause = "it missed sessionTimeoutMs, for example because the event loop was blocked";
+        if (renewedAtMs !== Infinity) this.#loseJobs(cause);
+        renewedAtMs = Infinity;
+        // A stopping worker stays only to report successes.
+        if (!this.#context.stopping.aborted) return;
+      } else if (clock.now() - renewedAtMs >= sessionMs) {
+        this.#loseJobs(`no heartbeat was acknowledged for ${sessionMs} ms`);
+        renewedAtMs = Infinity;
+      }
+      if (!response || this.#isDue || runner.results.length > 0 || this.#isFinished()) continue;
+      const woken = new Promise<void>((resolve) => (this.#resume = resolve));
+      await pause(clock, Math.min(HEARTBEAT_MS, sessionMs / 4), [link.closed], woken);
+    }
+  }
+
+  /** Resolves with undefined if the queue did not respond in time. */
+  async #exchange(): Promise<ExchangeResponse | undefined> {
+    const { link, settings, runner, stopping, disconnected: signal } = this.#context;
+    const sent = runner.results.slice(0, MAX_RESULTS);
+    const results = sent
+      .filter(([, , result, member]) => result === null || member === this.#identity.member)
+      .map(([key, offset, result]) => [key, offset, result] as const);
+    // Otherwise, the queue could grant the very jobs whose late successes this exchange reports.
+    const isLate = sent.some(([, , , member]) => member !== this.#identity.member);
+    const slots = stopping.aborted || isLate ? 0 : runner.freeSlots;
+    const exchange = { ...this.#identity, received: this.#received, results, slots };
+    try {
+      const timeoutMs = settings.sessionTimeoutMs / 3;
+      const response = await link.call("exchangeJobs", exchange, { timeoutMs, signal });
+      runner.results.splice(0, sent.length);
+      return response;
+    } catch (error) {
+      if (signal.aborted || isTransient(error)) return undefined;
+      throw error;
+    }
+  }
+
+  #accept({ jobs, missed = [] }: ExchangeResponse): void {
+    const { runner, stopping, warn } = this.#context;
+    const { group, topic, member } = this.#identity;
+    for (const range of missed) warn(missedWarning(group, ...range));
+    let interrupted = 0;
+    for (const job of jobs) {
+      if (stopping.aborted || runner.freeSlots === 0) {
+        runner.results.push([job.key, job.offset, "returned", member]);
+        continue;
+      }
+      if (job.state[3]) interrupted++;
+      void runner.start(job, member);
+    }
+    if (interrupted > 0) {
+      const taken = `${this.#describe()} has taken over ${interrupted} of the jobs of "${topic}"`;
+      warn(new Error(`${taken}, because their worker died or lost its session`));
+    }
+    if (runner.freeSlots > 0 && !stopping.aborted) void this.#waitForJobs();
+  }
+
+  async #waitForJobs(): Promise<void> {
+    if (this.#isWaitingForJobs) return;
+    const { link, stopping: signal } = this.#context;
+    this.#isWaitingForJobs = true;
+    // After a failure, the next heartbeat asks for jobs and reports a permanent error.
+    const isWoken = await link
+      .call("waitForJobs", this.#identity, { signal, timeoutMs: Infinity })
+      .then(
+        () => true,
+        () => false,
+      );
+    this.#isWaitingForJobs = false;
+    if (isWoken) this.wake();
+  }
+
+  #loseJobs(cause: string): void {
+    const { runner, stopping, warn } = this.#context;
+    runner.abortAll();
+    const next = stopping.aborted ? "" : " and will rejoin";
+    warn(new QueueError("revoked", `${this.#describe()} lost its jobs${next}: ${cause}`));
+  }
+
+  #describe(): string {
+    return `a worker of the group ${JSON.stringify(this.#identity.group)}`;
+  }
+}

@@ -1,0 +1,77 @@
+import type { Clock, Random } from "@quorate/runtime";
+import { MinHeap } from "@quorate/runtime/min-heap";
+import { SUSPECT_INTERRUPTIONS } from "../core/job-leases.ts";
+import type { JobState, PartitionKey } from "../core/state.ts";
+
+export interface WaitingJob {
+  readonly key: PartitionKey;
+  readonly offset: number;
+  readonly state: JobState;
+}
+
+type Ranked = WaitingJob & { readonly rank: number };
+
+/** Due jobs that are sorted at a time. */
+const MAX_COLLECTED = 20_000;
+
+const byOffset = (a: WaitingJob, b: WaitingJob): boolean => a.offset < b.offset;
+const byRank = (a: Ranked, b: Ranked): boolean => a.rank < b.rank;
+
+/**
+ * Returns how long a job still has to wait, in ms. The wait is at most the job's delay, because the
+ * clock that set its due time may be ahead.
+ */
+export function remainingWaitMs([, dueAtMs = 0, delayMs = 0]: JobState, clock: Clock): number {
+  return Math.max(0, Math.min(delayMs, dueAtMs - clock.wallTime()));
+}
+
+/** The leader's index of the jobs that a group has read from a topic, and that no worker holds. */
+export class WaitingJobs {
+  /** Jobs without a due time, such as those that a worker gave back. */
+  readonly ready: MinHeap<WaitingJob> = new MinHeap(byOffset);
+  /** The least suspected job comes first. */
+  readonly suspects: MinHeap<Ranked> = new MinHeap(byRank);
+  /** Jobs that wait for an earlier job with the same message key, by the key's hash. */
+  readonly blocked: Map<number, MinHeap<WaitingJob>> = new Map();
+  /** Ranked by due time on the monotonic clock. */
+  readonly #timed = new MinHeap(byRank);
+  /** Due jobs in descending order of offsets, so that taking them reads no batch twice. */
+  #due: WaitingJob[] = [];
+  readonly #env: { readonly clock: Clock; readonly random: Random };
+
+  constructor(env: { readonly clock: Clock; readonly random: Random }) {
+    this.#env = env;
+  }
+
+  /** Time until a delayed or retrying job is due, in ms. */
+  get nextDueInMs(): number {
+    if (this.#due.length > 0) return 0;
+    return (this.#timed.peek()?.rank ?? Infinity) - this.#env.clock.now();
+  }
+
+  add(job: WaitingJob): void {
+    const { clock, random } = this.#env;
+    const [, dueAtMs = 0, , interruptions = 0] = job.state;
+    if (interruptions >= SUSPECT_INTERRUPTIONS) {
+      // In a fixed order, a job that hangs could always come first and share the blame.
+      this.suspects.push({ ...job, rank: interruptions + random.next() });
+    } else if (dueAtMs === 0) this.ready.push(job);
+    else this.#timed.push({ ...job, rank: clock.now() + remainingWaitMs(job.state, clock) });
+  }
+
+  block(keyHash: number, job: WaitingJob): void {
+    const jobs = this.blocked.get(keyHash) ?? new MinHeap(byOffset);
+    this.blocked.set(keyHash, jobs);
+    jobs.push(job);
+  }
+
+  takeDue(): WaitingJob | undefined {
+    if (this.#due.length === 0) {
+      const nowMs = this.#env.clock.now();
+      while (this.#due.length < MAX_COLLECTED && (this.#timed.peek()?.rank ?? Infinity) <= nowMs)
+        this.#due.push(this.#timed.pop()!);
+      this.#due.sort((a, b) => (a.key === b.key ? b.offset - a.offset : a.key < b.key ? 1 : -1));
+    }
+    return this.#due.pop();
+  }
+}
