@@ -16,6 +16,7 @@ const PACKAGES = [
   "paxos",
   "kv",
   "distributed-lock",
+  "message-queue",
 ];
 
 /** Bundles a program with the sources of the packages under `root`. */
@@ -33,7 +34,7 @@ async function bundle(program, root, outfile) {
     platform: "node",
     format: "esm",
     target: "node20",
-    nodePaths: [join(ROOT, "packages/kv/node_modules")],
+    nodePaths: ["kv", "message-queue"].map((name) => join(ROOT, "packages", name, "node_modules")),
     plugins: [{ name: "sources", setup: (it) => it.onResolve({ filter: /^@quorate\// }, resolve) }],
   });
 }

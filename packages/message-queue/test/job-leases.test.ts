@@ -21,7 +21,8 @@ describe("workers that share one partition", () => {
   it("abort, repeat and delay no job in a rolling deployment", async () => {
     const { clock, connect, publish, sleep, run, lag } = await virtualQueue();
     await publish(upTo(3_000));
-    const [started, aborted, stops] = [[], [], []];
+    const [started, aborted] = [[], []];
+    const stops: Promise<void>[] = [];
     const start = async () => {
       const app = Object.assign(await connect(), { running: 0 });
       const worker = app.work({ concurrency: 4, graceMs: 40_000 }, async ({ value, signal }) => {

@@ -22,7 +22,7 @@ interface RunnerContext {
   /** Aborts when a stopping worker gives up on the queue. */
   readonly disconnected: AbortSignal;
   handle(job: FailedJob["job"], attempt: number, run: JobRun): unknown;
-  warn(warning: Error): void;
+  readonly warn: (warning: Error) => void;
   /** Called when a job has ended or a slot has become free. */
   onChange(): void;
   /** Called with an error that a retry cannot fix. */

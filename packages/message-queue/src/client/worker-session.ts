@@ -21,7 +21,7 @@ interface SessionContext {
   readonly stopping: AbortSignal;
   /** Aborts when a stopping worker gives up on the queue. */
   readonly disconnected: AbortSignal;
-  warn(warning: Error): void;
+  readonly warn: (warning: Error) => void;
 }
 
 /**

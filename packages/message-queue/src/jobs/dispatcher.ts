@@ -25,8 +25,8 @@ export interface ExchangeResponse {
 
 interface Request {
   readonly exchange: Exchange;
-  resolve(response: ExchangeResponse): void;
-  reject(error: unknown): void;
+  readonly resolve: (response: ExchangeResponse) => void;
+  readonly reject: (error: unknown) => void;
 }
 
 /** Results in one exchange. A round takes no further exchange once it has this many. */
@@ -47,7 +47,7 @@ export class Dispatcher {
   readonly #trials = new Map<string, Trial>();
   readonly #requests: Request[] = [];
   /** The workers with free slots, longest waiting first. */
-  readonly #idle = new Set<{ readonly member: string; wake(): void }>();
+  readonly #idle = new Set<{ readonly member: string; wake: () => void }>();
   #planner: JobPlanner | undefined;
   #dueTimer: Timer | undefined;
   #isBusy = false;
