@@ -8,6 +8,7 @@ import { ByteWriter } from "./codec/byte-writer.ts";
 import { decodeCommand } from "./codec/decode-operation.ts";
 import { checkLength } from "./codec/encode-operation.ts";
 import { writeResult } from "./codec/encode-result.ts";
+import { requireKnownEntry } from "./command-versions.ts";
 import type { StoreEngine, StoreReads } from "./engine/store-engine.ts";
 import { MemoryEngine } from "./engine/memory-engine.ts";
 import type { Entry } from "./history/entry.ts";
@@ -171,7 +172,9 @@ export class KvStateMachine implements StateMachine {
     return () => void this.#listeners.delete(listener);
   }
 
+  /** @throws {ReplicationError} `version-mismatch`, before any change, for a newer version's entry. */
   apply(entries: readonly Committed[]): Uint8Array[] {
+    for (const { command } of entries) requireKnownEntry(command);
     const store = this.#store;
     return store.engine.batch(() => {
       const results = entries.map(({ index, command }) =>

@@ -4,11 +4,13 @@ import {
   type ReplicatedLog,
   ReplicationError,
 } from "@quorate/replication";
+import { VersionGate } from "@quorate/replication/driver";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
+import { COMMAND_VERSIONS, isFromNewerClient, versionedNameOf } from "./command-versions.ts";
 import { holdsOf, WriteGate } from "./cut/write-gate.ts";
 import { validate } from "./kv-error.ts";
 import type { KvStateMachine } from "./kv-state-machine.ts";
@@ -26,6 +28,7 @@ import { WatchServer } from "./watch/watch-server.ts";
 const MAX_WATCH_MESSAGE_BYTES = 4_194_304;
 /** How long `stop` waits for requests in flight. */
 const DRAIN_TIMEOUT_MS = 5_000;
+const UNSUPPORTED: Reply = { kind: "refused", code: "unsupported-version" };
 
 /** Options for `serveKv`. */
 export interface ServeKvOptions {
@@ -76,6 +79,8 @@ export interface KvServer extends AsyncDisposable {
    * transport afterwards.
    */
   stop(): Promise<void>;
+  /** After a command was rejected because of older nodes, names them until they are upgraded. */
+  explain(): string[];
 }
 
 const RULES: OptionRules<ServeKvOptions> = {
@@ -92,6 +97,7 @@ interface Served {
   readonly leases: LeaseKeeper;
   readonly reads: Readonly<Record<ReadConsistency, ReadBatcher>>;
   readonly gate: WriteGate;
+  readonly versions: VersionGate;
   /** The replies that are still being prepared. */
   readonly inFlight: Set<Promise<unknown>>;
 }
@@ -115,6 +121,14 @@ export function serveKv(
   validate.argument("transport", transport, TRANSPORT);
   const { store, watchMessageBytes = 1_048_576 } = validate.options("serveKv", options, RULES);
   const protocol = protocolOf(store);
+  const versions = new VersionGate({
+    log,
+    transport,
+    clock,
+    versions: COMMAND_VERSIONS,
+    protocol: `${protocol}/version`,
+    earlyProtocols: [protocol, holdsOf(protocol)],
+  });
   const keeper = leases ?? new LeaseKeeper(log, log.machine, { clock });
   const hub = watches ?? new WatchHub(log.machine);
   const reads = {
@@ -122,9 +136,9 @@ export function serveKv(
     stale: new ReadBatcher(log, "stale"),
   };
   const gate = new WriteGate(clock);
-  const served: Served = { log, leases: keeper, reads, gate, inFlight: new Set() };
+  const served: Served = { log, leases: keeper, reads, gate, versions, inFlight: new Set() };
   const watchServer = new WatchServer(log, hub, { clock, maxMessageBytes: watchMessageBytes });
-  const cleanups: (() => void)[] = [() => gate.open()];
+  const cleanups: (() => void)[] = [() => gate.open(), () => versions.stop()];
   if (!leases) cleanups.push(() => keeper.stop());
   if (!watches) cleanups.push(() => hub.stop());
   cleanups.push(() => watchServer.stop());
@@ -144,7 +158,11 @@ export function serveKv(
     close();
     return pause(clock, DRAIN_TIMEOUT_MS, [], Promise.allSettled(served.inFlight));
   };
-  return Object.assign(close, { stop, [Symbol.asyncDispose]: stop });
+  return Object.assign(close, {
+    stop,
+    explain: () => versions.explain(),
+    [Symbol.asyncDispose]: stop,
+  });
 }
 
 function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array> | Uint8Array {
@@ -193,7 +211,7 @@ function dispatch(served: Served, request: Request, replies: ReplyBatch, at: num
 }
 
 function handleRequest(
-  { log, leases, gate }: Served,
+  { log, leases, gate, versions }: Served,
   request: Exclude<Request, { readonly kind: "read" }>,
 ): Promise<Reply> {
   const { timeoutMs } = request;
@@ -202,7 +220,12 @@ function handleRequest(
       const { sessionId, sequence, answeredBelow, command } = request;
       const session = { sessionId, sequence, answeredBelow };
       const propose = (): Promise<Outcome> => log.propose(command, { session, timeoutMs });
-      return (gate.opened?.then(propose) ?? propose()).then(proposalReply);
+      const write = (): Promise<Reply> =>
+        (gate.opened?.then(propose) ?? propose()).then(proposalReply);
+      if (isFromNewerClient(command)) return Promise.resolve(UNSUPPORTED);
+      const name = versionedNameOf(command);
+      if (name === undefined) return write();
+      return versions.refresh().then(() => (versions.obstacleTo(name) ? UNSUPPORTED : write()));
     }
     case "open-session": {
       const { nonce } = request;

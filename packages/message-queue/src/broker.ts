@@ -1,5 +1,6 @@
 import type { RaftNode } from "@quorate/raft";
 import { type ProposeOptions, ReplicationError } from "@quorate/replication";
+import type { VersionGate } from "@quorate/replication/driver";
 import { type Clock, FileSystemError, pause, type Random } from "@quorate/runtime";
 import { type BackupCalls, captureBackup, readBackup } from "./backup/backup-source.ts";
 import { CompactionHolds } from "./backup/compaction-holds.ts";
@@ -9,7 +10,6 @@ import { Deadlines } from "./core/deadlines.ts";
 import { readJobs } from "./core/job-pages.ts";
 import * as queries from "./core/queries.ts";
 import {
-  COMMAND_VERSION,
   type PartitionKey,
   partitionOf,
   type QueueState,
@@ -23,9 +23,9 @@ import {
   type ExchangeResponse,
   type WorkerIdentity,
 } from "./jobs/dispatcher.ts";
-import { type CallResponse, pack, unpack, valueOf } from "./packing.ts";
+import { type CallResponse, unpack, valueOf } from "./packing.ts";
 import { hasCode, QueueError } from "./queue-error.ts";
-import type { Commands, QueueMachine } from "./storage/queue-machine.ts";
+import { type Commands, packCommand, type QueueMachine } from "./storage/queue-machine.ts";
 import { ChangeTracker, type TopicChanges, type WatchRequest } from "./topic-changes.ts";
 
 interface FetchRequest extends Wanted {
@@ -75,6 +75,7 @@ export class Broker {
   readonly raft: RaftNode<QueueMachine>;
   readonly env: BrokerEnvironment;
   readonly nodeId: string;
+  readonly versions: VersionGate;
   /** The leader, as far as this node knows. */
   leader: string | undefined;
   deadlines: Deadlines = new Deadlines();
@@ -86,10 +87,16 @@ export class Broker {
   /** By topic ID, for the topics that members watch. */
   readonly #trackers = new Map<string, ChangeTracker>();
 
-  constructor(raft: RaftNode<QueueMachine>, nodeId: string, env: BrokerEnvironment) {
+  constructor(
+    raft: RaftNode<QueueMachine>,
+    nodeId: string,
+    env: BrokerEnvironment,
+    versions: VersionGate,
+  ) {
     this.raft = raft;
     this.nodeId = nodeId;
     this.env = env;
+    this.versions = versions;
     raft.machine.onChange = (subject) => this.#onChange(subject);
     raft.machine.onUnreadable = (error) => void this.#unreadable(error);
     raft.onLeader((leader) => this.follow(leader));
@@ -164,8 +171,11 @@ export class Broker {
     options?: ProposeOptions,
   ): Promise<Result<Name>> {
     this.raft.machine.requireCapacity(name);
-    const command = [name, Math.floor(this.env.clock.wallTime()), argument, COMMAND_VERSION];
-    const outcome = await this.raft.propose(pack(command), options);
+    const obstacle = this.versions.obstacleTo(name);
+    if (obstacle) throw new QueueError("unavailable", obstacle);
+    const atMs = Math.floor(this.env.clock.wallTime());
+    const command = packCommand(name, atMs, argument, this.versions.usable);
+    const outcome = await this.raft.propose(command, options);
     if (outcome.kind === "committed")
       return valueOf(unpack(outcome.result) as CallResponse) as Result<Name>;
     const { kind, reason } = outcome;

@@ -27,6 +27,7 @@ import { DiskAlarms } from "./storage/disk-alarms.ts";
 import { QueueMachine } from "./storage/queue-machine.ts";
 import { Reserve } from "./storage/reserve.ts";
 import { Upkeep } from "./upkeep.ts";
+import { createVersionGate } from "./version-gate.ts";
 
 export interface MessageQueueOptions
   extends ClientOptions, Pick<RaftOptions, "electionTimeoutMs" | "heartbeatMs" | "bootstrap"> {
@@ -126,7 +127,9 @@ export async function createMessageQueue(
     const reserve = await Reserve.open(fileSystem, hasDisk ? `${directory}/reserve` : undefined);
     const env = { transport, clock, random, fileSystem };
     const raft = await createLog({ ...settings, ...client, directory }, reserve, env);
-    const broker = new Broker(raft, transport.nodeId, { clock, random });
+    const versions = createVersionGate(raft, client.name, env);
+    cleanup.add(() => versions.stop());
+    const broker = new Broker(raft, transport.nodeId, { clock, random }, versions);
     const nodes = (): readonly string[] => raft.status().voters;
     cleanup.add(serveCalls(broker, transport, client.name));
     cleanup.add(raft.machine.options.alarms.listen(nodes));
@@ -268,6 +271,7 @@ export class MessageQueue extends QueueClient {
     });
     return [
       ...raft.explain(),
+      ...this.#broker.versions.explain(),
       ...(damage ? [damage] : []),
       ...raft.machine.options.alarms.explain(),
       ...this.#upkeep.problems,

@@ -108,7 +108,9 @@ export async function startKvNode(
     },
     beforeStop: () => server?.stop(),
   });
+  const explainMember = member.explain.bind(member);
   return Object.assign(member, {
+    explain: () => [...explainMember(), ...(server?.explain() ?? [])],
     backup: (path: string) => backUpNode(member, path, shared),
     restore: (path: string) => restoreNode(member, path, shared),
   });

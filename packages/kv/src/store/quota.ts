@@ -4,14 +4,14 @@ import { sizeOf, type Store } from "./store.ts";
 
 /** The size that a lease counts toward the quota. */
 const LEASE_BYTES = 64;
-const EXEMPT_KEY = "\0quota-exempt";
+export const EXEMPT_KEY = "\0quota-exempt";
 /** The most bytes that a transaction with `QUOTA_EXEMPT` can add to a full store. */
 const MAX_EXEMPT_BYTES = 65_536;
 
 /**
  * An always-true compare that makes a full store accept a small transaction, so that the store can
- * record that it gives data away. Replicas of earlier versions reject such a transaction, so all
- * replicas of a full store must be upgraded before it is sent.
+ * record that it gives data away. It is rejected with `unsupported-version` while a replica runs a
+ * version that does not know it.
  *
  * @internal
  */
@@ -56,12 +56,15 @@ export function checkSpace(store: Store, command: DecodedCommand, quotaBytes: nu
   if (cost === 0) return;
   const { isFull } = store;
   if (!isFull && store.bytes + cost <= quotaBytes) return;
-  const isSmallTransaction = command.kind === "transaction" && cost <= MAX_EXEMPT_BYTES;
-  if (isSmallTransaction && command.compares.some(({ key }) => key === EXEMPT_KEY)) return;
+  if (cost <= MAX_EXEMPT_BYTES && isQuotaExempt(command)) return;
   throw new KvError(
     "no-space",
     `the store is full: ${store.bytes} of ${quotaBytes} bytes are used`,
   );
+}
+
+export function isQuotaExempt(command: DecodedCommand): boolean {
+  return command.kind === "transaction" && command.compares.some(({ key }) => key === EXEMPT_KEY);
 }
 
 function sumOf(commands: readonly DecodedCommand[]): number {

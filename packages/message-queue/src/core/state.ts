@@ -31,8 +31,8 @@ export interface Step {
   /** The leader's wall clock when the command was proposed. */
   readonly atMs: number;
   /**
-   * The {@link COMMAND_VERSION} of the leader that proposed the command. A command whose effect has
-   * changed checks it, so that replaying an older log gives the same state as before.
+   * The {@link COMMAND_VERSION} that the nodes used when the command was proposed. A command whose
+   * effect has changed checks it, so that an older log or an older node gives the same state.
    */
   readonly version: number;
   /** Stores a batch whose first record has this offset. */
@@ -228,8 +228,8 @@ export interface BrokerAddress {
   readonly port: number;
 }
 
-/** Stored with each command. Log entries without a version have version 1. */
-export const COMMAND_VERSION = 2;
+/** The highest version that this node can apply. Log entries without a version have version 1. */
+export const COMMAND_VERSION = 3;
 
 const MAX_GROUPS = 100_000;
 const MAX_MEMBERS = 1_000;

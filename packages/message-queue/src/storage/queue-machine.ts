@@ -1,7 +1,10 @@
 import type { Committed, DurableState, StateMachine } from "@quorate/replication";
+import { newerVersionError } from "@quorate/replication/driver";
 import { type Clock, type FileSystem, makeDurableDirectory } from "@quorate/runtime";
+import { COMMAND_VERSIONS, LAST_UNAGREED_VERSION } from "../core/command-versions.ts";
 import * as commands from "../core/commands.ts";
 import {
+  COMMAND_VERSION,
   emptyState,
   type PartitionKey,
   partitionOf,
@@ -25,8 +28,29 @@ type Command = readonly [
   name: keyof Commands,
   atMs: number,
   argument: { readonly group?: string },
+  /** The version that decides the command's effect. */
   version?: number,
+  /** The highest version that the proposing node knew. */
+  proposerVersion?: number,
 ];
+
+/** The state, with the versions that the log's entries have recorded in it. */
+interface VersionedState extends QueueState {
+  /** The highest version that all nodes were found to know. */
+  agreedVersion?: number;
+  /** The `proposerVersion` of the command that first used the queue. */
+  firstVersion?: number;
+}
+
+/** Returns the log entry of a command. */
+export function packCommand(
+  name: keyof Commands,
+  atMs: number,
+  argument: unknown,
+  version: number,
+): Uint8Array {
+  return pack([name, atMs, argument, version, COMMAND_VERSION]);
+}
 
 export interface MachineOptions {
   readonly directory: string;
@@ -49,7 +73,7 @@ const MAX_UNWRITTEN_BYTES = 256 * 1_024 * 1_024;
  */
 export class QueueMachine implements StateMachine {
   readonly concurrentSnapshots: boolean = true;
-  state: QueueState = emptyState();
+  state: VersionedState = emptyState();
   /** Size of the batches that are waiting for a checkpoint. */
   unwrittenBytes = 0;
   /** Increases whenever the state may have changed. */
@@ -103,6 +127,15 @@ export class QueueMachine implements StateMachine {
     return machine;
   }
 
+  get agreedVersion(): number {
+    return this.state.agreedVersion ?? 0;
+  }
+
+  /** Whether the queue is unused, or was first used by a node of this version. */
+  get isNew(): boolean {
+    return isUnused(this.state) || this.state.firstVersion === COMMAND_VERSION;
+  }
+
   logOf(key: PartitionKey): PartitionLog {
     let log = this.#logs.get(key);
     if (!log) this.#logs.set(key, (log = new PartitionLog(this.#files)));
@@ -111,8 +144,13 @@ export class QueueMachine implements StateMachine {
 
   apply(entries: readonly Committed[]): Uint8Array[] {
     this.revision++;
-    return entries.map(({ command }) => {
-      const [name, atMs, argument, version = 1] = unpack(command) as Command;
+    // All are checked first, because a checkpoint must not contain a part of the entries.
+    const known = entries.map(({ command }) => requireKnown(unpack(command) as Command));
+    return known.map(([name, atMs, argument, proposed = 1, proposerVersion = 0]) => {
+      if (isUnused(this.state)) this.state.firstVersion = proposerVersion;
+      // A node that is still replaying its log may propose less than the agreed version.
+      const version = Math.max(proposed, this.agreedVersion);
+      if (version > LAST_UNAGREED_VERSION) this.state.agreedVersion = version;
       const store: Step["store"] = (key, offset, bytes) => {
         this.logOf(key).tail.push(batchAt(offset, bytes, atMs));
         this.unwrittenBytes += bytes.length;
@@ -184,7 +222,7 @@ export class QueueMachine implements StateMachine {
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.rewrite(async () => {
       const { state, logs } = await readSnapshot(chunks, this.#files, this.options);
-      this.state = state;
+      this.state = requireKnownState("the leader's snapshot", state);
       this.#logs = logs;
       this.#assumeCompacted();
       this.#notes = new Map();
@@ -315,7 +353,8 @@ export class QueueMachine implements StateMachine {
   }
 
   async #load({ state, notes, logs }: Checkpoint): Promise<void> {
-    this.state = (await unpackInSteps(state, this.options.clock)) as QueueState;
+    const stored = (await unpackInSteps(state, this.options.clock)) as QueueState;
+    this.state = requireKnownState(`the data in ${this.options.directory}`, stored);
     this.#notes = notes;
     for (const [key, stored] of logs) this.#logs.set(key, new PartitionLog(this.#files, stored));
     this.#assumeCompacted();
@@ -328,4 +367,22 @@ export class QueueMachine implements StateMachine {
       if (log) log.compactedUpTo = stableOf(partition);
     }
   }
+}
+
+/** @throws {ReplicationError} `version-mismatch`. */
+function requireKnown(command: Command): Command {
+  const [name, , , version = 1] = command;
+  if (version <= COMMAND_VERSION && Object.hasOwn(commands, name)) return command;
+  throw newerVersionError(`the command ${JSON.stringify(name)}`, version, COMMAND_VERSIONS);
+}
+
+/** @throws {ReplicationError} `version-mismatch`. */
+function requireKnownState(source: string, state: VersionedState): VersionedState {
+  const { agreedVersion = 0 } = state;
+  if (agreedVersion <= COMMAND_VERSION) return state;
+  throw newerVersionError(source, agreedVersion, COMMAND_VERSIONS);
+}
+
+function isUnused({ topics, groups, lastProducer }: QueueState): boolean {
+  return lastProducer === 0 && topics.size === 0 && groups.size === 0;
 }

@@ -42,6 +42,7 @@ export type {
 } from "./consensus-core.ts";
 export { ByteReader } from "../core/byte-reader.ts";
 export { ByteWriter } from "../core/byte-writer.ts";
+export { type CommandVersions, newerVersionError } from "./command-versions.ts";
 export { DrivenLog } from "./driven-log.ts";
 export type { ConsensusNode, NodeMetrics } from "./consensus-node.ts";
 export { ElectionTimer } from "./election-timer.ts";
@@ -90,6 +91,7 @@ export { SnapshotStore } from "./snapshot/snapshot-store.ts";
 export { startTicking } from "./start-ticking.ts";
 export { BIRTHS_RULE, parseStoredRecord } from "./stored-record.ts";
 export { trySend } from "./try-send.ts";
+export { VersionGate } from "./version-gate.ts";
 export { invariant, validate } from "../replication-error.ts";
 export type { Change, DrivenNode } from "../deprecated.ts";
 export type { Stalls } from "./stalls.ts";

@@ -1,0 +1,124 @@
+import { seededRandom } from "@quorate/runtime";
+import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { createRaftNode, WalStorage } from "@quorate/raft";
+import { createMemoryNetwork, type Transport } from "@quorate/transport";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { KINDS } from "../src/codec/wire-numbers.ts";
+import {
+  createKvClient,
+  encodeCommand,
+  type KvServer,
+  KvStateMachine,
+  QUOTA_EXEMPT,
+  serveKv,
+} from "../src/index.ts";
+import { decodeReplies } from "../src/protocol/reply-codec.ts";
+import { encodeRequests } from "../src/protocol/request-codec.ts";
+import { protocolOf } from "../src/protocol/store-protocol.ts";
+import { put } from "./machine.ts";
+
+const VOTERS = ["a", "b", "c"];
+/** The protocols that each kind of node does not serve. */
+const MISSING = { first: /\/(version|hold)$/, second: /\/version$/, current: /^$/ };
+const UNSUPPORTED = { kind: "rejected", reason: "unsupported-version" };
+
+/** Three nodes, of which `a` leads. `serve` makes a node look like an earlier version. */
+async function cluster() {
+  const clock = new VirtualClock();
+  const random = seededRandom("versions");
+  const network = createMemoryNetwork({}, { clock, random });
+  const settled = <T>(promise: Promise<T>): Promise<T> => clock.until(promise, 60_000);
+  const transports = new Map([...VOTERS, "client"].map((name) => [name, network.transport(name)]));
+  for (const transport of transports.values()) await transport.start();
+  const logs = new Map(
+    VOTERS.map((nodeId) => {
+      const options = { directory: "/kv", voters: VOTERS };
+      const storage = new WalStorage({ ...options, nodeId }, new MemoryFileSystem());
+      const parts = { transport: transports.get(nodeId)!, storage, clock, random };
+      return [nodeId, createRaftNode(options, { ...parts, machine: new KvStateMachine() })];
+    }),
+  );
+  const servers = new Map<string, KvServer>();
+  const serve = (name: string, version: keyof typeof MISSING): void => {
+    const transport = transports.get(name)!;
+    const limited = {
+      request: transport.request.bind(transport),
+      onStream: transport.onStream.bind(transport),
+      onRequest: (protocol, handler) =>
+        MISSING[version].test(protocol) ? () => {} : transport.onRequest(protocol, handler),
+    } as Transport;
+    servers.get(name)?.();
+    servers.set(name, serveKv(logs.get(name)!, limited, {}, { clock }));
+  };
+  for (const name of VOTERS) serve(name, "current");
+  await settled(Promise.all([...logs.values()].map((log) => log.start())));
+  const transport = transports.get("client")!;
+  const kv = createKvClient({ nodes: VOTERS }, { transport, clock, random });
+  await settled(kv.put("key", "value"));
+  const { leader } = logs.get("a")!.status();
+  if (leader !== "a") await settled(logs.get(leader!)!.transferLeadership("a"));
+  await settled(kv.put("key", "value"));
+  onTestFinished(async () => {
+    for (const server of servers.values()) server();
+    await settled(Promise.all([kv, ...logs.values()].map((each) => each.stop())));
+    await settled(Promise.all([...transports.values()].map((each) => each.stop())));
+  });
+  const explain = (): string[] => servers.get("a")!.explain();
+  return { kv, clock, network, transport, log: logs.get("a")!, serve, settled, explain };
+}
+
+describe("a command that the first version does not know", () => {
+  it("is rejected without effect, and explained, until that node is upgraded", async () => {
+    const { kv, clock, log, serve, settled, explain } = await cluster();
+    serve("c", "first");
+    const { lastIndex } = log.status();
+    expect(await settled(kv.advanceRevision(1_000))).toEqual(UNSUPPORTED);
+    const exempt = { compares: [QUOTA_EXEMPT], success: [put("a")], failure: [] };
+    expect(await settled(kv.transaction(exempt))).toEqual(UNSUPPORTED);
+    expect(log.status().lastIndex).toBe(lastIndex);
+    expect(explain()).toEqual([expect.stringMatching(/advanceRevision.* upgrade c$/)]);
+    const mention = { compares: [], success: [put("a", QUOTA_EXEMPT.key)], failure: [] };
+    expect(await settled(kv.transaction(mention))).toMatchObject({ kind: "committed" });
+
+    serve("c", "current");
+    await clock.advance(1_000);
+    expect(explain()).toEqual([]);
+    expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
+  });
+
+  it("works with a node that knows it without reporting that, and with a silent one", async () => {
+    const { kv, network, serve, settled } = await cluster();
+    serve("b", "second");
+    network.partition("a", "c");
+    expect(await settled(kv.advanceRevision(1_000))).toMatchObject({ kind: "committed" });
+  });
+});
+
+describe("a command of a newer version", () => {
+  const newerEntry = Buffer.from("\xFFQKV\x03\x06rename...", "latin1");
+
+  it("stops a node that finds it in the log, before any entry of its batch is applied", () => {
+    const machine = new KvStateMachine();
+    const entries = [encodeCommand(put("a")), newerEntry];
+    expect(() => machine.apply(entries.map((command, at) => ({ index: at + 1, command })))).toThrow(
+      /the command "rename" needs command version 3.*upgrade this node/,
+    );
+    expect(machine.size).toBe(0);
+  });
+
+  it.each([
+    ["an unknown kind", Uint8Array.of(1, KINDS.length)],
+    ["a newer log entry", newerEntry],
+  ])("does not reach the log when a client sends %s", async (_name, command) => {
+    const { transport, log, settled } = await cluster();
+    const { lastIndex } = log.status();
+    const session = { sessionId: 1, sequence: 1, answeredBelow: 1 };
+    const requests = [{ kind: "propose", timeoutMs: 1_000, ...session, command }] as const;
+    const request = encodeRequests({ version: 2, maxReplyBytes: 1_024, requests });
+    const { replies } = decodeReplies(
+      await settled(transport.request("a", protocolOf(undefined), request)),
+    );
+    expect(replies).toEqual([{ kind: "refused", code: "unsupported-version" }]);
+    expect(log.status().lastIndex).toBe(lastIndex);
+  });
+});
