@@ -190,6 +190,19 @@ describe("a new command", () => {
     expect(brokerOf("n1").versions.obstacleTo("joinWorker")).toBeUndefined();
   });
 
+  it("is usable in a new cluster that loses its first leader at once", async () => {
+    const { start, stop, settled, until, brokerOf, queue } = cluster();
+    for (const name of NAMES) await start(name);
+    const leader = () => NAMES.find((name) => brokerOf(name).leads);
+    await until(leader);
+    const lost = leader();
+    const survivor = NAMES.find((name) => name !== lost);
+    expect(brokerOf(lost).raft.machine.agreedVersion).toBe(0);
+    await stop(lost);
+    await settled(queue(survivor).createTopic("t"));
+    await until(() => brokerOf(survivor).versions.obstacleTo("joinWorker") === undefined);
+  });
+
   it("is listed with its version, unless the first version had it", () => {
     const first = `addToTransaction advance advertise append bury changeTopic commitInTransaction
       commitOffsets createTopic deleteGroup deleteTopic dropBefore endTransaction expireTransaction

@@ -353,8 +353,8 @@ export class QueueMachine implements StateMachine {
   }
 
   async #load({ state, notes, logs }: Checkpoint): Promise<void> {
-    const stored = (await unpackInSteps(state, this.options.clock)) as QueueState;
-    this.state = requireKnownState(`the data in ${this.options.directory}`, stored);
+    const unpacked = (await unpackInSteps(state, this.options.clock)) as QueueState;
+    this.state = requireKnownState(`the data in ${this.options.directory}`, unpacked);
     this.#notes = notes;
     for (const [key, stored] of logs) this.#logs.set(key, new PartitionLog(this.#files, stored));
     this.#assumeCompacted();
