@@ -65,3 +65,18 @@ describe.each(releases("managed-jobs"))(
     });
   },
 );
+
+describe.each(releases("leased-jobs"))(
+  "a queue with leased jobs, written by $release",
+  (recording) => {
+    it.each(["logged", "checkpointed"])("has its complete %s state", async (name) => {
+      await using queue = await createMessageQueue({
+        directory: join(await storedData(recording), name),
+      });
+      expect(await all(queue.topic("mail").deadLetters().list())).toMatchObject([
+        { value: "dead" },
+      ]);
+      expect(await runJobs(queue, 2)).toEqual(["running", "unread"]);
+    });
+  },
+);
