@@ -199,7 +199,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
         from: "latest",
         concurrency: 10,
         attempts: ATTEMPTS,
-        backoffMs: 200,
+        backoffMs: pick(environment.random, [0, 200]),
         timeoutMs: JOB_TIMEOUT_MS,
         stopTimeoutMs: 1_000,
         sessionTimeoutMs: SESSION_TIMEOUT_MS,

@@ -113,6 +113,8 @@ export class WorkerSession {
       const sentAtMs = clock.now();
       this.#isDue = false;
       const response = await this.#exchange();
+      // The process was frozen, and the granted jobs may be running elsewhere by now.
+      if (response && clock.now() - sentAtMs >= sessionMs) continue;
       if (response?.grant !== undefined) {
         renewedAtMs = sentAtMs;
         this.#received = response.grant;
