@@ -7,7 +7,7 @@ import { Redis } from "ioredis";
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import PgBoss from "pg-boss";
-import { startTransport } from "../src/commands/serve.ts";
+import { startTransport } from "../src/commands/network.ts";
 import { connectMessageQueue } from "../src/index.ts";
 
 /** Runs the built package, as users do. */

@@ -4,52 +4,50 @@
  * @packageDocumentation
  * @internal
  */
+import { CleanupStack } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { Command, Option } from "commander";
 import { sharedController } from "./client/leader-link.ts";
-import { connectMessageQueue } from "./client/queue-client.ts";
 import { addDeadLetterCommands } from "./commands/dead-letters.ts";
 import {
   parseAddress,
+  parseAddresses,
   parseInteger,
   parseNodes,
   parseNonEmpty,
   parsePort,
 } from "./commands/flags.ts";
 import { consume, type ConsumeFlags, produce } from "./commands/lines.ts";
+import { connect, type NetworkFlags } from "./commands/network.ts";
+import { addBackupCommands, addNodeCommands } from "./commands/operations.ts";
 import { printable, printLine } from "./commands/output.ts";
-import { type NetworkFlags, serve, type ServeFlags, startTransport } from "./commands/serve.ts";
+import { serve, type ServeFlags } from "./commands/serve.ts";
 import { addGroupCommands, addTopicCommands, type WithQueue } from "./commands/topics.ts";
-import { ONLY_NODE } from "./message-queue.ts";
+import { ONLY_NODE } from "./node/start-log.ts";
 import { hasCode } from "./queue-error.ts";
 
 const EXIT_FAILED = 2;
 const EXIT_INTERRUPTED = 130;
 const DEFAULT_NODES = `${ONLY_NODE}=127.0.0.1:9192`;
-/** Timeout for one call. It is longer than an election. */
-const TIMEOUT_MS = 5_000;
 const EXAMPLES = `
 Examples:
   quorate-queue serve
   quorate-queue topics create orders --partitions 4
   echo '{"dish":"Ramen"}' | quorate-queue produce orders
   quorate-queue consume orders --group kitchen
-  quorate-queue dead-letters list orders`;
+  quorate-queue dead-letters list orders
+  quorate-queue backup orders.backup
+  quorate-queue serve --listen 127.0.0.1:7001 --peers 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003`;
 
 /** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
 export async function runCommandLine(argv: readonly string[]): Promise<void> {
   const program = createProgram();
   const withQueue: WithQueue = async (use) => {
-    const flags = program.opts<NetworkFlags>();
-    const transport = await startTransport(flags);
+    const cleanup = new CleanupStack();
     try {
-      await using queue = connectMessageQueue(
-        { nodes: Object.keys(flags.nodes), timeoutMs: TIMEOUT_MS },
-        { transport },
-      );
-      await use(queue);
+      await use(await connect(program.opts<NetworkFlags>(), cleanup));
     } finally {
-      await transport.stop();
+      await cleanup.run();
     }
   };
   addServeCommand(program);
@@ -57,6 +55,8 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
   addMessageCommands(program, withQueue);
   addGroupCommands(program, withQueue);
   addDeadLetterCommands(program, withQueue);
+  addBackupCommands(program, withQueue);
+  addNodeCommands(program, withQueue);
   // The callback of the failed write reports the error.
   process.stdout.on("error", () => {});
   try {
@@ -78,12 +78,16 @@ function createProgram(): Command {
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_FAILED))
     .configureHelp({ showGlobalOptions: true })
     .addOption(
-      new Option("--nodes <list>", "all nodes, as NAME=HOST:PORT separated by commas")
+      new Option(
+        "--nodes <list>",
+        "HOST:PORT of any nodes, or NAME=HOST:PORT of all named nodes, separated by commas",
+      )
         .argParser(parseNodes)
         .default(parseNodes(DEFAULT_NODES), DEFAULT_NODES)
         .env("QUORATE_QUEUE_NODES"),
     )
-    .option("--name <name>", "the node to serve, or the name in this command's certificate")
+    .option("--name <name>", "the named node to serve, or the name in this command's certificate")
+    .option("--cluster-name <name>", "processes connect only if this matches", parseNonEmpty)
     .option("--ca <file>", "TLS: the certificate authority that signed all certificates")
     .option("--cert <file>", "TLS: this process's certificate")
     .option("--key <file>", "TLS: this process's private key")
@@ -95,6 +99,14 @@ function addServeCommand(program: Command): void {
     .command("serve")
     .description("Run a node until Ctrl-C.")
     .option("--data <directory>", "data directory", parseNonEmpty, "queue-data")
+    .option("--listen <host:port>", "address for other nodes and Quorate's clients", parseAddress)
+    .option("--advertise-node <host:port>", "address at which they reach --listen", parseAddress)
+    .option("--peers <list>", "addresses of all nodes, the same on each", parseAddresses)
+    .option("--no-wait-for-all-peers", "let a majority of --peers create the queue")
+    .option("--join <list>", "addresses of members of an existing queue", parseAddresses)
+    .option("--learner", "join as a non-voting replica")
+    .option("--join-timeout-ms <ms>", "time to join and copy the data", parseInteger)
+    .option("--probes <host:port>", "serve /alive, /caught-up and /metrics over HTTP", parseAddress)
     .option("--port <port>", "port for Kafka clients", parsePort, 9_092)
     .option("--host <host>", "address to listen on for Kafka clients", "127.0.0.1")
     .option("--advertise <host:port>", "address to advertise to Kafka clients", parseAddress)

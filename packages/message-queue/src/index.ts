@@ -15,6 +15,12 @@
  * @packageDocumentation
  */
 export { type QueueBackup, queueBackup } from "./backup/queue-backup.ts";
+export { connectMessageQueue } from "./client/connect.ts";
+export type {
+  ConnectedQueueClient,
+  ConnectQueueDependencies,
+  ConnectQueueOptions,
+} from "./client/connected-client.ts";
 export type { DeadLetter, JobFailure } from "./client/dead-letter-records.ts";
 export type {
   DeadLetterOptions,
@@ -25,21 +31,17 @@ export type {
 export type { GroupOptions } from "./client/membership.ts";
 export { bytes, type Codec, json, type Message, type NewMessage, text } from "./client/messages.ts";
 export type { PublishOutcome } from "./client/publisher.ts";
-export {
-  type ClientDependencies,
-  type ClientOptions,
-  connectMessageQueue,
-  type QueueClient,
-} from "./client/queue-client.ts";
+export type { ClientDependencies, ClientOptions, QueueClient } from "./client/queue-client.ts";
 export type { CommitOutcome, MessageBatch, SubscribeOptions } from "./client/subscription.ts";
 export type { ReadOptions, Topic } from "./client/topic.ts";
 export type { Job, Worker, WorkOptions } from "./client/worker.ts";
 export type { GroupInfo, PartitionLag, TopicInfo } from "./core/queries.ts";
 export type { Retention, TopicSettings } from "./core/state.ts";
-export {
-  createMessageQueue,
-  type MessageQueue,
-  type MessageQueueDependencies,
-  type MessageQueueOptions,
-} from "./message-queue.ts";
+export { createMessageQueue, type MessageQueue } from "./message-queue.ts";
+export type { QueueNode } from "./node/queue-node.ts";
+export type {
+  MessageQueueDependencies,
+  MessageQueueOptions,
+  QueueNodeOptions,
+} from "./node/queue-options.ts";
 export { QueueError, type QueueErrorCode } from "./queue-error.ts";

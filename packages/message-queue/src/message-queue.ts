@@ -1,218 +1,92 @@
-import { createRaftNode, type RaftNode, type RaftOptions, WalStorage } from "@quorate/raft";
+import type { RaftNode } from "@quorate/raft";
 import type { StateMachine } from "@quorate/replication";
-import { NODE_OPTION_RULES } from "@quorate/replication/driver";
+import type { Member } from "@quorate/replication/member";
 import {
   CleanupStack,
   type FileSystem,
   Listeners,
-  makeDurableDirectory,
   systemClock,
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
-import { lockDataDirectory } from "@quorate/runtime/directory-lock";
-import { CLOCK_AND_RANDOM, critical, is, type OptionRules } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { createMemoryNetwork } from "@quorate/transport";
+import type { Transport } from "@quorate/transport";
 import { Broker } from "./broker.ts";
 import { LeaderLink, serveCalls } from "./client/leader-link.ts";
+import { QueueClient } from "./client/queue-client.ts";
+import { asQueueNode, type QueueNode } from "./node/queue-node.ts";
 import {
-  type ClientDependencies,
-  type ClientOptions,
-  QueueClient,
-  validatedClientOptions,
-} from "./client/queue-client.ts";
-import { QueueError, validate } from "./queue-error.ts";
-import { DiskAlarms } from "./storage/disk-alarms.ts";
-import { QueueMachine } from "./storage/queue-machine.ts";
-import { Reserve } from "./storage/reserve.ts";
+  type MessageQueueDependencies,
+  type MessageQueueOptions,
+  type QueueNodeOptions,
+  queueSettings,
+} from "./node/queue-options.ts";
+import { startLog } from "./node/start-log.ts";
+import { hasCode, validate } from "./queue-error.ts";
+import type { QueueMachine } from "./storage/queue-machine.ts";
 import { Upkeep } from "./upkeep.ts";
 
-export interface MessageQueueOptions
-  extends ClientOptions, Pick<RaftOptions, "electionTimeoutMs" | "heartbeatMs" | "bootstrap"> {
-  /**
-   * Data directory. Each node needs its own; it is created if missing and locked while the node runs.
-   *
-   * @default none: everything is in memory, and is lost when the node stops
-   */
-  readonly directory?: string;
-  /** Names of the initial nodes on the transport. @default only this node */
-  readonly voters?: readonly string[];
-  /** Same as `voters`, but this node's own name may be left out. Ignored if `voters` is set. */
-  readonly peers?: readonly string[];
-  /** Interval at which retention and compaction are applied, in ms. @default 60_000 */
-  readonly cleanEveryMs?: number;
-  /** Log growth after which messages move to segment files; 1 KiB to 64 MiB. @default 8 MiB */
-  readonly checkpointBytes?: number;
-  /** Approximate maximum size of a segment file; 1 KiB to 256 MiB. @default 64 MiB */
-  readonly segmentBytes?: number;
-}
-
-export interface MessageQueueDependencies extends Partial<ClientDependencies> {
-  /** The directory is locked only on the real disk, encrypted or not. @default systemFileSystem */
-  readonly fileSystem?: FileSystem;
-}
-
-/** Name of a node that has no transport. */
-export const ONLY_NODE = "n1";
-const MIB = 1_024 * 1_024;
-/** A follower that lags by up to this many checkpoints catches up from the log, not a snapshot. */
-const CATCH_UP_CHECKPOINTS = 32;
-
-/** Raft's other options are passed on to it. */
-const OPTION_RULES: OptionRules<MessageQueueOptions & Pick<RaftOptions, "readLeases">> = {
-  directory: critical(is.nonEmptyString, [
-    "dir",
-    "path",
-    "folder",
-    "data",
-    "dataDir",
-    "dataDirectory",
-    "dataPath",
-    "file",
-    "filename",
-    "location",
-    "storage",
-  ]),
-  voters: critical(is.arrayOf(is.nonEmptyString), ["members", "nodes"]),
-  peers: is.anything, // Validated only if it is used.
-  bootstrap: critical(is.boolean),
-  readLeases: is.boolean,
-  name: is.string,
-  timeoutMs: is.integer({ min: 1 }),
-  cleanEveryMs: is.integer({ min: 1 }),
-  checkpointBytes: is.integer({ min: 1_024, max: 64 * MIB }),
-  segmentBytes: is.integer({ min: 1_024, max: 256 * MIB }),
-  ...NODE_OPTION_RULES,
-};
-
-/** `name` causes no warning, so that a simulation's environment can be passed. */
-const DEPENDENCY_RULES: OptionRules<MessageQueueDependencies & { name?: unknown }> = {
-  transport: is.transport("request", "onRequest"),
-  ...CLOCK_AND_RANDOM,
-  fileSystem: is.fileSystem(),
-  name: is.anything,
-};
-
 /**
- * Starts a queue node in this process. It does not wait for the other nodes; calls on the queue do.
+ * Starts a queue node in this process. With `join`, it resolves once the node is a member.
+ * Otherwise it does not wait for the other nodes; calls on the queue do.
  *
  * @throws {QueueError} `invalid-option`, `damaged`.
  * @throws {FileSystemError} `in-use` if another node has locked the directory.
- * @throws {ReplicationError} The errors of starting a Raft node.
+ * @throws The errors of `startMember` from `@quorate/replication/member`.
  */
+export function createMessageQueue(
+  options: QueueNodeOptions,
+  dependencies?: MessageQueueDependencies & { readonly transport?: undefined },
+): Promise<QueueNode>;
+/** Without `listen`, starts a node that runs alone, or on the given `transport`. */
+export function createMessageQueue(
+  options?: MessageQueueOptions,
+  dependencies?: MessageQueueDependencies,
+): Promise<MessageQueue>;
 export async function createMessageQueue(
   options: MessageQueueOptions = {},
   dependencies: MessageQueueDependencies = {},
 ): Promise<MessageQueue> {
-  const settings = validatedOptions(options, dependencies);
-  const client = validatedClientOptions(settings);
-  const { directory = "/queue", cleanEveryMs = 60_000 } = settings;
-  const { clock = systemClock, random = systemRandom } = dependencies;
-  const { fileSystem = settings.directory ? systemFileSystem : new MemoryFileSystem() } =
-    dependencies;
+  const settings = queueSettings(options, dependencies);
+  const { name, timeoutMs, cleanEveryMs, directory = "/queue" } = settings;
+  const { clock = systemClock, random = systemRandom, fileSystem: given } = dependencies;
+  const fileSystem = given ?? (settings.directory ? systemFileSystem : new MemoryFileSystem());
+  const hasDisk = settings.directory !== undefined || given !== undefined;
   const cleanup = new CleanupStack();
-  try {
-    const { transport = createMemoryNetwork({}, { clock }).transport(ONLY_NODE) } = dependencies;
-    if (!dependencies.transport) {
-      await transport.start();
-      cleanup.add(() => transport.stop());
-    }
-    await makeDurableDirectory(fileSystem, directory);
-    const lock = await lockDataDirectory(fileSystem, directory);
-    cleanup.add(() => lock[Symbol.asyncDispose]());
-
-    const hasDisk = settings.directory !== undefined || dependencies.fileSystem !== undefined;
-    const reserve = await Reserve.open(fileSystem, hasDisk ? `${directory}/reserve` : undefined);
-    const env = { transport, clock, random, fileSystem };
-    const raft = await createLog({ ...settings, ...client, directory }, reserve, env);
+  let parts!: { readonly broker: Broker; readonly link: LeaderLink };
+  const beforeStart = (raft: RaftNode<QueueMachine>, transport: Transport): void => {
     const broker = new Broker(raft, transport.nodeId, { clock, random });
-    const nodes = (): readonly string[] => raft.status().voters;
-    cleanup.add(serveCalls(broker, transport, client.name));
-    cleanup.add(raft.machine.options.alarms.listen(nodes));
-    await raft.start();
-    const link = new LeaderLink({ ...client, nodes, broker, transport, clock, random });
-    return new MessageQueue(link, broker, cleanEveryMs, () => cleanup.run());
+    const voters = (): readonly string[] => raft.status().voters;
+    cleanup.add(serveCalls(broker, transport, name));
+    cleanup.add(raft.machine.options.alarms.listen(voters));
+    // A member calls only the leader of its own log: a wiped peer may run a separate queue.
+    const nodes = settings.member ? () => [transport.nodeId] : voters;
+    const link = new LeaderLink({ name, timeoutMs, nodes, broker, transport, clock, random });
+    parts = { broker, link };
+  };
+  try {
+    const member = await startLog(
+      { ...settings, directory, hasDisk },
+      { ...dependencies, clock, random, fileSystem, cleanup, beforeStart },
+    );
+    const release = (): Promise<void> => cleanup.run();
+    const queue = new MessageQueue({ ...parts, member, cleanEveryMs, fileSystem: given, release });
+    return member ? asQueueNode(queue, parts.link, member) : queue;
   } catch (error) {
     await cleanup.run();
     throw error;
   }
 }
 
-function validatedOptions(
-  options: MessageQueueOptions,
-  dependencies: MessageQueueDependencies,
-): MessageQueueOptions {
-  const given: { join?: unknown; voters?: unknown } = Object(options);
-  if (given.join && !given.voters) {
-    throw new QueueError(
-      "invalid-option",
-      "a queue does not support join; start this node with the initial voters and a transport, " +
-        "then call queue.raft.reconfigure({ add: name }) on the leader",
-    );
-  }
-  const [{ peers, ...checked }] = validate.withDependencies(
-    "createMessageQueue",
-    options,
-    OPTION_RULES,
-    dependencies,
-    DEPENDENCY_RULES,
-  );
-  if (!checked.voters && peers === undefined) return checked;
-  const { transport } = dependencies;
-  if (!transport || !checked.directory) {
-    const name = checked.voters ? "voters" : "peers";
-    const message = `${name} requires a directory, and a transport in the second argument`;
-    throw new QueueError("invalid-option", message);
-  }
-  if (checked.voters) return checked;
-  validate.argument("peers", peers, OPTION_RULES.voters);
-  return { ...checked, voters: [...new Set([transport.nodeId, ...peers!])].sort() };
-}
-
-async function createLog(
-  options: MessageQueueOptions & { readonly name: string; readonly directory: string },
-  reserve: Reserve,
-  { fileSystem, ...env }: Required<MessageQueueDependencies>,
-): Promise<RaftNode<QueueMachine>> {
-  const { nodeId } = env.transport;
-  const {
-    name,
-    directory,
-    voters = [nodeId],
-    checkpointBytes = 8 * MIB,
-    segmentBytes = 64 * MIB,
-    timeoutMs: _timeoutMs,
-    cleanEveryMs: _cleanEveryMs,
-    ...raftOptions
-  } = options;
-  const machine = await QueueMachine.open({
-    directory: `${directory}/topics`,
-    segmentBytes,
-    fileSystem,
-    clock: env.clock,
-    reserve,
-    alarms: new DiskAlarms(name, reserve, env),
-  });
-  const own = { directory: `${directory}/log`, voters };
-  const files = new WalStorage(
-    { ...own, nodeId, segmentBytes: Math.max(16_384, checkpointBytes) },
-    reserve.fileSystemFor("log"),
-    env.random,
-  );
-  const storage = Object.assign(files, { isLowOnSpace: () => reserve.isLow });
-  return createRaftNode(
-    {
-      ...raftOptions,
-      ...own,
-      group: name,
-      snapshotAfterBytes: checkpointBytes,
-      maxLogBytesInMemory: checkpointBytes,
-      catchUpEntries: 1_000_000,
-      catchUpBytes: checkpointBytes * (voters.length === 1 ? 1 : CATCH_UP_CHECKPOINTS),
-    },
-    { ...env, machine, storage },
-  );
+interface QueueParts {
+  readonly link: LeaderLink;
+  readonly broker: Broker;
+  readonly member: Member | undefined;
+  readonly cleanEveryMs: number;
+  /** For backup files. */
+  readonly fileSystem: FileSystem | undefined;
+  readonly release: () => Promise<void>;
 }
 
 /** A node of a queue. It is also a client of the whole queue. */
@@ -224,25 +98,26 @@ export class MessageQueue extends QueueClient {
   readonly raft: RaftNode<StateMachine>;
   readonly #link: LeaderLink;
   readonly #broker: Broker;
+  readonly #member: Member | undefined;
   readonly #upkeep: Upkeep;
   readonly #release: () => Promise<void>;
   readonly #listeners = new Listeners<[error: Error]>();
   #failure: Error | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor(
-    link: LeaderLink,
-    broker: Broker,
-    cleanEveryMs: number,
-    release: () => Promise<void>,
-  ) {
-    super(link);
+  constructor({ link, broker, member, cleanEveryMs, fileSystem, release }: QueueParts) {
+    super(link, fileSystem);
+    this.#member = member;
     this.raft = broker.raft;
     this.#link = link;
     this.#broker = broker;
     this.#release = release;
-    this.#upkeep = new Upkeep(broker, cleanEveryMs, (error) => this.#fail(error));
-    this.raft.onFailure((error) => this.#fail(error));
+    this.#upkeep = new Upkeep(broker, cleanEveryMs, (error) => {
+      // A member that leaves stops its machine before the queue closes.
+      if (!hasCode(error, "closed")) this.#fail(error);
+    });
+    if (member) member.onError((error) => this.#fail(error));
+    else this.raft.onFailure((error) => this.#fail(error));
   }
 
   /** Returns the parts that the Kafka server needs. @internal */
@@ -267,7 +142,7 @@ export class MessageQueue extends QueueClient {
       ];
     });
     return [
-      ...raft.explain(),
+      ...(this.#member ?? raft).explain(),
       ...(damage ? [damage] : []),
       ...raft.machine.options.alarms.explain(),
       ...this.#upkeep.problems,
@@ -277,8 +152,8 @@ export class MessageQueue extends QueueClient {
   }
 
   /**
-   * Calls `listener` once if the node stops because its disk failed. Without a listener, the error
-   * becomes a process warning. Returns a function that unsubscribes.
+   * Calls `listener` once if the node stops because its disk failed or it was removed. Without a
+   * listener, the error becomes a process warning. Returns a function that unsubscribes.
    */
   onFailure(listener: (error: Error) => void): () => void {
     validate.argument("listener", listener, is.function);

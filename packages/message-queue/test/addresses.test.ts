@@ -31,8 +31,9 @@ it("nodes that list each other in peers form one queue", async () => {
 });
 
 it.each([
-  [{ join: "a:1" }, "does not support join"],
-  [{ peers: ["a:1"] }, "peers requires a directory, and a transport"],
+  [{ join: "a:1" }, "require a directory"],
+  [{ peers: ["a:1"] }, "require a directory"],
+  [{ voters: ["a"] }, "voters requires a directory, and a transport"],
 ])("%j never starts a separate queue", async (options, message) => {
   await expect(createMessageQueue(options as never)).rejects.toThrow(message);
 });

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { printable } from "../src/commands/output.ts";
-import { startTransport } from "../src/commands/serve.ts";
+import { startTransport } from "../src/commands/network.ts";
 import { bytes, connectMessageQueue } from "../src/index.ts";
 import { until, valuesOf } from "./fixtures.ts";
 

@@ -7,7 +7,8 @@
  * - Compaction removes a message in favor of a later one. That is harmless if the later one is in
  *   the backup. A removed tombstone is harmless if the values that it deleted are not.
  */
-import { isDeepStrictEqual } from "node:util";
+import { isDeepStrictEqual, promisify } from "node:util";
+import { inflateRaw } from "node:zlib";
 import type { LeaderLink } from "../client/leader-link.ts";
 import { countOf, headerOf, splitBatches, withoutProducer } from "../core/record-batch.ts";
 import { keyOf, type PartitionKey } from "../core/state.ts";
@@ -17,6 +18,7 @@ import type { BackupPage } from "./backup-source.ts";
 import {
   type CapturedPartition,
   type CapturedState,
+  parseCapture,
   partitionsOf,
   stableOffsetOf,
 } from "./captured-state.ts";
@@ -24,6 +26,12 @@ import { digestOf, type PartRecord } from "./part-records.ts";
 
 /** Times that the export of one partition may start over because of compaction. */
 const MAX_RESTARTS = 3;
+
+/** Reads the queue's state atomically, as JSON that `parseState` accepts. */
+export async function capture(link: LeaderLink): Promise<unknown> {
+  const json = await promisify(inflateRaw)(await link.call("captureBackup", {}));
+  return parseCapture(json, link.options.clock);
+}
 
 /**
  * Whether a backup of `state` can be incremental to `since`: they share at least one partition, and

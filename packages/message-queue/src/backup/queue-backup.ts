@@ -1,10 +1,8 @@
 import type { Clock } from "@quorate/runtime";
-import { promisify } from "node:util";
-import { inflateRaw } from "node:zlib";
 import { QueueClient } from "../client/queue-client.ts";
 import { pacer } from "../stepwise-json.ts";
-import { type CapturedState, isSameState, parseCapture, parseState } from "./captured-state.ts";
-import { canContinue, exportRecords } from "./export-queue.ts";
+import { type CapturedState, isSameState, parseState } from "./captured-state.ts";
+import { canContinue, capture, exportRecords } from "./export-queue.ts";
 import { findUsedTopic, importParts, type OpenPart } from "./import-queue.ts";
 import { writePart } from "./part-records.ts";
 
@@ -65,10 +63,7 @@ export function queueBackup(client: QueueClient): QueueBackup {
   const link = QueueClient.linkOf(client);
   return {
     notIncluded: NOT_INCLUDED,
-    async capture() {
-      const json = await promisify(inflateRaw)(await link.call("captureBackup", {}));
-      return (await parseCapture(json, link.options.clock)) as Json;
-    },
+    capture: () => capture(link) as Promise<Json>,
     async export(position, since) {
       const state = await parseAndYield(position, link.options.clock);
       const earlier =

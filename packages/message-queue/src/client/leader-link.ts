@@ -16,7 +16,7 @@ import { isTransient, hasCode, QueueError } from "../queue-error.ts";
 
 export interface LinkOptions extends BrokerEnvironment {
   readonly name: string;
-  readonly transport: Transport;
+  readonly transport: Pick<Transport, "nodeId" | "request">;
   readonly nodes: () => readonly string[];
   readonly timeoutMs: number;
   /** The local node, if this process runs one. */
@@ -43,7 +43,7 @@ const MAY_HAVE_ARRIVED = new Set(["timeout", "connection-lost", "stopped", "remo
  * The incarnation ID of each transport. A transport starts only once and its node ID is unique, so
  * it identifies a run of a process.
  */
-const lives = new WeakMap<Transport, string>();
+const lives = new WeakMap<object, string>();
 
 /**
  * These calls use a separate protocol. A node of the first version would append an unknown call to

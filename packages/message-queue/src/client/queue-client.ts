@@ -1,19 +1,13 @@
-import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
-import {
-  CLOCK_AND_RANDOM,
-  critical,
-  is,
-  type OptionRules,
-  required,
-  type Rule,
-} from "@quorate/runtime/options";
+import { type Clock, type FileSystem, type Random, systemFileSystem } from "@quorate/runtime";
+import { critical, is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
+import { backUpToFile, restoreFromFile } from "../backup/backup-file.ts";
 import { randomId } from "../broker.ts";
 import type { GroupInfo, PartitionLag, TopicInfo } from "../core/queries.ts";
 import type { TopicSettings } from "../core/state.ts";
 import { requireName, requireSettings } from "../core/topics.ts";
 import { hasCode, validate } from "../queue-error.ts";
-import { LeaderLink } from "./leader-link.ts";
+import type { LeaderLink } from "./leader-link.ts";
 import { requireGroupName } from "./membership.ts";
 import { type Codec, json } from "./messages.ts";
 import { Publisher } from "./publisher.ts";
@@ -40,29 +34,6 @@ export interface ClientDependencies {
   readonly random?: Random;
 }
 
-type ConnectOptions = ClientOptions & {
-  readonly nodes: readonly string[] | (() => readonly string[]);
-};
-
-const TIMEOUT = is.integer({ min: 1 });
-const NODE_NAMES: Rule = {
-  expected: "a non-empty array of node names, or a function that returns one",
-  accepts: (value) => Array.isArray(value) && value.length > 0,
-  items: is.nonEmptyString,
-};
-const CONNECT_RULES: OptionRules<ConnectOptions> = {
-  nodes: required(is.anything),
-  name: critical(is.string),
-  timeoutMs: TIMEOUT,
-};
-/** `name` and `fileSystem` cause no warning, so that a node's dependencies can be passed. */
-const DEPENDENCY_RULES: OptionRules<ClientDependencies & { name?: unknown; fileSystem?: unknown }> =
-  {
-    transport: required(is.transport("request")),
-    ...CLOCK_AND_RANDOM,
-    name: is.anything,
-    fileSystem: is.anything,
-  };
 /** `requireSettings` checks the ranges. */
 const SETTINGS_RULES: OptionRules<TopicSettings> = {
   partitions: is.anything,
@@ -81,52 +52,17 @@ const CODEC: Rule = {
   accepts: is.either(is.object("", ["encode"]), is.object("", ["decode"])).accepts,
 };
 
-/** Validates the options that clients and nodes share, and applies their defaults. */
-export function validatedClientOptions({
-  name = "queue",
-  timeoutMs = 30_000,
-}: ClientOptions): Required<ClientOptions> {
-  validate.argument("name", name, is.string);
-  validate.argument("timeoutMs", timeoutMs, TIMEOUT);
-  return { name, timeoutMs };
-}
-
-/**
- * Creates a client for a queue that runs in other processes. The client stores nothing, and sends
- * no request until it is used.
- *
- * @param options `nodes` lists the names of the nodes on the transport. Pass a function if they
- * can change.
- * @throws {QueueError} `invalid-option`.
- */
-export function connectMessageQueue(
-  options: ClientOptions & { readonly nodes: readonly string[] | (() => readonly string[]) },
-  dependencies: ClientDependencies,
-): QueueClient {
-  const [{ nodes: given }] = validate.withDependencies(
-    "connectMessageQueue",
-    options,
-    CONNECT_RULES,
-    dependencies,
-    DEPENDENCY_RULES,
-  );
-  const { transport, clock = systemClock, random = systemRandom } = dependencies;
-  const nodes = typeof given === "function" ? given : () => given;
-  validate.argument("nodes", nodes(), NODE_NAMES);
-  return new QueueClient(
-    new LeaderLink({ ...validatedClientOptions(options), nodes, transport, clock, random }),
-  );
-}
-
 /**
  * Manages topics and groups. While no majority of the nodes is reachable, calls throw `unavailable`
  * or `unknown` after `timeoutMs`.
  */
 export class QueueClient implements AsyncDisposable {
   readonly #link: LeaderLink;
+  readonly #fileSystem: FileSystem;
   readonly #publishers = new Map<string, Publisher>();
 
-  constructor(link: LeaderLink) {
+  constructor(link: LeaderLink, fileSystem: FileSystem = systemFileSystem) {
+    this.#fileSystem = fileSystem;
     this.#link = link;
   }
 
@@ -222,6 +158,32 @@ export class QueueClient implements AsyncDisposable {
   async deleteGroup(group: string): Promise<void> {
     requireGroupName(group);
     await this.#link.call("deleteGroup", { group });
+  }
+
+  /**
+   * Writes the queue to a new file, atomically and durably. The file includes everything that was
+   * acknowledged before the call, and the queue continues to accept writes.
+   *
+   * @throws {FileSystemError} `already-exists`, or the failure of a write.
+   * @throws {QueueError} `unavailable`, `too-large`; `out-of-range` or `unknown-topic` if messages
+   * that the backup needs were removed while it ran.
+   */
+  async backup(path: string): Promise<void> {
+    validate.argument("path", path, is.nonEmptyString);
+    await backUpToFile(this.#link, this.#fileSystem, path);
+  }
+
+  /**
+   * Verifies a file that `backup` wrote, and loads it into a queue that has never had a message.
+   *
+   * @returns The numbers of `topics`, `messages`, `groups` and `jobs`.
+   * @throws {FileSystemError} `not-found`.
+   * @throws {QueueError} `not-empty` or `corrupt`, before anything is written; `unavailable`,
+   * `unknown`.
+   */
+  async restore(path: string): Promise<Record<string, number>> {
+    validate.argument("path", path, is.nonEmptyString);
+    return restoreFromFile(this.#link, this.#fileSystem, path);
   }
 
   /** Leaves all groups, and waits for running jobs and for the outcomes of published messages. */

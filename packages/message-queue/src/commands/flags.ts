@@ -31,7 +31,13 @@ export function parseAddress(text: string): TcpAddress {
   return { host, port: parsePort(port) };
 }
 
-export function parseNodes(text: string): Record<string, TcpAddress> {
+export function parseAddresses(text: string): TcpAddress[] {
+  return text.split(",").map((entry) => parseAddress(entry.trim()));
+}
+
+/** Parses a list of addresses, or of named nodes. */
+export function parseNodes(text: string): Record<string, TcpAddress> | TcpAddress[] {
+  if (!text.includes("=")) return parseAddresses(text);
   const nodes = new Map<string, TcpAddress>();
   for (const entry of text.split(",")) {
     const [name, address] = entry.trim().split("=");

@@ -1,30 +1,36 @@
+import { ReplicationError } from "@quorate/replication";
+import { CleanupStack } from "@quorate/runtime";
 import { leaveRoomForBuffers } from "@quorate/runtime/heap";
-import {
-  createTcpTransport,
-  type TcpAddress,
-  type TcpTransport,
-  type TlsOptions,
-} from "@quorate/transport/tcp";
-import { randomUUID } from "node:crypto";
+import type { TcpAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { isLoopback, serveKafka } from "../kafka/serve-kafka.ts";
 import { createMessageQueue, type MessageQueue } from "../message-queue.ts";
+import { type NetworkFlags, startTransport, tlsOf } from "./network.ts";
 import { printable } from "./output.ts";
+import { serveProbes } from "./probes.ts";
 
 const PROBLEM_CHECK_MS = 1_000;
-
-/** The global flags, which specify how a process connects to the nodes. */
-export interface NetworkFlags {
-  readonly nodes: Readonly<Record<string, TcpAddress>>;
-  readonly name?: string;
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
-}
+/** The flags that only a node with an address accepts. */
+const ADDRESS_FLAGS = {
+  advertiseNode: "--advertise-node",
+  peers: "--peers",
+  join: "--join",
+  learner: "--learner",
+  joinTimeoutMs: "--join-timeout-ms",
+  probes: "--probes",
+} as const;
 
 export interface ServeFlags extends NetworkFlags {
   readonly data: string;
+  readonly listen?: TcpAddress;
+  readonly advertiseNode?: TcpAddress;
+  readonly peers?: readonly TcpAddress[];
+  readonly waitForAllPeers: boolean;
+  readonly join?: readonly TcpAddress[];
+  readonly learner?: true;
+  readonly joinTimeoutMs?: number;
+  readonly probes?: TcpAddress;
   readonly port: number;
   readonly host: string;
   readonly advertise?: TcpAddress;
@@ -33,63 +39,111 @@ export interface ServeFlags extends NetworkFlags {
   readonly partitions: number;
 }
 
-/** Starts this process's transport. Without `--name`, it uses a random name and does not listen. */
-export async function startTransport(flags: NetworkFlags): Promise<TcpTransport> {
-  const { nodes: peers, name: nodeId = randomUUID() } = flags;
-  const listen = peers[nodeId];
-  const tls = tlsOf(flags);
-  const transport = createTcpTransport({
-    nodeId,
-    clusterId: "quorate-queue",
-    peers,
-    ...(listen && { listen }),
-    ...(tls && { tls }),
-  });
-  await transport.start();
-  return transport;
+/** Runs a node until the signal aborts, its disk fails or it is removed. */
+export async function serve(flags: ServeFlags, signal: AbortSignal): Promise<void> {
+  const cleanup = new CleanupStack();
+  try {
+    await run(flags, signal, cleanup);
+  } catch (error) {
+    const isLost = error instanceof ReplicationError && error.code === "data-lost";
+    throw isLost && !flags.listen ? new Error(describeLostDisk(flags), { cause: error }) : error;
+  } finally {
+    await cleanup.run();
+  }
 }
 
-/** Runs a node until the signal aborts or its disk fails. */
-export async function serve(flags: ServeFlags, signal: AbortSignal): Promise<void> {
-  const { nodes, data: directory, port, host, advertise, insecure = false, partitions } = flags;
+async function run(flags: ServeFlags, signal: AbortSignal, cleanup: CleanupStack): Promise<void> {
+  const { data: directory, listen, port, host, insecure = false, partitions } = flags;
+  const tls = tlsOf(flags);
+  const users = flags.users === undefined ? undefined : readUsers(flags.users);
+  const nodeHost = ["0.0.0.0", "::"].includes(host) && (flags.advertiseNode ?? listen)?.host;
+  const advertise = flags.advertise ?? (nodeHost && { host: nodeHost });
+
+  leaveRoomForBuffers();
+  const queue = await (listen
+    ? startAtAddress(listen, flags, cleanup)
+    : startNamed(flags, cleanup));
+  const { address } = await serveKafka(queue, {
+    port,
+    host,
+    insecure,
+    topicDefaults: { partitions },
+    onClientError: ({ message }) => console.error(printable(message)),
+    ...(advertise && { advertise }),
+    ...(users && { users }),
+    ...(tls && { tls: { cert: Buffer.from(tls.cert), key: Buffer.from(tls.key) } }),
+  });
+  console.log(`Kafka's clients connect to ${address}; messages are stored in ${directory}`);
+  const hasPeers = (): boolean => queue.raft.status().voters.length > 1;
+  queue.raft.onLeader((leader) => {
+    if (hasPeers()) console.log(leader ? `${leader} is leader` : "no leader");
+  });
+  const failed = new Promise((_, reject) => queue.onFailure(reject));
+  const reporting = reportProblems(queue);
+  await Promise.race([failed, signal.aborted || once(signal, "abort")]).finally(() =>
+    clearInterval(reporting),
+  );
+  // Without a transfer, the other nodes would wait for an election timeout.
+  if (hasPeers() && queue.raft.status().role === "leader")
+    await queue.raft.transferLeadership().catch(() => {});
+}
+
+async function startAtAddress(
+  listen: TcpAddress,
+  flags: ServeFlags,
+  cleanup: CleanupStack,
+): Promise<MessageQueue> {
+  const { data: directory, peers, waitForAllPeers, join, joinTimeoutMs, clusterName } = flags;
+  requireSafe(listen, flags);
+  const node = await createMessageQueue({
+    directory,
+    listen,
+    advertise: flags.advertiseNode,
+    peers,
+    waitForAllPeers,
+    join,
+    voting: flags.learner && false,
+    joinTimeoutMs,
+    clusterName,
+    tls: tlsOf(flags),
+  });
+  cleanup.add(() => node.close());
+  console.log(`Nodes and Quorate's clients connect to ${node.address}`);
+  if (flags.probes) cleanup.add(await serveProbes(node, flags.probes));
+  return node;
+}
+
+async function startNamed(flags: ServeFlags, cleanup: CleanupStack): Promise<MessageQueue> {
+  const { nodes, data: directory } = flags;
+  for (const [key, flag] of Object.entries(ADDRESS_FLAGS))
+    if (key in flags) throw new Error(`${flag} requires --listen, the address of this node`);
+  if (Array.isArray(nodes))
+    throw new Error("set --listen to the address of this node, and --peers to those of all nodes");
   const voters = Object.keys(nodes);
   const name = flags.name ?? (voters.length === 1 ? voters[0] : undefined);
   const own = name !== undefined && voters.includes(name) ? nodes[name] : undefined;
   if (name === undefined || !own)
     throw new Error(`set --name to this node's name in --nodes: ${voters.join(", ")}`);
-  const tls = tlsOf(flags);
-  if (!isLoopback(own.host) && !tls && !insecure)
-    throw new Error(`listening on ${own.host} requires --ca, --cert and --key, or --insecure`);
-  const users = flags.users === undefined ? undefined : readUsers(flags.users);
+  requireSafe(own, flags);
+  const transport = await startTransport({ ...flags, nodes, name });
+  cleanup.add(() => transport.stop());
+  const queue = await createMessageQueue({ directory, voters }, { transport });
+  cleanup.add(() => queue.close());
+  return queue;
+}
 
-  leaveRoomForBuffers();
-  const transport = await startTransport({ ...flags, name });
-  try {
-    await using queue = await createMessageQueue({ directory, voters }, { transport });
-    const { address } = await serveKafka(queue, {
-      port,
-      host,
-      insecure,
-      topicDefaults: { partitions },
-      onClientError: ({ message }) => console.error(printable(message)),
-      ...(advertise && { advertise }),
-      ...(users && { users }),
-      ...(tls && { tls: { cert: Buffer.from(tls.cert), key: Buffer.from(tls.key) } }),
-    });
-    console.log(`Kafka's clients connect to ${address}; messages are stored in ${directory}`);
-    if (voters.length > 1)
-      queue.raft.onLeader((leader) => console.log(leader ? `${leader} is leader` : "no leader"));
-    const failed = new Promise((_, reject) => queue.onFailure(reject));
-    const reporting = reportProblems(queue);
-    await Promise.race([failed, signal.aborted || once(signal, "abort")]).finally(() =>
-      clearInterval(reporting),
-    );
-    // Without a transfer, the other nodes would wait for an election timeout.
-    if (voters.length > 1 && queue.raft.status().role === "leader")
-      await queue.raft.transferLeadership().catch(() => {});
-  } finally {
-    await transport.stop();
-  }
+function requireSafe({ host }: TcpAddress, flags: ServeFlags): void {
+  if (!isLoopback(host) && !tlsOf(flags) && !flags.insecure)
+    throw new Error(`listening on ${host} requires --ca, --cert and --key, or --insecure`);
+}
+
+function describeLostDisk({ data }: ServeFlags): string {
+  return (
+    `${data} no longer has the data that this node voted with. Mount its original disk. If that ` +
+    "is lost, move the queue to nodes that replace a lost disk by themselves: stop the clients, " +
+    "run `quorate-queue backup FILE` against the remaining majority, start new nodes with " +
+    "--listen, --peers and empty directories, and run `quorate-queue restore FILE` against them"
+  );
 }
 
 /** Prints the node's problems, such as a full disk, once they have lasted for two checks. */
@@ -104,12 +158,6 @@ function reportProblems(queue: MessageQueue): NodeJS.Timeout {
     }
     previous = current;
   }, PROBLEM_CHECK_MS);
-}
-
-function tlsOf({ ca, cert, key }: NetworkFlags): TlsOptions | undefined {
-  if (!ca && !cert && !key) return undefined;
-  if (!ca || !cert || !key) throw new Error("--ca, --cert and --key must be given together");
-  return { ca: readFileSync(ca), cert: readFileSync(cert), key: readFileSync(key) };
 }
 
 /** Parses the file of `--users`. Errors never quote the file, because it holds passwords. */

@@ -1,11 +1,15 @@
 import { type Clock, pause } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
+import type { NetworkAddress } from "@quorate/transport/tcp";
+import { requireThat } from "../driver/node-options.ts";
 import { ReplicationError } from "../replication-error.ts";
 import { checkedTransport } from "./checked-transport.ts";
 import { belongsTo, chooseCluster, findReplacement } from "./choose-cluster.ts";
 import { Contacts, newestView } from "./contacts.ts";
+import { canonicalAddress } from "./member-options.ts";
 import { allMembers, type ClusterView } from "./member-protocol.ts";
 import type { MemberTransport } from "./member-transport.ts";
+import { requestChange } from "./request-change.ts";
 import { onView } from "./serve-view.ts";
 
 /** Interval and timeout of a client's membership queries. */
@@ -74,6 +78,28 @@ export class MemberList {
 
   get addresses(): readonly string[] {
     return this.#addresses;
+  }
+
+  /** The cluster as the last poll saw it. */
+  get view(): Pick<ClusterView, "voters" | "learners" | "leader"> {
+    return this.#cluster;
+  }
+
+  /** Removes a member, as `Member.remove` does. */
+  async remove(given: NetworkAddress, timeoutMs: number): Promise<void> {
+    const address = canonicalAddress("address", given);
+    const link = { transport: this.transport, clock: this.#clock, contacts: this.#contacts };
+    const { wasMember } = await requestChange(link, {
+      action: "remove",
+      address,
+      force: false,
+      cluster: this.#cluster,
+      deadlineMs: this.#clock.now() + timeoutMs,
+      signal: this.#stopping.signal,
+      knownLeader: () => this.#cluster.leader,
+    });
+    const members = allMembers(this.#cluster).join(", ");
+    requireThat(wasMember, `cannot remove ${address}: it is not a member (members: ${members})`);
   }
 
   /** One sentence for each node that the client avoids. */

@@ -35,8 +35,11 @@ import { serveChanges } from "./serve-changes.ts";
 /** The algorithm and the state machine that a member runs, and optional dependencies. */
 export interface MemberParts<S extends StateMachine> extends MemberDependencies {
   readonly consensus: Consensus;
-  /** Must be empty. The node fills it from its snapshot and log. */
-  readonly machine: S;
+  /**
+   * Must be empty, unless it is durable. The node fills it from its snapshot and log. A function is
+   * called once the directory is locked and known to be this node's, before the transport starts.
+   */
+  readonly machine: S | ((transport: Transport) => Promise<S>);
   /** Called before the log starts, to subscribe to it or to serve other protocols. */
   readonly beforeStart?: ((log: ReconfigurableNode<S>, transport: Transport) => void) | undefined;
   /**
@@ -49,7 +52,12 @@ export interface MemberParts<S extends StateMachine> extends MemberDependencies 
 const PART_RULES: OptionRules<MemberParts<StateMachine>> = {
   ...MEMBER_DEPENDENCY_RULES,
   consensus: required(is.object("raftConsensus or paxosConsensus", ["createNode"])),
-  machine: required(STATE_MACHINE_RULE),
+  machine: required({
+    ...STATE_MACHINE_RULE,
+    // A class is a function too, but it is a missing `new`.
+    accepts: (value) =>
+      typeof value === "function" ? !value.prototype?.restore : STATE_MACHINE_RULE.accepts(value),
+  }),
   beforeStart: is.function,
   beforeStop: is.function,
 };
@@ -98,7 +106,7 @@ async function start<S extends StateMachine>(
   parts: MemberParts<S>,
   cleanup: CleanupStack,
 ): Promise<Member<S>> {
-  const { consensus, machine, clock = systemClock, random = systemRandom } = parts;
+  const { consensus, clock = systemClock, random = systemRandom } = parts;
   const { fileSystem = systemFileSystem } = parts;
   const { settings, stored } = await openDirectory(requested, consensus, fileSystem, cleanup);
   const { address, directory } = settings;
@@ -106,6 +114,8 @@ async function start<S extends StateMachine>(
   const transport =
     parts.createTransport?.(address) ?? createMemberTransport(settings, { clock, random });
   cleanup.add(() => transport.stop());
+  const machine =
+    typeof parts.machine === "function" ? await parts.machine(transport) : parts.machine;
   const intervalMs = Math.max(POLL_MS, settings.log.electionTimeoutMs ?? 0);
   const link = { transport, clock, contacts: new Contacts(transport, clock, intervalMs) };
   const stopping = new AbortController();
