@@ -61,7 +61,7 @@ const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
   "readJobs",
 ] as const);
 
-function protocolOf(name: string, isNewer: boolean): string {
+export function protocolOf(name: string, isNewer: boolean): string {
   return `quorate/${isNewer ? "queue-backup" : "queue"}/1/${name}`;
 }
 

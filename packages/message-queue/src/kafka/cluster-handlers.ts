@@ -35,17 +35,27 @@ export function nodesOf({ broker, address }: Listener): Node[] {
     .filter(({ name }) => voters.includes(name));
 }
 
-/** Catches up with the leader, then lists the nodes. There is no leader without a majority. */
-export async function clusterOf(
-  listener: Listener,
-): Promise<{ readonly brokers: readonly Node[]; readonly leader: Node | undefined }> {
+interface Cluster {
+  readonly nodes: readonly Node[];
+  /** The nodes that respond. */
+  readonly brokers: readonly Node[];
+  /** There is none without a majority. */
+  readonly leader: Node | undefined;
+  /** Every node forwards admin requests, so there is a controller even during an election. */
+  readonly controllerId: number;
+}
+
+/** Catches up with the leader, then lists the nodes. */
+export async function clusterOf(listener: Listener): Promise<Cluster> {
   const { broker } = listener;
   const { errorCode } = await orErrorCode(
     async () => void (await broker.current(LEADER_TIMEOUT_MS)),
   );
-  const brokers = nodesOf(listener);
+  const nodes = nodesOf(listener);
+  const brokers = nodes.filter(({ name }) => !listener.isDown(name));
   const leader = errorCode ? undefined : brokers.find(({ name }) => name === broker.leader);
-  return { brokers, leader };
+  const controller = leader ?? brokers.find(({ name }) => name === broker.nodeId) ?? brokers[0];
+  return { nodes, brokers, leader, controllerId: controller?.nodeId ?? -1 };
 }
 
 /** Describes the nodes and their replicas. Every node has every partition, and one leads them all. */
@@ -72,16 +82,16 @@ export const CLUSTER_HANDLERS: Handlers<
       const errorMessage = "this is a broker endpoint; there are no separate controllers";
       return { errorCode: ERROR.MISMATCHED_ENDPOINT_TYPE, errorMessage };
     }
-    const { brokers, leader } = await clusterOf(caller);
+    const { brokers, controllerId } = await clusterOf(caller);
     return {
       clusterId: CLUSTER_ID,
-      controllerId: leader?.nodeId ?? -1,
+      controllerId,
       brokers: brokers.map(({ nodeId, host, port }) => ({ brokerId: nodeId, host, port })),
     };
   },
 
   DescribeQuorum: async ({ topics }, caller) => {
-    const { brokers, leader } = await clusterOf(caller);
+    const { nodes, leader } = await clusterOf(caller);
     const { nodeId: self, term, commitIndex, lastIndex, followers } = caller.broker.raft.status();
     const quorum = {
       errorCode: leader ? 0 : ERROR.NOT_LEADER_OR_FOLLOWER,
@@ -89,7 +99,7 @@ export const CLUSTER_HANDLERS: Handlers<
       leaderEpoch: term,
       highWatermark: commitIndex,
       // Only the leader knows the progress of other nodes. -1 means unknown.
-      currentVoters: brokers.map(({ name, nodeId }) => ({
+      currentVoters: nodes.map(({ name, nodeId }) => ({
         replicaId: nodeId,
         logEndOffset: name === self ? lastIndex : (followers?.[name]?.matchIndex ?? -1),
       })),

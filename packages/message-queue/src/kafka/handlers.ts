@@ -15,6 +15,8 @@ import { NO_ID } from "./wire.ts";
 export interface Listener {
   readonly broker: Broker;
   readonly address: BrokerAddress;
+  /** Whether another node has stopped responding to this one. */
+  readonly isDown: (node: string) => boolean;
   readonly topicDefaults: TopicSettings;
   readonly autoCreateTopics: boolean;
   readonly minSessionTimeoutMs: number;

@@ -28,6 +28,7 @@ import { QueueError, validate } from "../queue-error.ts";
 import { MAX_SESSION_MS } from "./config-handlers.ts";
 import { Connection } from "./connection.ts";
 import type { Listener } from "./handlers.ts";
+import { watchLiveness } from "./liveness.ts";
 import { Users } from "./sasl.ts";
 
 export interface KafkaOptions {
@@ -139,9 +140,11 @@ export async function serveKafka(
   const { port } = server.address() as AddressInfo;
   const address = { host: advertise?.host ?? host, port: advertise?.port ?? port };
 
+  const stopping = new AbortController();
   const listener: Listener = {
     broker,
     address,
+    isDown: watchLiveness(broker, link, stopping.signal),
     autoCreateTopics,
     topicDefaults,
     minSessionTimeoutMs,
@@ -166,7 +169,6 @@ export async function serveKafka(
   });
 
   const closed = new Promise((resolve) => server.on("close", resolve));
-  const stopping = new AbortController();
   const untilStopped = { timeoutMs: Infinity, signal: stopping.signal };
   // The call is retried until it succeeds, and fails only when the server stops.
   link.call("advertise", { node: broker.nodeId, ...address }, untilStopped).catch(() => {});

@@ -24,12 +24,15 @@ export const TOPIC_HANDLERS: Handlers<
 > = {
   Metadata: async ({ topics: requested, allowAutoTopicCreation }, caller) => {
     const { broker, version } = caller;
-    const { brokers, leader } = await clusterOf(caller);
+    const { nodes, brokers, leader, controllerId } = await clusterOf(caller);
     const leaderId = leader?.nodeId ?? -1;
     // Tools treat the first replica as the preferred leader.
-    const replicas = brokers
+    const replicas = nodes
       .map(({ nodeId }) => nodeId)
       .toSorted((a, b) => Number(b === leaderId) - Number(a === leaderId));
+    const isLive = (id: number): boolean => brokers.some(({ nodeId }) => nodeId === id);
+    const isrNodes = replicas.filter(isLive);
+    const offlineReplicas = replicas.filter((id) => !isLive(id));
     const errorCode = leader ? 0 : ERROR.LEADER_NOT_AVAILABLE;
     const described = ({ id, name, partitions }: TopicState) => ({
       name,
@@ -39,7 +42,8 @@ export const TOPIC_HANDLERS: Handlers<
         partitionIndex,
         leaderId,
         replicaNodes: replicas,
-        isrNodes: replicas,
+        isrNodes,
+        offlineReplicas,
       })),
     });
     const find = async (name: string | undefined): Promise<object> => {
@@ -74,7 +78,7 @@ export const TOPIC_HANDLERS: Handlers<
               ...(await orErrorCode(() => find(nameOf(topic)), retryCodes)),
             }),
           );
-    return { brokers, clusterId: CLUSTER_ID, controllerId: leaderId, topics };
+    return { brokers, clusterId: CLUSTER_ID, controllerId, topics };
   },
 
   CreateTopics: async ({ topics, validateOnly }, caller) => {
