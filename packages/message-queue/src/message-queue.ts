@@ -71,22 +71,13 @@ export async function createMessageQueue(
       { ...dependencies, clock, random, fileSystem, cleanup, beforeStart },
     );
     const release = (): Promise<void> => cleanup.run();
-    const queue = new MessageQueue({ ...parts, member, cleanEveryMs, fileSystem: given, release });
-    return member ? asQueueNode(queue, parts.link, member) : queue;
+    const { link, broker } = parts;
+    const queue = new MessageQueue(link, broker, cleanEveryMs, release, member, given);
+    return member ? asQueueNode(queue, link, member) : queue;
   } catch (error) {
     await cleanup.run();
     throw error;
   }
-}
-
-interface QueueParts {
-  readonly link: LeaderLink;
-  readonly broker: Broker;
-  readonly member: Member | undefined;
-  readonly cleanEveryMs: number;
-  /** For backup files. */
-  readonly fileSystem: FileSystem | undefined;
-  readonly release: () => Promise<void>;
 }
 
 /** A node of a queue. It is also a client of the whole queue. */
@@ -105,7 +96,14 @@ export class MessageQueue extends QueueClient {
   #failure: Error | undefined;
   #closing: Promise<void> | undefined;
 
-  constructor({ link, broker, member, cleanEveryMs, fileSystem, release }: QueueParts) {
+  constructor(
+    link: LeaderLink,
+    broker: Broker,
+    cleanEveryMs: number,
+    release: () => Promise<void>,
+    member?: Member,
+    fileSystem?: FileSystem,
+  ) {
     super(link, fileSystem);
     this.#member = member;
     this.raft = broker.raft;

@@ -54,7 +54,7 @@ it("three processes with one configuration survive wiped volumes, grow, shrink a
   await serve("added", "--listen", added, "--join", peers[1]);
   await run(added, "nodes", "remove", peers[0]);
   const listed = JSON.parse(await run(added, "nodes", "--json")).map(({ address }) => address);
-  expect(listed.sort()).toEqual([peers[1], peers[2], added].sort());
+  expect(new Set(listed)).toEqual(new Set([peers[1], peers[2], added]));
   expect(await valuesOf(queue.topic("t").read())).toEqual([0, 1, 2]);
 
   await run(added, "backup", "queue.backup");

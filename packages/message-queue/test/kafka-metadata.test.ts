@@ -1,10 +1,14 @@
-import { Kafka } from "kafkajs";
+import { Kafka, logLevel } from "kafkajs";
 import { expect, it, onTestFinished } from "vitest";
 import { serveKafka } from "../src/kafka/serve-kafka.ts";
 import { threeNodes, until } from "./fixtures.ts";
 
 async function adminOf(address: string) {
-  const admin = new Kafka({ brokers: [address], logLevel: 0, retry: { retries: 1 } }).admin();
+  const admin = new Kafka({
+    brokers: [address],
+    logLevel: logLevel.NOTHING,
+    retry: { retries: 1 },
+  }).admin();
   await admin.connect();
   onTestFinished(() => admin.disconnect());
   return admin;

@@ -83,7 +83,7 @@ export function connectMessageQueue(
   const [checked] = validate.withDependencies(
     "connectMessageQueue",
     options,
-    (transport ? NAMED_RULES : ADDRESS_RULES) as OptionRules<typeof options>,
+    transport ? NAMED_RULES : ADDRESS_RULES,
     dependencies,
     DEPENDENCY_RULES,
   );

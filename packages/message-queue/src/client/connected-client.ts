@@ -91,8 +91,12 @@ export class ConnectedQueueClient extends QueueClient {
     throw new TransportError("invalid-option", "this client's transport does not support TLS");
   }
 
-  override close(): Promise<void> {
-    return super.close().finally(() => this.#discovery.stop());
+  override async close(): Promise<void> {
+    try {
+      await super.close();
+    } finally {
+      await this.#discovery.stop();
+    }
   }
 }
 

@@ -63,9 +63,9 @@ export async function startLog(
         "Start it as before. To change to addresses, restore a backup into nodes with empty directories",
     );
   }
-  return settings.member
-    ? startAsMember(settings, parts)
-    : void (await startNamed(settings, parts));
+  if (settings.member) return startAsMember(settings, parts);
+  await startNamed(settings, parts);
+  return undefined;
 }
 
 async function startAsMember(settings: Settings, parts: Parts): Promise<Member<QueueMachine>> {
