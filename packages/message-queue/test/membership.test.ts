@@ -5,6 +5,7 @@ import { recoverRaft } from "@quorate/raft";
 import { expect, it, onTestFinished } from "vitest";
 import { connectMessageQueue, createMessageQueue, type QueueNode } from "../src/index.ts";
 import { started, upTo, valuesOf } from "./fixtures.ts";
+import { SmallDisk } from "./small-disk.ts";
 
 const PEERS = ["a:1", "b:1", "c:1"];
 
@@ -115,6 +116,21 @@ it("recoverRaft revives a queue from its last node", async () => {
   await start("a:1", { peers: PEERS });
   const second = await start("b:1", { peers: PEERS });
   expect(await read(second)).toEqual(upTo(30));
+});
+
+it("a member restarts on a full disk, and recovers when a topic is deleted", async () => {
+  const { clock, disks, start, stop, publish } = world();
+  disks.set("a:1", new SmallDisk(4 * 1_024 * 1_024));
+  const options = { checkpointBytes: 256 * 1_024, timeoutMs: 4_000 };
+  const first = await start("a:1", options);
+  await clock.until(first.createTopic("logs"));
+  const fill = () => clock.until(first.topic("logs").publish({ value: "x".repeat(40_000) }));
+  while ((await fill()).kind === "committed");
+  expect(first.explain()).toEqual([expect.stringContaining("the disk of node a:1 is full")]);
+  await stop("a:1");
+  const second = await start("a:1", options);
+  await clock.until(second.deleteTopic("logs"));
+  await publish(second, [1]);
 });
 
 it("a directory opens only in the way that created it, and stays whole", async () => {
