@@ -2,8 +2,9 @@ import type { RaftNode } from "@quorate/raft";
 import { VersionGate } from "@quorate/replication/driver";
 import type { Clock } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
-import { COMMAND_VERSIONS } from "./core/command-versions.ts";
-import { packCommand, type QueueMachine } from "./storage/queue-machine.ts";
+import { protocolOf } from "../client/leader-link.ts";
+import { COMMAND_VERSIONS } from "../core/command-versions.ts";
+import { packCommand, type QueueMachine } from "../storage/queue-machine.ts";
 
 /** Creates the gate of the queue called `name`. Call this before the log starts. */
 export function createVersionGate(
@@ -17,7 +18,7 @@ export function createVersionGate(
     clock,
     versions: COMMAND_VERSIONS,
     protocol: `quorate/queue-ver/1/${name}`,
-    earlyProtocols: [`quorate/queue/1/${name}`, `quorate/queue-backup/1/${name}`],
+    earlyProtocols: [protocolOf(name, false), protocolOf(name, true)],
     record: {
       agreed: () => log.machine.agreedVersion,
       isNew: () => log.machine.isNew,
