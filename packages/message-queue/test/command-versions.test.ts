@@ -174,10 +174,11 @@ describe("a new command", () => {
     const { start, brokerOf, until } = cluster(["n1"]);
     const queue = await start("n1");
     let obstacle = "no election";
-    const check = () => (obstacle = brokerOf("n1").versions.obstacleTo("joinWorker"));
-    if (brokerOf("n1").leads) check();
+    const broker = brokerOf("n1");
+    const check = () => (obstacle = broker.versions.obstacleTo("joinWorker"));
+    if (broker.leads) check();
     else queue.raft.onLeader(check);
-    await until(() => brokerOf("n1").leads);
+    await until(() => broker.leads);
     expect(obstacle).toBeUndefined();
   });
 
