@@ -1,7 +1,8 @@
+import { createKey } from "@quorate/encryption";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { mkdtemp, rm, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { BackupWriter, type WriterOptions } from "../src/nodes/backup/backup-writer.ts";
 import { Catalog } from "../src/nodes/backup/catalog.ts";
@@ -113,6 +114,75 @@ describe("a backup writer", () => {
     cluster.list.hook = () => {};
     expect((await add()).saved.position).toBe(4);
     expect(await pointTimes()).toHaveLength(4);
+  });
+});
+
+describe("the first restore point after a key rotation", () => {
+  let keys: string;
+  let oldKey: string;
+
+  beforeEach(async () => {
+    keys = await mkdtemp(join(tmpdir(), "keys-"));
+    oldKey = await createKey(keys);
+    place = await openPlace(place.name, keys);
+    await addChange();
+    nowMs += HOUR_MS;
+    await addChange();
+    nowMs += HOUR_MS;
+    return () => rm(keys, { recursive: true });
+  });
+
+  /** Also checks that the next backup is an incremental one. */
+  async function expectNoNeedOfOldKey(): Promise<void> {
+    await rm(oldKey);
+    place = await openPlace(place.name, keys);
+    vi.spyOn(process.stdout, "write").mockReturnValue(true);
+    await using copy = await BackedUpCluster.start({ shards: ["stock"] });
+    await (await Restore.open(place.name, { keys })).into(copy.backup);
+    expect(copy.list.items).toEqual(cluster.list.items);
+    expect((await copy.stock.get("tea"))?.value).toEqual((await cluster.stock.get("tea"))?.value);
+    await cluster.stock.put("tea", "last");
+    await using writer = writerOf();
+    expect((await writer.add()).stores.get("stock")?.part?.fromRevision).toBeGreaterThan(0);
+  }
+
+  it.for(["incremental", "differential"] as const)("needs only the new key (%s)", async (kind) => {
+    await createKey(keys);
+    const onWarning = vi.fn<(message: string) => void>();
+    await addChange({ kind, onWarning });
+    expect(onWarning).toHaveBeenCalledExactlyOnceWith(
+      expect.stringContaining(basename(oldKey, ".pem")),
+    );
+    await expectNoNeedOfOldKey();
+  });
+
+  it("needs only the new key while following, even if no data has changed", async () => {
+    await using writer = writerOf({ isFollowing: true });
+    await writer.add();
+    await createKey(keys);
+    nowMs += 1_000;
+    expect((await writer.add()).isNew).toBe(true);
+    await expectNoNeedOfOldKey();
+  });
+
+  it("needs only the new key after a failed attempt", async () => {
+    await createKey(keys);
+    cluster.list.hook = () => Promise.reject(new Error("no disk"));
+    await expect(addChange()).rejects.toThrow("no disk");
+    cluster.list.hook = () => {};
+    await addChange();
+    await expectNoNeedOfOldKey();
+  });
+
+  it("is not added if its cut is the end of the old chain, and the store has moved on", async () => {
+    await createKey(keys);
+    const cut = await cluster.backup.cut();
+    await cluster.stock.put("tea", "after the cut");
+    vi.spyOn(cluster.backup, "cut").mockResolvedValueOnce(cut);
+    await using writer = writerOf();
+    await expect(writer.add()).rejects.toMatchObject({ code: "not-ready" });
+    await writer.add();
+    await expectNoNeedOfOldKey();
   });
 });
 

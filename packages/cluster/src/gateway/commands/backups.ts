@@ -9,7 +9,13 @@ import {
 } from "../../nodes/backup/backup-writer.ts";
 import { Catalog } from "../../nodes/backup/catalog.ts";
 import { isoTime, print, printList, printWarning } from "../../nodes/backup/output.ts";
-import { openPlace, type Place, requireKeys } from "../../nodes/backup/place.ts";
+import {
+  describeRotation,
+  findOtherKey,
+  openPlace,
+  type Place,
+  requireKeys,
+} from "../../nodes/backup/place.ts";
 import { pruneBackups, type PruneOptions } from "../../nodes/backup/prune-backups.ts";
 import { Restore } from "../../nodes/backup/restore.ts";
 import { readManifest, unlessBroken } from "../../nodes/backup/restore-point.ts";
@@ -172,13 +178,22 @@ async function backUpShards(
     const message = `${place.name} holds restore points, but this gateway cannot add any`;
     throw new ClusterError("bad-input", `${message}; upgrade it, or choose another place`);
   }
-  if (place.hasKeys && kind !== "full") await requireKeys(place, await catalog.newestFullParts());
+  const extended = place.hasKeys && kind !== "full" ? await catalog.newestFullParts() : [];
+  await requireKeys(place, extended);
+  const oldKey = await findOtherKey(place, extended, await place.reloadKeys());
   const all = [...shards].map(([name, source]) => {
     return { name, source, archive: new Archive({ objects: place.writing, store: name }) };
   });
   printList("Not included", ["everything but the shards: this gateway cannot make restore points"]);
+  if (oldKey !== undefined) printWarning(describeRotation(oldKey));
+  const first = oldKey === undefined ? kind : "full";
+  if (first !== "follow") {
+    for (const { name, source, archive } of all) {
+      print(`${name}: ${describeStore(await archive.create(source, { kind: first }))}`);
+    }
+  }
   if (kind === "follow") {
-    return untilStopped((signal) =>
+    await untilStopped((signal) =>
       Promise.all(
         all.map(({ name, source, archive }) => {
           const onFailure = (error: unknown): void => print(`${name}: ${messageOf(error)}`);
@@ -186,9 +201,6 @@ async function backUpShards(
         }),
       ),
     );
-  }
-  for (const { name, source, archive } of all) {
-    print(`${name}: ${describeStore(await archive.create(source, { kind }))}`);
   }
 }
 

@@ -1,5 +1,6 @@
 import {
   Archive,
+  type ArchivedPart,
   type ArchiveWriter,
   type BackupKind,
   type CreatedBackup,
@@ -19,7 +20,7 @@ import {
   type StoredSectionPart,
 } from "./catalog.ts";
 import { isoTime } from "./output.ts";
-import { type Place, requireKeys } from "./place.ts";
+import { describeRotation, findOtherKey, type Place, requireKeys } from "./place.ts";
 import { GRACE_MS } from "./prune-backups.ts";
 import {
   readManifest,
@@ -37,7 +38,7 @@ export interface WriterOptions {
   readonly onProgress?: (name: string, bytes: number, about: number) => void;
   /** Called when a consolidation fails in the background. */
   readonly onFailure?: (error: unknown) => void;
-  /** Called when a clock is wrong, or an earlier part is corrupt. */
+  /** Called when a clock is wrong, an earlier part is corrupt, or the key has changed. */
   readonly onWarning?: (message: string) => void;
 }
 
@@ -99,6 +100,8 @@ export class BackupWriter implements AsyncDisposable {
   #isClockBehind = false;
   /** The kind of the next backup. */
   #kind: BackupKind;
+  /** The ID of the key for new parts. */
+  #key: string | undefined;
   #fullPartBytes: Readonly<Record<string, number>> = {};
 
   constructor(
@@ -116,6 +119,12 @@ export class BackupWriter implements AsyncDisposable {
 
   /** Adds a restore point, unless nothing has changed. If it throws, none was added. */
   async add(): Promise<AddedBackup> {
+    const key = await this.#place.reloadKeys();
+    if (key !== this.#key) {
+      await this.stop();
+      this.#layout = undefined;
+      this.#key = key;
+    }
     const isStale = this.#clock.wallTime() - this.#loadedAtMs > RELOAD_AFTER_MS;
     const layout = this.#layout && !isStale ? this.#layout : await this.#load();
     const cut = await this.#cluster.cut();
@@ -180,7 +189,7 @@ export class BackupWriter implements AsyncDisposable {
     const newest = catalog.manifests.at(-1);
     // A corrupt manifest or an incomplete chain is not extended: a full part is written instead.
     this.#last = newest && (await unlessBroken(() => readManifest(this.#place.plain, newest.name)));
-    if (this.#kind !== "full") await this.#checkChains(catalog, newestPart);
+    if (this.#kind !== "full") await this.#checkChains(catalog, storeParts, newestPart);
     if (catalog.startMs === Infinity) {
       const startMs = Math.max(loadedAtMs, (newestPart?.madeAtMs ?? 0) + 1);
       await this.#place.plain.put(startName(startMs), (async function* () {})());
@@ -198,15 +207,25 @@ export class BackupWriter implements AsyncDisposable {
     return layout;
   }
 
-  /** Checks the keys, and requests a full backup if a full part has changed in size. */
-  async #checkChains(catalog: Catalog, newestPart: StoredObject | undefined): Promise<void> {
+  /** Checks the keys. Requests a full backup after a rotation, or if a full part changed in size. */
+  async #checkChains(
+    catalog: Catalog,
+    storeParts: readonly ArchivedPart[],
+    newestPart: StoredObject | undefined,
+  ): Promise<void> {
     const fullParts = await catalog.newestFullParts();
     const recorded = this.#last?.fullPartBytes ?? {};
     const isIntact = ({ name, bytes }: StoredObject): boolean =>
       bytes === (recorded[name] ?? bytes);
     const newest = newestPart ? [newestPart] : [];
     const { hasKeys } = this.#place;
-    await requireKeys(this.#place, hasKeys ? [...newest, ...fullParts].filter(isIntact) : newest);
+    const ends = hasKeys ? (await this.#chainEnds(catalog, storeParts)).filter(isIntact) : newest;
+    await requireKeys(this.#place, ends);
+    const oldKey = await findOtherKey(this.#place, ends, this.#key);
+    if (oldKey !== undefined) {
+      this.#kind = "full";
+      this.#options.onWarning?.(describeRotation(oldKey));
+    }
     for (const { name, bytes } of fullParts.filter((part) => !isIntact(part))) {
       this.#kind = "full";
       this.#options.onWarning?.(
@@ -215,6 +234,23 @@ export class BackupWriter implements AsyncDisposable {
       );
     }
     this.#fullPartBytes = sizesOf(fullParts);
+  }
+
+  /** Returns the full part and the last part of each chain that the next restore point extends. */
+  async #chainEnds(catalog: Catalog, storeParts: readonly ArchivedPart[]): Promise<StoredObject[]> {
+    const ends: (StoredObject | undefined)[] = [];
+    for (const name of this.#last ? Object.keys(this.#last.stores) : await catalog.stores()) {
+      const parts = storeParts.filter(({ store }) => store === name);
+      ends.push(
+        parts.findLast(({ after }) => after === undefined),
+        parts.at(-1),
+      );
+    }
+    for (const { part } of Object.values(this.#last?.sections ?? {})) {
+      const parts = await unlessBroken(async () => catalog.chainTo(part));
+      ends.push(parts?.[0], parts?.at(-1));
+    }
+    return [...new Set(ends)].filter((part) => part !== undefined);
   }
 
   /** Returns the time of a new restore point, and advances the time that orders the objects. */
@@ -282,7 +318,12 @@ export class BackupWriter implements AsyncDisposable {
     const atCut = { history: created.position.history, revision };
     // A full part starts at the store's compacted revision, which may have passed the cut.
     if (created.part?.fromRevision === 0 && created.position.revision > revision) {
-      await archive.locate(atCut);
+      const { parts } = await archive.locate(atCut);
+      // A cut at the end of the previous chain would be restored from that chain.
+      if ((await findOtherKey(this.#place, parts.slice(0, 1), this.#key)) !== undefined) {
+        const message = `${name} changed during the first backup with a new key; try again`;
+        throw new ClusterError("not-ready", message);
+      }
     }
     // A restored store also starts with a compacted history, but that is not the cause.
     const isReplaced =

@@ -1,4 +1,4 @@
-import { encryptedObjects, KeyDirectory } from "@quorate/encryption";
+import { encryptedObjects, KeyDirectory, type WrappedKey } from "@quorate/encryption";
 import { objectsAt, type ObjectStore, type StoredObject } from "@quorate/kv/archive";
 import { FileSystemError } from "@quorate/runtime";
 import { ClusterError } from "../../cluster-error.ts";
@@ -14,6 +14,8 @@ export interface Place {
   readonly reading: ObjectStore;
   /** Encrypts new parts if there are keys. */
   readonly writing: ObjectStore;
+  /** Reads the key directory again, and returns the ID of the key for new parts. */
+  reloadKeys(): Promise<string | undefined>;
 }
 
 /**
@@ -23,17 +25,27 @@ export interface Place {
 export async function openPlace(name: string, keys?: string): Promise<Place> {
   const plain = objectsAt(name);
   if (keys !== undefined) {
-    const objects = encryptedObjects(plain, {
-      keys: await KeyDirectory.open(keys),
-      allowPlain: true,
-    });
-    return { name, hasKeys: true, plain, reading: objects, writing: objects };
+    const directory = await KeyDirectory.open(keys);
+    const objects = encryptedObjects(plain, { keys: directory, allowPlain: true });
+    const reloadKeys = async (): Promise<string> => {
+      // Backups continue with the loaded keys while the directory is unreadable.
+      await directory.reload().catch(() => {});
+      return directory.current;
+    };
+    return { name, hasKeys: true, plain, reading: objects, writing: objects, reloadKeys };
   }
   const reject = (): Promise<never> =>
     Promise.reject(new MissingKeys("pass the directory of its key with --keys"));
   const noKeys = { wrap: reject, unwrap: reject };
   const reading = encryptedObjects(plain, { keys: noKeys, allowPlain: true });
-  return { name, hasKeys: false, plain, reading, writing: plain };
+  return {
+    name,
+    hasKeys: false,
+    plain,
+    reading,
+    writing: plain,
+    reloadKeys: async () => undefined,
+  };
 }
 
 class MissingKeys extends Error {}
@@ -41,6 +53,42 @@ class MissingKeys extends Error {}
 /** Whether `error` means that an object is encrypted and that no keys were given. */
 export function isMissingKeys(error: unknown): boolean {
   return error instanceof FileSystemError && error.cause instanceof MissingKeys;
+}
+
+/** Returns the ID of a key other than `current` that one of the parts needs, if there is one. */
+export async function findOtherKey(
+  place: Place,
+  parts: readonly Pick<StoredObject, "name">[],
+  current: string | undefined,
+): Promise<string | undefined> {
+  if (current === undefined) return undefined;
+  let needed: string | undefined;
+  const reject = (): Promise<never> => Promise.reject(new MissingKeys("only its ID is needed"));
+  const unwrap = ({ keyId }: WrappedKey): Promise<never> => {
+    needed = keyId;
+    return reject();
+  };
+  const objects = encryptedObjects(place.plain, {
+    keys: { wrap: reject, unwrap },
+    allowPlain: true,
+  });
+  for (const { name } of parts) {
+    const chunks = objects.get(name)[Symbol.asyncIterator]();
+    try {
+      await chunks.next();
+    } catch (error) {
+      if (!isMissingKeys(error) && (error as FileSystemError).code !== "damaged") throw error;
+    } finally {
+      await chunks.return?.();
+    }
+    if (needed !== undefined && needed !== current) return needed;
+  }
+  return undefined;
+}
+
+/** Explains why a backup is a full one. */
+export function describeRotation(oldKey: string): string {
+  return `The earlier backups need the old key ${oldKey}, so a full backup is made with the current key.`;
 }
 
 /**
