@@ -1,6 +1,6 @@
 import { EncryptedFileSystem, secretKey } from "@quorate/encryption";
-import { systemClock } from "@quorate/runtime";
-import { expect, it } from "vitest";
+import { FileSystemError, systemClock } from "@quorate/runtime";
+import { describe, expect, it, vi } from "vitest";
 import { FRAME_BYTES } from "../src/chunks.ts";
 import { ranked } from "../src/core/placement.ts";
 import { encodeRequest, protocolOf } from "../src/node-protocol.ts";
@@ -94,17 +94,51 @@ it("reports and retains the only replica while its encryption key is missing", a
   await expectIntact(fs);
 });
 
-it.each(["new", "migrated"])(
-  "a node does not start unencrypted on a %s encrypted disk",
-  async (kind) => {
-    const { fs, nodes } = await inMemory(1, { copies: 1 }, kind === "new" ? encrypted : undefined);
-    const { disk, node, start, files } = nodes.n0;
-    if (kind === "migrated") await fs.writeFile("/f", CONTENT);
+describe("a node without its key does not start", () => {
+  const MESSAGE = "is encrypted; pass an Encrypted";
+
+  /** Returns a stopped node with 100 unencrypted replicas. */
+  async function plainNode() {
+    const { fs, nodes } = await inMemory(1, { copies: 1, blockBytes: 65_536 });
+    await fs.writeFile("/plain", bytesOf(100 * 65_536));
+    await nodes.n0.node.stop();
+    const { disk } = nodes.n0;
+    const migrating = new EncryptedFileSystem({ keys, fileSystem: disk, allowPlain: true });
+    return { ...nodes.n0, fs, migrating };
+  }
+
+  it("in a directory that was always encrypted", async () => {
+    const { disk, node, start } = (await inMemory(1, { copies: 1 }, encrypted)).nodes.n0;
     await node.stop();
-    for (const name of await files()) await encrypted(disk).encrypt(`/b/${name}`);
-    await expect(start({ fileSystem: disk })).rejects.toThrow("is encrypted; pass an Encrypted");
-  },
-);
+    await expect(start({ fileSystem: disk })).rejects.toThrow(MESSAGE);
+  });
+
+  it.each([true, false])("after one start with a key (allowPlain: %s)", async (allowPlain) => {
+    const { disk, start, migrating } = await plainNode();
+    await (await start({ fileSystem: allowPlain ? migrating : encrypted(disk) })).stop();
+    await expect(start()).rejects.toThrow(MESSAGE);
+    await start({ fileSystem: migrating });
+  });
+
+  it("after a start with a key on a full disk, once it has stored a replica", async () => {
+    const { fs, disk, start, migrating } = await plainNode();
+    vi.spyOn(disk, "rename").mockRejectedValueOnce(new FileSystemError("no-space", "/b", "full"));
+    const node = await start({ fileSystem: migrating });
+    await until(() => fs.writeFile("/f", CONTENT));
+    await node.stop();
+    await expect(start()).rejects.toThrow(MESSAGE);
+  });
+
+  it.each([1, 50, 99])("if an earlier version encrypted only replica %i", async (at) => {
+    const { disk, start, files, migrating } = await plainNode();
+    const name = (await disk.list("/b")).find((each) => each.startsWith("blocks-of-"));
+    const marker = await disk.open(`/b/${name}`);
+    await marker.truncate(0);
+    await marker.close();
+    await migrating.encrypt(`/b/${(await files())[at]}`);
+    await expect(start()).rejects.toThrow(MESSAGE);
+  });
+});
 
 it("a node that finds an encrypted replica does not call it corrupt, and stops writing", async () => {
   const { fs, nodes } = await inMemory(1, { copies: 1 }, encrypted);

@@ -3,12 +3,12 @@ import {
   type File,
   type FileSystem,
   FileSystemError,
-  ENCRYPTED_HEAD_BYTES,
   rejectEncrypted,
 } from "@quorate/runtime";
 import { FRAME_BYTES, framedLength, intactPrefix, PACKET_CHUNKS } from "../chunks.ts";
 import { uploadOf } from "../core/entries.ts";
 import type { Packet, ReplicaId } from "../node-protocol.ts";
+import { markEncryption } from "./encryption-marker.ts";
 
 /** A replica that is being written. */
 interface Receiving {
@@ -32,8 +32,6 @@ const FILE_NAME = /^([\da-f]+-\d+)\.([\da-f]+)$/;
 const MAX_RECEIVING = 1_000;
 /** After a failed write, the node reports itself as full for this long, so repairs go elsewhere. */
 const FULL_MS = 10_000;
-/** Maximum number of blocks that a starting node checks for encryption. */
-const SAMPLED_BLOCKS = 32;
 /** A large replica is synced at this interval, so that its final sync is short. */
 const SYNC_BYTES = 8 * 1_024 * 1_024;
 
@@ -50,6 +48,7 @@ export class BlockFiles {
   /** Set once a file turns out to be encrypted. Writing would then store plaintext next to it. */
   #missingEncryption: FileSystemError | undefined;
   #missingMarker: FileSystemError | undefined;
+  #requireMarked = async (): Promise<void> => {};
 
   /** @param names The directory's entries. */
   constructor(directory: string, names: readonly string[], fileSystem: FileSystem, clock: Clock) {
@@ -70,32 +69,12 @@ export class BlockFiles {
     return lasting?.message ?? (isRecent ? failure.message : undefined);
   }
 
-  /**
-   * Checks the marker and a sample of the replicas. The marker is not enough: it stays unencrypted
-   * when a directory migrates with `allowPlain`. `read` detects what the sample misses.
-   *
-   * @throws {FileSystemError} `io-error` if a file is encrypted and is read without decryption.
-   */
+  /** @throws {FileSystemError} `io-error` if the directory is encrypted and is not decrypted. */
   async requireDecrypted(marker: string): Promise<void> {
-    const blocks = this.blocks();
-    const step = Math.ceil(blocks.length / SAMPLED_BLOCKS);
-    const replicas = blocks
-      .filter((_, at) => at % step === 0)
-      .flatMap((block) => this.tokensOf(block).map((token) => this.#pathOf({ block, token })));
-    for (const path of [marker, ...replicas]) {
-      const file = await this.#fileSystem.open(path).catch((error: unknown) => {
-        // Repair handles the replicas that cannot be opened.
-        if (!(error instanceof FileSystemError)) throw error;
-      });
-      if (!file) continue;
-      try {
-        const head = Buffer.alloc(ENCRYPTED_HEAD_BYTES);
-        await readAvailable(file, head, 0);
-        rejectEncrypted(path, head);
-      } finally {
-        await file.close();
-      }
-    }
+    const replicas = this.blocks().flatMap((block) =>
+      this.tokensOf(block).map((token) => this.#pathOf({ block, token })),
+    );
+    this.#requireMarked = await markEncryption(this.#fileSystem, this.#directory, marker, replicas);
   }
 
   /** Returns true if the directory's marker has disappeared since the previous call. */
@@ -240,6 +219,7 @@ export class BlockFiles {
   }
 
   async #create(replica: ReplicaId): Promise<Receiving> {
+    await this.#requireMarked();
     if (this.#receiving.size >= MAX_RECEIVING) {
       // Its writer has probably died. If not, it continues with its other nodes or gets an error.
       const [idlest] = [...this.#receiving].reduce((a, b) =>

@@ -4,7 +4,7 @@ import { DfsError } from "../dfs-error.ts";
 import type { Store } from "../store.ts";
 
 const FORMAT = 1;
-/** Prefix of the empty file whose name records the node and file system that own a directory. */
+/** Prefix of the file whose name records the node and file system that own a directory. */
 const MARKER = "blocks-of-";
 
 /**
