@@ -34,7 +34,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a step whose record did not win is not compensated",
-      firstSeed: 50,
+      firstSeed: 71,
       file: `${SRC}/saga-execution.ts`,
       original: "        await this.#handleLate(step, attempt);\n        return undefined;",
       planted: "        return undefined;",
@@ -56,6 +56,12 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/sagas.ts`,
       original: "retained.push(...journal.prefixes);",
       planted: "",
+    },
+    {
+      bug: "a saga that crashes its processes is resumed without a limit",
+      file: `${SRC}/saga-runner.ts`,
+      original: "if (state.crashes >= MAX_CRASHED_TAKEOVERS) {",
+      planted: "if (false) {",
     },
   ],
 };

@@ -9,6 +9,7 @@ import {
 } from "@quorate/simulation";
 import { type LinkWeather, SimulatedLink } from "@quorate/test-kit/simulated-link";
 import type { SagaContext, SagaSteps } from "../src/saga/saga-steps.ts";
+import { MAX_CRASHED_TAKEOVERS } from "../src/saga/saga-takeovers.ts";
 import type { Saga } from "../src/saga/saga.ts";
 import { TransactionsError } from "../src/transactions-error.ts";
 import { createTransactions, type Transactions } from "../src/transactions.ts";
@@ -22,6 +23,8 @@ const KEEP_MS = 200_000;
 const MAX_PAUSE_MS = 30_000;
 /** A caller repeats an ID only this soon, so that the saga's end cannot have been pruned. */
 const REPEAT_WITHIN_MS = 10_000;
+/** In some runs, each step of this saga crashes its process until the faults end. */
+const FATAL_ID = "o2";
 const THROWN = [new Error("declined"), "declined", undefined, null, { status: 402 }, 0];
 const COVERAGE = [
   "finished",
@@ -33,6 +36,7 @@ const COVERAGE = [
   "resumed by another release",
   "resolved by an operator",
   "pruned",
+  "stuck after crashes",
 ] as const;
 
 interface Order {
@@ -44,12 +48,15 @@ interface Process {
   readonly release: number;
   readonly link: SimulatedLink;
   readonly tx: Transactions;
+  /** Aborted when the process ends. */
+  readonly exit: AbortController;
 }
 
 /**
  * Processes run sagas while they crash, pause, lose calls to the store and are replaced by releases
  * with other steps. Steps are slow and throw odd values, an operator interferes, and records are
- * pruned. In the end every release runs again, and every saga must end as `SagaChecker` requires.
+ * pruned. One saga may crash every process that runs it. In the end every release runs again, and
+ * every saga must end as `SagaChecker` requires. Only that one may need an operator.
  */
 class SagasRun {
   readonly #clock = new VirtualClock();
@@ -65,6 +72,8 @@ class SagasRun {
   readonly #weather: LinkWeather;
   /** A short expiry causes takeovers. With a long one, a process notices a takeover late. */
   readonly #overdueMs: number;
+  readonly #hasFatalSaga: boolean;
+  #fatalCalls = 0;
   #latest = { id: "", atMs: -Infinity };
   #operations = 0;
   #isHealed = false;
@@ -78,9 +87,13 @@ class SagasRun {
       maxLateMs: pick(this.#random, [50, 5_000, 20_000]),
       maxLatencyMs: pick(this.#random, [5, 50, 200]),
     };
+    this.#hasFatalSaga = seededRandom(seed).fork("fatal saga").next() < 0.3;
     this.#records.onWrite = (key, record, release) => {
       const [, , kind, , id = ""] = key.split("/");
       if (kind === "open" && !this.#startedBy.has(id)) this.#startedBy.set(id, release);
+      if (kind === "resumed" && key.endsWith(`/${MAX_CRASHED_TAKEOVERS}`) && id === FATAL_ID) {
+        this.#cover("stuck after crashes");
+      }
       if (kind !== "over") return;
       const end = JSON.parse(record) as { kind: string; step?: string; reason?: string };
       this.#checker.ended(id, end.kind);
@@ -101,6 +114,7 @@ class SagasRun {
     this.#isHealed = true;
     for (const link of this.#links) link.heal();
     for (const release of RELEASES.keys()) this.#start(`r${release}`, release);
+    if (this.#hasFatalSaga) void this.#retryFatalSaga();
     await this.#clock.advance(HEALED_MS);
     const [open] = this.#records.keys("shop/saga/open/");
     this.#checker.require(open === undefined, `no progress: ${open} still exists`);
@@ -120,21 +134,26 @@ class SagasRun {
     return { ...result, failure: { reason, details, diagram } };
   }
 
+  async #retryFatalSaga(): Promise<void> {
+    const { tx } = this.#start("operator", this.#startedBy.get(FATAL_ID) ?? 0);
+    await tx.resolveSaga({ saga: "order", id: FATAL_ID }, "retry").catch(() => {});
+  }
+
   async #restartRepeatedly(name: string): Promise<void> {
     while (!this.#isHealed) {
       const release = this.#chance(0.4) ? 0 : integerBetween(this.#random, 0, RELEASES.length - 1);
       const { link, tx, exit } = this.#start(name, release);
       do {
-        await this.#sleepUpTo(pick(this.#random, [5_000, 40_000]));
+        await this.#sleepUpTo(pick(this.#random, [5_000, 40_000]), exit.signal);
         if (this.#isHealed) return;
         if (this.#chance(0.5)) {
           this.#count(name, "paused process");
           link.pausedUntilMs = this.#clock.now() + integerBetween(this.#random, 1, MAX_PAUSE_MS);
-          await this.#sleepUpTo(2 * MAX_PAUSE_MS);
+          await this.#sleepUpTo(2 * MAX_PAUSE_MS, exit.signal);
         }
-      } while (this.#chance(0.5));
+      } while (!exit.signal.aborted && this.#chance(0.5));
       if (this.#isHealed) return;
-      const isGraceful = this.#chance(0.3);
+      const isGraceful = !exit.signal.aborted && this.#chance(0.3);
       this.#count(name, isGraceful ? "stopped process" : "crashed process");
       this.#stopped.add(tx);
       const stopped = tx.stop();
@@ -145,7 +164,7 @@ class SagasRun {
     }
   }
 
-  #start(name: string, release: number): Process & { readonly exit: AbortController } {
+  #start(name: string, release: number): Process {
     const clock = this.#clock;
     const random = this.#random.fork(`${name} at ${clock.now()}`);
     const parts = { random, clock, weather: this.#weather };
@@ -161,11 +180,11 @@ class SagasRun {
       onFailure: () => {},
     };
     const tx = createTransactions(options, { clock, random });
-    const process = { name, release, link, tx };
-    const saga = tx.saga<Order, object>("order", (steps) => this.#define(process, steps));
     const exit = new AbortController();
+    const process = { name, release, link, tx, exit };
+    const saga = tx.saga<Order, object>("order", (steps) => this.#define(process, steps));
     void tx.start().then(() => this.#serve(process, saga, exit.signal));
-    return { ...process, exit };
+    return process;
   }
 
   #define(process: Process, empty: SagaSteps<Order>): SagaSteps<Order> {
@@ -201,6 +220,7 @@ class SagasRun {
     call: StepCall,
     context: SagaContext<Order, object>,
   ): Promise<unknown> {
+    if (this.#hasFatalSaga && call.id === FATAL_ID && !this.#isHealed) return this.#crash(process);
     const request = this.#runStep(process, call, context.results);
     // An operator rarely picks a saga during a step by chance.
     if (!this.#isHealed && this.#chance(0.04)) {
@@ -214,6 +234,15 @@ class SagasRun {
       });
       request.then(resolve, reject);
     });
+  }
+
+  /** The count restarts if a process loses its claim before the call, hence the margin. */
+  #crash({ link, exit }: Process): Promise<never> {
+    const isLimited = link.isDead || ++this.#fatalCalls <= 2 * MAX_CRASHED_TAKEOVERS;
+    this.#checker.require(isLimited, `${FATAL_ID} has crashed ${this.#fatalCalls} processes`);
+    link.isDead = true;
+    exit.abort();
+    return new Promise(() => {});
   }
 
   /** A request ignores the step's signal, and can throw before or after its effect. */
@@ -273,6 +302,7 @@ class SagasRun {
     const open = await tx.openSagas();
     if (open.length === 0) return;
     const saga = pick(this.#random, open);
+    if (this.#hasFatalSaga && saga.id === FATAL_ID) return;
     const resolution = pick(this.#random, ["retry", "compensate", "abandon"] as const);
     this.#trace.record(name, resolution, saga.id);
     const { kind } = await tx.resolveSaga(saga, resolution, { signal });
@@ -285,8 +315,8 @@ class SagasRun {
     return this.#random.next() < probability;
   }
 
-  #sleepUpTo(ms: number): Promise<void> {
-    return pause(this.#clock, integerBetween(this.#random, 1, ms));
+  #sleepUpTo(ms: number, wake?: AbortSignal): Promise<void> {
+    return pause(this.#clock, integerBetween(this.#random, 1, ms), [wake]);
   }
 
   #count(node: string, fault: string): void {

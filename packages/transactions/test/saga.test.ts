@@ -8,6 +8,7 @@ import {
   type SagaSteps,
   TransactionsError,
 } from "../src/index.ts";
+import { MAX_CRASHED_TAKEOVERS } from "../src/saga/saga-takeovers.ts";
 import { SagaRecords } from "../sim/saga-records.ts";
 
 const OVERDUE_MS = 1_000;
@@ -502,5 +503,105 @@ describe("recovery", () => {
     await advance(16 * 60_000);
     expect(await thrown).toMatchObject({ code: "unavailable" });
     expect(await release().tx.openSagas()).toMatchObject([{ state: "waiting" }]);
+  });
+});
+
+describe("a step that crashes its process", () => {
+  const hang = () => new Promise<never>(() => {});
+
+  /** Starts a process. After `kill`, none of its calls reaches the store. */
+  async function boot() {
+    let isDead = false;
+    const store = records.decisions(async (call) => (isDead ? hang() : call()));
+    const started = release(TRIP, store);
+    await started.tx.start();
+    return { ...started, kill: () => void (isDead = true) };
+  }
+
+  /** Restarts a process 30 times, in which `step` is fatal for t1. Returns the number of crashes. */
+  async function crashLoop(step: string, others: () => unknown = hang): Promise<number> {
+    let crashes = 0;
+    for (let round = 0; round < 30; round++) {
+      const { kill } = await boot();
+      let hasCrashed = false;
+      bodies[step] = ({ key }) => {
+        if (!key.startsWith("t1/")) return others();
+        crashes++;
+        hasCrashed = true;
+        void setImmediate().then(kill);
+        return hang();
+      };
+      await advance(2 * OVERDUE_MS);
+      if (hasCrashed) continue;
+      await advance(10 * OVERDUE_MS);
+      if (!hasCrashed) break;
+    }
+    return crashes;
+  }
+
+  it.for([
+    ["hotel", "finished"],
+    ["mail", "finished"],
+    ["-hotel", "undone"],
+  ])("leaves the saga stuck at %s until an operator retries it", async ([step = "", kind]) => {
+    if (kind === "undone") bodies["flight"] = fail("full");
+    await crashIn(step);
+    expect(await crashLoop(step)).toBe(MAX_CRASHED_TAKEOVERS);
+    const { tx, run } = release();
+    const lastError = expect.stringContaining("processes in a row crashed");
+    expect(await tx.openSagas()).toMatchObject([
+      { state: "stuck", step: step.replace("-", ""), lastError },
+    ]);
+    expect(reported).toContainEqual(lastError);
+    await expect(run()).rejects.toMatchObject({ code: "saga-stuck" });
+    delete bodies[step];
+    expect(await until(tx.resolveSaga(T1, "retry"))).toMatchObject({ kind });
+    expect(keys("resumed")).toEqual([]);
+  });
+
+  it("is limited in a saga of an earlier version, which an operator can compensate", async () => {
+    await crashIn("flight");
+    await dropStepList();
+    expect(await crashLoop("flight")).toBe(MAX_CRASHED_TAKEOVERS);
+    expect(await until(release().tx.resolveSaga(T1, "compensate"))).toMatchObject({
+      kind: "undone",
+    });
+  });
+
+  it("does not strand the slow sagas that crash with it", async () => {
+    for (const id of ["t0", "t1", "t2", "t3"]) await crashIn("flight", id);
+    expect(await crashLoop("flight", slow(3 * OVERDUE_MS))).toBe(MAX_CRASHED_TAKEOVERS);
+    await advance(20 * OVERDUE_MS);
+    expect(await release().tx.openSagas()).toMatchObject([{ id: "t1", state: "stuck" }]);
+  });
+
+  it("is limited if the application stops gracefully after the uncaught exception", async () => {
+    await crashIn("flight");
+    bodies["flight"] = hang;
+    for (let round = 0; round < MAX_CRASHED_TAKEOVERS + 2; round++) {
+      const { tx, kill } = await boot();
+      await advance(2 * OVERDUE_MS);
+      process.emit("uncaughtExceptionMonitor", new Error("crash"), "uncaughtException");
+      await until(tx.stop());
+      kill();
+    }
+    expect(calls).toHaveLength(MAX_CRASHED_TAKEOVERS);
+  });
+
+  it.for([
+    ["graceful stops", hang, 2 * OVERDUE_MS, true],
+    ["kills during its retries", fail("down"), 3 * OVERDUE_MS, false],
+    ["kills that are minutes apart", hang, 11 * 60_000, false],
+  ] as const)("is not assumed after any number of %s", async ([, body, lifetimeMs, stops]) => {
+    await crashIn("mail");
+    bodies["mail"] = body;
+    for (let round = 0; round < MAX_CRASHED_TAKEOVERS + 2; round++) {
+      const { tx, kill } = await boot();
+      await advance(lifetimeMs);
+      if (stops) await until(tx.stop());
+      kill();
+    }
+    delete bodies["mail"];
+    expect(await release().run()).toMatchObject({ kind: "finished" });
   });
 });

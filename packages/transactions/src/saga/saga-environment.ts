@@ -6,6 +6,7 @@ import { InFlight } from "../in-flight.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { createWarnOnce, type WarnOnce } from "../warn-once.ts";
 import { keyOf, type SagaRef } from "./saga-journal.ts";
+import { SagaTakeovers } from "./saga-takeovers.ts";
 
 /** The coordinator's settings and dependencies that sagas use. */
 export interface SagaWorld {
@@ -38,6 +39,7 @@ export class SagaEnvironment {
   readonly overdueMs: number;
   readonly report: (thrown: unknown) => void;
   readonly warn: WarnOnce = createWarnOnce();
+  readonly takeovers: SagaTakeovers;
   readonly #random: Random;
   readonly #inFlight = new InFlight();
   /** By `keyOf`, the newest holder in this process of each saga's claim. */
@@ -50,6 +52,7 @@ export class SagaEnvironment {
     this.overdueMs = world.overdueMs;
     this.#random = world.random ?? systemRandom;
     this.report = world.onFailure;
+    this.takeovers = new SagaTakeovers(this.clock, this.report);
   }
 
   /** Aborts when `drain` ends, and stays aborted until `restart`. Nothing is retried meanwhile. */
@@ -138,6 +141,7 @@ export class SagaEnvironment {
 
   /** Waits for the tracked work until `deadline` aborts, and then aborts `stopped`. */
   async drain(deadline: AbortSignal): Promise<void> {
+    void this.track(this.takeovers.stop());
     while (this.#inFlight.size > 0 && !deadline.aborted) {
       await settledOrAborted(this.#inFlight.settled(), deadline);
     }

@@ -6,6 +6,7 @@
  * its step may have had its effect after the winner compensated it, so it compensates it again.
  */
 import { describeValue, messageOf } from "@quorate/runtime/options";
+import { reasonOf } from "../failure-reason.ts";
 import { decodeValue, encodeValue, hashValue } from "../stored-value.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import type { SagaClaim } from "./saga-claim.ts";
@@ -25,6 +26,7 @@ import {
   type StoredResult,
 } from "./saga-progress.ts";
 import { hasCompensation, type NamedStep } from "./saga-steps.ts";
+import type { Takeover } from "./saga-takeovers.ts";
 import { isUnstoredResult, splitResults, type StepAttempt, StepCalls } from "./step-calls.ts";
 
 /** A saga that this process has claimed. */
@@ -33,6 +35,8 @@ export interface ClaimedSaga {
   readonly open: OpenRecord;
   readonly progress: SagaProgress;
   readonly claim: SagaClaim;
+  /** Absent if this process has started the saga. */
+  readonly takeover?: Takeover;
 }
 
 /** How the caller controls an execution. */
@@ -102,7 +106,7 @@ export class SagaExecution {
   }
 
   async #runToEnd(): Promise<EndRecord | undefined> {
-    const { progress, claim } = this.#saga;
+    const { progress, claim, takeover } = this.#saga;
     for (;;) {
       const [name] = remainingSteps(progress);
       if (name === undefined) break;
@@ -110,6 +114,7 @@ export class SagaExecution {
       if (!step) throw new Error(`the step ${name} was not checked against the definition`);
       if (progress.failure) {
         await this.#compensate(step);
+        if (takeover) await takeover.survived();
         continue;
       }
       const attempt = await this.#runStep(step);
@@ -125,6 +130,7 @@ export class SagaExecution {
       if (record.failure !== undefined) progress.failure = { step: name, reason: record.failure };
       else if (record.unstored) progress.results.set(name, { unstored: record.unstored });
       else if ("result" in attempt) progress.results.set(name, attempt.result);
+      if (takeover) await takeover.survived();
     }
     const { failure, results } = progress;
     return this.#journal.recordEnd(
@@ -183,6 +189,8 @@ export class SagaExecution {
         beforeRetry?.(error);
         backoff ??= environment.backoff();
         await environment.pauseAfter(error, backoff, this.#signal(), stopping);
+        // Only after the pause, because a call can fail first and crash the process afterwards.
+        await this.#saga.takeover?.survived();
       }
     }
   }
@@ -315,5 +323,5 @@ function successRecord(stored: StoredResult, owner: string): StepRecord {
 }
 
 function shortMessage(thrown: unknown): string {
-  return messageOf(thrown).slice(0, MAX_MESSAGE_CHARACTERS);
+  return reasonOf(thrown).slice(0, MAX_MESSAGE_CHARACTERS);
 }

@@ -7,6 +7,7 @@
  * | `saga/steps/NAME/ID/STEP`  | The step's result or failure. For the last step, the end.     |
  * | `saga/undone/NAME/ID/STEP` | Exists once the step is compensated.                          |
  * | `saga/claims/NAME/ID/N`    | The owner of the Nth claim. The open record is the first one. |
+ * | `saga/resumed/NAME/ID/N`   | The Nth takeover in a row that no process has survived yet.   |
  * | `saga/error/NAME/ID`       | The last error of a step or compensation that is retried.     |
  * | `saga/over/NAME/ID`        | The end.                                                      |
  */
@@ -108,7 +109,8 @@ export class SagaJournal {
   /** Prefixes that cover all records of the saga, and those of IDs that start with its ID. */
   get prefixes(): readonly string[] {
     const single = ["open", "over", "error"].map((kind) => this.#key(kind));
-    return [...single, ...["steps", "undone", "claims"].map((kind) => this.#key(kind, ""))];
+    const series = ["steps", "undone", "claims", "resumed"].map((kind) => this.#key(kind, ""));
+    return [...single, ...series];
   }
 
   open(record: OpenRecord): Promise<OpenRecord> {
@@ -180,14 +182,8 @@ export class SagaJournal {
   }
 
   /** Lists the claims after the first one, the newest first. */
-  async listClaims(): Promise<readonly ClaimAge[]> {
-    const prefix = this.#key("claims", "");
-    const records = await this.#store.list(prefix);
-    // The prefix of the ID "a" also matches the claims of the ID "a/b".
-    return records
-      .filter(({ key }) => /^\d+$/.test(key.slice(prefix.length)))
-      .map(({ key, ageMs }) => ({ number: Number(key.slice(prefix.length)), ageMs }))
-      .toSorted((one, other) => other.number - one.number);
+  listClaims(): Promise<readonly ClaimAge[]> {
+    return this.#listNumbered("claims");
   }
 
   /** Returns the newest claim, or `undefined` if there is no claim and no open record. */
@@ -203,6 +199,20 @@ export class SagaJournal {
     return this.#store.remove(this.#key("claims", String(number)));
   }
 
+  async recordTakeover(number: number): Promise<void> {
+    await this.#store.decide([this.#key("resumed", String(number))], "resumed");
+  }
+
+  async countTakeovers(): Promise<number> {
+    return (await this.#listNumbered("resumed"))[0]?.number ?? 0;
+  }
+
+  async removeTakeovers(): Promise<void> {
+    for (const { number } of await this.#listNumbered("resumed")) {
+      await this.#store.remove(this.#key("resumed", String(number)));
+    }
+  }
+
   findError(): Promise<ErrorRecord | undefined> {
     return this.#find(this.#key("error"), isErrorRecord);
   }
@@ -210,6 +220,17 @@ export class SagaJournal {
   async replaceError(record: ErrorRecord | undefined): Promise<void> {
     await this.#store.remove(this.#key("error"));
     if (record) await this.#write([this.#key("error")], record, isErrorRecord);
+  }
+
+  /** Lists a series of numbered records, the highest number first. */
+  async #listNumbered(kind: string): Promise<readonly ClaimAge[]> {
+    const prefix = this.#key(kind, "");
+    const records = await this.#store.list(prefix);
+    // The prefix of the ID "a" also matches the records of the ID "a/b".
+    return records
+      .filter(({ key }) => /^\d+$/.test(key.slice(prefix.length)))
+      .map(({ key, ageMs }) => ({ number: Number(key.slice(prefix.length)), ageMs }))
+      .toSorted((one, other) => other.number - one.number);
   }
 
   async #listSteps(defined: StepList): Promise<readonly string[]> {

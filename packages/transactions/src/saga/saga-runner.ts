@@ -22,6 +22,7 @@ import {
   stepListOf,
 } from "./saga-progress.ts";
 import type { NamedStep } from "./saga-steps.ts";
+import { MAX_CRASHED_TAKEOVERS } from "./saga-takeovers.ts";
 
 /** An open saga, as read from its journal. */
 export interface SagaState {
@@ -31,7 +32,12 @@ export interface SagaState {
   readonly error: ErrorRecord | undefined;
   /** Why this process cannot resume the saga. */
   readonly mismatch: string | undefined;
+  /** Takeovers in a row that no process has survived. Includes that of a current claim. */
+  readonly crashes: number;
 }
+
+/** The reason why a saga is stuck after `MAX_CRASHED_TAKEOVERS`. */
+export const CRASH_LOOP: string = `${MAX_CRASHED_TAKEOVERS} processes in a row crashed after resuming it`;
 
 /** Interval at which `run` polls a saga that another process has claimed. */
 const POLL_INTERVAL_MS = 500;
@@ -94,7 +100,7 @@ export class SagaRunner {
     const state = await this.inspect();
     if (!state) return 0;
     if (state.error?.isStuck) throw this.#stuck(state.error.message);
-    await this.#takeOver(state, newest.number);
+    await this.#takeOverExpired(state, newest.number);
     return 0;
   }
 
@@ -150,12 +156,13 @@ export class SagaRunner {
     if (!open) return undefined;
     const progress = await this.#readProgress(open);
     const stored = await this.#journal.findError();
+    const crashes = await this.#journal.countTakeovers();
     if (await this.closeIfEnded()) return undefined;
     const isCurrent =
       stored?.step === remainingSteps(progress)[0] &&
       stored?.isCompensating === (progress.failure !== undefined);
     const error = isCurrent ? stored : undefined;
-    return { open, progress, error, mismatch: this.#findMismatch(progress) };
+    return { open, progress, error, crashes, mismatch: this.#findMismatch(progress) };
   }
 
   /** Returns the saga's end if it has one, and removes an open record that was left behind. */
@@ -176,29 +183,46 @@ export class SagaRunner {
       if (!newest || newest.ageMs >= this.#environment.overdueMs) {
         const state = await this.inspect();
         if (!state) return this.#requireEnd();
-        end = await this.#takeOver(state, newest?.number ?? 0);
+        end = await this.#takeOverExpired(state, newest?.number ?? 0);
         if (end) return end;
       }
       await pause(this.#environment.clock, POLL_INTERVAL_MS, [signal]);
     }
   }
 
+  /** Same as `#takeOver`, unless earlier crashes require the saga to wait or to stay stuck. */
+  async #takeOverExpired(state: SagaState, newestClaim: number): Promise<EndRecord | undefined> {
+    if (state.crashes >= MAX_CRASHED_TAKEOVERS) {
+      const [step] = remainingSteps(state.progress);
+      const where = `${describeSaga(this.#ref)} is stuck at the step ${describeValue(step)}`;
+      const message = `${where}: ${CRASH_LOOP}. Fix the cause, then call resolveSaga()`;
+      throw new TransactionsError("saga-stuck", message);
+    }
+    if (this.#environment.takeovers.mustWait(state.crashes)) return undefined;
+    return this.#takeOver(state, newestClaim);
+  }
+
   /** Returns the saga's end, or `undefined` if another process has claimed it. */
   async #takeOver(state: SagaState, newestClaim: number): Promise<EndRecord | undefined> {
-    const { open, error, mismatch } = state;
+    const { open, error, mismatch, crashes } = state;
     // Checked before the claim, so that a process that still has the old steps can finish the saga.
     if (mismatch !== undefined) throw this.#stuck(mismatch);
     const claim = new SagaClaim(this.#environment, this.#ref, open, { number: newestClaim });
-    await this.#environment.retry(
-      () => this.#options.signal,
-      () => claim.renew(),
-    );
-    if (claim.isLost) return undefined;
-    if (error?.isStuck) await this.#journal.replaceError(undefined);
-    // The previous holder may have recorded more steps since `state` was read.
-    const progress = await this.#readProgress(open);
-    if (this.#findMismatch(progress) !== undefined) return undefined;
-    return this.#execute({ ref: this.#ref, open, progress, claim });
+    const retry = (call: () => Promise<void>): Promise<void> =>
+      this.#environment.retry(() => this.#options.signal, call);
+    const takeover = this.#environment.takeovers.start(this.#journal, crashes);
+    try {
+      await retry(() => claim.renew());
+      if (claim.isLost) return undefined;
+      if (error?.isStuck) await this.#journal.replaceError(undefined);
+      // The previous holder may have recorded more steps since `state` was read.
+      const progress = await this.#readProgress(open);
+      if (this.#findMismatch(progress) !== undefined) return undefined;
+      await retry(() => takeover.record());
+      return await this.#execute({ ref: this.#ref, open, progress, claim, takeover });
+    } finally {
+      await takeover.survived();
+    }
   }
 
   #execute(saga: ClaimedSaga): Promise<EndRecord | undefined> {

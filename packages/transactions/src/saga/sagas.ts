@@ -8,8 +8,9 @@ import {
 } from "./saga-environment.ts";
 import { describeSaga, keyOf, listOpenSagas, SagaJournal, type SagaRef } from "./saga-journal.ts";
 import { remainingSteps } from "./saga-progress.ts";
-import { SagaRunner, type SagaState } from "./saga-runner.ts";
+import { CRASH_LOOP, SagaRunner, type SagaState } from "./saga-runner.ts";
 import { findMistakes, type NamedStep, SagaSteps } from "./saga-steps.ts";
+import { MAX_CRASHED_TAKEOVERS } from "./saga-takeovers.ts";
 import {
   outcomeOf,
   Saga,
@@ -27,7 +28,8 @@ export interface OpenSaga {
    * - `running`: a process has claimed the saga.
    * - `retrying`: the same, and the current step or compensation has failed before.
    * - `waiting`: no process has claimed it. Recovery will resume it.
-   * - `stuck`: no process has claimed it, and this one cannot resume it.
+   * - `stuck`: no process has claimed it, and this one cannot resume it, or it keeps crashing
+   *   the processes that do.
    */
   readonly state: "running" | "retrying" | "waiting" | "stuck";
   readonly isCompensating: boolean;
@@ -246,13 +248,14 @@ export class Sagas {
 }
 
 function summarize(
-  { progress, error, mismatch }: SagaState,
+  { progress, error, mismatch, crashes }: SagaState,
   isClaimed: boolean,
 ): Pick<OpenSaga, "state" | "isCompensating" | "step" | "lastError"> {
   const [step] = progress.unexpected.length === 0 ? remainingSteps(progress) : [];
-  const isStuck = error?.isStuck || (!isClaimed && mismatch !== undefined);
+  const obstacle = crashes >= MAX_CRASHED_TAKEOVERS ? CRASH_LOOP : mismatch;
+  const isStuck = error?.isStuck || (!isClaimed && obstacle !== undefined);
   const claimedState = error ? "retrying" : "running";
-  const lastError = (isStuck ? mismatch : undefined) ?? error?.message;
+  const lastError = (isStuck ? obstacle : undefined) ?? error?.message;
   return {
     state: isStuck ? "stuck" : isClaimed ? claimedState : "waiting",
     isCompensating: progress.failure !== undefined,
