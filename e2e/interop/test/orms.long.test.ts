@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { noPostgres, type StartedServer, startPostgres } from "@quorate/servers";
+import { drizzle } from "drizzle-orm/node-postgres";
 import knex from "knex";
 import pg from "pg";
 import Cursor from "pg-cursor";
@@ -12,9 +13,11 @@ import {
   bindKnex,
   bindTypeorm,
   createTransactions,
+  OUTBOX_TABLE,
   postgres,
   postgresAction,
   postgresDecisions,
+  postgresOutbox,
   postgresUndo,
   prismaClients,
 } from "@quorate/transactions";
@@ -90,7 +93,7 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
     await pool.query(orms.TABLES);
     await ledger.query(orms.TABLES);
     await postgresUndo(pool).guard("orders");
-    const entities = [orms.Order, orms.Line];
+    const entities = [orms.Order, orms.Line, orms.ActiveOrderSchema];
     app = {
       knex: knex({ client: "pg", connection: url }),
       dataSource: await new DataSource({ type: "postgres", url, entities }).initialize(),
@@ -164,6 +167,18 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
       });
       expect(outcome).toMatchObject({ kind: "committed" });
       expect(await ids()).toEqual([2]);
+    });
+
+    it("gives the database's message as the reason, without parameter values", async () => {
+      await pool.query("alter table orders add constraint small check (id < 1000)");
+      const outcome = await run((db) => db.insert(4711));
+      await pool.query("alter table orders drop constraint small");
+      const message = 'new row for relation "orders" violates check constraint "small"';
+      // Knex puts the statement, with placeholders, before the message.
+      const statement = name === "Knex" ? "insert .* - " : "";
+      const reason = expect.stringMatching(`^rolled back: ${statement}${message}$`);
+      expect(outcome).toMatchObject({ kind: "rejected", reason });
+      expect(outcome).toMatchObject({ reason: expect.not.stringMatching(/4711|soup/) });
     });
 
     it("nests twice", async () => {
@@ -304,6 +319,117 @@ describe.skipIf(noPostgres)("inner transactions on PostgreSQL", () => {
       await expect(async () => order.lines).rejects.toMatchObject({ code: "over" });
     }
     expect(await app.dataSource.manager.count(orms.Line)).toBe(1);
+  });
+
+  describe("a TypeORM entity with Active Record methods", () => {
+    const { ActiveOrder } = orms;
+    const items = async () =>
+      (await pool.query("select item from orders order by id")).rows.map(({ item }) => item);
+    const load = (db: DataSource) => db.manager.findOneByOrFail(ActiveOrder, { id: 1 });
+    const SOURCES: Record<string, (db: DataSource) => Promise<orms.ActiveOrder>> = {
+      loaded: load,
+      queried: (db) => db.createQueryBuilder(ActiveOrder, "o").getOneOrFail(),
+      "loaded in an inner transaction": (db) =>
+        db.transaction((inner) => inner.findOneByOrFail(ActiveOrder, { id: 1 })),
+      created: async (db) => db.getRepository(ActiveOrder).create({ id: 1 }),
+      saved: (db) => db.manager.save(Object.assign(new ActiveOrder(), { id: 1, item: "rice" })),
+    };
+    beforeEach(async () => void (await pool.query("insert into orders values (1, 'soup')")));
+
+    it.each(Object.keys(SOURCES))("takes part in the transaction if it was %s", async (source) => {
+      for (const key of ["orders", "undone"] as const) {
+        const outcome = await tx.run(async (t) => {
+          const order = await SOURCES[source]!(bindTypeorm(app.dataSource, t[key]));
+          await Object.assign(order, { item: "tea" }).save();
+          await order.reload();
+          expect([order.item, await items()]).toEqual(["tea", ["soup"]]);
+          await order.remove();
+          await fail();
+        });
+        expect(outcome).toMatchObject({ reason: "rolled back: declined" });
+        expect(await items()).toEqual(["soup"]);
+      }
+    });
+
+    it("rolls back with its inner transaction, and commits with the branch", async () => {
+      const outcome = await tx.run(async (t) => {
+        const db = bindTypeorm(app.dataSource, t.orders);
+        const inner = db.transaction(async (manager) => {
+          await manager.create(ActiveOrder, { id: 2, item: "rice" }).save();
+          await fail();
+        });
+        await inner.catch(ignore);
+        await Object.assign(await load(db), { item: "tea" }).save();
+      });
+      expect([outcome.kind, await items()]).toEqual(["committed", ["tea"]]);
+    });
+
+    it.each([true, false])("uses the pool after the callback (commit: %s)", async (commits) => {
+      let order!: orms.ActiveOrder;
+      await tx.run(async (t) => {
+        order = await load(bindTypeorm(app.dataSource, t.orders));
+        if (!commits) await fail();
+      });
+      await Object.assign(order, { item: "tea" }).save();
+      await ActiveOrder.insert({ id: 2, item: "rice" });
+      expect(await items()).toEqual(["tea", "rice"]);
+    });
+
+    it("cannot be saved by a callback that continues after its timeout", async () => {
+      let order!: orms.ActiveOrder;
+      const work = (t: { orders: pg.Pool }) => {
+        const db = bindTypeorm(app.dataSource, t.orders);
+        order = db.manager.create(ActiveOrder, { id: 1, item: "tea" });
+        return new Promise(ignore);
+      };
+      expect(await tx.run(work, { timeoutMs: 1 })).toMatchObject({ kind: "rejected" });
+      await expect(order.save()).rejects.toMatchObject({ code: "over" });
+      expect(await items()).toEqual(["soup"]);
+    });
+  });
+
+  it.each(["pessimistic_write", "pessimistic_read", "for_no_key_update", "for_key_share"] as const)(
+    "TypeORM holds a lock of the mode %s until the branch ends",
+    async (mode) => {
+      await pool.query("insert into orders values (1, 'soup'), (2, 'tea'), (3, 'rice'), (4, '')");
+      const unlocked = async () =>
+        (await pool.query("select id from orders order by id for update skip locked")).rows;
+      const outcome = await tx.run(async (t) => {
+        const db = bindTypeorm(app.dataSource, t.orders);
+        const repository = db.getRepository(orms.Order);
+        await repository.findOne({ where: { id: 1 }, lock: { mode } });
+        await repository.createQueryBuilder().setLock(mode).clone().where({ id: 2 }).getMany();
+        const { manager } = db.createQueryRunner();
+        await manager.findAndCount(orms.Order, { where: { id: 3 }, lock: { mode } });
+        // `save()` still has its savepoint, so the branch survives this violation.
+        await manager.save(orms.Line, { id: 7, order: { id: 9 } }).catch(ignore);
+        return unlocked();
+      });
+      expect(outcome).toMatchObject({ kind: "committed", value: [{ id: 4 }] });
+      expect(await unlocked()).toHaveLength(4);
+    },
+  );
+
+  it("an outbox stores messages in the ORMs' own transactions", async () => {
+    const outbox = postgresOutbox(pool, { deliver: async () => {} });
+    await pool.query(OUTBOX_TABLE);
+    const prisma = createPrisma(pool);
+    const transactions: Record<string, (work: (db: any) => Promise<void>) => Promise<unknown>> = {
+      Drizzle: (work) => drizzle({ client: pool }).transaction((db) => db.transaction(work)),
+      Prisma: (work) => prisma.$transaction(work, { maxWait: 60_000, timeout: 60_000 }),
+      TypeORM: (work) => app.dataSource.transaction(work),
+      bound: (work) => tx.run((t) => work(drizzle({ client: t.orders }))),
+    };
+    const body = { at: new Date(1), text: "it's" };
+    for (const [topic, transaction] of Object.entries(transactions)) {
+      await transaction((db) => outbox.put(db, topic, "lost").then(fail)).catch(ignore);
+      await transaction((db) => outbox.put(db, topic, body));
+    }
+    for (const db of [prisma, app.knex, undefined]) {
+      await expect(outbox.put(db, "wrong", 1)).rejects.toMatchObject({ code: "invalid-option" });
+    }
+    const expected = Object.keys(transactions).map((topic) => ({ topic, body }));
+    expect(await outbox.pending()).toMatchObject(expected);
   });
 
   it.each([true, false])("Prisma's nested writes and batches are atomic (%s)", async (commits) => {

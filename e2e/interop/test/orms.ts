@@ -9,7 +9,7 @@ import { integer, type PgDatabase, pgTable, text } from "drizzle-orm/pg-core";
 import type { Knex } from "knex";
 import { Kysely, PostgresDialect, sql } from "kysely";
 import type pg from "pg";
-import { type DataSource, type EntityManager, EntitySchema } from "typeorm";
+import { BaseEntity, type DataSource, type EntityManager, EntitySchema } from "typeorm";
 import { bindKnex, bindTypeorm } from "@quorate/transactions";
 
 export const TABLES = `create table orders (id serial primary key, item text not null);
@@ -63,6 +63,24 @@ export const Line = new EntitySchema<{ id: number; order: { id: number } }>({
   name: "lines",
   columns: { id: { type: "int", primary: true } },
   relations: { order: { type: "many-to-one", target: "orders" } },
+});
+
+/** An Active Record entity on the table `orders`. */
+export class ActiveOrder extends BaseEntity {
+  declare id: number;
+  declare item: string;
+
+  override async save(): Promise<this> {
+    await Promise.resolve();
+    return super.save();
+  }
+}
+
+export const ActiveOrderSchema = new EntitySchema<ActiveOrder>({
+  name: "ActiveOrder",
+  target: ActiveOrder,
+  tableName: "orders",
+  columns: { id: { type: "int", primary: true }, item: { type: "text" } },
 });
 
 /** Generates `directory/generated/client.ts`, and returns a function that creates a client. */

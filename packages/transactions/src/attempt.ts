@@ -1,7 +1,7 @@
 import { setMaxListeners } from "node:events";
 import type { Timer } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
 import { type BegunBranch, Commit, type CommitOptions, type Ending } from "./commit.ts";
+import { reasonOf } from "./failure-reason.ts";
 import type { Branch, Participant, Participants, WithBranch } from "./participant.ts";
 import { TransactionsError } from "./transactions-error.ts";
 
@@ -49,6 +49,7 @@ export class Attempt {
   #hasTimedOut = false;
   #actions = 0;
   #isClosed = false;
+  #isCallbackRunning = true;
 
   constructor(options: AttemptOptions) {
     this.#options = options;
@@ -73,7 +74,7 @@ export class Attempt {
       // Rejects if a branch could not begin and the callback has caught the error.
       branches = await Promise.all([...this.#branches.values()].map(({ begun }) => begun));
     } catch (cause) {
-      const reason = `rolled back: ${messageOf(cause)}${this.#describeWait()}`;
+      const reason = `rolled back: ${reasonOf(cause)}${this.#describeWait()}`;
       await this.#rollBack();
       return { kind: "rejected", reason, cause };
     }
@@ -83,7 +84,12 @@ export class Attempt {
   }
 
   async #complete<T>(work: (handles: Record<string, unknown>) => Promise<T>): Promise<T> {
-    const result = await work(this.#handles());
+    let result: T;
+    try {
+      result = await work(this.#handles());
+    } finally {
+      this.#isCallbackRunning = false;
+    }
     // Calls that the callback has not awaited belong to the transaction too.
     while (this.#inFlight.size > 0) await Promise.all(this.#inFlight);
     this.#isClosed = true;
@@ -110,8 +116,10 @@ export class Attempt {
 
   #handles(): Record<string, unknown> {
     const handles: Record<string, unknown> = {};
+    const isCallbackRunning = (): boolean => this.#isCallbackRunning;
     for (const [name, participant] of Object.entries(this.#options.participants)) {
-      handles[name] = participant.handle(this.#use(name, participant));
+      const use = Object.assign(this.#use(name, participant), { isCallbackRunning });
+      handles[name] = participant.handle(use);
     }
     return handles;
   }

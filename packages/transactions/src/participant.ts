@@ -28,7 +28,13 @@ export interface Branch {
  * @param isCall Run it in a new branch of its own, as each action does.
  * @throws {TransactionsError} `over`.
  */
-export type WithBranch = <T>(work: (branch: Branch) => Promise<T>, isCall?: boolean) => Promise<T>;
+export type WithBranch = (<T>(
+  work: (branch: Branch) => Promise<T>,
+  isCall?: boolean,
+) => Promise<T>) & {
+  /** Whether the transaction's callback has yet to settle. It can outlast a timeout. */
+  readonly isCallbackRunning?: () => boolean;
+};
 
 /** A branch that is prepared, and neither committed nor rolled back yet. */
 export interface PreparedBranch {

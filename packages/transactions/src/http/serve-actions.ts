@@ -1,5 +1,6 @@
 import type { IncomingMessage, RequestListener } from "node:http";
 import { describeValue, is, messageOf } from "@quorate/runtime/options";
+import { reasonOf } from "../failure-reason.ts";
 import type { Verdict } from "../core/coordinator.ts";
 import { isCall, isConflict, type Participant, type PreparedBranch } from "../participant.ts";
 import { decodeParsedValue, decodeValue, encodeValue } from "../stored-value.ts";
@@ -94,7 +95,7 @@ export function serveActions(participant: Participant<WithActions>): RequestList
         (error: unknown) => {
           const known = error instanceof StatusError ? error : undefined;
           const reply: Reply = {
-            title: messageOf(error),
+            title: reasonOf(error),
             ...(known?.canRetry && { code: "conflict" }),
           };
           respond(known?.status ?? 500, JSON.stringify(reply));
@@ -136,7 +137,7 @@ async function tryAction(
     const reply: Reply = result === undefined ? { result: null, isUndefined: true } : { result };
     return encodeValue(reply, `the response of the action ${describeValue(action)}`);
   } catch (error) {
-    throw new StatusError(TRY_FAILED, messageOf(error), isConflict(error, { participant }));
+    throw new StatusError(TRY_FAILED, reasonOf(error), isConflict(error, { participant }));
   }
 }
 

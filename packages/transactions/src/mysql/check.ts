@@ -1,4 +1,5 @@
 /** Verifies that a server's settings keep committed and prepared transactions through a crash. */
+import { emitWarning } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { TransactionsError } from "../transactions-error.ts";
 import { errorNumberOf, type MysqlConnection, rowsOf } from "./mysql-client.ts";
@@ -8,6 +9,7 @@ const SETTINGS = [
   "default_storage_engine",
   "innodb_flush_log_at_trx_commit",
   "log_bin",
+  "binlog_format",
   "sync_binlog",
   "read_only",
   "wsrep_on",
@@ -27,6 +29,8 @@ export interface Faults {
 }
 
 /**
+ * A setting that endangers only replicas causes a warning, because the server may have none.
+ *
  * @returns The reason why the server cannot be used with XA, if there is one.
  * @throws {TransactionsError} `unsuitable` if the server cannot be used at all.
  */
@@ -41,7 +45,15 @@ export async function check(connection: MysqlConnection): Promise<TransactionsEr
     server.push(`XA RECOVER failed (${messageOf(error)}): grant XA_RECOVER_ADMIN on *.*`);
   });
   const faults = [...server, ...xa];
-  if (faults.length === 0) return undefined;
+  if (faults.length === 0) {
+    if (settings["log_bin"] === "ON" && settings["binlog_format"] === "STATEMENT") {
+      const message =
+        "binlog_format is STATEMENT, so XA transactions can deadlock on a replica and stop " +
+        "its replication; set it to ROW";
+      emitWarning("QUORATE_XA_REPLICATION", message);
+    }
+    return undefined;
+  }
   const message = `the server (${settings["version"]}) is unsuitable: ${faults.join("; ")}`;
   const error = new TransactionsError("unsuitable", message);
   if (server.length > 0) throw error;

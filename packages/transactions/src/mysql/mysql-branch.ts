@@ -28,6 +28,7 @@ const ENDED_BY_STATEMENT =
   "ROLLBACK, START TRANSACTION and schema changes from the procedures that it calls";
 
 type Method = "query" | "execute";
+type Callback = (error: unknown, ...results: unknown[]) => void;
 
 /** The statements that begin and end one kind of transaction. */
 export interface TransactionStatements {
@@ -313,8 +314,35 @@ export function handleIn<Query, Execute>(use: WithBranch): MysqlHandle<Query, Ex
       release: () => {},
     };
   };
-  const handle = { ...connect(), getConnection: async () => connect() };
+  const handle = {
+    ...connect(),
+    getConnection: (callback?: Callback) => {
+      const connection = connect();
+      if (!callback) return Promise.resolve(connection);
+      const { query, execute, release } = connection;
+      const adapted = { query: withCallback(query), execute: withCallback(execute), release };
+      return queueMicrotask(() => callback(null, adapted));
+    },
+    // An ORM that shuts down must not close the application's pool.
+    end: (callback?: () => void) => (callback ? queueMicrotask(callback) : Promise.resolve()),
+  };
   return handle as unknown as MysqlHandle<Query, Execute>;
+}
+
+/** Converts a method to the callback API of mysql2, which Kysely uses. */
+function withCallback(run: (...args: unknown[]) => Promise<unknown>): (...args: unknown[]) => void {
+  return (...args) => {
+    const callback = args.pop();
+    if (typeof callback !== "function") {
+      const message = "a MySQL transaction does not support streams; read the rows in one query";
+      throw new TransactionsError("unsuitable", message);
+    }
+    // Outside the promise chain, so that the callback's own error is an uncaught exception.
+    void run(...args).then(
+      (result) => queueMicrotask(() => callback(null, ...(result as unknown[]))),
+      (error: unknown) => queueMicrotask(() => callback(error)),
+    );
+  };
 }
 
 /**

@@ -2,6 +2,7 @@ import type { PostgresBranch } from "../postgres/postgres-branch.ts";
 import type { PostgresHandle } from "../postgres/postgres-client.ts";
 import { bindingOf, postgresHandle } from "../postgres/postgres-handle.ts";
 import { TransactionsError } from "../transactions-error.ts";
+import { enableRoutes, type EntityMetadata, setRoute } from "./typeorm-active-record.ts";
 
 /**
  * The members of a TypeORM `DataSource` that `bindTypeorm` uses.
@@ -12,6 +13,7 @@ export interface BindableDataSource {
   readonly isInitialized: boolean;
   readonly options: { readonly type: string };
   readonly driver: object;
+  readonly entityMetadatas: readonly EntityMetadata[];
   readonly relationLoader: object;
   readonly relationIdLoader: object;
   createEntityManager(queryRunner?: any): any;
@@ -19,10 +21,14 @@ export interface BindableDataSource {
   createQueryRunner(mode?: any): any;
 }
 
+/** By TypeORM's class of query builders, the prototype that `allowLocks` assigns. */
+const lockingPrototypes = new WeakMap<object, object>();
+
 /**
  * Returns a view of `dataSource` whose manager, repositories, query builders and transactions run
  * in a participant's branch. The view shares the entity metadata, subscribers and logger, and
- * never uses the pool, the replicas or the query cache.
+ * never uses the pool, the replicas or the query cache. Entities that it loads, creates or saves
+ * use the branch for their Active Record methods, until the transaction's callback has ended.
  *
  * @param dataSource The application's initialized data source, of the type `postgres`.
  * @param handle The participant's handle, such as `t.orders`.
@@ -63,27 +69,69 @@ export function bindTypeorm<DataSource extends BindableDataSource>(
       throw new TransactionsError("over", message);
     },
   };
+  enableRoutes(dataSource.entityMetadatas);
   override(bound, {
     driver: override(Object.create(dataSource.driver), { ...owner, ...pools }),
     relationLoader: override(Object.create(dataSource.relationLoader), owner),
     relationIdLoader: override(Object.create(dataSource.relationIdLoader), owner),
     queryResultCache: undefined,
+    createEntityManager: (runner?: any) => {
+      const created = dataSource.createEntityManager.call(bound, runner);
+      const save = created.save.bind(created);
+      const route = (): object | undefined => {
+        // After a timeout the callback is still running, and its writes must fail.
+        if (!(use.isCallbackRunning?.() ?? branch?.isOpen ?? true)) return undefined;
+        return runner?.isTransactionActive ? created : manager;
+      };
+      setRoute(runner, route);
+      created.save = (...args: unknown[]) => {
+        for (const entity of args.flat()) setRoute(entity, route);
+        return save(...args);
+      };
+      return created;
+    },
     createQueryRunner: (mode?: unknown) =>
       override(dataSource.createQueryRunner.call(bound, mode), unreleased),
     createQueryBuilder: (first?: unknown, alias?: string, runner?: unknown) =>
-      alias
-        ? dataSource.createQueryBuilder.call(
-            bound,
-            first,
-            alias,
-            runner ?? bound.createQueryRunner(),
-          )
-        : dataSource.createQueryBuilder.call(bound, first ?? bound.createQueryRunner()),
+      allowLocks(
+        alias
+          ? dataSource.createQueryBuilder.call(
+              bound,
+              first,
+              alias,
+              runner ?? bound.createQueryRunner(),
+            )
+          : dataSource.createQueryBuilder.call(bound, first ?? bound.createQueryRunner()),
+      ),
   });
-  const manager = override(bound.createEntityManager(), {
+  const manager: object = override(bound.createEntityManager(), {
     create: (...args: unknown[]) => bound.createQueryRunner().manager.create(...args),
   });
   return override(bound, { manager });
+}
+
+/**
+ * TypeORM locks rows only if the query runner reports a transaction. The runner does so just for
+ * that synchronous check, because `save()` would otherwise omit its savepoint. A subclass also
+ * covers the builder's clones.
+ */
+function allowLocks(builder: any): unknown {
+  const Base = builder.constructor;
+  if (!lockingPrototypes.has(Base)) {
+    class LockingQueryBuilder extends Base {
+      executeEntitiesAndRawResults(runner: { isTransactionActive: boolean }): unknown {
+        const { isTransactionActive } = runner;
+        runner.isTransactionActive = true;
+        try {
+          return super.executeEntitiesAndRawResults(runner);
+        } finally {
+          runner.isTransactionActive = isTransactionActive;
+        }
+      }
+    }
+    lockingPrototypes.set(Base, LockingQueryBuilder.prototype);
+  }
+  return Object.setPrototypeOf(builder, lockingPrototypes.get(Base)!);
 }
 
 /** Like `Object.assign`, but also replaces inherited accessors. */

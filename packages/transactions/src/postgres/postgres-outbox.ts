@@ -2,7 +2,7 @@ import { Backoff, type Clock, emitWarning, pause, systemClock } from "@quorate/r
 import { describeValue, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { failureReporter } from "../failure-reporter.ts";
 import { decodeValue, encodeValue } from "../stored-value.ts";
-import { validate } from "../transactions-error.ts";
+import { TransactionsError, validate } from "../transactions-error.ts";
 import {
   type BatchOptions,
   deliverBatch,
@@ -60,11 +60,15 @@ export interface Outbox extends AsyncDisposable {
    * Stores a message in a transaction.
    *
    * @param db The transaction's handle, such as `t.orders`, or a client in your own transaction.
-   * With a pool, the message is committed immediately and a process warning is emitted.
+   * A transaction of Drizzle or Prisma also works. With a pool, the message is committed immediately and a process warning is emitted.
    * @param body JSON, or another value that can be stored, such as a Date, Map or BigInt.
    * @throws {TransactionsError} `invalid-option`.
    */
-  put(db: PostgresHandle<unknown>, topic: string, body: unknown): Promise<void>;
+  put(
+    db: PostgresHandle<unknown> | { readonly $executeRawUnsafe: unknown },
+    topic: string,
+    body: unknown,
+  ): Promise<void>;
   /**
    * Returns the oldest undelivered messages. If delivery is stuck, the first one blocks it.
    *
@@ -97,13 +101,30 @@ const RULES: OptionRules<OutboxOptions> = {
   lookEveryMs: is.number({ min: 0 }),
   onFailure: is.function,
 };
-const DATABASE = is.object("a transaction's handle, such as t.orders, or a client", ["query"]);
+const DATABASE = is.object(
+  "a transaction's handle, such as t.orders, a client of pg, or a transaction of Drizzle " +
+    "(node-postgres), TypeORM or Prisma",
+  ["query"],
+);
 const LIMIT = is.integer({ min: 1, max: 10_000 });
 const MESSAGE_ID = {
   expected: "the id of a message, which is a string of digits",
   accepts: (value: unknown) => typeof value === "string" && /^\d{1,19}$/.test(value),
 };
 const MAX_BACKOFF_MS = 10_000;
+
+/** Returns a client for the transaction that was passed to `put`. */
+function clientOf(db: any): PostgresClient {
+  // Prisma's own client has `$connect`, and commits each query immediately.
+  if (typeof db?.$executeRawUnsafe === "function" && !db.$connect) {
+    return { query: (text, values = []) => db.$executeRawUnsafe(text, ...values) };
+  }
+  // Drizzle's `query` holds its relational queries.
+  const client = typeof db?.query === "object" ? db.session?.client : db;
+  if (DATABASE.accepts(client)) return client;
+  // The value is not printed, because an ORM's object can hold a password.
+  throw new TransactionsError("invalid-option", `db must be ${DATABASE.expected}`);
+}
 
 /**
  * Creates an outbox in the pool's database. Every message of a committed transaction is delivered
@@ -124,12 +145,12 @@ export function postgresOutbox(
     start: () => loop.start(),
     stop: () => loop.stop(),
     [Symbol.asyncDispose]: () => loop.stop(),
-    put: async (db, topic, body) => {
-      validate.argument("db", db, DATABASE);
+    put: async (given, topic, body) => {
+      const db = clientOf(given);
       validate.argument("topic", topic, is.string);
       const stored = encodeValue(body, "the body of an outbox message");
       // A handle imitates a pool, but only inherits its `options`.
-      const isPool = db === pool || ("idleCount" in db && Object.hasOwn(db, "options"));
+      const isPool = Object.is(db, pool) || ("idleCount" in db && Object.hasOwn(db, "options"));
       if (isPool && !hasWarned) {
         hasWarned = true;
         emitWarning(
@@ -139,8 +160,8 @@ export function postgresOutbox(
         );
       }
       const table = qualified(pool, "quorate_outbox");
-      const insert = `insert into ${table} (topic, body) values ($1, $2)`;
-      await (db as PostgresClient).query(insert, [topic, stored]);
+      const insert = `insert into ${table} (topic, body) values ($1, $2::text::json)`;
+      await db.query(insert, [topic, stored]);
     },
     pending: async (limit = 100) => {
       validate.argument("limit", limit, LIMIT);
