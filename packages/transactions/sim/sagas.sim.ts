@@ -87,7 +87,7 @@ class SagasRun {
       maxLateMs: pick(this.#random, [50, 5_000, 20_000]),
       maxLatencyMs: pick(this.#random, [5, 50, 200]),
     };
-    this.#hasFatalSaga = seededRandom(seed).fork("fatal saga").next() < 0.3;
+    this.#hasFatalSaga = seededRandom(seed).fork("fatal saga").next() < 0.5;
     this.#records.onWrite = (key, record, release) => {
       const [, , kind, , id = ""] = key.split("/");
       if (kind === "open" && !this.#startedBy.has(id)) this.#startedBy.set(id, release);
