@@ -1,5 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import { EncryptedFileSystem, isEncrypted, secretKey } from "@quorate/encryption";
 import { createFileSystem, createStorageNode } from "@quorate/file-system";
 import { createKvClient, KvStateMachine, serveKv } from "@quorate/kv";
 import { createMessageQueue } from "@quorate/message-queue";
@@ -65,5 +66,35 @@ describe.each(releases("tombstones"))("a tombstone written by $release", (record
     expect(String(await fs.readFile("/kept"))).toBe("kept\n".repeat(20_000));
     await fs.writeFile("/removed", "again");
     expect(String(await fs.readFile("/removed"))).toBe("again");
+  });
+});
+
+describe.each(releases("encrypted-marker"))("a marker encrypted by $release", (recording) => {
+  it("makes its node require the key, although no replica is encrypted", async () => {
+    const folder = await storedData(recording);
+    const directory = join(folder, "blocks");
+    const encrypted = [];
+    for (const name of await readdir(directory)) {
+      if (await isEncrypted(join(directory, name))) encrypted.push(name);
+    }
+    expect(encrypted).toEqual([expect.stringMatching(/^blocks-of-/)]);
+
+    const kv = await openKv(join(folder, "names"));
+    const transport = createMemoryNetwork().transport("n1");
+    await transport.start();
+    await using keyless = createStorageNode({ directory }, { kv, transport });
+    await expect(keyless.start()).rejects.toMatchObject({
+      code: "io-error",
+      message: expect.stringMatching(/blocks-of-.* is encrypted/),
+    });
+
+    const keys = secretKey("2025", Buffer.alloc(32, 7));
+    const fileSystem = new EncryptedFileSystem({ keys, allowPlain: true });
+    await using node = createStorageNode({ directory }, { kv, transport, fileSystem });
+    await node.start();
+    const fs = createFileSystem({ copies: 1 }, { kv, transport });
+    expect(String(await fs.readFile("/plain"))).toBe("plain\n".repeat(20_000));
+    await fs.writeFile("/more", "more\n".repeat(20_000));
+    expect(String(await fs.readFile("/more"))).toBe("more\n".repeat(20_000));
   });
 });

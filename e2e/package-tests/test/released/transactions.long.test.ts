@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { systemClock } from "@quorate/runtime";
 import { createTransactions, kv, kvDecisions, logDecisions } from "@quorate/transactions";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { expectSagasToResume, recoverTransactions } from "./interrupted-work.ts";
+import { CENTURY_MS, expectSagasToResume, recoverTransactions } from "./interrupted-work.ts";
 import { releases, storedData } from "./releases.ts";
 import { contents, openKv } from "./stored-kv.ts";
 import { expectTypedSagasToResume } from "./typed-work.ts";
@@ -83,5 +83,38 @@ describe.each(releases("typed-work"))("a key-value store written by $release", (
     await vi.waitFor(() => expect(find).toHaveResolvedWith("pruned"), { timeout: 30_000 });
     await pruner.stop();
     expect(prune).not.toHaveBeenCalled();
+  });
+});
+
+describe.each(releases("stuck-saga"))("crashed takeovers written by $release", (recording) => {
+  it("leave their saga stuck until an operator retries it", async () => {
+    const decisions = logDecisions(await storedData(recording));
+    onTestFinished(() => decisions.close());
+    const onFailure = vi.fn<(error: Error) => void>();
+    const options = { name: "travel", decisions, participants: {}, keepMs: CENTURY_MS, onFailure };
+    await using transactions = createTransactions(options);
+    const run = vi.fn<(call) => Promise<string>>(
+      async ({ input, key }) => `new ${key} for ${input.to}`,
+    );
+    const trip = transactions.saga("trip", (steps) =>
+      steps.step("hotel", { run }).step("flight", { run }),
+    );
+    const ref = { saga: "trip", id: "t1" };
+    const lastError = expect.stringContaining("processes in a row crashed");
+    expect(await transactions.openSagas()).toMatchObject([
+      { ...ref, state: "stuck", step: "flight", lastError },
+    ]);
+    await transactions.start();
+    await vi.waitFor(() => expect(onFailure).toHaveBeenCalled(), { timeout: 30_000 });
+    expect(onFailure.mock.calls).toMatchObject([[{ code: "saga-stuck" }]]);
+    expect(run).not.toHaveBeenCalled();
+
+    expect(await transactions.resolveSaga(ref, "retry")).toEqual({
+      kind: "finished",
+      results: { hotel: "old hotel for Rome", flight: "new t1/flight for Rome" },
+    });
+    expect(await transactions.openSagas()).toEqual([]);
+    expect(await decisions.list("saga/resumed/")).toEqual([]);
+    expect(await trip.run("t2", { to: "Graz" })).toMatchObject({ kind: "finished" });
   });
 });
