@@ -220,7 +220,9 @@ describe("groups", () => {
     const worker = queue.topic("t").work({ group: "g" }, () => {});
     await until(async () => expect(await queue.lag("g")).toMatchObject([{ jobs: 1 }]));
     const [running] = (await ask("DescribeGroups", { groups: ["g"] })).groups;
-    expect(running).toMatchObject({ groupState: "Stable", members: [{ clientId: "quorate" }] });
+    expect(running.members[0].memberAssignment.toString("hex")).toBe(
+      "000000000001000174000000010000000000000000",
+    );
     await worker.stop();
     expect((await ask("ListGroups", {})).groups).toMatchObject([{ protocolType: "consumer" }]);
     expect((await ask("JoinGroup", joining)).errorCode).toBe(ERROR.INCONSISTENT_GROUP_PROTOCOL);

@@ -1,6 +1,12 @@
 import { assignmentOf } from "../core/consumer-group.ts";
 import { DEAD_LETTER_GROUP } from "../core/dead-letters.ts";
-import type { Consumer, Group, QueueState } from "../core/state.ts";
+import {
+  type Consumer,
+  type Group,
+  keysOf,
+  type PartitionKey,
+  type QueueState,
+} from "../core/state.ts";
 import { QueueError } from "../queue-error.ts";
 import { bytesOf, requireUserGroup } from "./group-handlers.ts";
 import {
@@ -104,8 +110,13 @@ export const GROUP_ADMIN_HANDLERS: Handlers<
         clientId: member.client,
         clientHost: member.host,
         subscribedTopicNames: member.topics,
-        assignment: { topicPartitions: partitionsByTopic(state, assignmentOf(member).keys) },
-        targetAssignment: { topicPartitions: partitionsByTopic(state, member.target) },
+        assignment: { topicPartitions: partitionsByTopic(state, assignedTo(state, member)) },
+        targetAssignment: {
+          topicPartitions: partitionsByTopic(
+            state,
+            member.leases ? assignedTo(state, member) : member.target,
+          ),
+        },
       }));
       return {
         groupState: stateOf(group),
@@ -184,6 +195,13 @@ function stateOf({ consumers, epoch, phase }: Group): string {
   return isReconciling ? "Reconciling" : phase;
 }
 
+/** A worker takes jobs from every partition of its topic. */
+function assignedTo(state: QueueState, member: Consumer): readonly PartitionKey[] {
+  if (!member.leases) return assignmentOf(member).keys;
+  const topic = state.topics.get(member.topics[0]!);
+  return topic ? keysOf(topic) : [];
+}
+
 /** Describes a member of the newer protocol for clients that know only DescribeGroups. */
 function asClassic(state: QueueState, memberId: string, member: Consumer): object {
   const encode = (layout: Api["request"], topics: readonly unknown[]): Buffer => {
@@ -191,7 +209,7 @@ function asClassic(state: QueueState, memberId: string, member: Consumer): objec
     writer.structure(layout, { topics });
     return Buffer.concat(writer.finish()).subarray(4);
   };
-  const assigned = partitionsByTopic(state, assignmentOf(member).keys);
+  const assigned = partitionsByTopic(state, assignedTo(state, member));
   return {
     memberId,
     groupInstanceId: member.instance,
