@@ -132,11 +132,9 @@ export function startWorker<T>(
 ): Worker {
   const settings = settingsOf(topic, options);
   validate.argument("the job handler", handle, is.function);
-  const [stopping, disconnected, stopped] = [
-    sharedController(),
-    sharedController(),
-    sharedController(),
-  ];
+  const stopping = sharedController();
+  const disconnected = sharedController();
+  const stopped = sharedController();
   const failures: unknown[] = [];
   let onIdle = (): void => {};
   const context = {

@@ -85,7 +85,7 @@ export class Dispatcher {
   onChange(key?: PartitionKey): void {
     if (key) this.#planner?.unread.add(key);
     // The command has not finished yet, and a round wakes the workers when it ends.
-    if (!this.#isBusy && this.#idle.size > 0) queueMicrotask(() => this.#wake(1));
+    if (!this.#isBusy && this.#idle.size > 0) queueMicrotask(() => this.#wakeOne());
   }
 
   stop(): void {
@@ -105,7 +105,7 @@ export class Dispatcher {
       try {
         const responses = await this.#round(requests.map(({ exchange }) => exchange));
         for (const [at, { resolve }] of requests.entries()) resolve(responses[at]!);
-        this.#wake(Infinity, true);
+        this.#wake(Infinity);
       } catch (error) {
         this.#planner = undefined;
         // Workers outlive the deletion of their topic, because it may be created again.
@@ -118,12 +118,13 @@ export class Dispatcher {
     this.#dueTimer?.cancel();
     const dueInMs = this.#planner?.waiting.nextDueInMs ?? Infinity;
     if (dueInMs > 0 && dueInMs < WAIT_MS)
-      this.#dueTimer = this.#broker.env.clock.setTimer(Math.ceil(dueInMs), () => this.#wake(1));
+      this.#dueTimer = this.#broker.env.clock.setTimer(Math.ceil(dueInMs), () => this.#wakeOne());
   }
 
   async #round(exchanges: readonly Exchange[]): Promise<ExchangeResponse[]> {
     const broker = this.#broker;
-    const [group, topic] = [this.#group, this.#topic];
+    const group = this.#group;
+    const topic = this.#topic;
     const planner = this.#currentPlanner() ?? (await this.#newPlanner());
     if (!planner) return exchanges.map(() => ({ jobs: [] }));
     const grants = new Map<string, Grant>();
@@ -195,8 +196,11 @@ export class Dispatcher {
   }
 
   /** One worker is woken for a new job. If jobs remain after its round, the others are woken too. */
-  #wake(count: number, isAfterRound = false): void {
-    if (this.#isBusy && !isAfterRound) return;
+  #wakeOne(): void {
+    if (!this.#isBusy) this.#wake(1);
+  }
+
+  #wake(count: number): void {
     for (const waiter of this.#idle) {
       if (!this.#hasJobsFor(waiter.member)) continue;
       this.#idle.delete(waiter);
