@@ -35,12 +35,6 @@ const mutants: MutantsOfTarget = {
       planted: "[]",
     },
     {
-      bug: "a repeated report ends a later lease of the job",
-      file: "packages/message-queue/src/core/job-leases.ts",
-      original: "(held.get(id)?.[3] ?? Infinity) > report.received",
-      planted: "!held.has(id)",
-    },
-    {
       bug: "two workers get jobs with the same key",
       file: "packages/message-queue/src/jobs/job-planner.ts",
       original: "return (this.#keyHolders.get(keyHash) ?? member) === member;",

@@ -115,6 +115,22 @@ describe("workers that share one partition", () => {
     expect([ascending(runs), await lag()]).toEqual([upTo(400), 0]);
   });
 
+  it("keep a running job although the report of its last failure arrives again", async () => {
+    const { clock, connect, publish, run, broker } = await virtualQueue();
+    await publish([1]);
+    const attempts = [];
+    const app = await connect();
+    app.work({ concurrency: 2, backoffMs: 0 }, ({ attempt }) => {
+      attempts.push(attempt);
+      return attempt === 1 ? Promise.reject(new Error("failed")) : never();
+    });
+    await clock.advance(100);
+    const { name, argument } = app.calls.find((call) => call.argument.results?.length > 0);
+    await run(broker.answer(name, argument, new AbortController().signal));
+    await clock.advance(3_000);
+    expect(attempts).toEqual([1, 2]);
+  });
+
   it("start new jobs beside one that is retried without a delay", async () => {
     const { clock, connect, publish, sleep } = await virtualQueue();
     await publish(["failing", "a", "b"]);

@@ -21,7 +21,7 @@ export type JobLocation = readonly [key: PartitionKey, offset: number];
 /** `null` finishes a job, and `returned` gives it back unchanged. A pair records a failed attempt. */
 export type JobResult = null | "returned" | readonly [attempts: number, delayMs: number];
 
-/** What a worker tells the queue. Repeating a report has no effect. */
+/** The results that a worker sends. Repeating a report has no effect. */
 export interface Report {
   readonly member: string;
   /** The number of the last grant that the worker has received. */
