@@ -18,6 +18,19 @@ describe("workers that share one partition", () => {
     expect([apps.length, new Set(apps).size]).toEqual([10, 5]);
   });
 
+  it("divide a burst that one of them could take alone", async () => {
+    const { clock, connect, publish } = await virtualQueue();
+    const apps = await Promise.all(upTo(3).map(connect));
+    const jobs = apps.map(() => []);
+    for (const [at, app] of apps.entries())
+      app.work({ concurrency: 100 }, ({ value }) => (jobs[at].push(value), never()));
+    await clock.advance(100);
+    await publish(upTo(60));
+    await clock.advance(20);
+    expect(ascending(jobs.flat())).toEqual(upTo(60));
+    expect(Math.min(...jobs.map(({ length }) => length))).toBeGreaterThanOrEqual(10);
+  });
+
   it("abort, repeat and delay no job in a rolling deployment", async () => {
     const { clock, connect, publish, sleep, run, lag } = await virtualQueue();
     await publish(upTo(3_000));
@@ -175,6 +188,19 @@ describe.each([{ ageMs: 100 }, { bytes: 1 }, { byKey: true }])("the retention %j
     const { value: oldest } = await run(queue.topic("t").read().next());
     expect([oldest?.offset ?? 4, queue.explain()]).toEqual([4, []]);
   });
+});
+
+it("a group's first worker is told of the messages that retention removed before it joined", async () => {
+  const { clock, connect, publish } = await virtualQueue(
+    { retention: { ageMs: 100 } },
+    { cleanEveryMs: 100 },
+  );
+  await publish(upTo(3));
+  await clock.advance(1_000);
+  const app = await connect();
+  app.work({}, never);
+  await clock.advance(3_000);
+  expect(app.warnings).toEqual([expect.stringContaining("offsets 0 to 2")]);
 });
 
 describe("a worker of an earlier version", () => {

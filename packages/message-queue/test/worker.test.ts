@@ -99,18 +99,40 @@ describe("a worker that cannot reach the queue", () => {
     expect(await lag()).toBe(0);
   });
 
-  it("stops soon after stopTimeoutMs, and warns of the success that it could not commit", async () => {
-    const { clock, connect, publish } = await virtualQueue();
-    await publish([1]);
-    const app = await connect();
-    const options = { sessionTimeoutMs: 60_000, stopTimeoutMs: 1_000 };
-    const worker = app.work(options, () => void (app.isCutOff = true));
-    await clock.advance(2_000);
-    let isStopped = false;
-    void worker.stop().then(() => (isStopped = true));
-    await clock.advance(5_500);
-    expect(isStopped).toBe(true);
-    expect(app.warnings).toEqual([expect.stringContaining("1 of its jobs")]);
+  it.each([
+    [1_000, 5_500],
+    [undefined, 12_500],
+  ])(
+    "with stopTimeoutMs %s, stops within %i ms and warns of the success that it could not commit",
+    async (stopTimeoutMs, withinMs) => {
+      const { clock, connect, publish } = await virtualQueue();
+      await publish([1]);
+      const app = await connect();
+      const options = { sessionTimeoutMs: 60_000, stopTimeoutMs };
+      const worker = app.work(options, () => void (app.isCutOff = true));
+      await clock.advance(2_000);
+      let isStopped = false;
+      void worker.stop().then(() => (isStopped = true));
+      await clock.advance(withinMs);
+      expect(isStopped).toBe(true);
+      expect(app.warnings).toEqual([expect.stringContaining("1 of its jobs")]);
+    },
+  );
+});
+
+describe("a worker whose handlers block the event loop", () => {
+  it("lets a stop in between them, and gives the other jobs back", async () => {
+    const { clock, connect, publish, run, lag } = await virtualQueue();
+    await publish(upTo(10));
+    const now = clock.now.bind(clock);
+    const runs = [];
+    const worker = (await connect()).work({ concurrency: 10, graceMs: 1_000 }, ({ value }) => {
+      runs.push(value);
+      clock.now = () => now() + 100 * runs.length;
+      if (value === 2) clock.setTimer(0, () => void worker.stop());
+    });
+    await run(worker.done);
+    expect([runs, await lag()]).toEqual([[0, 1, 2], 7]);
   });
 });
 

@@ -45,7 +45,7 @@ export async function importParts(
   const plan = await planImport(parts);
   const used = await findUsedTopic(link);
   if (used !== undefined) {
-    const message = `cannot restore into a queue that is not empty: "${used}" has had messages`;
+    const message = `cannot restore into a queue that is not empty: "${used}" has had messages; stop the publishers, and restore into new nodes or delete that topic`;
     throw new QueueError("not-empty", message);
   }
   const { topics, groups } = plan.state;

@@ -1,4 +1,4 @@
-import { backoffBoundMs } from "@quorate/runtime";
+import { backoffBoundMs, pause } from "@quorate/runtime";
 import type { JobLocation, JobResult } from "../core/job-leases.ts";
 import { splitKey } from "../core/state.ts";
 import type { LeasedJob } from "../jobs/job-planner.ts";
@@ -12,6 +12,9 @@ import type { WorkSettings } from "./worker.ts";
 /** Beyond this many abandoned handlers, each further one occupies its slot until it returns. */
 export const MAX_ABANDONED_HANDLERS = 1_000;
 
+/** Handlers that block the event loop are started for this long, and then other events get a turn. */
+const START_SLICE_MS = 20;
+
 /** A result that the queue has not confirmed, with the member ID under which the job was leased. */
 export type PendingResult = readonly [...JobLocation, result: JobResult, member: string];
 
@@ -19,6 +22,7 @@ interface RunnerContext {
   readonly link: LeaderLink;
   readonly topic: string;
   readonly settings: WorkSettings;
+  readonly stopping: AbortSignal;
   /** Aborts when a stopping worker gives up on the queue. */
   readonly disconnected: AbortSignal;
   handle(job: FailedJob["job"], attempt: number, run: JobRun): unknown;
@@ -38,6 +42,9 @@ export class JobRunner {
   active = 0;
   readonly #context: RunnerContext;
   readonly #runs = new Set<JobRun>();
+  /** Leased jobs in the order in which they start. */
+  readonly #unstarted: (readonly [job: LeasedJob, member: string])[] = [];
+  #isStarting = false;
 
   constructor(context: RunnerContext) {
     this.#context = context;
@@ -48,8 +55,36 @@ export class JobRunner {
     return Math.max(0, this.#context.settings.concurrency - occupied);
   }
 
-  async start(job: LeasedJob, member: string): Promise<void> {
+  /** Takes over a leased job. It is given back if the worker has no slot for it. */
+  add(job: LeasedJob, member: string): void {
+    if (this.freeSlots === 0)
+      return void this.results.push([job.key, job.offset, "returned", member]);
     this.active++;
+    this.#unstarted.push([job, member]);
+  }
+
+  /** Starts the added jobs. Heartbeats and signals must not wait for the sum of their durations. */
+  async startAll(): Promise<void> {
+    if (this.#isStarting) return;
+    this.#isStarting = true;
+    const { link, stopping } = this.#context;
+    const { clock } = link.options;
+    let sliceEndMs = clock.now() + START_SLICE_MS;
+    for (let next; !stopping.aborted && (next = this.#unstarted.shift());) {
+      void this.#run(...next);
+      if (clock.now() < sliceEndMs) continue;
+      await pause(clock, 0);
+      sliceEndMs = clock.now() + START_SLICE_MS;
+    }
+    this.#isStarting = false;
+    this.#returnUnstarted();
+  }
+
+  #returnUnstarted(): void {
+    for (const [job, member] of this.#unstarted.splice(0)) this.#end(job, member, "returned");
+  }
+
+  async #run(job: LeasedJob, member: string): Promise<void> {
     let result: JobResult | undefined = "returned";
     try {
       result = await this.#attempt(job, member);
@@ -58,13 +93,18 @@ export class JobRunner {
       const isExpected = isTransient(error) || hasCode(error, "revoked", "closed", "unknown-topic");
       if (!isExpected) this.#context.onFailure(error);
     }
-    if (result !== undefined) this.results.push([job.key, job.offset, result, member]);
+    this.#end(job, member, result);
+  }
+
+  #end({ key, offset }: LeasedJob, member: string, result: JobResult | undefined): void {
+    if (result !== undefined) this.results.push([key, offset, result, member]);
     this.active--;
     this.#context.onChange();
   }
 
-  /** Aborts the signals of the running jobs. */
+  /** Aborts the signals of the running jobs, and starts none of the others. */
   abortAll(): void {
+    this.#returnUnstarted();
     for (const run of this.#runs) run.abort();
   }
 

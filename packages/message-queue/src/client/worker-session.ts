@@ -44,8 +44,8 @@ export class WorkerSession {
 
   /** Starts the next exchange as soon as possible. */
   wake(): void {
+    if (!this.#isDue) this.#resume();
     this.#isDue = true;
-    this.#resume();
   }
 
   /** Resolves when the worker is stopping and the queue has all its results. */
@@ -161,19 +161,13 @@ export class WorkerSession {
     const { runner, stopping, warn } = this.#context;
     const { group, topic, member } = this.#identity;
     for (const range of missed) warn(missedWarning(group, ...range));
-    let interrupted = 0;
-    for (const job of jobs) {
-      if (stopping.aborted || runner.freeSlots === 0) {
-        runner.results.push([job.key, job.offset, "returned", member]);
-        continue;
-      }
-      if (job.state[3]) interrupted++;
-      void runner.start(job, member);
-    }
+    for (const job of jobs) runner.add(job, member);
+    const interrupted = stopping.aborted ? 0 : jobs.filter(({ state }) => state[3]).length;
     if (interrupted > 0) {
       const taken = `${this.#describe()} has taken over ${interrupted} of the jobs of "${topic}"`;
       warn(new Error(`${taken}, because their worker died or lost its session`));
     }
+    void runner.startAll();
     if (runner.freeSlots > 0 && !stopping.aborted) void this.#waitForJobs();
   }
 

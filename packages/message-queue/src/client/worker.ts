@@ -82,6 +82,8 @@ export interface Worker extends AsyncDisposable {
 const MAX_CONCURRENCY = 10_000;
 /** Time to commit results after `stopTimeoutMs`. */
 const LAST_COMMIT_MS = 2_000;
+/** Time to commit results after the last job has ended. It is longer than an election. */
+const REPORT_TIMEOUT_MS = 10_000;
 const DURATION = is.number({ min: 0, max: Infinity });
 
 const WORK_RULES: OptionRules<WorkOptions> = {
@@ -136,12 +138,15 @@ export function startWorker<T>(
   const disconnected = sharedController();
   const stopped = sharedController();
   const failures: unknown[] = [];
-  let onIdle = (): void => {};
+  let onIdle!: () => void;
+  /** Resolves when the worker is stopping and all its jobs have ended. */
+  const idle = new Promise<void>((resolve) => (onIdle = resolve));
   const context = {
     link,
     topic,
     settings,
     warn: warnerOf(settings),
+    stopping: stopping.signal,
     disconnected: disconnected.signal,
   };
   const runner = new JobRunner({
@@ -155,20 +160,22 @@ export function startWorker<T>(
     },
     onChange: () => {
       session.wake();
-      if (runner.active === 0) onIdle();
+      if (stopping.signal.aborted && runner.active === 0) onIdle();
     },
     onFailure: (error) => {
       failures.push(error);
       startStopping();
     },
   });
-  const session = new WorkerSession({ ...context, runner, stopping: stopping.signal });
+  const session = new WorkerSession({ ...context, runner });
   const startStopping = (): void => {
     if (stopping.signal.aborted) return;
     stopping.abort();
     session.wake();
+    if (runner.active === 0) onIdle();
     const wait = (ms: number): Promise<void> => pause(link.options.clock, ms, [stopped.signal]);
-    void drain(runner, settings, wait).then(() => {
+    const unreachable = idle.then(() => wait(REPORT_TIMEOUT_MS));
+    void Promise.race([drain(runner, settings, wait), unreachable]).then(() => {
       disconnected.abort();
       session.wake();
     });
@@ -176,7 +183,7 @@ export function startWorker<T>(
   const run = async (): Promise<void> => {
     await session.run().catch((error: unknown) => stopping.signal.aborted || failures.push(error));
     startStopping();
-    if (runner.active > 0) await new Promise<void>((resolve) => (onIdle = resolve));
+    await idle;
     await session.leave();
     stopped.abort();
     settings.signal?.removeEventListener("abort", startStopping);

@@ -11,7 +11,6 @@ import {
   keysOf,
   type Leases,
   type PartitionKey,
-  partitionOf,
   type QueueState,
   type Step,
 } from "./state.ts";
@@ -97,10 +96,10 @@ export function joinWorker(step: Step, join: Join): void {
   if (!topic) return;
   const keys = keysOf(topic);
   if (topic.id === join.skips) startAtEnd(state, group.positions, keys);
-  // From now on, retention spares the topic's unread messages.
+  // From now on, retention spares the topic's unread messages. Those that it has already removed
+  // are reported to a worker.
   for (const key of keys) {
-    if (!group.positions.has(key))
-      group.positions.set(key, { offset: partitionOf(state, key).start, metadata: "" });
+    if (!group.positions.has(key)) group.positions.set(key, { offset: 0, metadata: "" });
   }
 }
 

@@ -252,8 +252,8 @@ export function keyOf(topicId: string, index: number): PartitionKey {
 }
 
 export function splitKey(key: PartitionKey): readonly [topicId: string, index: number] {
-  const [id = "", index] = key.split("/");
-  return [id, Number(index)];
+  const at = key.indexOf("/");
+  return [key.slice(0, at), Number(key.slice(at + 1))];
 }
 
 export function keysOf({ id, partitions }: TopicState): PartitionKey[] {

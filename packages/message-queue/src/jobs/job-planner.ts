@@ -144,6 +144,7 @@ export class JobPlanner {
     const grant: Grant = { member: report.member, jobs: [], missed: [], slots, bytes: 0 };
     if (this.#isOwned) return grant;
     await this.#runTrial(grant, report);
+    grant.slots = this.#fairShare(grant.slots);
     const { waiting } = this;
     await this.#offerAll(grant, () => waiting.ready.pop());
     // Retries and new jobs take turns, so that neither can starve the other.
@@ -153,6 +154,20 @@ export class JobPlanner {
     await this.#readNew(grant);
     await this.#offerAll(grant, () => waiting.takeDue());
     return grant;
+  }
+
+  /** Spreads a burst over the workers. A worker that still has slots asks again at once. */
+  #fairShare(slots: number): number {
+    const { ready, blocked, nextDueInMs } = this.waiting;
+    const workers = this.workers.size;
+    if (workers === 1 || slots <= 1 || blocked.size > 0 || nextDueInMs <= 0) return slots;
+    let backlog = ready.size;
+    for (const key of this.unread) {
+      const partition = this.#broker.state.partitions.get(key);
+      if (partition) backlog += stableOf(partition) - this.#offsetIn(key);
+      if (backlog >= slots * workers) return slots;
+    }
+    return Math.max(1, Math.ceil(backlog / workers));
   }
 
   /**
