@@ -1,8 +1,7 @@
 import { inspect, types } from "node:util";
 import { randomId } from "../broker.ts";
 import { encodeBatch, type NewRecord } from "../core/record-batch.ts";
-import { splitKey } from "../core/state.ts";
-import type { WaitingJob } from "../jobs/waiting-jobs.ts";
+import { type JobState, type PartitionKey, splitKey } from "../core/state.ts";
 import { asBuffer } from "../packing.ts";
 import { hasCode } from "../queue-error.ts";
 import { RETRY_GROUP_HEADER } from "../records.ts";
@@ -58,8 +57,14 @@ function propertyOf(value: unknown, name: string): unknown {
   }
 }
 
+export interface ReceivedJob {
+  readonly key: PartitionKey;
+  readonly record: NewRecord & { readonly offset: number };
+  readonly state: JobState;
+}
+
 export interface FailedJob {
-  readonly job: WaitingJob & { readonly record: NewRecord };
+  readonly job: ReceivedJob;
   /** The member that holds the job's lease. */
   readonly member: string;
   readonly attempts: number;
@@ -81,8 +86,9 @@ interface DeadLetterContext {
  */
 export async function deadLetter(
   { link, topic, group, deadLetters, signal }: DeadLetterContext,
-  { job: { key, offset, record }, member, attempts, error }: FailedJob,
+  { job: { key, record }, member, attempts, error }: FailedJob,
 ): Promise<Error> {
+  const { offset } = record;
   const reason = describeFailure(error);
   const stack = propertyOf(error, "stack");
   const origin = `${topic}/${splitKey(key)[1]}/${offset}`;

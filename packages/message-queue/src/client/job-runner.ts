@@ -1,10 +1,10 @@
 import { backoffBoundMs, pause } from "@quorate/runtime";
 import type { JobLocation, JobResult } from "../core/job-leases.ts";
-import { splitKey } from "../core/state.ts";
-import type { LeasedJob } from "../jobs/job-planner.ts";
+import { type JobState, splitKey } from "../core/state.ts";
+import type { GrantedJob } from "../jobs/dispatcher.ts";
 import { hasCode, isTransient } from "../queue-error.ts";
 import { missedWarning } from "./claim.ts";
-import { deadLetter, describeFailure, type FailedJob } from "./job-failure.ts";
+import { deadLetter, describeFailure, type FailedJob, type ReceivedJob } from "./job-failure.ts";
 import { JobRun } from "./job-run.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { WorkSettings } from "./worker.ts";
@@ -25,7 +25,7 @@ interface RunnerContext {
   readonly stopping: AbortSignal;
   /** Aborts when a stopping worker gives up on the queue. */
   readonly disconnected: AbortSignal;
-  handle(job: FailedJob["job"], attempt: number, run: JobRun): unknown;
+  handle(job: ReceivedJob, attempt: number, run: JobRun): unknown;
   readonly warn: (warning: Error) => void;
   /** Called when a job has ended or a slot has become free. */
   onChange(): void;
@@ -43,7 +43,7 @@ export class JobRunner {
   readonly #context: RunnerContext;
   readonly #runs = new Set<JobRun>();
   /** Leased jobs in the order in which they start. */
-  readonly #unstarted: (readonly [job: LeasedJob, member: string])[] = [];
+  readonly #unstarted: (readonly [job: GrantedJob, member: string])[] = [];
   #isStarting = false;
 
   constructor(context: RunnerContext) {
@@ -56,9 +56,8 @@ export class JobRunner {
   }
 
   /** Takes over a leased job. It is given back if the worker has no slot for it. */
-  add(job: LeasedJob, member: string): void {
-    if (this.freeSlots === 0)
-      return void this.results.push([job.key, job.offset, "returned", member]);
+  add(job: GrantedJob, member: string): void {
+    if (this.freeSlots === 0) return void this.results.push([job[0], job[1], "returned", member]);
     this.active++;
     this.#unstarted.push([job, member]);
   }
@@ -84,7 +83,7 @@ export class JobRunner {
     for (const [job, member] of this.#unstarted.splice(0)) this.#end(job, member, "returned");
   }
 
-  async #run(job: LeasedJob, member: string): Promise<void> {
+  async #run(job: GrantedJob, member: string): Promise<void> {
     let result: JobResult | undefined = "returned";
     try {
       result = await this.#attempt(job, member);
@@ -96,7 +95,7 @@ export class JobRunner {
     this.#end(job, member, result);
   }
 
-  #end({ key, offset }: LeasedJob, member: string, result: JobResult | undefined): void {
+  #end([key, offset]: GrantedJob, member: string, result: JobResult | undefined): void {
     if (result !== undefined) this.results.push([key, offset, result, member]);
     this.active--;
     this.#context.onChange();
@@ -114,16 +113,18 @@ export class JobRunner {
   }
 
   /** Resolves with undefined for a job that has become a dead letter. */
-  async #attempt(leased: LeasedJob, member: string): Promise<JobResult | undefined> {
+  async #attempt(leased: GrantedJob, member: string): Promise<JobResult | undefined> {
     const context = this.#context;
     const { settings } = context;
     const { clock, random } = context.link.options;
-    const { key, offset, record } = leased;
-    if (!record) {
+    const [key, offset, state, message] = leased;
+    if (!message) {
       context.warn(missedWarning(settings.group, key, offset, offset));
       return null;
     }
-    const job = { key, offset, record, state: this.#stateOf(leased) };
+    const [keyBytes, value, headers, timestampMs] = message;
+    const record = { key: keyBytes, value, headers, timestampMs, offset };
+    const job = { key, record, state: this.#stateOf(state) };
     const [attempts, , , interruptions = 0] = job.state;
     if (attempts >= settings.attempts) {
       const error = interruptions
@@ -158,7 +159,7 @@ export class JobRunner {
   }
 
   /** The first version stored a running job as `[attempt]`. */
-  #stateOf({ state }: LeasedJob): LeasedJob["state"] {
+  #stateOf(state: JobState): JobState {
     if (state.length > 1 || state[0] === 0) return state;
     return [Math.min(state[0], this.#context.settings.attempts - 1), 0, 0, 1];
   }

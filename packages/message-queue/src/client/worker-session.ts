@@ -162,7 +162,7 @@ export class WorkerSession {
     const { group, topic, member } = this.#identity;
     for (const range of missed) warn(missedWarning(group, ...range));
     for (const job of jobs) runner.add(job, member);
-    const interrupted = stopping.aborted ? 0 : jobs.filter(({ state }) => state[3]).length;
+    const interrupted = stopping.aborted ? 0 : jobs.filter(([, , state]) => state[3]).length;
     if (interrupted > 0) {
       const taken = `${this.#describe()} has taken over ${interrupted} of the jobs of "${topic}"`;
       warn(new Error(`${taken}, because their worker died or lost its session`));

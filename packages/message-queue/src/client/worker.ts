@@ -151,8 +151,8 @@ export function startWorker<T>(
   };
   const runner = new JobRunner({
     ...context,
-    handle: ({ key, offset, record, state }, attempt, run) => {
-      const message = messageOf(Object.assign(record, { offset }), splitKey(key)[1], codec);
+    handle: ({ key, record, state }, attempt, run) => {
+      const message = messageOf(record, splitKey(key)[1], codec);
       // Spreading the message instead would be the largest cost of an empty job.
       const job = Object.assign(message, { attempt, interruptions: state[3] ?? 0 });
       const signal = { get: () => run.signal, enumerable: true, configurable: true };

@@ -1,7 +1,8 @@
 import { pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "../broker.ts";
-import { isRevision, leasesOn, type Report } from "../core/job-leases.ts";
-import type { PartitionKey } from "../core/state.ts";
+import { isRevision, type JobLocation, leasesOn, type Report } from "../core/job-leases.ts";
+import type { NewRecord } from "../core/record-batch.ts";
+import type { JobState, PartitionKey } from "../core/state.ts";
 import { hasCode, QueueError } from "../queue-error.ts";
 import { type Grant, JobPlanner, type LeasedJob, type Trial } from "./job-planner.ts";
 
@@ -16,10 +17,22 @@ export interface Exchange extends WorkerIdentity, Report {
   readonly slots: number;
 }
 
+/** Tuples take half the bytes of objects. The message is absent if it has been deleted. */
+export type GrantedJob = readonly [
+  ...JobLocation,
+  state: JobState,
+  message?: readonly [
+    NewRecord["key"],
+    NewRecord["value"],
+    NewRecord["headers"],
+    timestampMs: number,
+  ],
+];
+
 export interface ExchangeResponse {
   /** The number of the worker's last grant. Absent if the group has removed the worker. */
   readonly grant?: number;
-  readonly jobs: readonly LeasedJob[];
+  readonly jobs: readonly GrantedJob[];
   readonly missed?: Grant["missed"] | undefined;
 }
 
@@ -167,7 +180,7 @@ export class Dispatcher {
       else {
         const number = leases.grants;
         const jobs = number === received ? [] : (grant?.jobs ?? (await planner.lastGrant(leases)));
-        responses.push({ grant: number, jobs, missed: grant?.missed });
+        responses.push({ grant: number, jobs: jobs.map(toTuple), missed: grant?.missed });
       }
     }
     return responses;
@@ -208,6 +221,11 @@ export class Dispatcher {
       if (--count === 0) return;
     }
   }
+}
+
+function toTuple({ key, offset, state, record }: LeasedJob): GrantedJob {
+  if (!record) return [key, offset, state];
+  return [key, offset, state, [record.key, record.value, record.headers, record.timestampMs]];
 }
 
 /** The dispatchers of the current leadership. */

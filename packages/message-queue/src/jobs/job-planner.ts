@@ -291,8 +291,9 @@ export class JobPlanner {
     const { record, keyHash } = job;
     grant.jobs.push(job);
     grant.slots--;
-    for (const part of record ? [record.key, record.value, ...record.headers.flat()] : [])
-      grant.bytes += part?.length ?? 0;
+    grant.bytes += (record?.key?.length ?? 0) + (record?.value?.length ?? 0);
+    for (const [name, value] of record?.headers ?? [])
+      grant.bytes += name.length + (value?.length ?? 0);
     if (keyHash !== 0) this.#keyHolders?.set(keyHash, grant.member);
   }
 
