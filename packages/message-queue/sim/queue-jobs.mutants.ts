@@ -55,8 +55,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the result of a job that blocked its worker is discarded",
       file: "packages/message-queue/src/core/job-leases.ts",
-      original: "if (result === null) jobs?.delete(offset);",
-      planted: "if (result === null && held) jobs?.delete(offset);",
+      original: "result === null && jobs?.delete(offset);",
+      planted: "result === null && held && jobs?.delete(offset);",
     },
     {
       bug: "a group skips the first messages of an added partition",

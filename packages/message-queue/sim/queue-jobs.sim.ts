@@ -44,6 +44,8 @@ const MAY_BE_DEAD_LETTERED: readonly Behavior[] = ["failing", "crashing", "hangi
 interface JobHistory {
   behavior: Behavior;
   runs: number;
+  /** The runs in which the job has blocked its worker. */
+  blocks: number;
   hasSucceeded: boolean;
   /** The attempts that have started, and whose signals have not aborted. */
   readonly attempts: Set<number>;
@@ -237,6 +239,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
     if (job.behavior === "crashing") node.kill();
     if (job.behavior === "crashing" || job.behavior === "hanging") await new Promise(() => {});
     if (job.behavior === "blocking") {
+      job.blocks++;
       node.pause();
       world.clock.setTimer(BLOCK_MS, () => node.resume());
       await pause(clock, 1, []);
@@ -282,7 +285,8 @@ class JobsRun implements SwarmRun<MessageQueue> {
   /** Publishes again after any other outcome, and sometimes after `committed` too. */
   async #publish(queue: QueueClient, behavior: Behavior, random: Random): Promise<void> {
     const value =
-      this.#jobs.push({ behavior, runs: 0, hasSucceeded: false, attempts: new Set() }) - 1;
+      this.#jobs.push({ behavior, runs: 0, blocks: 0, hasSucceeded: false, attempts: new Set() }) -
+      1;
     const message = {
       value,
       jobId: `job ${value}`,
@@ -355,11 +359,16 @@ class JobsRun implements SwarmRun<MessageQueue> {
     const dead = await sortedValuesIn(queue, "jobs.dead");
     assert.equal(new Set(dead).size, dead.length, "a job has two dead letters");
     this.#context.cover("dead letters", dead.length);
-    for (const [value, { behavior, hasSucceeded, runs }] of this.#jobs.entries()) {
+    for (const [value, { behavior, hasSucceeded, runs, blocks }] of this.#jobs.entries()) {
       const job = `${behavior} job ${value}, which ran ${runs} times,`;
       const isDead = dead.includes(value);
       assert(hasSucceeded || isDead, `${job} is lost`);
-      assert(!isDead || MAY_BE_DEAD_LETTERED.includes(behavior), `${job} is a dead letter`);
+      // After crashes that were not its fault, one lost session can be a job's last run.
+      const isUnlucky = blocks > 0 && blocks < runs && runs > ATTEMPTS;
+      assert(
+        !isDead || isUnlucky || MAY_BE_DEAD_LETTERED.includes(behavior),
+        `${job} is a dead letter`,
+      );
     }
   }
 

@@ -32,7 +32,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   "raft-members": { count: 500 },
   register: { count: 25, regressions: [242, 274, 550] },
   "paxos-identity": { count: 15 },
-  "queue-jobs": { count: 20 },
+  "queue-jobs": { count: 20, regressions: [14901400, 14901403] },
   "raft-lifecycle": { count: 6 },
   "paxos-lifecycle": { count: 6, regressions: [5400586, 5400762] },
   "paxos-replicate": { count: 3 },

@@ -140,8 +140,11 @@ function applyReport({ atMs }: Step, group: Group, report: Report): JobLocation[
     const jobs = group.positions.get(key)?.jobs;
     // A success needs no lease. Otherwise, a job that blocks its worker for longer than a session
     // would never finish.
-    if (result === null) jobs?.delete(offset);
+    const isFinished = result === null && jobs?.delete(offset);
     const id = leaseId(key, offset);
+    // Its next worker may not have received the job yet, and then need not run it.
+    if (isFinished && !held?.has(id))
+      for (const { leases } of group.consumers.values()) leases?.held.delete(id);
     // A delayed report must not end a later lease of the same job.
     if (!held || (held.get(id)?.[3] ?? Infinity) > report.received) continue;
     held.delete(id);

@@ -220,8 +220,9 @@ export function oldestJob(
   // Workers position their group in every partition, so this one stands for those added later.
   const firstKey = keyOf(splitKey(key)[0], 0);
   let oldest;
-  for (const [group, { protocolType, positions, consumers }] of state.groups) {
-    if (protocolType !== "worker") continue;
+  for (const [group, { protocolType, positions, consumers, dispatches }] of state.groups) {
+    // A Kafka tool that joins an idle group of workers changes its protocol type.
+    if (protocolType !== "worker" && !dispatches?.has(partition.topic)) continue;
     const position = positions.get(key);
     const isReading = [...consumers.values()].some(({ topics }) =>
       topics.includes(partition.topic),
