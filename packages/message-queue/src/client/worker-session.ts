@@ -142,9 +142,7 @@ export class WorkerSession {
     const results = sent
       .filter(([, , result, member]) => result === null || member === this.#identity.member)
       .map(([key, offset, result]) => [key, offset, result] as const);
-    // Otherwise, the queue could grant the very jobs whose late successes this exchange reports.
-    const isLate = sent.some(([, , , member]) => member !== this.#identity.member);
-    const slots = stopping.aborted || isLate ? 0 : runner.freeSlots;
+    const slots = stopping.aborted ? 0 : runner.freeSlots;
     const exchange = { ...this.#identity, received: this.#received, results, slots };
     try {
       const timeoutMs = settings.sessionTimeoutMs / 3;

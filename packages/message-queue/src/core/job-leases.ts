@@ -127,8 +127,11 @@ export function dispatchJobs(step: Step, dispatch: Dispatch): JobLocation[] | un
     const leases = group.consumers.get(member)?.leases;
     if (!leases) continue;
     const grant = ++leases.grants;
-    for (const [key, offset, keyHash] of jobs)
-      leases.held.set(leaseId(key, offset), [key, offset, keyHash, grant]);
+    for (const [key, offset, keyHash] of jobs) {
+      // One of the reports may have finished the job.
+      if (group.positions.get(key)?.jobs?.has(offset))
+        leases.held.set(leaseId(key, offset), [key, offset, keyHash, grant]);
+    }
   }
   return waiting;
 }

@@ -172,15 +172,20 @@ export class Dispatcher {
         grants.clear();
       }
     }
+    const { consumers, positions } = broker.state.groups.get(group) ?? {};
     const responses: ExchangeResponse[] = [];
     for (const { member, received } of exchanges) {
-      const leases = broker.state.groups.get(group)?.consumers.get(member)?.leases;
+      const leases = consumers?.get(member)?.leases;
       const grant = grants.get(member);
       if (!leases) responses.push({ jobs: [] });
       else {
         const number = leases.grants;
         const jobs = number === received ? [] : (grant?.jobs ?? (await planner.lastGrant(leases)));
-        responses.push({ grant: number, jobs: jobs.map(toTuple), missed: grant?.missed });
+        // A late success may have finished a job since it was chosen.
+        const open = jobs.filter(
+          ({ key, offset }) => positions?.get(key)?.jobs?.has(offset) ?? true,
+        );
+        responses.push({ grant: number, jobs: open.map(toTuple), missed: grant?.missed });
       }
     }
     return responses;
