@@ -361,6 +361,9 @@ importers:
       '@quorate/food-ordering':
         specifier: workspace:^
         version: link:../../packages/food-ordering
+      '@quorate/keeper':
+        specifier: workspace:^
+        version: link:../../packages/keeper
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -852,6 +855,52 @@ importers:
       playwright-core:
         specifier: ^1.66.1
         version: 1.66.1
+      vitest:
+        specifier: 'catalog:'
+        version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/keeper:
+    dependencies:
+      '@quorate/paxos':
+        specifier: workspace:^
+        version: link:../paxos
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../raft
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../replication
+      '@quorate/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@quorate/transport':
+        specifier: workspace:^
+        version: link:../transport
+      commander:
+        specifier: ^14.0.3
+        version: 14.0.3
+    devDependencies:
+      '@quorate/bench':
+        specifier: workspace:^
+        version: link:../../tools/bench
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
+      '@quorate/sim':
+        specifier: workspace:^
+        version: link:../../tools/sim
+      '@quorate/simulation':
+        specifier: workspace:^
+        version: link:../simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
+      '@types/node-zookeeper-client':
+        specifier: ^1.1.0
+        version: 1.1.0
+      node-zookeeper-client:
+        specifier: ^1.1.3
+        version: 1.1.3
       vitest:
         specifier: 'catalog:'
         version: 4.1.12(@opentelemetry/api@1.10.0)(@types/node@20.19.43)(@vitest/coverage-v8@4.1.12)(vite@8.3.8(@types/node@20.19.43)(esbuild@0.27.7)(jiti@2.7.0)(yaml@2.9.1))
@@ -1724,6 +1773,9 @@ importers:
       '@quorate/food-ordering':
         specifier: workspace:^
         version: link:../../packages/food-ordering
+      '@quorate/keeper':
+        specifier: workspace:^
+        version: link:../../packages/keeper
       '@quorate/kv':
         specifier: workspace:^
         version: link:../../packages/kv

@@ -1,4 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
+import { serveProbes } from "@quorate/replication/member";
 import { CleanupStack } from "@quorate/runtime";
 import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import type { TcpAddress } from "@quorate/transport/tcp";
@@ -8,7 +9,6 @@ import { isLoopback, serveKafka } from "../kafka/serve-kafka.ts";
 import { createMessageQueue, type MessageQueue } from "../message-queue.ts";
 import { type NetworkFlags, startTransport, tlsOf } from "./network.ts";
 import { printable } from "./output.ts";
-import { serveProbes } from "./probes.ts";
 
 const PROBLEM_CHECK_MS = 1_000;
 /** The flags that only a node with an address accepts. */

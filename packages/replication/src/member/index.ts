@@ -30,4 +30,5 @@ export {
 export { MemberList } from "./member-list.ts";
 export type { MemberTransport } from "./member-transport.ts";
 export { rejectMisplaced } from "../deprecated.ts";
+export { serveProbes } from "./serve-probes.ts";
 export { type MemberParts, startMember } from "./start-member.ts";

@@ -1,12 +1,19 @@
 import type { TcpAddress } from "@quorate/transport/tcp";
 import { once } from "node:events";
-import { createServer } from "node:http";
-import type { QueueNode } from "../node/queue-node.ts";
+import type { Member } from "./member.ts";
+
+type Probed = Pick<Member, "health" | "explain" | "metrics">;
 
 const MAX_CONNECTIONS = 100;
 
-/** Serves an orchestrator's probes and Prometheus metrics. Returns a function that stops it. */
-export async function serveProbes(node: QueueNode, address: TcpAddress): Promise<() => void> {
+/**
+ * Serves an orchestrator's probes and Prometheus metrics. Returns a function that stops it.
+ *
+ * @internal
+ */
+export async function serveProbes(node: Probed, address: TcpAddress): Promise<() => void> {
+  // Few programs use this, and the module is slow to load.
+  const { createServer } = await import("node:http");
   const server = createServer(({ url = "" }, response) => {
     const [status, lines] = respond(node, url.split("?")[0]);
     response.writeHead(status, { "content-type": "text/plain; charset=utf-8" });
@@ -17,7 +24,7 @@ export async function serveProbes(node: QueueNode, address: TcpAddress): Promise
   return () => server.close().closeAllConnections();
 }
 
-function respond(node: QueueNode, path: string | undefined): [status: number, lines: string[]] {
+function respond(node: Probed, path: string | undefined): [status: number, lines: string[]] {
   const probe = (isPassing: boolean): [number, string[]] =>
     isPassing ? [200, ["ok"]] : [503, node.explain()];
   if (path === "/alive") return probe(node.health().isAlive);

@@ -1,0 +1,30 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
+import { Validator } from "@quorate/runtime/options";
+
+/**
+ * The codes of {@link KeeperError}:
+ * - `invalid-option`: an argument is invalid.
+ * - `corrupt`: a backup, a snapshot or a client's request is malformed.
+ * - `not-empty`: the target of a restore already has znodes.
+ * - `too-many`: a client has exceeded a limit.
+ * - `unavailable`: a majority of the nodes did not respond in time.
+ */
+export type KeeperErrorCode =
+  | "invalid-option"
+  | "corrupt"
+  | "not-empty"
+  | "too-many"
+  | "unavailable";
+
+/** The error class of this package. See {@link KeeperErrorCode} for the codes. */
+export class KeeperError extends QuorateError<KeeperErrorCode> {
+  static {
+    brandError(this, "KeeperError");
+  }
+
+  override readonly name = "KeeperError";
+}
+
+export const validate: Validator = new Validator(
+  (message) => new KeeperError("invalid-option", message),
+);

@@ -1,0 +1,380 @@
+import { digestOf, type Identities } from "../core/acl.ts";
+import type { Operation } from "../core/entries.ts";
+import type { WriteResult } from "../core/writes.ts";
+import { KeeperError } from "../keeper-error.ts";
+import { type EventType, OPCODE, STATUS, type Status } from "../protocol/codes.ts";
+import { Reader, Writer } from "../protocol/jute.ts";
+import {
+  type Handshake,
+  parseHandshake,
+  parseRead,
+  parseWrite,
+  type Read,
+} from "../protocol/requests.ts";
+import { writeResult } from "../protocol/responses.ts";
+import { Frames } from "./frames.ts";
+import type { KeeperServer } from "./keeper-server.ts";
+import { restoreWatches, serveRead } from "./reads.ts";
+import { textResponse } from "./text-commands.ts";
+import type { Watcher } from "./watches.ts";
+import { randomId } from "./write-queue.ts";
+
+/** The part of a TCP socket that a connection uses. */
+export interface ClientSocket {
+  readonly writableLength: number;
+  write(bytes: Uint8Array): unknown;
+  /** Closes the socket after sending what has been written. */
+  destroySoon(): void;
+  destroy(): unknown;
+  pause(): unknown;
+  resume(): unknown;
+}
+
+/** A request that waits for its turn. */
+type Pending = { readonly xid: number; readonly bytes: number } & (
+  | { readonly kind: "write"; readonly isLast: boolean }
+  | { readonly kind: "read"; readonly read: Read; readonly identities: Identities }
+  | { readonly kind: "status"; readonly status: Status }
+);
+
+/** As in ZooKeeper, a request of 1 MiB closes the connection. */
+const MAX_REQUEST_BYTES = 1_024 * 1_024 - 1;
+const MAX_HANDSHAKE_BYTES = 1_024;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
+/** At any of these three limits, the connection reads no further requests. */
+const MAX_PENDING = 2_000;
+const MAX_PENDING_BYTES = 4 * 1_024 * 1_024;
+const PAUSE_OUTPUT_BYTES = 1_024 * 1_024;
+/** A client that leaves this much of its responses and events unread is disconnected. */
+const MAX_OUTPUT_BYTES = 64 * 1_024 * 1_024;
+const MAX_IDENTITIES = 16;
+const MAX_CREDENTIAL_BYTES = 1_024;
+/** Bounds of the time for which a request waits for the other nodes. */
+const MIN_PATIENCE_MS = 1_000;
+const MAX_PATIENCE_MS = 5_000;
+const PASSWORD_BYTES = 16;
+const EVENT_XID = -1;
+const CONNECTED_STATE = 3;
+
+/**
+ * One client's connection. Requests take effect and are answered in order: writes go to the log at
+ * once, and a read runs right after this node has applied the write before it.
+ */
+export class Connection implements Watcher {
+  readonly id: number;
+  session = 0;
+  identities: Identities = [];
+  readonly #server: KeeperServer;
+  readonly #socket: ClientSocket;
+  readonly #frames = new Frames();
+  readonly #output = new Writer();
+  readonly #pending: Pending[] = [];
+  #pendingBytes = 0;
+  #phase: "new" | "attaching" | "open" | "ending" | "closed" = "new";
+  #attachment:
+    | { readonly handshake: Handshake; readonly operation: Operation & { password: string } }
+    | undefined;
+  #timeoutMs = 0;
+  /** When the last confirmed renewal was requested. */
+  #renewedAtMs = -Infinity;
+  /** When the first and the last request arrived that no confirmed renewal covers. */
+  #unrenewed: { readonly firstMs: number; lastMs: number } | undefined;
+  /** When the connection last started to wait, or got a result. */
+  #progressAtMs: number;
+  #isPaused = false;
+  #isFlushDue = false;
+
+  constructor(server: KeeperServer, socket: ClientSocket) {
+    this.#server = server;
+    this.#socket = socket;
+    this.id = randomId(server.env.random);
+    this.#progressAtMs = server.env.clock.now();
+  }
+
+  receive(bytes: Buffer): void {
+    if (this.#phase === "ending" || this.#phase === "closed") return;
+    this.#frames.add(bytes);
+    this.proceed();
+  }
+
+  /** Handles the requests that have arrived, up to the limits. Call it when the socket has drained. */
+  proceed(): void {
+    this.#guarded(() => {
+      const nowMs = this.#server.env.clock.now();
+      if (this.#phase === "new") this.#greet();
+      for (
+        let frame;
+        this.#phase === "open" && !this.#isFull && (frame = this.#frames.next(MAX_REQUEST_BYTES));
+      ) {
+        this.#noteActivity(nowMs);
+        if (this.#pending.length === 0) this.#progressAtMs = nowMs;
+        this.#handle(frame);
+      }
+    });
+    const shouldPause = this.#phase === "attaching" || this.#isFull;
+    if (shouldPause !== this.#isPaused)
+      void (shouldPause ? this.#socket.pause() : this.#socket.resume());
+    this.#isPaused = shouldPause;
+    this.#flush();
+  }
+
+  /** Takes the result of this connection's oldest operation. */
+  complete(result: WriteResult): void {
+    this.#progressAtMs = this.#server.env.clock.now();
+    this.#guarded(() => {
+      if (this.#phase === "attaching") return this.#attached(result);
+      const pending = this.#shift();
+      if (typeof result === "number") this.#respond(pending.xid, () => result);
+      else this.#respond(pending.xid, () => (writeResult(this.#output, result), STATUS.ok));
+      if (pending.kind === "write" && pending.isLast) this.#end();
+      else this.#serveReads();
+    });
+    this.#proceedSoon();
+  }
+
+  notify(type: EventType, path: string): void {
+    const output = this.#output;
+    output.frame(() =>
+      output.int(EVENT_XID).long(-1).int(STATUS.ok).int(type).int(CONNECTED_STATE).text(path),
+    );
+    this.#guarded(() => this.#requireReading());
+    this.#proceedSoon();
+  }
+
+  /** @param requestedAtMs When the renewal that the leader has confirmed was requested. */
+  renewed(requestedAtMs: number): void {
+    const lastMs = this.#unrenewed?.lastMs ?? -Infinity;
+    this.#renewedAtMs = requestedAtMs;
+    this.#unrenewed = lastMs > requestedAtMs ? { firstMs: requestedAtMs, lastMs } : undefined;
+    this.proceed();
+  }
+
+  /** Renews the session in the background, and gives up on a node that has lost its quorum. */
+  tick(nowMs: number): void {
+    if (this.#phase === "new") {
+      if (nowMs - this.#progressAtMs > HANDSHAKE_TIMEOUT_MS) this.close();
+      return;
+    }
+    const renewalDueMs =
+      this.#unrenewed && Math.max(this.#unrenewed.firstMs, this.#renewedAtMs + this.#timeoutMs / 6);
+    const isWaiting = this.#phase === "attaching" || this.#pending.length > 0;
+    const waitingSinceMs = Math.min(
+      renewalDueMs ?? Infinity,
+      isWaiting ? this.#progressAtMs : Infinity,
+    );
+    const patienceMs = Math.min(Math.max(this.#timeoutMs / 2, MIN_PATIENCE_MS), MAX_PATIENCE_MS);
+    if (nowMs - waitingSinceMs > patienceMs)
+      this.close(new KeeperError("unavailable", "a majority of the nodes did not respond in time"));
+    else if (nowMs >= (renewalDueMs ?? Infinity)) this.#server.renew(this);
+  }
+
+  /** The client learns only that the connection was lost, and may resume its session. */
+  close(cause?: Error): void {
+    if (this.#phase === "closed") return;
+    this.#release(cause);
+    this.#socket.destroy();
+  }
+
+  get #isFull(): boolean {
+    if (this.#pending.length >= MAX_PENDING || this.#pendingBytes >= MAX_PENDING_BYTES) return true;
+    return this.#output.length + this.#socket.writableLength >= PAUSE_OUTPUT_BYTES;
+  }
+
+  #greet(): void {
+    const server = this.#server;
+    const text = textResponse(this.#frames.prefix, server);
+    if (text !== undefined) return this.#end(Buffer.from(text));
+    const frame = this.#frames.next(MAX_HANDSHAKE_BYTES);
+    if (!frame) return;
+    const handshake = parseHandshake(new Reader(frame));
+    const { minSessionTimeoutMs, maxSessionTimeoutMs } = server.settings;
+    const isNew = handshake.session === 0;
+    this.#timeoutMs = Math.min(
+      Math.max(handshake.timeoutMs, minSessionTimeoutMs),
+      maxSessionTimeoutMs,
+    );
+    this.session = isNew ? randomId(server.env.random) : handshake.session;
+    const operation = {
+      kind: isNew ? "open" : "resume",
+      session: this.session,
+      connection: this.id,
+      timeoutMs: this.#timeoutMs,
+      password: isNew ? server.env.secret(PASSWORD_BYTES).toString("latin1") : handshake.password,
+    } as const;
+    this.#phase = "attaching";
+    this.#progressAtMs = server.env.clock.now();
+    this.#attachment = { handshake, operation };
+    server.writes.add(operation);
+  }
+
+  /** The attachment went through the log, so this node knows every session and every zxid. */
+  #attached(result: WriteResult): void {
+    const { handshake, operation } = this.#attachment!;
+    if (handshake.lastZxid > this.#server.state.zxid)
+      throw new KeeperError("corrupt", "it has seen a later zxid, so it has used another ensemble");
+    if (result === STATUS.quotaExceeded)
+      throw new KeeperError(
+        "too-many",
+        "the sessions are at their limit, or a restore has not finished",
+      );
+    const output = this.#output;
+    output.frame(() => {
+      if (result === STATUS.ok)
+        output.int(0).int(this.#timeoutMs).long(this.session).data(operation.password);
+      else output.int(0).int(0).long(0).data("\0".repeat(PASSWORD_BYTES));
+      if (handshake.hasReadOnlyField) output.boolean(false);
+    });
+    if (result !== STATUS.ok) return this.#end();
+    this.#phase = "open";
+    this.#noteActivity(this.#progressAtMs);
+  }
+
+  #handle(frame: Buffer): void {
+    const input = new Reader(frame);
+    const xid = input.int();
+    const type = input.int();
+    const bytes = frame.length;
+    this.#server.requests++;
+    if (type === OPCODE.ping) return this.#respond(xid, () => STATUS.ok);
+    const { identities } = this;
+    if (parseWrite(type, input)) {
+      const isLast = type === OPCODE.closeSession;
+      if (isLast) this.#phase = "ending";
+      this.#push({ kind: "write", xid, bytes, isLast });
+      const request = frame.subarray(4);
+      return this.#server.writes.add({
+        kind: "write",
+        session: this.session,
+        connection: this.id,
+        identities,
+        request,
+      });
+    }
+    const read = parseRead(type, input);
+    if (read) this.#push({ kind: "read", xid, bytes, read, identities });
+    else {
+      const status = type === OPCODE.auth ? this.#authenticate(input) : STATUS.unimplemented;
+      if (status === STATUS.authFailed) this.#phase = "ending";
+      this.#push({ kind: "status", xid, bytes, status });
+    }
+    this.#serveReads();
+  }
+
+  #authenticate(input: Reader): Status {
+    input.int(); // The type, which is always 0.
+    const scheme = input.text();
+    const credentials = input.bytes();
+    if (scheme !== "digest" || credentials.length > MAX_CREDENTIAL_BYTES) return STATUS.authFailed;
+    this.identities = [...new Set([...this.identities, digestOf(credentials)])];
+    return this.identities.length > MAX_IDENTITIES ? STATUS.authFailed : STATUS.ok;
+  }
+
+  /** Serves the requests before the next write. */
+  #serveReads(): void {
+    while (this.#phase !== "closed" && this.#pending[0] && this.#pending[0].kind !== "write") {
+      const pending = this.#shift();
+      if (pending.kind === "read") this.#serve(pending);
+      else if (pending.kind === "status") {
+        this.#respond(pending.xid, () => pending.status);
+        if (pending.status === STATUS.authFailed) this.#end();
+      }
+    }
+  }
+
+  #serve({ xid, read, identities }: Pending & { kind: "read" }): void {
+    const { state, watches } = this.#server;
+    const context = {
+      tree: state.tree,
+      watches,
+      watcher: this,
+      session: this.session,
+      identities,
+      output: this.#output,
+    };
+    if (read.kind !== "setWatches") return this.#respond(xid, () => serveRead(read, context));
+    restoreWatches(read, context);
+    this.#respond(xid, () => STATUS.ok);
+  }
+
+  /** @param writeBody Returns the status, and writes nothing unless that is `ok`. */
+  #respond(xid: number, writeBody: () => Status): void {
+    const output = this.#output;
+    output.frame(() => {
+      const statusAt = output.int(xid).long(this.#server.state.zxid).length;
+      output.int(STATUS.ok);
+      const status = writeBody();
+      if (status === STATUS.ok) return;
+      output.length = statusAt;
+      output.int(status);
+    });
+    this.#requireReading();
+  }
+
+  #requireReading(): void {
+    if (this.#output.length + this.#socket.writableLength <= MAX_OUTPUT_BYTES) return;
+    throw new KeeperError("too-many", `it has left more than ${MAX_OUTPUT_BYTES} bytes unread`);
+  }
+
+  #push(pending: Pending): void {
+    this.#pending.push(pending);
+    this.#pendingBytes += pending.bytes;
+  }
+
+  #shift(): Pending {
+    const pending = this.#pending.shift()!;
+    this.#pendingBytes -= pending.bytes;
+    return pending;
+  }
+
+  #noteActivity(nowMs: number): void {
+    this.#unrenewed ??= { firstMs: nowMs, lastMs: nowMs };
+    this.#unrenewed.lastMs = nowMs;
+  }
+
+  #proceedSoon(): void {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    queueMicrotask(() => {
+      this.#isFlushDue = false;
+      this.proceed();
+    });
+  }
+
+  /**
+   * A client trusts its session for two thirds of the timeout after a response. A response therefore
+   * waits unless the leader has confirmed a renewal within the last third.
+   */
+  #flush(): void {
+    if (this.#output.length === 0 || this.#phase === "closed") return;
+    const ageMs = this.#server.env.clock.now() - this.#renewedAtMs;
+    if (this.#unrenewed && ageMs >= this.#timeoutMs / 3) return this.#server.renew(this);
+    const wasFull = this.#isFull;
+    this.#socket.write(this.#output.take());
+    // A socket that has sent everything at once reports no drain.
+    if (wasFull && !this.#isFull) this.#proceedSoon();
+  }
+
+  /** Sends the last response, and closes the connection. */
+  #end(bytes: Buffer = this.#output.take()): void {
+    this.#release();
+    this.#socket.write(bytes);
+    this.#socket.destroySoon();
+  }
+
+  #release(cause?: Error): void {
+    // A late attachment would take the session from the client's next connection.
+    if (this.#phase === "attaching") this.#server.writes.cancel(this.#attachment!.operation);
+    this.#phase = "closed";
+    this.#server.release(this, cause);
+  }
+
+  /** A fault of the client closes only its connection. */
+  #guarded(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof KeeperError)) throw error;
+      this.close(error);
+    }
+  }
+}

@@ -1,0 +1,170 @@
+import { raftConsensus } from "@quorate/raft";
+import {
+  type Consensus,
+  type Member,
+  MEMBER_DEPENDENCY_RULES,
+  MEMBER_OPTION_RULES,
+  type MemberDependencies,
+  type MemberMetrics,
+  type MemberOptions,
+  startMember,
+} from "@quorate/replication/member";
+import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { critical, is, type OptionRules, secret } from "@quorate/runtime/options";
+import { formatAddress } from "@quorate/transport/tcp";
+import { randomBytes } from "node:crypto";
+import type { TlsOptions } from "node:tls";
+import { backUp, restore } from "./backups.ts";
+import { KeeperMachine } from "./core/keeper-machine.ts";
+import { KeeperError, validate } from "./keeper-error.ts";
+import { KeeperServer, type ServerMetrics } from "./server/keeper-server.ts";
+import { listen, type Listener } from "./server/listen.ts";
+
+/** Options for `startKeeper`. `listen`, `peers` and `tls` concern the other nodes, not the clients. */
+export interface KeeperOptions extends MemberOptions {
+  /** The port for ZooKeeper's clients; 0 picks a free one. @default 2_181 */
+  readonly port?: number | undefined;
+  /** The host for clients. Any but loopback requires `clientTls` or `insecure`. @default "127.0.0.1" */
+  readonly host?: string | undefined;
+  /**
+   * Server options of `node:tls` for the client port, with at least `cert` and `key`. Add `ca` and
+   * `requestCert: true` to admit only clients with a certificate.
+   */
+  readonly clientTls?: TlsOptions | undefined;
+  /** Allows a `host` other than loopback without TLS. @default false */
+  readonly insecure?: boolean | undefined;
+  /** `raftConsensus`, or `paxosConsensus` from `@quorate/paxos/log`. @default raftConsensus */
+  readonly consensus?: Consensus | undefined;
+  /** A client that asks for a shorter session timeout gets this one. @default 1_000 */
+  readonly minSessionTimeoutMs?: number | undefined;
+  /** A client that asks for a longer session timeout gets this one. @default 60_000 */
+  readonly maxSessionTimeoutMs?: number | undefined;
+  /** Interval at which empty containers are deleted, in ms. @default 1_000 */
+  readonly containerIntervalMs?: number | undefined;
+  /** Called with the reason when the node closes a client's connection, which the client never learns. */
+  readonly onClientError?: ((error: Error) => void) | undefined;
+}
+
+/** The metrics of every node with an address, and those of the clients and the tree. */
+export interface KeeperMetrics extends MemberMetrics, ServerMetrics {}
+
+/** A running keeper node. `stop` disconnects its clients, whose sessions continue on other nodes. */
+export interface Keeper extends Omit<Member, "log" | "transport"> {
+  /** `host:port`, for a client's connection string. */
+  readonly clientAddress: string;
+  readonly port: number;
+  metrics(): KeeperMetrics;
+  /**
+   * Writes all znodes to a new file, atomically and durably. The file includes every write that was
+   * acknowledged before the call. Works on any node, and the ensemble continues to accept writes.
+   *
+   * @throws {FileSystemError} `already-exists`, or the failure of a write.
+   * @throws {ReplicationError} `unavailable`, `stopped`.
+   */
+  backup(path: string): Promise<void>;
+  /**
+   * Verifies a file that `backup` wrote, and loads it into an ensemble without znodes. All sessions
+   * end, and ephemeral znodes are left out. After an interruption, no client can connect until a
+   * restore has finished.
+   *
+   * @throws {KeeperError} `corrupt` or `not-empty`, before anything is written; `unavailable`.
+   * @throws {FileSystemError} `not-found`.
+   */
+  restore(path: string): Promise<void>;
+}
+
+const SESSION_TIMEOUT = is.integer({ min: 100, max: 2 ** 31 - 1 });
+const OPTION_RULES: OptionRules<KeeperOptions> = {
+  ...MEMBER_OPTION_RULES,
+  port: critical(is.integer({ min: 0, max: 65_535 }), ["clientPort"]),
+  host: critical(is.nonEmptyString),
+  clientTls: critical(secret(is.object("TLS options"))),
+  insecure: is.boolean,
+  consensus: critical(is.object("raftConsensus or paxosConsensus", ["createNode"]), ["algorithm"]),
+  minSessionTimeoutMs: SESSION_TIMEOUT,
+  maxSessionTimeoutMs: SESSION_TIMEOUT,
+  containerIntervalMs: is.integer({ min: 1 }),
+  onClientError: is.function,
+};
+
+export function isLoopback(host: string): boolean {
+  return /^(localhost|127(\.\d+){3}|::1)$/.test(host);
+}
+
+/**
+ * Starts a node that stores its data in `directory` and serves ZooKeeper's clients. Without `listen`,
+ * it runs alone. With `peers` or with existing data, it resolves without waiting for a quorum.
+ *
+ * @throws {KeeperError} `invalid-option`.
+ * @throws The errors of `startMember` from `@quorate/replication/member`, and those of listening on
+ * `port`, such as `EADDRINUSE`.
+ */
+export async function startKeeper(
+  options: KeeperOptions,
+  dependencies?: MemberDependencies,
+): Promise<Keeper> {
+  const [checked, given] = validate.withDependencies(
+    "startKeeper",
+    options,
+    OPTION_RULES,
+    dependencies,
+    MEMBER_DEPENDENCY_RULES,
+  );
+  const {
+    port = 2_181,
+    host = "127.0.0.1",
+    clientTls,
+    insecure = false,
+    consensus = raftConsensus,
+    minSessionTimeoutMs = 1_000,
+    maxSessionTimeoutMs = 60_000,
+    containerIntervalMs = 1_000,
+    onClientError = () => {},
+    ...memberOptions
+  } = checked;
+  if (minSessionTimeoutMs > maxSessionTimeoutMs)
+    reject(`minSessionTimeoutMs must not exceed maxSessionTimeoutMs (${maxSessionTimeoutMs})`);
+  if (clientTls && !(clientTls.cert && clientTls.key) && !clientTls.pfx && !clientTls.SNICallback)
+    reject("clientTls needs cert and key");
+  if (!isLoopback(host) && !clientTls && !insecure)
+    reject(`serving clients on ${host} requires clientTls, or insecure: true on a trusted network`);
+  const { clock = systemClock, random = systemRandom, fileSystem = systemFileSystem } = given;
+  const env = { clock, random, fileSystem, secret: randomBytes };
+  const settings = { minSessionTimeoutMs, maxSessionTimeoutMs, containerIntervalMs, onClientError };
+
+  let server!: KeeperServer;
+  let listener: Listener | undefined;
+  const stopServing = (): void => {
+    listener?.close();
+    server.stop();
+  };
+  const member = await startMember(memberOptions, {
+    ...given,
+    consensus,
+    machine: new KeeperMachine(),
+    beforeStart(log, transport) {
+      server = new KeeperServer(log, transport, settings, env);
+    },
+    beforeStop: stopServing,
+  });
+  try {
+    listener = await listen(server, { host, port }, clientTls);
+  } catch (error) {
+    await member.stop();
+    throw error;
+  }
+  // The node may have been removed in the meantime.
+  if (!member.health().isAlive) stopServing();
+  const memberMetrics = member.metrics.bind(member);
+  return Object.assign(member, {
+    clientAddress: formatAddress({ host, port: listener.port }),
+    port: listener.port,
+    metrics: () => ({ ...memberMetrics(), ...server.metrics() }),
+    backup: (path: string) => backUp(member.log, path, env),
+    restore: (path: string) => restore(member.log, path, env),
+  });
+}
+
+function reject(message: string): never {
+  throw new KeeperError("invalid-option", message);
+}
