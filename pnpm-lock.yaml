@@ -439,6 +439,9 @@ importers:
       mysql2:
         specifier: ^3.27.0
         version: 3.27.0(@types/node@20.19.43)
+      node-zookeeper-client:
+        specifier: ^1.1.3
+        version: 1.1.3
       pg:
         specifier: ^8.23.1
         version: 8.23.1

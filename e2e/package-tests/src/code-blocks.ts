@@ -7,7 +7,12 @@ export interface Example {
 }
 
 /** The libraries that examples may import besides Quorate. */
-export const EXAMPLE_LIBRARIES: readonly string[] = ["hono", "zod", "@hono/zod-validator"];
+export const EXAMPLE_LIBRARIES: readonly string[] = [
+  "hono",
+  "zod",
+  "@hono/zod-validator",
+  "node-zookeeper-client",
+];
 
 /**
  * The blocks fenced as `js` or `ts`, also inside lists and quotes, in order. What is fenced as
