@@ -53,5 +53,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   "register-identity": { count: 5 },
   "register-core": { count: 75 },
   "queue-core": { count: 50 },
+  "keeper-raft": { count: 10 },
+  "keeper-paxos": { count: 10 },
   "stream-tasks": { count: 50 },
 };

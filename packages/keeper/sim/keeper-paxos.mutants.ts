@@ -1,0 +1,30 @@
+import type { MutantsOfTarget } from "@quorate/sim";
+
+const SRC = "packages/keeper/src";
+
+const mutants: MutantsOfTarget = {
+  target: "keeper-paxos",
+  maxSeeds: 60,
+  mutants: [
+    {
+      bug: "reads on a follower do not renew the session",
+      file: `${SRC}/server/session-timeouts.ts`,
+      original: "transport.request(leader, PROTOCOL, encodeIds(sessions), options)",
+      planted: "transport.request(leader, PROTOCOL, encodeIds([]), options)",
+    },
+    {
+      bug: "a leader keeps the timeouts of its earlier term",
+      file: `${SRC}/server/session-timeouts.ts`,
+      original: "        this.#renewedAtMs = new Map();\n",
+      planted: "",
+    },
+    {
+      bug: "a snapshot skips events without disconnecting the clients",
+      file: `${SRC}/core/keeper-machine.ts`,
+      original: "this.state = await readSnapshot(chunks);\n    this.observer?.onReplace();",
+      planted: "this.state = await readSnapshot(chunks);",
+    },
+  ],
+};
+
+export default mutants;
