@@ -26,8 +26,8 @@ interface Pod {
 const CLIENTS = 3;
 const LATENCY_MS = 5;
 const TICK_MS = 100;
-/** Half the session timeout, the wait for a due renewal, and a margin. */
-const MAX_SILENT_TICKS = (TIMEOUT_MS / 2 + TIMEOUT_MS / 6 + 1_000) / TICK_MS;
+/** Half the session timeout, and a margin. */
+const MAX_SILENT_TICKS = (TIMEOUT_MS / 2 + 1_000) / TICK_MS;
 
 class KeeperRun implements SwarmRun<Pod> {
   readonly #context: SwarmContext<Pod>;

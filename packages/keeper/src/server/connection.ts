@@ -79,8 +79,10 @@ export class Connection implements Watcher {
   #renewedAtMs = -Infinity;
   /** When the first and the last request arrived that no confirmed renewal covers. */
   #unrenewed: { readonly firstMs: number; lastMs: number } | undefined;
-  /** When the connection last started to wait, or got a result. */
+  /** When the client last started to wait, or was sent a response. */
   #progressAtMs: number;
+  /** Whether the unsent output has more than events. */
+  #hasResponse = false;
   #isPaused = false;
   #isFlushDue = false;
 
@@ -106,8 +108,9 @@ export class Connection implements Watcher {
         let frame;
         this.#phase === "open" && !this.#isFull && (frame = this.#frames.next(MAX_REQUEST_BYTES));
       ) {
-        this.#noteActivity(nowMs);
-        if (this.#pending.length === 0) this.#progressAtMs = nowMs;
+        this.#unrenewed ??= { firstMs: nowMs, lastMs: nowMs };
+        this.#unrenewed.lastMs = nowMs;
+        if (!this.#isWaiting) this.#progressAtMs = nowMs;
         this.#handle(frame);
       }
     });
@@ -120,7 +123,6 @@ export class Connection implements Watcher {
 
   /** Takes the result of this connection's oldest operation. */
   complete(result: WriteResult): void {
-    this.#progressAtMs = this.#server.env.clock.now();
     this.#guarded(() => {
       if (this.#phase === "attaching") return this.#attached(result);
       const pending = this.#shift();
@@ -157,15 +159,15 @@ export class Connection implements Watcher {
     }
     const renewalDueMs =
       this.#unrenewed && Math.max(this.#unrenewed.firstMs, this.#renewedAtMs + this.#timeoutMs / 6);
-    const isWaiting = this.#phase === "attaching" || this.#pending.length > 0;
     const waitingSinceMs = Math.min(
       renewalDueMs ?? Infinity,
-      isWaiting ? this.#progressAtMs : Infinity,
+      this.#isWaiting ? this.#progressAtMs : Infinity,
     );
     const patienceMs = Math.min(Math.max(this.#timeoutMs / 2, MIN_PATIENCE_MS), MAX_PATIENCE_MS);
     if (nowMs - waitingSinceMs > patienceMs)
       this.close(new KeeperError("unavailable", "a majority of the nodes did not respond in time"));
     else if (nowMs >= (renewalDueMs ?? Infinity)) this.#server.renew(this);
+    else this.#flush();
   }
 
   /** The client learns only that the connection was lost, and may resume its session. */
@@ -173,6 +175,10 @@ export class Connection implements Watcher {
     if (this.#phase === "closed") return;
     this.#release(cause);
     this.#socket.destroy();
+  }
+
+  get #isWaiting(): boolean {
+    return this.#phase === "attaching" || this.#pending.length > 0 || this.#hasResponse;
   }
 
   get #isFull(): boolean {
@@ -226,7 +232,7 @@ export class Connection implements Watcher {
     });
     if (result !== STATUS.ok) return this.#end();
     this.#phase = "open";
-    this.#noteActivity(this.#progressAtMs);
+    this.#hasResponse = true;
   }
 
   #handle(frame: Buffer): void {
@@ -307,6 +313,7 @@ export class Connection implements Watcher {
       output.length = statusAt;
       output.int(status);
     });
+    this.#hasResponse = true;
     this.#requireReading();
   }
 
@@ -326,11 +333,6 @@ export class Connection implements Watcher {
     return pending;
   }
 
-  #noteActivity(nowMs: number): void {
-    this.#unrenewed ??= { firstMs: nowMs, lastMs: nowMs };
-    this.#unrenewed.lastMs = nowMs;
-  }
-
   #proceedSoon(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
@@ -346,8 +348,13 @@ export class Connection implements Watcher {
    */
   #flush(): void {
     if (this.#output.length === 0 || this.#phase === "closed") return;
-    const ageMs = this.#server.env.clock.now() - this.#renewedAtMs;
-    if (this.#unrenewed && ageMs >= this.#timeoutMs / 3) return this.#server.renew(this);
+    const nowMs = this.#server.env.clock.now();
+    if (this.#hasResponse) {
+      const ageMs = nowMs - this.#renewedAtMs;
+      if (ageMs >= this.#timeoutMs / 3) return this.#server.renew(this);
+      this.#hasResponse = false;
+      this.#progressAtMs = nowMs;
+    }
     const wasFull = this.#isFull;
     this.#socket.write(this.#output.take());
     // A socket that has sent everything at once reports no drain.
