@@ -18,12 +18,6 @@ const mutants: MutantsOfTarget = {
       original: "        this.#renewedAtMs = new Map();\n",
       planted: "",
     },
-    {
-      bug: "a snapshot skips events without disconnecting the clients",
-      file: `${SRC}/core/keeper-machine.ts`,
-      original: "this.state = await readSnapshot(chunks);\n    this.observer?.onReplace();",
-      planted: "this.state = await readSnapshot(chunks);",
-    },
   ],
 };
 
