@@ -2,10 +2,12 @@ import { once } from "node:events";
 import { systemClock } from "@quorate/runtime";
 import {
   freePort,
+  modeOf,
   noPostgres,
   type StartedServer,
   startPostgres,
   startStandbyOf,
+  startZooKeeper,
 } from "@quorate/servers";
 import { Etcd3 } from "etcd3";
 import { createClient } from "node-zookeeper-client";
@@ -26,7 +28,7 @@ import { LIBRARIES } from "./redis-clients.ts";
 import { EtcdCluster } from "./servers/etcd-cluster.ts";
 import { hostsOf, poolOf, POSTGRES_JS_3, POSTGRES_JS_4, runAsAdmin } from "./servers/postgres.ts";
 import { REDIS, startSentinel } from "./servers/redis.ts";
-import { modeOf, startZooKeeper, ZOOKEEPER } from "./servers/zookeeper.ts";
+import { ZOOKEEPER } from "./servers/zookeeper.ts";
 
 const TTL_MS = 3_000;
 /** ZooKeeper's tick. The shortest session timeout is two ticks. */
@@ -235,7 +237,7 @@ async function startEnsemble(): Promise<readonly StartedServer[]> {
     members.push(`server.${id}=127.0.0.1:${await freePort()}:${await freePort()}`);
   }
   const settings = [`tickTime=${TICK_MS}`, "initLimit=10", "syncLimit=5", ...members];
-  const servers = await Promise.all([1, 2, 3].map((id) => startZooKeeper(settings, id)));
+  const servers = await Promise.all([1, 2, 3].map((id) => startZooKeeper(settings, { id })));
   closing.push(async () => {
     for (const server of servers) await server.stop();
   });

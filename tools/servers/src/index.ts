@@ -16,3 +16,4 @@ export { startRedis } from "./redis.ts";
 export { type Ready, ServerProcess } from "./server-process.ts";
 export { type Launch, type StartedServer, startServer } from "./start-server.ts";
 export { kafkaTool, noKafka, startKafka } from "./kafka.ts";
+export { missingZooKeeper, modeOf, startZooKeeper } from "./zookeeper.ts";
