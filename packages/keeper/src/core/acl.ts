@@ -61,7 +61,9 @@ export function resolveAcl(acl: Acl, identities: Identities): Acl | undefined {
     const { permissions, scheme, id } = entry;
     if (scheme === "auth" && identities.length > 0)
       resolved.push(...identities.map((each) => ({ permissions, scheme: "digest", id: each })));
-    else if (scheme === "world" ? id === "anyone" : scheme === "digest" && /^[^:]*:[^:]+$/.test(id))
+    else if (
+      scheme === "world" ? id === "anyone" : scheme === "digest" && /^[^:]*:[^:]+:*$/.test(id)
+    )
       resolved.push(entry);
     else return undefined;
   }

@@ -40,6 +40,7 @@ export const MAX_TREE_BYTES: number = 2 * 1_024 ** 3;
 
 const ANY_VERSION = -1;
 const FLAG = { ephemeral: 1, sequential: 2, container: 4 } as const;
+const TTL_FLAGS: readonly number[] = [5, 6];
 
 /** The changes that share a zxid. */
 export class Transaction {
@@ -123,6 +124,7 @@ export class Transaction {
     { session, identities }: Caller,
   ): Status | ChangeResult {
     const { type, data, flags } = change;
+    if (TTL_FLAGS.includes(flags)) return STATUS.unimplemented;
     if (
       flags < 0 ||
       flags > FLAG.container ||

@@ -142,8 +142,11 @@ export function parseRead(type: number, input: Reader): Read | undefined {
     case OPCODE.getAllChildrenNumber:
       return { kind: "node", type, path: input.text(), watch: false };
     case OPCODE.multiRead: {
+      // ZooKeeper ignores the watch flag of a part.
       const reads = parseParts(input, (part) =>
-        MULTI_READS.has(part) ? (parseRead(part, input) as NodeRead) : undefined,
+        MULTI_READS.has(part)
+          ? { ...(parseRead(part, input) as NodeRead), watch: false }
+          : undefined,
       );
       return reads && { kind: "multiRead", reads };
     }

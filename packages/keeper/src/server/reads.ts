@@ -44,9 +44,8 @@ export function serveRead(read: Exclude<Read, SetWatches>, context: ReadContext)
     case "multiRead":
       return readAll(read.reads, context);
     case "getEphemerals": {
-      const paths = [...tree.ownedBy(context.session)].filter((path) =>
-        path.startsWith(read.prefix),
-      );
+      const prefix = read.prefix.trim() === "" ? "/" : read.prefix;
+      const paths = [...tree.ownedBy(context.session)].filter((path) => path.startsWith(prefix));
       output.list(paths, (path) => output.text(path));
       return STATUS.ok;
     }
@@ -123,7 +122,11 @@ function countBelow(tree: Tree, path: string): number {
 
 /** Sets the watches of a client's previous connection, and fires those whose change it has missed. */
 export function restoreWatches({ zxid, paths }: SetWatches, context: ReadContext): void {
-  const { tree, watches, watcher } = context;
+  const { tree, watches, watcher, identities } = context;
+  const isVisible = (path: string): boolean => {
+    const node = tree.nodes.get(path);
+    return !node || allows(node.acl, PERMISSION.read, identities);
+  };
   const [data = [], existence = [], children = [], persistent = [], recursive = []] = paths;
   for (const [kind, watched] of [
     ["data", data],
@@ -134,12 +137,13 @@ export function restoreWatches({ zxid, paths }: SetWatches, context: ReadContext
       if (!node) watcher.notify(EVENT.deleted, path);
       else if ((kind === "data" ? node.mzxid : node.pzxid) <= zxid)
         watches.add(watcher, kind, path);
-      else watcher.notify(kind === "data" ? EVENT.dataChanged : EVENT.childrenChanged, path);
+      else if (isVisible(path))
+        watcher.notify(kind === "data" ? EVENT.dataChanged : EVENT.childrenChanged, path);
     }
   }
   for (const path of existence) {
-    if (tree.nodes.has(path)) watcher.notify(EVENT.created, path);
-    else watches.add(watcher, "data", path);
+    if (!tree.nodes.has(path)) watches.add(watcher, "data", path);
+    else if (isVisible(path)) watcher.notify(EVENT.created, path);
   }
   for (const path of persistent) watches.add(watcher, "persistent", path);
   for (const path of recursive) watches.add(watcher, "recursive", path);
