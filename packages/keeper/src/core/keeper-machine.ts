@@ -129,8 +129,8 @@ export class KeeperMachine implements StateMachine {
       const isUsed = state.restore.isFinished && state.tree.nodes.size > BUILT_IN.length;
       if (step > 0 || isUsed) return false;
       state.tree = new Tree();
+      for (const { connection } of state.sessions.values()) this.observer?.onDetach(connection);
       state.sessions.clear();
-      this.observer?.onReplace();
     } else if (step !== state.restore.step) return step < state.restore.step;
     for (const [path, node] of nodes) state.tree.put(path, node);
     state.zxid = Math.max(state.zxid, zxid);

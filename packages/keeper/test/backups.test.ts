@@ -1,0 +1,106 @@
+import { createFile, type FileSystem, systemFileSystem, systemRandom } from "@quorate/runtime";
+import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import type { Keeper } from "../src/index.ts";
+import { OPCODE, STATUS } from "../src/protocol/codes.ts";
+import { authenticate, create, FLAG, RawClient, request } from "./raw-client.ts";
+import { startTestKeeper } from "./test-keeper.ts";
+
+const fileSystem = new MemoryFileSystem();
+let paths = 0;
+const newPath = (): string => `/${paths++}`;
+
+async function start(
+  directory = newPath(),
+  files: FileSystem = fileSystem,
+): Promise<{ keeper: Keeper; client: RawClient }> {
+  const keeper = await startTestKeeper({ directory }, { fileSystem: files });
+  return { keeper, client: await RawClient.open(keeper.port) };
+}
+
+async function backUp(keeper: Keeper): Promise<string> {
+  const file = newPath();
+  await keeper.backup(file);
+  return file;
+}
+
+it("restores data, ACLs, Stats and sequence numbers, without sessions and ephemeral znodes", async () => {
+  const source = await start();
+  await source.client.call(authenticate("ada:secret"));
+  await source.client.call(
+    create("/private", null, 0, [{ permissions: 31, scheme: "auth", id: "" }]),
+  );
+  await source.client.call(create("/queue"));
+  await source.client.call(create("/queue/", "", FLAG.sequential | FLAG.ephemeral));
+  const read = request(OPCODE.getData, "/private", false);
+  const { body } = await source.client.call(read);
+  const file = await backUp(source.keeper);
+  const later = await source.client.call(create("/later"));
+
+  const target = await start();
+  await target.keeper.restore(file);
+  await target.client.closed;
+  for (const { session } of [source.client, target.client])
+    expect((await RawClient.open(target.keeper.port, session)).session.timeoutMs).toBe(0);
+  const client = await RawClient.open(target.keeper.port);
+  expect((await client.call(read)).status).toBe(STATUS.noAuth);
+  await client.call(authenticate("ada:secret"));
+  expect((await client.call(read)).body).toEqual(body);
+  expect((await client.call(request(OPCODE.getChildren2, "/queue", false))).body).toMatchObject({
+    names: [],
+    stat: { cversion: 2 },
+  });
+  const next = await client.call(create("/queue/", "", FLAG.sequential));
+  expect(next.body.path).toBe("/queue/0000000001");
+  expect(next.body.stat?.czxid).toBeGreaterThan(later.zxid);
+});
+
+it("restores a file of several chunks, and accepts a client while a restart replays them", async () => {
+  const root = await mkdtemp(join(tmpdir(), "quorate-keeper-"));
+  onTestFinished(() => rm(root, { recursive: true, force: true }));
+  const source = await start(join(root, "source"), systemFileSystem);
+  const values = Array.from({ length: 12 }, (_, at) => `${at},`.repeat(100_000));
+  await Promise.all(values.map((value, at) => source.client.call(create(`/${at}`, value))));
+  await source.keeper.backup(join(root, "backup"));
+  const { keeper } = await start(join(root, "target"), systemFileSystem);
+  await keeper.restore(join(root, "backup"));
+  await keeper.stop();
+  const { client } = await start(join(root, "target"), systemFileSystem);
+  const responses = await Promise.all(
+    values.map((_, at) => client.call(request(OPCODE.getData, `/${at}`, false))),
+  );
+  expect(responses.map(({ body }, at) => body.data === values[at])).toEqual(values.map(() => true));
+});
+
+it("overwrites neither a file nor an ensemble with znodes", async () => {
+  const { keeper, client } = await start();
+  const file = await backUp(keeper);
+  await client.call(create("/a"));
+  await expect(keeper.backup(file)).rejects.toMatchObject({ code: "already-exists" });
+  await expect(keeper.restore(file)).rejects.toMatchObject({ code: "not-empty" });
+  await expect(keeper.restore(newPath())).rejects.toMatchObject({ code: "not-found" });
+  expect((await client.call(request(OPCODE.exists, "/a", false))).status).toBe(STATUS.ok);
+});
+
+it("rejects a file that is truncated or altered at any byte, before it writes anything", async () => {
+  const source = await start();
+  await source.client.call(create("/a", "data"));
+  const backup = await fileSystem.open(await backUp(source.keeper), { readOnly: true });
+  const bytes = Buffer.alloc(await backup.size());
+  await backup.read(bytes, 0);
+  const { keeper } = await start();
+  const { commitIndex } = keeper.metrics();
+  for (let at = 0; at < bytes.length; at++) {
+    const altered = Buffer.from(bytes);
+    altered[at]! ^= 0x80;
+    for (const damaged of [bytes.subarray(0, at), altered]) {
+      const file = newPath();
+      await createFile(fileSystem, file, [damaged], systemRandom);
+      await expect(keeper.restore(file), `byte ${at}`).rejects.toMatchObject({ code: "corrupt" });
+    }
+  }
+  expect(keeper.metrics().commitIndex).toBe(commitIndex);
+});
