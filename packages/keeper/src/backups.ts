@@ -27,8 +27,11 @@ interface Environment {
 const TIMEOUT_MS = 10_000;
 const RETRY_MS = 100;
 const CHUNK_BYTES = 512 * 1_024;
-/** A restore skips this many zxids, so that fencing tokens stay above those issued after the backup. */
-const ZXID_GAP = 2 ** 40;
+/**
+ * A restore continues at the current time multiplied by this, which is far above any rate of writes.
+ * Fencing tokens thus stay above those issued after the backup, or after an earlier restore.
+ */
+const ZXIDS_PER_MS = 1_024;
 
 export async function backUp(
   log: ReplicatedLog<KeeperMachine>,
@@ -76,7 +79,7 @@ export async function restore(
     nodes.push([nodePath, node]);
     if ((bytes += sizeOf(nodePath, node)) >= CHUNK_BYTES) await send(0);
   }
-  await send(zxid + ZXID_GAP);
+  await send(Math.max(zxid + 1, Math.floor(env.clock.wallTime()) * ZXIDS_PER_MS));
 }
 
 async function readBackup(fileSystem: FileSystem, path: string): Promise<KeeperState> {

@@ -9,10 +9,11 @@ import { raftConsensus } from "@quorate/raft";
 import { serveProbes } from "@quorate/replication/member";
 import { CleanupStack } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
-import { parseAddress, type TlsOptions } from "@quorate/transport/tcp";
+import { formatAddress, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { isLoopback, type Keeper, startKeeper } from "./start-keeper.ts";
 
 interface ServeFlags {
@@ -40,6 +41,7 @@ interface ServeFlags {
 }
 
 const EXIT_FAILED = 2;
+const POLL_MS = 100;
 const PROBLEM_CHECK_MS = 2_000;
 
 /** Runs the command in `argv`, which has the form of `process.argv`, and sets `process.exitCode`. */
@@ -106,14 +108,28 @@ async function serve(flags: ServeFlags, cleanup: CleanupStack): Promise<void> {
   });
   const { probes, backups } = flags;
   if (probes) cleanup.add(await serveProbes(keeper, parseAddress(probes)));
-  if (backups) process.on("SIGUSR2", () => void backUp(keeper, backups));
+  process.on("SIGUSR2", () => void backUp(keeper, backups));
   cleanup.add(reportProblems(keeper));
-  if (flags.restore) await Promise.race([ended, keeper.restore(flags.restore)]);
-  if (flags.remove) await Promise.race([ended, keeper.remove(flags.remove)]);
+  const { restore, remove } = flags;
+  if (restore || remove) await Promise.race([ended, prepare(keeper, restore, remove)]);
   console.log(
     `ZooKeeper's clients connect to ${keeper.clientAddress}; data is stored in ${flags.data}`,
   );
   await ended;
+}
+
+/** Carries out `--restore` and `--remove`, once the other nodes are running. */
+async function prepare(
+  keeper: Keeper,
+  backup: string | undefined,
+  member: string | undefined,
+): Promise<void> {
+  const removed = member && formatAddress(parseAddress(member));
+  while (!keeper.health().isCaughtUp) await sleep(POLL_MS, undefined, { ref: false });
+  if (backup) await keeper.restore(backup);
+  // The flag may still be set at later starts.
+  const { voters, learners } = keeper.members();
+  if (removed && [...voters, ...learners].includes(removed)) await keeper.remove(removed);
 }
 
 function start(flags: ServeFlags): Promise<Keeper> {
@@ -162,7 +178,8 @@ function readCertificates({
   };
 }
 
-async function backUp(keeper: Keeper, directory: string): Promise<void> {
+async function backUp(keeper: Keeper, directory: string | undefined): Promise<void> {
+  if (!directory) return console.error("no backup was made, because --backups is not set");
   const path = join(directory, `keeper-${new Date().toISOString().replaceAll(":", "-")}.backup`);
   try {
     mkdirSync(directory, { recursive: true });

@@ -73,6 +73,8 @@ export interface Keeper extends Omit<Member, "log" | "transport"> {
   restore(path: string): Promise<void>;
 }
 
+/** A log entry must hold a full batch and the largest request. */
+const MIN_COMMAND_BYTES = 4 * 1_024 * 1_024;
 const SESSION_TIMEOUT = is.integer({ min: 100, max: 2 ** 31 - 1 });
 const OPTION_RULES: OptionRules<KeeperOptions> = {
   ...MEMBER_OPTION_RULES,
@@ -124,6 +126,8 @@ export async function startKeeper(
   } = checked;
   if (minSessionTimeoutMs > maxSessionTimeoutMs)
     reject(`minSessionTimeoutMs must not exceed maxSessionTimeoutMs (${maxSessionTimeoutMs})`);
+  if ((memberOptions.log?.maxCommandBytes ?? Infinity) < MIN_COMMAND_BYTES)
+    reject(`log.maxCommandBytes must be at least ${MIN_COMMAND_BYTES}`);
   if (clientTls && !(clientTls.cert && clientTls.key) && !clientTls.pfx && !clientTls.SNICallback)
     reject("clientTls needs cert and key");
   if (!isLoopback(host) && !clientTls && !insecure)

@@ -45,7 +45,7 @@ export interface RestoreStep {
   readonly zxid: number;
 }
 
-export const VERSIONS: CommandVersions = { known: 1, introduced: new Map() };
+const VERSIONS: CommandVersions = { known: 1, introduced: new Map() };
 
 const KINDS = ["batch", "cleanup", "restore"] as const;
 const OPERATIONS = ["open", "resume", "write"] as const;

@@ -36,7 +36,7 @@ export interface Caller {
 }
 
 /** At this size, a write that adds a znode or enlarges one fails. */
-export const MAX_TREE_BYTES: number = 2 * 1_024 ** 3;
+const MAX_TREE_BYTES = 2 * 1_024 ** 3;
 
 const ANY_VERSION = -1;
 const FLAG = { ephemeral: 1, sequential: 2, container: 4 } as const;
