@@ -2,8 +2,9 @@
 import { seededRandom } from "@quorate/runtime";
 import { inspect } from "node:util";
 import { expect } from "vitest";
-import { type Acl, type AclEntry, digestOf, OPEN_ACL } from "../src/core/acl.ts";
+import { type Acl, type AclEntry, OPEN_ACL } from "../src/core/acl.ts";
 import { OPCODE, PERMISSION, STATUS } from "../src/protocol/codes.ts";
+import { digestOf } from "../src/protocol/digest.ts";
 import {
   authenticate,
   create,

@@ -164,7 +164,7 @@ export class RawClient {
   }
 
   #rejectAll(): void {
-    for (const { reject } of this.#waiting.splice(0)) reject(new Error("the connection is closed"));
+    for (const call of this.#waiting.splice(0)) call.reject(new Error("the connection is closed"));
   }
 }
 

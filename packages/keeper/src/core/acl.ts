@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { PERMISSION } from "../protocol/codes.ts";
 import type { Reader, Writer } from "../protocol/jute.ts";
 
@@ -27,11 +26,6 @@ export function readAcl(input: Reader): Acl {
 
 export function writeAcl(output: Writer, acl: Acl): void {
   output.list(acl, ({ permissions, scheme, id }) => output.int(permissions).text(scheme).text(id));
-}
-
-/** Returns the identity for credentials of the form `USER:PASSWORD`. The protocol prescribes SHA-1. */
-export function digestOf(credentials: Buffer): string {
-  return `${userOf(credentials.toString())}:${createHash("sha1").update(credentials).digest("base64")}`;
 }
 
 export function userOf(identity: string): string {

@@ -1,8 +1,9 @@
-import { digestOf, type Identities } from "../core/acl.ts";
+import type { Identities } from "../core/acl.ts";
 import type { Operation } from "../core/entries.ts";
 import type { WriteResult } from "../core/writes.ts";
 import { KeeperError } from "../keeper-error.ts";
 import { type EventType, OPCODE, STATUS, type Status } from "../protocol/codes.ts";
+import { digestOf } from "../protocol/digest.ts";
 import { Reader, Writer } from "../protocol/jute.ts";
 import {
   type Handshake,
