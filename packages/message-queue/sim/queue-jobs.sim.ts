@@ -14,6 +14,7 @@ import {
 } from "@quorate/simulation";
 import assert from "node:assert/strict";
 import type { Broker } from "../src/broker.ts";
+import { SUSPECT_INTERRUPTIONS } from "../src/core/job-leases.ts";
 import { sizeOf } from "../src/core/state.ts";
 import {
   connectMessageQueue,
@@ -47,6 +48,8 @@ interface JobHistory {
   /** The runs in which the job has blocked its worker. */
   blocks: number;
   hasSucceeded: boolean;
+  /** The worker of its latest run as a suspect, and whether that worker then lost the queue. */
+  trial?: { readonly worker: SimulatedNode; wasCutOff: boolean };
   /** The attempts that have started, and whose signals have not aborted. */
   readonly attempts: Set<number>;
 }
@@ -205,7 +208,10 @@ class JobsRun implements SwarmRun<MessageQueue> {
         timeoutMs: JOB_TIMEOUT_MS,
         stopTimeoutMs: 1_000,
         sessionTimeoutMs: SESSION_TIMEOUT_MS,
-        onWarning: () => {},
+        onWarning: (warning) => {
+          if (!hasCode(warning, "revoked", "unknown")) return;
+          for (const { trial } of this.#jobs) if (trial?.worker === node) trial.wasCutOff = true;
+        },
       },
       (job) => this.#runJob(job, node, environment),
     );
@@ -229,6 +235,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
     if (isRepeated && interruptions === 0 && job.behavior !== "failing")
       world.fail(new Error(`attempt ${attempt} of job ${value} is repeated without a cause`));
     job.attempts.add(attempt);
+    if (interruptions >= SUSPECT_INTERRUPTIONS) job.trial = { worker: node, wasCutOff: false };
     signal.addEventListener("abort", () => job.attempts.delete(attempt));
     if (RARE.includes(job.behavior)) this.#context.cover(job.behavior);
     const run = ++job.runs;
@@ -359,12 +366,12 @@ class JobsRun implements SwarmRun<MessageQueue> {
     const dead = await sortedValuesIn(queue, "jobs.dead");
     assert.equal(new Set(dead).size, dead.length, "a job has two dead letters");
     this.#context.cover("dead letters", dead.length);
-    for (const [value, { behavior, hasSucceeded, runs, blocks }] of this.#jobs.entries()) {
+    for (const [value, { behavior, hasSucceeded, runs, blocks, trial }] of this.#jobs.entries()) {
       const job = `${behavior} job ${value}, which ran ${runs} times,`;
       const isDead = dead.includes(value);
       assert(hasSucceeded || isDead, `${job} is lost`);
       // After crashes that were not its fault, one lost session can be a job's last run.
-      const isUnlucky = blocks > 0 && blocks < runs && runs > ATTEMPTS;
+      const isUnlucky = trial?.wasCutOff && blocks < runs;
       assert(
         !isDead || isUnlucky || MAY_BE_DEAD_LETTERED.includes(behavior),
         `${job} is a dead letter`,
