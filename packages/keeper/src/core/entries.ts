@@ -5,7 +5,7 @@ import type { Identities } from "./acl.ts";
 import { readZnode, writeZnode } from "./snapshot.ts";
 import type { Znode } from "./tree.ts";
 
-/** What a connection asks of the state. `connection` is a random ID. */
+/** One request of a connection. `connection` is a random ID. */
 export type Operation = { readonly session: number; readonly connection: number } & (
   | { readonly kind: "open" | "resume"; readonly timeoutMs: number; readonly password: string }
   /** `request` is the client's opcode and body. */

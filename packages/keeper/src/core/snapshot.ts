@@ -65,12 +65,13 @@ export async function readSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<K
     throw new KeeperError("corrupt", "a checksum does not match");
   };
   const start = new Reader(await source.take(8));
-  if (start.int() !== MAGIC) throw new KeeperError("corrupt", "it is not the data of a keeper");
+  if (start.int() !== MAGIC)
+    throw new KeeperError("corrupt", "the data is not a keeper snapshot or backup");
   const format = start.int();
   if (format !== FORMAT)
     throw new KeeperError(
       "corrupt",
-      `it has format ${format}, which needs a newer version of Quorate`,
+      `the data has format ${format}, which needs a newer version of Quorate`,
     );
   const state = emptyState();
   const head = await frame();

@@ -218,7 +218,10 @@ export class Connection implements Watcher {
   #attached(result: WriteResult): void {
     const { handshake, operation } = this.#attachment!;
     if (handshake.lastZxid > this.#server.state.zxid)
-      throw new KeeperError("corrupt", "it has seen a later zxid, so it has used another ensemble");
+      throw new KeeperError(
+        "corrupt",
+        "the client has seen a later zxid, so it has used another ensemble",
+      );
     if (result === STATUS.quotaExceeded)
       throw new KeeperError(
         "too-many",
@@ -320,7 +323,10 @@ export class Connection implements Watcher {
 
   #requireReading(): void {
     if (this.#output.length + this.#socket.writableLength <= MAX_OUTPUT_BYTES) return;
-    throw new KeeperError("too-many", `it has left more than ${MAX_OUTPUT_BYTES} bytes unread`);
+    throw new KeeperError(
+      "too-many",
+      `the client has left more than ${MAX_OUTPUT_BYTES} bytes unread`,
+    );
   }
 
   #push(pending: Pending): void {

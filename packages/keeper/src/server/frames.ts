@@ -24,7 +24,7 @@ export class Frames {
     if (length > maxBytes)
       throw new KeeperError(
         "corrupt",
-        `its request has ${length} bytes, and the limit is ${maxBytes}`,
+        `a request has ${length} bytes, and the limit is ${maxBytes}`,
       );
     const end = LENGTH_BYTES + length;
     if (this.#length < end) return undefined;

@@ -29,7 +29,7 @@ export interface ServerMetrics {
   readonly connections: number;
   readonly watches: number;
   readonly requests: number;
-  /** Of the whole ensemble, as far as this node has applied the log. */
+  /** The state of the whole ensemble, as far as this node has applied the log. */
   readonly sessions: number;
   readonly znodes: number;
   readonly zxid: number;

@@ -107,7 +107,7 @@ export class SessionTimeouts {
     if (!this.#isCleaning) void this.#cleanUp();
   }
 
-  /** What a failed proposal has left undone is found again by a later tick. */
+  /** After a failed proposal, a later tick finds the same work again. */
   async #cleanUp(): Promise<void> {
     const sessions = [...this.#expiring].slice(0, MAX_EXPIRIES);
     const containers = this.#dueContainers();

@@ -35,7 +35,7 @@ export class Watches {
     const keys = this.#keys.get(watcher) ?? { all: new Set(), bytes: 0 };
     if (keys.all.has(key)) return;
     if (keys.bytes >= MAX_WATCH_BYTES)
-      throw new KeeperError("too-many", `its ${keys.all.size} watches exceed the limit`);
+      throw new KeeperError("too-many", `the client's ${keys.all.size} watches exceed the limit`);
     keys.all.add(key);
     keys.bytes += key.length + WATCH_BYTES;
     this.#keys.set(watcher, keys);
