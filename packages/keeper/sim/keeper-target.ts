@@ -34,6 +34,8 @@ class KeeperRun implements SwarmRun<Pod> {
   readonly #consensus: Consensus;
   readonly #clients: SimulatedClient[] = [];
   readonly #ended = new Set<number>();
+  /** The nodes that have been part of the ensemble. */
+  readonly #admitted = new Set<string>();
 
   constructor(context: SwarmContext<Pod>, consensus: Consensus) {
     this.#context = context;
@@ -72,7 +74,8 @@ class KeeperRun implements SwarmRun<Pod> {
   }
 
   check(): void {
-    for (const { instance } of this.#context.running()) {
+    for (const { name, instance } of this.#context.running()) {
+      if (instance?.member?.health().isCaughtUp) this.#admitted.add(name);
       const state = instance?.server?.state;
       for (const [path, { owner }] of state?.tree.nodes ?? [])
         assert(owner === 0 || state?.sessions.has(owner), `${path} has outlived its session`);
@@ -93,6 +96,9 @@ class KeeperRun implements SwarmRun<Pod> {
 
   /** Every client is served again, and only their current sessions are left. */
   isSettled(core: readonly SimulatedNode<Pod>[]): boolean {
+    // A node that has never voted needs all its peers to start.
+    const isPartial = core.length < this.#context.nodes.length;
+    if (isPartial && core.some(({ name }) => !this.#admitted.has(name))) return true;
     for (const node of this.#context.nodes) if (!core.includes(node) && node.instance) node.kill();
     const nowMs = this.#context.world.clock.now();
     const current = new Set(this.#clients.map(({ session }) => session));
@@ -127,7 +133,6 @@ class KeeperRun implements SwarmRun<Pod> {
         directory: "/data",
         listen: addressOf(name),
         peers: swarm.names.map(addressOf),
-        waitForAllPeers: false,
         log: { snapshotAfterBytes: 8_000, catchUpEntries: 10 },
       },
       {
@@ -219,7 +224,6 @@ export function keeperTarget(name: string, consensus: Consensus): SimulationTarg
     coverage: ["events", "expiries", "resumed sessions"],
     faults: ["crash", "kill", "pause", "partition", "clog", "slow", "disconnect", "leader-cut-off"],
     unreliableMessages: true,
-    minOperations: 1,
     begin: (context) => new KeeperRun(context, consensus),
   });
 }

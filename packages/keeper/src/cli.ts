@@ -9,12 +9,12 @@ import { raftConsensus } from "@quorate/raft";
 import { serveProbes } from "@quorate/replication/member";
 import { CleanupStack } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
-import { formatAddress, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
+import { formatAddress, isLoopback, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isLoopback, type Keeper, startKeeper } from "./start-keeper.ts";
+import { type Keeper, startKeeper } from "./start-keeper.ts";
 
 interface ServeFlags {
   readonly data: string;

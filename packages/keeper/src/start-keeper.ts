@@ -11,7 +11,7 @@ import {
 } from "@quorate/replication/member";
 import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { critical, is, type OptionRules, secret } from "@quorate/runtime/options";
-import { formatAddress } from "@quorate/transport/tcp";
+import { formatAddress, isLoopback } from "@quorate/transport/tcp";
 import { randomBytes } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { backUp, restore } from "./backups.ts";
@@ -88,10 +88,6 @@ const OPTION_RULES: OptionRules<KeeperOptions> = {
   containerIntervalMs: is.integer({ min: 1 }),
   onClientError: is.function,
 };
-
-export function isLoopback(host: string): boolean {
-  return /^(localhost|127(\.\d+){3}|::1)$/.test(host);
-}
 
 /**
  * Starts a node that stores its data in `directory` and serves ZooKeeper's clients. Without `listen`,

@@ -1,12 +1,12 @@
 import {
   createTcpTransport,
+  isLoopback,
   parseAddress,
   type TcpAddress,
   type TcpTransport,
   type TcpTransportOptions,
 } from "@quorate/transport/tcp";
 import { ClusterError } from "../cluster-error.ts";
-import { isLoopback } from "../supervisor/free-ports.ts";
 
 /**
  * The addresses of nodes, by name.

@@ -105,8 +105,3 @@ function portInUse(port: number, options?: ErrorOptions): ClusterError {
   const message = `port ${port} is in use by another program: choose another with --port`;
   return new ClusterError("address-in-use", message, options);
 }
-
-/** Returns true if only this machine can connect to `host`. */
-export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^127(\.\d+){3}$/.test(host);
-}

@@ -13,6 +13,7 @@ import {
 } from "@quorate/runtime/options";
 import {
   ADDRESS,
+  isLoopback,
   type NetworkAddress,
   type TcpAddress,
   toListenAddress,
@@ -101,9 +102,7 @@ const OPTION_RULES: OptionRules<KafkaOptions> = {
 };
 
 /** @internal */
-export function isLoopback(host: string): boolean {
-  return /^(localhost|127(\.\d+){3}|::1)$/.test(host);
-}
+export { isLoopback };
 
 /**
  * Serves a queue to Kafka clients. Clients are directed to the leader, so call it on every node.

@@ -144,3 +144,8 @@ export function tryParseAddress(text: string): TcpAddress | string {
 function canonicalIPv6(ip: string): string {
   return ip.replace(/^[^%]+/, (address) => new URL(`tcp://[${address}]`).hostname.slice(1, -1));
 }
+
+/** Whether only this machine can connect to `host`. @internal */
+export function isLoopback(host: string): boolean {
+  return /^(localhost|127(\.\d+){3}|::1)$/.test(host);
+}

@@ -29,6 +29,7 @@ export {
 export {
   ADDRESS,
   formatAddress,
+  isLoopback,
   type NetworkAddress,
   parseAddress,
   type TcpAddress,
