@@ -152,7 +152,7 @@ export class SimulatedClient implements LinkListener {
     const status = input.int();
     if (xid === -1) {
       assert.equal(this.#watch?.hasFired, false, "an event arrived without a watch");
-      this.#watch!.hasFired = true;
+      this.#watch.hasFired = true;
       return this.#context.cover("events");
     }
     const [expectedXid, check] = this.#expected.shift() ?? [];

@@ -88,7 +88,11 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
     .option("--remove <host:port>", "remove this member from the ensemble")
     .action(async (flags: ServeFlags) => {
       const cleanup = new CleanupStack();
-      await serve(flags, cleanup).finally(() => cleanup.run());
+      try {
+        await serve(flags, cleanup);
+      } finally {
+        await cleanup.run();
+      }
     });
   try {
     await program.parseAsync(argv);

@@ -70,11 +70,11 @@ it.each(["raft", "paxos"])(
 
     const acknowledged = [];
     let sent = 0;
-    let killing;
+    let killing: Promise<unknown> | undefined;
     const pipeline = async () => {
       while (acknowledged.length < 3_000) {
         const name = `/log/${sent++}-`;
-        const create = promisify(writer.client.create).bind(writer.client);
+        const create = promisify(writer.client.create.bind(writer.client));
         await create(name, null, zookeeper.CreateMode.PERSISTENT_SEQUENTIAL).then(
           (path) => acknowledged.push(path),
           () => {},

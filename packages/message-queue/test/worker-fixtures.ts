@@ -51,7 +51,7 @@ class SettlingClock extends VirtualClock {
 }
 
 /** One node with the topic "t", and client processes that can be cut off, all in virtual time. */
-export async function virtualQueue(settings = {}, options = {}) {
+export async function virtualQueue(settings = {}, nodeOptions = {}) {
   const clock = new SettlingClock();
   const env = { clock, random: seededRandom(1) };
   const network = createMemoryNetwork({}, env);
@@ -62,7 +62,7 @@ export async function virtualQueue(settings = {}, options = {}) {
   };
   const run = (promise) => clock.until(promise);
   const queue = await run(
-    createMessageQueue(options, { ...env, transport: await transportOf("n1") }),
+    createMessageQueue(nodeOptions, { ...env, transport: await transportOf("n1") }),
   );
   await run(queue.createTopic("t", settings));
   let processes = 0;

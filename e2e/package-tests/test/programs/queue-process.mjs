@@ -47,7 +47,7 @@ const commands = {
     await queue.close();
   },
 };
-process.on("message", async ({ name, argument }) =>
-  process.send({ result: await commands[name](argument) }),
-);
+process.on("message", ({ name, argument }) => {
+  void Promise.resolve(commands[name](argument)).then((result) => process.send({ result }));
+});
 process.send({});

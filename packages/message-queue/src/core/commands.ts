@@ -1,9 +1,9 @@
 // Every command that changes the state. The log stores a command by its export name and its
 // argument, so neither may be renamed.
 export { joinGroup, syncGroup } from "./classic-group.ts";
-export { reconcile, removeMembers } from "./consumer-group.ts";
+export { joinWorker, reconcile, removeMembers } from "./consumer-group.ts";
 export { resolveDeadLetters } from "./dead-letters.ts";
-export { buryJob, dispatchJobs, joinWorker } from "./job-leases.ts";
+export { buryJob, dispatchJobs } from "./job-leases.ts";
 export { advance, bury, commitOffsets, deleteGroup, deleteOffsets, take } from "./positions.ts";
 export { append, appendJobs, forgetIdle, newProducer } from "./producers.ts";
 export { finishRestore, restoreBatches, restorePosition } from "./restore.ts";

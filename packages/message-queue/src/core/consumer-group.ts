@@ -2,6 +2,7 @@ import { QueueError } from "../queue-error.ts";
 import { rebalance } from "./classic-group.ts";
 import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
 import { interruptJobs } from "./job-leases.ts";
+import { startAtEnd } from "./positions.ts";
 import {
   type Consumer,
   type Group,
@@ -127,12 +128,7 @@ function requireProtocol(group: Group, beat: Admission, version: number): void {
 }
 
 /** Adds a member. It starts without partitions, even if the group already knows its ID. */
-export function admit(
-  { state, version }: Step,
-  group: Group,
-  beat: Admission,
-  leases?: Leases,
-): Consumer {
+function admit({ state, version }: Step, group: Group, beat: Admission, leases?: Leases): Consumer {
   const { consumers } = group;
   const { member: id, instance, client, host, life, sessionMs, rebalanceMs, protocolType } = beat;
   requireProtocol(group, beat, version);
@@ -169,6 +165,36 @@ export function admit(
   consumers.set(id, member);
   reassign(state, group);
   return member;
+}
+
+interface Join extends Pick<Heartbeat, "group" | "member" | "host" | "life" | "sessionMs"> {
+  readonly topic: string;
+  readonly attempts: number;
+  /** The ID of the topic whose existing messages a new group skips. */
+  readonly skips?: string | undefined;
+}
+
+/** Adds a worker to its group, unless it is a member already. */
+export function joinWorker(step: Step, join: Join): void {
+  const { state } = step;
+  const group = groupOf(state, join.group);
+  if (group.consumers.has(join.member)) return;
+  const identity = { instance: null, client: "quorate", rebalanceMs: join.sessionMs };
+  admit(
+    step,
+    group,
+    { ...join, ...identity, protocolType: "worker", assignor: null, topics: [join.topic] },
+    { attempts: join.attempts, grants: 0, held: new Map() },
+  );
+  const topic = state.topics.get(join.topic);
+  if (!topic) return;
+  const keys = keysOf(topic);
+  if (topic.id === join.skips) startAtEnd(state, group.positions, keys);
+  // From now on, retention spares the topic's unread messages. Those that it has already removed
+  // are reported to a worker.
+  for (const key of keys) {
+    if (!group.positions.has(key)) group.positions.set(key, { offset: 0, metadata: "" });
+  }
 }
 
 function requireEpoch({ version }: Step, group: Group, beat: Heartbeat): Consumer {

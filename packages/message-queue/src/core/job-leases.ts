@@ -2,13 +2,10 @@
 // The leader decides who gets which job (`src/jobs`), because that depends on the messages, which a
 // command cannot read. These commands record its decisions.
 import { QueueError } from "../queue-error.ts";
-import { admit, type Heartbeat } from "./consumer-group.ts";
-import { type DeadLetterBatch, startAtEnd, storeDeadLetter } from "./positions.ts";
+import { type DeadLetterBatch, storeDeadLetter } from "./positions.ts";
 import {
   type Group,
-  groupOf,
   type JobState,
-  keysOf,
   type Leases,
   type PartitionKey,
   type QueueState,
@@ -52,13 +49,6 @@ export interface Dispatch extends Revision {
   }[];
 }
 
-interface Join extends Pick<Heartbeat, "group" | "member" | "host" | "life" | "sessionMs"> {
-  readonly topic: string;
-  readonly attempts: number;
-  /** The ID of the topic whose existing messages a new group skips. */
-  readonly skips?: string | undefined;
-}
-
 /** From this many interruptions on, a job is suspected of killing its workers. */
 export const SUSPECT_INTERRUPTIONS = 2;
 
@@ -78,29 +68,6 @@ export function isRevision(group: Group | undefined, topic: string, expected: Re
 /** Whether the job is dead-lettered if its worker dies while it has no other job. */
 export function isLastRun([attempts, , , interruptions = 0]: JobState, leases: Leases): boolean {
   return interruptions >= Math.max(SUSPECT_INTERRUPTIONS, leases.attempts - attempts);
-}
-
-/** Adds a worker to its group, unless it is a member already. */
-export function joinWorker(step: Step, join: Join): void {
-  const { state } = step;
-  const group = groupOf(state, join.group);
-  if (group.consumers.has(join.member)) return;
-  const identity = { instance: null, client: "quorate", rebalanceMs: join.sessionMs };
-  admit(
-    step,
-    group,
-    { ...join, ...identity, protocolType: "worker", assignor: null, topics: [join.topic] },
-    { attempts: join.attempts, grants: 0, held: new Map() },
-  );
-  const topic = state.topics.get(join.topic);
-  if (!topic) return;
-  const keys = keysOf(topic);
-  if (topic.id === join.skips) startAtEnd(state, group.positions, keys);
-  // From now on, retention spares the topic's unread messages. Those that it has already removed
-  // are reported to a worker.
-  for (const key of keys) {
-    if (!group.positions.has(key)) group.positions.set(key, { offset: 0, metadata: "" });
-  }
 }
 
 /**

@@ -244,7 +244,7 @@ export class JobPlanner {
         const job = { key, offset: record.offset, state: newJobOf(record) };
         intake.jobs.push([job.offset, job.state]);
         if (remainingWaitMs(job.state, env.clock) > 0) this.waiting.add(job);
-        else this.#offer(grant, leased(job, record));
+        else this.#offer(grant, withMessage(job, record));
         this.#steps++;
       }
       intake.next = page.records[index]?.offset ?? page.next;
@@ -276,7 +276,7 @@ export class JobPlanner {
     const { key, offset } = job;
     const isNew = offset >= (this.group.positions.get(key)?.offset ?? 0) && this.#intakes.has(key);
     if (!isNew && !this.group.positions.get(key)?.jobs?.has(offset)) return undefined;
-    return leased(job, await this.#reader.recordAt(key, offset));
+    return withMessage(job, await this.#reader.recordAt(key, offset));
   }
 
   /** Jobs with the same message key start in order, and only one worker has them at a time. */
@@ -317,13 +317,16 @@ export class JobPlanner {
     for (const [key, offset, , grant] of Array.from(held.values())) {
       if (grant !== grants) continue;
       const state = this.group.positions.get(key)?.jobs?.get(offset) ?? [0];
-      jobs.push(leased({ key, offset, state }, await this.#reader.recordAt(key, offset)));
+      jobs.push(withMessage({ key, offset, state }, await this.#reader.recordAt(key, offset)));
     }
     return jobs;
   }
 }
 
-function leased({ key, offset, state }: WaitingJob, stored: StoredRecord | undefined): LeasedJob {
+function withMessage(
+  { key, offset, state }: WaitingJob,
+  stored: StoredRecord | undefined,
+): LeasedJob {
   if (!stored) return { key, offset, state, record: undefined, keyHash: 0 };
   const { headers, timestampMs } = stored;
   // A handler in this process may change the bytes, which a later attempt must not see.
