@@ -100,14 +100,16 @@ for (const { name, missing, start } of SERVERS) {
       expect(await counts("stock")).toEqual([first, 5]);
     });
 
-    it.runIf(name === "MySQL")("rejects a transaction that uses a temporary table", async () => {
+    if (name !== "MySQL") return;
+
+    it("rejects a transaction that uses a temporary table", async () => {
       await using tx = coordinator();
       await tx.start();
       const outcome = await tx.run((t) => t.stock.query("create temporary table own (n int)"));
       expect(outcome).toMatchObject({ reason: expect.stringMatching(/temporary tables/i) });
     });
 
-    it.runIf(name === "MySQL")("warns of a statement-based binary log", async () => {
+    it("warns of a statement-based binary log", async () => {
       const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
       onTestFinished(() => warn.mockRestore());
       for (const [format, warnings] of [
