@@ -156,6 +156,30 @@ describe("the connection between two nodes", () => {
     expect(alice.explain()).toEqual([]);
   });
 
+  it("is redialed at once if it lasted for the backoff, and otherwise after the rest of it", async () => {
+    const clock = new VirtualClock();
+    const port = await unusedPort();
+    const reconnectBackoffMs = { min: 1_000, max: 8_000 };
+    const peers = { bob: { host: "127.0.0.1", port } };
+    const alice = tcpNode("alice", { reconnectBackoffMs, peers }, { clock });
+    const delayAfter = async (lastingMs: number): Promise<number> => {
+      const bob = tcpNode("bob", { listen: { port } });
+      await bob.start();
+      const up = nextDiagnostic("up", "alice");
+      await alice.start();
+      await clock.advance(0);
+      await up;
+      await clock.advance(lastingMs);
+      const down = nextDiagnostic("down", "alice");
+      await bob.stop();
+      await down;
+      return Number(/again in (\d+) ms/.exec(alice.explain().join())![1]);
+    };
+    expect(await delayAfter(1_000)).toBe(0);
+    // The second backoff is from 1,000 to 2,000 ms.
+    expect(await delayAfter(100)).toBeGreaterThanOrEqual(900);
+  });
+
   it("is awaited by a request for at most connectTimeoutMs", async () => {
     const clock = new VirtualClock();
     const peers = { bob: { host: "127.0.0.1", port: await unusedPort() } };

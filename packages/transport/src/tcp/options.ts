@@ -53,7 +53,8 @@ export interface TcpTransportOptions<
   readonly maxHandshakes?: number;
   /**
    * Delay between connection attempts. The delay starts at `min` and doubles after each failure, up
-   * to `max`. Half of each delay is random. 1 ≤ min ≤ max.
+   * to `max`. Half of each delay is random. The time that a connection lasted counts towards the
+   * next delay, so a lost connection is usually redialed at once. 1 ≤ min ≤ max.
    *
    * @default { min: 50, max: 2_000 }
    */

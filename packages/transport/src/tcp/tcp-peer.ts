@@ -213,7 +213,8 @@ export class TcpPeer implements Route {
     this.#retryLater();
   }
 
-  #retryLater(): void {
+  /** `sinceLastMs` is the part of the backoff that has already passed. */
+  #retryLater(sinceLastMs: number = 0): void {
     this.#state = IDLE;
     if (this.#removed) return;
     if (this.#flush && this.#queue.bytes === 0) {
@@ -225,7 +226,7 @@ export class TcpPeer implements Route {
       this.#onGone();
       return;
     }
-    const delayMs = this.#backoff.next();
+    const delayMs = Math.max(0, this.#backoff.next() - sinceLastMs);
     const timer = this.#clock.setTimer(delayMs, () => this.#dial());
     this.#state = { kind: "waiting", timer, untilMs: this.#clock.now() + delayMs };
   }
@@ -260,7 +261,7 @@ export class TcpPeer implements Route {
     this.#publish(downChannel, error.message);
     this.#state = IDLE;
     this.#context.handlers.emitPeer(this.id, "down");
-    if (this.#state === IDLE) this.#retryLater();
+    if (this.#state === IDLE) this.#retryLater(lastedMs);
   }
 
   #replaceBy(incoming: Incoming): void {
