@@ -29,6 +29,10 @@ export function toByteString(bytes: BytesLike): ByteString {
   return asBuffer(toBytes(bytes)).toString("latin1");
 }
 
+export function inByteOrder(a: ByteString, b: ByteString): number {
+  return a < b ? -1 : a === b ? 0 : 1;
+}
+
 /** Whether `key` is in the range from `first` to `rangeEnd`, as `Range` defines it. */
 export function isInRange(key: ByteString, first: ByteString, rangeEnd: ByteString): boolean {
   if (rangeEnd === "") return key === first;

@@ -151,7 +151,8 @@ export class KvStateMachine implements StateMachine {
     const { records } = engine;
     if (!records) return undefined;
     return {
-      batch: (run) => engine.batch(run),
+      backlog: () => engine.backlog,
+      batch: (run) => engine.batch(run, true),
       flush: () => engine.flush(),
       get: (name) => records.get(name),
       set: (name, value) => records.set(name, value),
@@ -199,7 +200,7 @@ export class KvStateMachine implements StateMachine {
 
   /** @throws {KvError} `corrupt` or `unsupported-version`. The state is then unchanged. */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const engine = this.#store.engine.fresh();
+    const engine = await this.#freshEngine();
     this.#adopt(engine, await readSnapshot(engine, chunks));
   }
 
@@ -233,8 +234,13 @@ export class KvStateMachine implements StateMachine {
         "cannot import a backup into a store that has been written to",
       );
     }
-    const engine = this.#store.engine.fresh();
+    const engine = await this.#freshEngine();
     this.#adopt(engine, await importBackup(engine, parts, options));
+  }
+
+  async #freshEngine(): Promise<StoreEngine> {
+    await this.#store.engine.flush();
+    return this.#store.engine.fresh();
   }
 
   #adopt(engine: StoreEngine, store: Store): void {

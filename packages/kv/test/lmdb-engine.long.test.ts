@@ -10,6 +10,16 @@ import { arbitraryCommand } from "./arbitrary-command.ts";
 import { put, query, run } from "./machine.ts";
 
 const all = { kind: "range", key: "\0", rangeEnd: "\0" } as const;
+const NODE_FLAGS = [
+  "--conditions=@quorate/source",
+  "--import",
+  "@oxc-node/core/register",
+  "--input-type=module",
+];
+const IMPORTS = `
+  import { KvStateMachine, encodeCommand } from ${JSON.stringify(join(import.meta.dirname, "../src/index.ts"))};
+  import { LmdbEngine } from ${JSON.stringify(join(import.meta.dirname, "../src/lmdb/index.ts"))};
+`;
 
 /** Everything observable in a store: all keys at all revisions, and the leases. */
 function answersOf(machine: KvStateMachine): unknown {
@@ -77,6 +87,97 @@ describe("LmdbEngine", () => {
       { numRuns: 60 },
     );
   });
+
+  it("under a log, reads and snapshots see every write before, during and after its commit", async () => {
+    const step = fc.oneof(
+      { arbitrary: arbitraryCommand, weight: 8 },
+      fc.constantFrom("start a commit" as const, "wait for the commit" as const),
+    );
+    let runs = 0;
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { maxLength: 50, size: "max" }), async (steps) => {
+        const path = `${runs++}`;
+        const memory = new KvStateMachine();
+        const engine = openAt(path);
+        const disk = new KvStateMachine({}, { engine });
+        const snapshots: [AsyncIterable<Uint8Array>, unknown][] = [];
+        let commit: Promise<void> | undefined;
+        for (const each of steps) {
+          if (typeof each !== "string") {
+            expect(disk.durable!.batch(() => run(disk, each))).toEqual(run(memory, each));
+            continue;
+          }
+          if (each === "start a commit") commit = disk.durable!.flush();
+          else await commit;
+          expect(answersOf(disk)).toEqual(answersOf(memory));
+          snapshots.push([disk.snapshot(), answersOf(memory)]);
+        }
+        expect(answersOf(disk)).toEqual(answersOf(memory));
+        for (const [snapshot, answers] of snapshots) {
+          const copy = new KvStateMachine();
+          await copy.restore(snapshot);
+          expect(answersOf(copy)).toEqual(answers);
+        }
+        await close(engine);
+        const reopened = openAt(path);
+        expect(answersOf(new KvStateMachine({}, { engine: reopened }))).toEqual(answersOf(memory));
+        await close(reopened);
+      }),
+      { numRuns: 40 },
+    );
+  });
+
+  it("under a log, reports a backlog once one commit runs and the next one is full", async () => {
+    const disk = new KvStateMachine({}, { engine: openAt("one") });
+    const durable = disk.durable!;
+    let puts = 0;
+    for (; !durable.backlog!() && puts < 100; puts++) {
+      durable.batch(() => run(disk, put(`${puts}`, "x".repeat(2 ** 20))));
+    }
+    // Each value is written to two tables, and a commit takes 32 MiB.
+    expect(puts).toBe(32);
+    await durable.backlog!();
+    expect(durable.backlog!()).toBeUndefined();
+  });
+
+  it("never commits part of a batch that threw", async () => {
+    const engine = openAt("one");
+    const disk = new KvStateMachine({}, { engine });
+    disk.durable!.batch(() => run(disk, put("a")));
+    await disk.durable!.flush();
+    const hash = disk.hash();
+    const interrupted = (): never => {
+      run(disk, put("b"));
+      throw new Error("a bug");
+    };
+    expect(() => disk.durable!.batch(interrupted)).toThrow("a bug");
+    await expect(disk.durable!.flush()).rejects.toThrow(/must be reopened.*a bug/);
+    await close(engine);
+    expect(new KvStateMachine({}, { engine: openAt("one") }).hash()).toBe(hash);
+  });
+
+  it.skipIf(process.platform === "win32")(
+    "a failed commit fails the flush and all later batches",
+    () => {
+      const program = `
+      ${IMPORTS}
+      process.on("SIGXFSZ", () => {});
+      const engine = LmdbEngine.open(process.argv[1]);
+      const machine = new KvStateMachine({}, { engine });
+      const command = encodeCommand({ kind: "put", key: "k", value: "x".repeat(2 ** 20) });
+      const write = () => machine.durable.batch(() => machine.apply([{ index: 1, command }]));
+      for (let count = 0; count < 5; count++) write();
+      await machine.durable.flush().catch((error) => console.log(error.message));
+      try { write(); } catch (error) { console.log(error.message); }
+      await engine.close();
+    `;
+      const limited = ["-c", 'ulimit -f 2048 && exec "$@"', "sh", process.execPath];
+      const args = [...limited, ...NODE_FLAGS, "-e", program, join(directory, "one")];
+      const output = execFileSync("sh", args, { stdio: "pipe", encoding: "utf8" });
+      expect(output.match(/must be reopened, because a commit failed/g)).toHaveLength(2);
+      expect(new KvStateMachine({}, { engine: openAt("one") }).revision).toBe(1);
+    },
+  );
 
   it("a snapshot of either engine restores into either, also over existing state", async () => {
     const commands = fc.array(arbitraryCommand, { maxLength: 30, size: "medium" });
@@ -183,8 +284,7 @@ describe("LmdbEngine", () => {
   it("contains only complete batches after a kill", async () => {
     // Each batch puts a counter in three separate commands, and is reported once it is applied.
     const program = `
-      import { KvStateMachine, encodeCommand } from ${JSON.stringify(join(import.meta.dirname, "../src/index.ts"))};
-      import { LmdbEngine } from ${JSON.stringify(join(import.meta.dirname, "../src/lmdb/index.ts"))};
+      ${IMPORTS}
       const machine = new KvStateMachine({}, { engine: LmdbEngine.open(process.argv[1]) });
       const until = Number(process.argv[2]);
       for (let batch = 1; ; batch++) {
@@ -204,14 +304,8 @@ describe("LmdbEngine", () => {
     `;
     for (const until of [1, 2, 20]) {
       const path = join(directory, `${until}`);
-      const node = [
-        "--conditions=@quorate/source",
-        "--import",
-        "@oxc-node/core/register",
-        "--input-type=module",
-      ];
       const kill = (): Buffer =>
-        execFileSync(process.execPath, [...node, "-e", program, path, `${until}`], {
+        execFileSync(process.execPath, [...NODE_FLAGS, "-e", program, path, `${until}`], {
           stdio: "pipe",
         });
       expect(kill).toThrow(expect.objectContaining({ signal: "SIGKILL" }));

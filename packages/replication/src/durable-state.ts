@@ -11,6 +11,11 @@ export interface DurableState {
   batch<R>(run: () => R): R;
   /** Resolves when all earlier batches are durable. The log may then discard their entries. */
   flush(): Promise<void>;
+  /**
+   * Returns a promise while too many batches are waiting to become durable. The log applies no
+   * commands until it settles.
+   */
+  backlog?(): Promise<void> | undefined;
   /** Returns a record, or undefined if there is none with this name. */
   get(name: string): Uint8Array | undefined;
   /** Stores a record. Called inside `batch`. */

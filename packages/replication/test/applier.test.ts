@@ -40,6 +40,21 @@ function busyClock(): { readonly clock: VirtualClock; readonly busy: Clock } {
 const state = (): AsyncIterable<Uint8Array> => new SessionedStateMachine(new Ledger()).snapshot();
 
 describe("the applier", () => {
+  it("waits while a durable machine has a backlog", async () => {
+    let drained = (): void => {};
+    let backlog: Promise<void> | undefined = new Promise((resolve) => (drained = resolve));
+    const durable = { backlog: () => backlog, get: () => undefined };
+    const { applier: subject } = applier(undefined, Object.assign(new Ledger(), { durable }));
+    subject.apply(11, [noop]);
+    subject.apply(12, [noop]);
+    expect(subject.last.index).toBe(10);
+    const waited = backlog;
+    backlog = undefined;
+    drained();
+    await waited;
+    expect(subject.last.index).toBe(12);
+  });
+
   it("defers entries until all pending restores have finished", async () => {
     const { applier: subject, restored } = applier();
     subject.restoreBegins();

@@ -49,11 +49,16 @@ export interface StoreEngine extends StoreReads {
   readonly maxKeyBytes: number;
   /** Undefined if the engine is not persistent. */
   readonly records: Records | undefined;
-  /** Runs `run`, whose changes become durable atomically. Calls may be nested. */
-  batch<R>(run: () => R): R;
+  /** Same as `DurableState.backlog`. */
+  readonly backlog?: Promise<void> | undefined;
+  /**
+   * Runs `run`, whose changes become durable atomically. Calls may be nested. If `isLogged`, a log
+   * can replay the changes, so they may become durable later.
+   */
+  batch<R>(run: () => R, isLogged?: boolean): R;
   /** Resolves when all earlier changes are on disk. */
   flush(): Promise<void>;
-  /** Creates an empty engine, which replaces this one when its `adopt` is called. */
+  /** Creates an empty engine, which replaces this one when its `adopt` is called. Flush first. */
   fresh(): StoreEngine;
   /**
    * Atomically replaces the engine whose `fresh` created this one, and discards that engine's data.

@@ -1,4 +1,4 @@
-import { type ByteString, FROM_KEY } from "../byte-string.ts";
+import { type ByteString, FROM_KEY, inByteOrder } from "../byte-string.ts";
 import type { KeyHistory } from "./key-history.ts";
 import { rank } from "./rank.ts";
 import { BTree } from "./sorted-btree.ts";
@@ -91,8 +91,4 @@ export class KeyTree {
     const end = rangeEnd === FROM_KEY ? this.#tree.size : rank(this.#tree, rangeEnd);
     return Math.max(0, end - rank(this.#tree, key));
   }
-}
-
-function inByteOrder(a: ByteString, b: ByteString): number {
-  return a < b ? -1 : a === b ? 0 : 1;
 }

@@ -1,11 +1,12 @@
 import { statSync } from "node:fs";
 import { is } from "@quorate/runtime/options";
-import { open, type RootDatabase, TransactionFlags } from "lmdb";
+import { open, type RootDatabase } from "lmdb";
 import { type ByteString, FROM_KEY } from "../byte-string.ts";
 import type { Records } from "../engine/records.ts";
 import type { StoreEngine, StoreView, Swept } from "../engine/store-engine.ts";
 import { type Entry, isTombstone } from "../history/entry.ts";
 import { KvError, validate } from "../kv-error.ts";
+import { Commits } from "./commits.ts";
 import {
   decodeEntry,
   decodeLiveEntry,
@@ -41,11 +42,15 @@ interface Undo {
  * Stores all key versions in an LMDB file, which may be larger than memory. The `live` table has
  * the current entries, `changes` has all versions in revision order, and `past` indexes each key's
  * superseded changes.
+ *
+ * Under a replicated log, changes are committed in the background, every 100 ms or 10,000 writes.
+ * After a crash, the node replays the rest from its log.
  */
 export class LmdbEngine implements StoreEngine {
   readonly maxKeyBytes: number = MAX_KEY_BYTES;
   readonly records: Records;
   readonly #root: RootDatabase<Buffer, Buffer>;
+  readonly #commits: Commits;
   readonly #generation: number;
   readonly #live: LmdbTable;
   readonly #changes: LmdbTable;
@@ -58,18 +63,24 @@ export class LmdbEngine implements StoreEngine {
   #sub = 0;
   #revision = 0;
 
-  private constructor(root: RootDatabase<Buffer, Buffer>, generation: number) {
+  private constructor(
+    root: RootDatabase<Buffer, Buffer>,
+    generation: number,
+    commits: Commits = new Commits(root),
+  ) {
     const table = (name: string): LmdbTable =>
       new LmdbTable(
         root.openDB(`${name}.${generation}`, { encoding: "binary", keyEncoding: "binary" }),
+        commits,
       );
     this.#root = root;
+    this.#commits = commits;
     this.#generation = generation;
     this.#live = table("live");
     this.#changes = table("changes");
     this.#past = table("past");
     this.#records = table("records");
-    this.#head = Number(this.#records.get(HEAD) ?? 0);
+    this.#head = Number(Buffer.from(this.#records.get(HEAD) ?? NO_BYTES).toString());
     this.records = recordsOf(this.#records);
   }
 
@@ -90,16 +101,20 @@ export class LmdbEngine implements StoreEngine {
         maxDbs: 16,
         encoding: "binary",
         keyEncoding: "binary",
-        // A system crash may undo the last commit, but never part of one, and the replicated log
-        // still has it. This saves one disk sync per batch.
+        // A commit is on disk when it ends.
         overlappingSync: false,
-        noMetaSync: true,
+        // `Commits` forms the transactions itself.
+        eventTurnBatching: false,
       });
       return new LmdbEngine(root, Number(root.get(GENERATION) ?? 0));
     } catch (error) {
       const reason = error instanceof Error ? `: ${error.message}` : "";
       throw new KvError("corrupt", `${path} cannot be opened${reason}`, { cause: error });
     }
+  }
+
+  get backlog(): Promise<void> | undefined {
+    return this.#commits.backlog;
   }
 
   get size(): number {
@@ -230,9 +245,9 @@ export class LmdbEngine implements StoreEngine {
   view(): StoreView {
     const transaction = this.#root.useReadTransaction();
     const head = this.#head;
-    const changes = this.#changes;
+    const range = this.#changes.freeze(transaction);
     const entries = function* (start: ByteString, end: ByteString | undefined): Generator<Entry> {
-      for (const [, bytes] of changes.range(start, end, transaction)) yield decodeEntry(bytes);
+      for (const [, bytes] of range(start, end)) yield decodeEntry(bytes);
     };
     return {
       base: () => entries(changeKey(0, 0), changeKey(head, 0)),
@@ -241,20 +256,16 @@ export class LmdbEngine implements StoreEngine {
     };
   }
 
-  batch<R>(run: () => R): R {
-    return this.#root.transactionSync(run, TransactionFlags.SYNCHRONOUS_COMMIT);
+  batch<R>(run: () => R, isLogged: boolean = false): R {
+    return this.#commits.batch(run, isLogged);
   }
 
   flush(): Promise<void> {
-    // `sync` is missing from lmdb's types. It flushes to disk on a worker thread.
-    const root = this.#root as unknown as { sync(done: (error: Error | null) => void): void };
-    return new Promise((resolve, reject) =>
-      root.sync((error) => (error ? reject(error) : resolve())),
-    );
+    return this.#commits.flush();
   }
 
   fresh(): LmdbEngine {
-    const engine = new LmdbEngine(this.#root, 1 - this.#generation);
+    const engine = new LmdbEngine(this.#root, 1 - this.#generation, this.#commits);
     // Discard the leftovers of an interrupted restore.
     for (const table of engine.#tables()) table.clear();
     engine.#head = 0;
@@ -262,15 +273,15 @@ export class LmdbEngine implements StoreEngine {
   }
 
   adopt(): void {
-    const before = new LmdbEngine(this.#root, 1 - this.#generation);
+    const before = new LmdbEngine(this.#root, 1 - this.#generation, this.#commits);
     this.batch(() => {
       this.#root.putSync(GENERATION, Buffer.from(String(this.#generation)));
       for (const table of before.#tables()) table.clear();
     });
   }
 
-  async close(): Promise<void> {
-    await this.#root.close();
+  close(): Promise<void> {
+    return this.#commits.close();
   }
 
   #tables(): LmdbTable[] {
@@ -295,8 +306,8 @@ export class LmdbEngine implements StoreEngine {
     const next = changeKey(revision, this.#sub++);
     if (!this.#changes.get(next)) return next;
     const taken = this.#changes.rangeDown(changeKey(revision, 0), changeKey(revision + 1, 0));
-    const [last] = taken.next().value as readonly [ByteString, Buffer];
-    this.#sub = placeOf(last) + 1;
+    const [last] = taken;
+    this.#sub = placeOf(last![0]) + 1;
     return changeKey(revision, this.#sub++);
   }
 
@@ -333,7 +344,7 @@ function recordsOf(table: LmdbTable): Records {
   // The prefix separates the callers' records from the engine's own.
   return {
     get: (name) => table.get(`r/${name}`),
-    set: (name, value) => table.put(`r/${name}`, value),
+    set: (name, value) => table.put(`r/${name}`, Buffer.from(value)),
     delete: (name) => table.delete(`r/${name}`),
     *startingWith(prefix) {
       for (const [name, value] of table.range(`r/${prefix}`, `r/${prefix}\u00ff`)) {

@@ -1,58 +1,132 @@
 import type { Database, RangeOptions, Transaction } from "lmdb";
 import type { ByteString } from "../byte-string.ts";
+import type { BufferedTable, Commits } from "./commits.ts";
+import {
+  applyWrites,
+  applyWritesDown,
+  createWriteBuffer,
+  type Row,
+  type Span,
+  type WriteBuffer,
+  writesIn,
+} from "./write-buffer.ts";
 
-/** A table of an LMDB environment, with byte strings as keys. */
-export class LmdbTable {
+/**
+ * A table of an LMDB environment, with byte strings as keys. Reads see the buffered writes. The
+ * file may or may not have those of the commit in progress, which gives the same result.
+ */
+export class LmdbTable implements BufferedTable {
   readonly #table: Database<Buffer, Buffer>;
+  readonly #commits: Commits;
+  #committing: WriteBuffer = createWriteBuffer();
+  #waiting: WriteBuffer = createWriteBuffer();
 
-  constructor(table: Database<Buffer, Buffer>) {
+  constructor(table: Database<Buffer, Buffer>, commits: Commits) {
     this.#table = table;
+    this.#commits = commits;
   }
 
   get size(): number {
-    return (this.#table.getStats() as { readonly entryCount: number }).entryCount;
+    const { entryCount } = this.#table.getStats() as { readonly entryCount: number };
+    return entryCount + this.#countAdded({ start: "", end: undefined });
   }
 
-  get(key: ByteString): Buffer | undefined {
-    return this.#table.getBinary(bytesOf(key));
+  get(key: ByteString): Uint8Array | undefined {
+    let value = this.#waiting.get(key);
+    if (value === undefined) value = this.#committing.get(key);
+    return value === undefined ? this.#table.getBinary(bytesOf(key)) : (value ?? undefined);
   }
 
+  /** `value` must not be modified afterwards. */
   put(key: ByteString, value: Uint8Array): void {
-    this.#table.putSync(bytesOf(key), value as Buffer);
+    if (this.#commits.isBuffering) this.#buffer(key, value);
+    else this.#table.putSync(bytesOf(key), value as Buffer);
   }
 
   delete(key: ByteString): void {
-    this.#table.removeSync(bytesOf(key));
+    if (this.#commits.isBuffering) this.#buffer(key, null);
+    else this.#table.removeSync(bytesOf(key));
   }
 
+  /** Must not be called while writes are buffered. */
   clear(): void {
     this.#table.clearSync();
   }
 
-  drop(): void {
-    this.#table.dropSync();
-  }
-
   /**
    * Iterates from `start` up to, but excluding, `end`. The table must not change during the
-   * iteration unless `transaction` fixes the view.
+   * iteration.
    */
-  *range(
-    start: ByteString,
-    end: ByteString | undefined,
+  range(start: ByteString, end: ByteString | undefined): Iterable<Row> {
+    return this.#range({ start, end }, this.#waiting, this.#committing);
+  }
+
+  /** Iterates the same range as `range`, in descending order. */
+  rangeDown(start: ByteString, end: ByteString | undefined): Iterable<Row> {
+    const span = { start, end };
+    const committed = applyWritesDown(this.#storedDown(span), this.#committing, span);
+    return applyWritesDown(committed, this.#waiting, span);
+  }
+
+  /** Returns a `range` function that does not see later writes. `transaction` must be current. */
+  freeze(transaction: Transaction): LmdbTable["range"] {
+    const waiting = this.#waiting.clone();
+    const committing = this.#committing;
+    return (start, end) => this.#range({ start, end }, waiting, committing, transaction);
+  }
+
+  count(start: ByteString, end: ByteString | undefined): number {
+    const span = { start, end };
+    return this.#table.getKeysCount(optionsOf(span)) + this.#countAdded(span);
+  }
+
+  startCommit(): void {
+    this.#committing = this.#waiting;
+    this.#waiting = createWriteBuffer();
+    this.#committing.forEachPair((key, value) => {
+      if (value) void this.#table.put(bytesOf(key), value as Buffer);
+      else void this.#table.remove(bytesOf(key));
+    });
+  }
+
+  endCommit(): void {
+    this.#committing = createWriteBuffer();
+  }
+
+  #buffer(key: ByteString, value: Uint8Array | null): void {
+    this.#waiting.set(key, value);
+    this.#commits.buffered(this, key.length + (value?.length ?? 0));
+  }
+
+  #range(
+    span: Span,
+    waiting: WriteBuffer,
+    committing: WriteBuffer,
     transaction?: Transaction,
-  ): Generator<readonly [ByteString, Buffer]> {
-    const options: RangeOptions = { start: bytesOf(start) };
-    if (end !== undefined) options.end = bytesOf(end);
+  ): Iterable<Row> {
+    const committed = applyWrites(this.#stored(span, transaction), committing, span);
+    return applyWrites(committed, waiting, span);
+  }
+
+  /** The number of keys that the buffered writes add to a span of the file, less those they delete. */
+  #countAdded(span: Span): number {
+    let added = 0;
+    for (const buffer of [this.#waiting, this.#committing]) {
+      for (const [key, value] of writesIn(buffer, span)) {
+        if (buffer === this.#committing && this.#waiting.has(key)) continue;
+        added += Number(value !== null) - Number(this.#table.doesExist(bytesOf(key)));
+      }
+    }
+    return added;
+  }
+
+  *#stored(span: Span, transaction?: Transaction): Generator<Row> {
+    const options = optionsOf(span);
     if (transaction) options.transaction = transaction;
     for (const { key, value } of this.#table.getRange(options)) yield [textOf(key), value];
   }
 
-  /** Iterates the same range as `range`, in descending order. */
-  *rangeDown(
-    start: ByteString,
-    end: ByteString | undefined,
-  ): Generator<readonly [ByteString, Buffer]> {
+  *#storedDown({ start, end }: Span): Generator<Row> {
     const options: RangeOptions = { reverse: true };
     if (end !== undefined) options.start = bytesOf(end);
     for (const { key, value } of this.#table.getRange(options)) {
@@ -62,12 +136,12 @@ export class LmdbTable {
       yield [at, value];
     }
   }
+}
 
-  count(start: ByteString, end: ByteString | undefined): number {
-    const options: RangeOptions = { start: bytesOf(start) };
-    if (end !== undefined) options.end = bytesOf(end);
-    return this.#table.getKeysCount(options);
-  }
+function optionsOf({ start, end }: Span): RangeOptions {
+  return end === undefined
+    ? { start: bytesOf(start) }
+    : { start: bytesOf(start), end: bytesOf(end) };
 }
 
 function bytesOf(text: ByteString): Buffer {

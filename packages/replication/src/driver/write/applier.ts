@@ -35,8 +35,8 @@ const BLOCK_BYTES = 256 * 1024;
 
 /**
  * Applies committed entries in order. Entries wait during a restore, and while a snapshot is read
- * from a machine without `concurrentSnapshots`. A backlog is applied in short turns, so that
- * heartbeats are not delayed.
+ * from a machine without `concurrentSnapshots`, and while a durable machine waits for its disk. A
+ * backlog is applied in short turns, so that heartbeats are not delayed.
  */
 export class Applier {
   readonly #machine: SessionedStateMachine;
@@ -171,12 +171,11 @@ export class Applier {
   #work(): void {
     if (this.#stopped || this.isRestoring || this.#pause || this.#nextTurn) return;
     const endsAtMs = this.#clock.now() + TURN_MS;
+    const { durable } = this.#machine.machine;
     for (let next = this.#queue[0]; next; next = this.#queue[0]) {
-      if (this.#clock.now() >= endsAtMs) {
-        this.#nextTurn = this.#clock.setTimer(0, () => {
-          this.#nextTurn = undefined;
-          this.#workDeferred();
-        });
+      const backlog = durable?.backlog?.();
+      if (backlog || this.#clock.now() >= endsAtMs) {
+        this.#continueAfter(backlog);
         break;
       }
       const { firstIndex, entries, at } = next;
@@ -186,6 +185,17 @@ export class Applier {
       this.#apply(firstIndex + at, isWhole ? entries : entries.slice(at, next.at));
     }
     this.#events.caughtUp();
+  }
+
+  /** Continues when `backlog` has settled or, without one, in the next turn of the event loop. */
+  #continueAfter(backlog: Promise<void> | undefined): void {
+    const next = (): void => {
+      this.#nextTurn = undefined;
+      this.#workDeferred();
+    };
+    // `#work` does nothing after `stop`, so a promise need not be cancelled.
+    this.#nextTurn = backlog ? { cancel: () => {} } : this.#clock.setTimer(0, next);
+    void backlog?.then(next, next);
   }
 
   #workDeferred(): void {
