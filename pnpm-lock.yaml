@@ -243,6 +243,12 @@ importers:
       '@quorate/message-queue':
         specifier: workspace:^
         version: link:../../packages/message-queue
+      '@quorate/paxos':
+        specifier: workspace:^
+        version: link:../../packages/paxos
+      '@quorate/raft':
+        specifier: workspace:^
+        version: link:../../packages/raft
       '@quorate/reference-cluster':
         specifier: workspace:^
         version: link:../../packages/reference-cluster

@@ -24,7 +24,7 @@ export type WorkloadName = (typeof WORKLOADS)[number];
 
 export const USAGE =
   "usage: pnpm chaos [--minutes M] [--nodes 3|5] [--consensus raft|paxos] [--seed S]\n" +
-  "                  [--history FILE] [--json]\n" +
+  "                  [--engine memory|lmdb] [--history FILE] [--json]\n" +
   `                  [--workload ${WORKLOADS.join(",")}]   (default: ${DEFAULT_WORKLOAD})\n` +
   `                  [--faults ${FAULTS.join(",")}]`;
 
@@ -34,6 +34,8 @@ export interface Command {
   readonly minutes: number;
   readonly nodes: number;
   readonly consensus: "raft" | "paxos";
+  /** Where the nodes hold the state of their key-value stores. */
+  readonly engine: "memory" | "lmdb";
   readonly workloads: readonly WorkloadName[];
   readonly faults: readonly FaultName[];
   readonly seed: number;
@@ -63,7 +65,10 @@ export function parseCommand(args: readonly string[], freshSeed: number): Comman
   if (values.nodes !== "3" && values.nodes !== "5") {
     throw new UsageError(`--nodes must be 3 or 5, not ${values.nodes}`);
   }
-  const { consensus } = values;
+  const { consensus, engine } = values;
+  if (engine !== "memory" && engine !== "lmdb") {
+    throw new UsageError(`--engine must be memory or lmdb, not ${engine}`);
+  }
   if (consensus !== "raft" && consensus !== "paxos") {
     throw new UsageError(`--consensus must be raft or paxos, not ${consensus}`);
   }
@@ -72,7 +77,7 @@ export function parseCommand(args: readonly string[], freshSeed: number): Comman
     throw new UsageError(`--seed must be a non-negative integer, not ${values.seed}`);
   }
   const { nodes, history, json } = values;
-  const cluster = { nodes: Number(nodes), consensus } as const;
+  const cluster = { nodes: Number(nodes), consensus, engine } as const;
   const workloads = parseNames("--workload", values.workload, WORKLOADS);
   const faults = parseNames("--faults", values.faults, FAULTS);
   return { minutes, ...cluster, workloads, faults, seed, history, json };
@@ -93,6 +98,7 @@ const OPTIONS = {
   minutes: { type: "string", default: DEFAULT_MINUTES },
   nodes: { type: "string", default: DEFAULT_NODES },
   consensus: { type: "string", default: "raft" },
+  engine: { type: "string", default: "memory" },
   workload: { type: "string", default: DEFAULT_WORKLOAD },
   faults: { type: "string", default: FAULTS.join(",") },
   seed: { type: "string" },

@@ -6,6 +6,7 @@ import { systemClock } from "@quorate/runtime";
 import { createTcpTransport, type TcpAddress, type TcpTransport } from "@quorate/transport/tcp";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import type { Command } from "./arguments.ts";
 import { HEALTHY, Link, type LinkState } from "./link.ts";
 import { NodeProcess, STORE } from "./node-process.ts";
 import { pause } from "./pause.ts";
@@ -21,9 +22,8 @@ export interface Crash {
   readonly reason: string;
 }
 
-export interface ChaosClusterOptions {
+export interface ChaosClusterOptions extends Pick<Command, "consensus" | "engine"> {
   readonly clusterId: string;
-  readonly consensus: "raft" | "paxos";
   /** Whether the nodes have a message queue, too. */
   readonly queue: boolean;
   /** Number of initial voters. */
@@ -49,7 +49,7 @@ export class ChaosCluster {
   readonly #killAtExit: () => void;
 
   private constructor(
-    { clusterId, consensus, directory, queue, nodes: voterCount }: ChaosClusterOptions,
+    { clusterId, consensus, engine, directory, queue, nodes: voterCount }: ChaosClusterOptions,
     addresses: Readonly<Record<string, TcpAddress>>,
     links: ReadonlyMap<string, Link>,
   ) {
@@ -71,7 +71,7 @@ export class ChaosCluster {
       );
       const bootstrap = voters.includes(id);
       const start = { nodeId: id, clusterId, nodes: peers, voters, bootstrap, queue };
-      return new NodeProcess(join(directory, id), start, consensus, onCrash);
+      return new NodeProcess(join(directory, id), start, { consensus, engine }, onCrash);
     });
     this.#transport = createTcpTransport({ nodeId: "nemesis", clusterId, peers: addresses });
     this.#killAtExit = () => {

@@ -4,10 +4,14 @@ import { foundSettings } from "@quorate/reference-cluster/internal";
 import type { OrderNodeStart } from "@quorate/reference-cluster/process";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
+import type { Command } from "./arguments.ts";
 import { Volume } from "./volume.ts";
 
 const MANIFEST = createRequire(import.meta.url).resolve("@quorate/reference-cluster/package.json");
-const PROGRAM = join(dirname(MANIFEST), "bin/process.js");
+const PROGRAMS = {
+  memory: join(dirname(MANIFEST), "bin/process.js"),
+  lmdb: join(import.meta.dirname, "lmdb-node.ts"),
+};
 
 /** The name of the cluster's only shard, and of that shard's store. */
 export const STORE = "shard-1";
@@ -29,7 +33,7 @@ export class NodeProcess extends SupervisedProcess {
   constructor(
     directory: string,
     node: Omit<NodeStart, "directory"> & { readonly queue: boolean },
-    consensus: "raft" | "paxos",
+    { consensus, engine }: Pick<Command, "consensus" | "engine">,
     onCrash: (node: NodeProcess, reason: string) => void,
   ) {
     const start: OrderNodeStart = {
@@ -39,7 +43,7 @@ export class NodeProcess extends SupervisedProcess {
     };
     const environment = {};
     const args = ["node", JSON.stringify(start)];
-    super({ id: start.nodeId, program: PROGRAM, args, env: environment });
+    super({ id: start.nodeId, program: PROGRAMS[engine], args, env: environment });
     this.volume = new Volume(directory);
     this.environment = environment;
     this.onEvent((event) => {

@@ -64,11 +64,12 @@ export async function runChaos(
   const { supported, skipped } = await selectSupportedFaults(command.faults, known);
   const directory = await mkdtemp(join(parent, "quorate-chaos-"));
   const clusterId = `chaos-${directory.slice(-6)}`;
-  const { nodes, consensus, seed } = command;
+  const { nodes, consensus, engine, seed } = command;
   const spares = supported.members ? SPARES : 0;
   const cluster = await ChaosCluster.create({
     clusterId,
     consensus,
+    engine,
     nodes,
     spares,
     directory,

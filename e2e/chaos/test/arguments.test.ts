@@ -8,6 +8,7 @@ describe("the command line of pnpm chaos", () => {
       minutes: 1,
       nodes: 3,
       consensus: "raft",
+      engine: "memory",
       workloads: ["kv"],
       faults: [...FAULTS],
       seed: 900,
@@ -19,11 +20,12 @@ describe("the command line of pnpm chaos", () => {
   it("parses every option, ignoring the -- that pnpm forwards", () => {
     const line = ["--", "--minutes", "0.5", "--faults", "kill,pause,kill", "--seed", "7"];
     const more = ["--history", "h.jsonl", "--json", "--nodes", "5", "--consensus", "paxos"];
-    const last = ["--workload", "lock,kv,live,lock"];
+    const last = ["--workload", "lock,kv,live,lock", "--engine", "lmdb"];
     expect(parseCommand([...line, ...more, ...last], 900)).toEqual({
       minutes: 0.5,
       nodes: 5,
       consensus: "paxos",
+      engine: "lmdb",
       workloads: ["lock", "kv", "live"],
       faults: ["kill", "pause"],
       seed: 7,
@@ -37,6 +39,7 @@ describe("the command line of pnpm chaos", () => {
     [["--minutes", "soon"], "--minutes must be above 0 and at most 60, not soon"],
     [["--minutes", "61"], "at most 60"],
     [["--nodes", "4"], "--nodes must be 3 or 5, not 4"],
+    [["--engine", "tape"], "--engine must be memory or lmdb, not tape"],
     [["--consensus", "zab"], "--consensus must be raft or paxos, not zab"],
     [["--faults", "kill,gremlins"], 'unknown value "gremlins"; valid values are kill, pause'],
     [

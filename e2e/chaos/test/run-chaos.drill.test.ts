@@ -13,7 +13,7 @@ import { runChaos } from "../src/run-chaos.ts";
 /** Upper limit for a busy machine. Runs normally stop after enough operations. */
 const MINUTES = 1;
 const TIMEOUT_MS = 180_000;
-const CLUSTER = { nodes: 3, consensus: "raft" } as const;
+const CLUSTER = { nodes: 3, consensus: "raft", engine: "memory" } as const;
 const COMMAND = {
   minutes: MINUTES,
   ...CLUSTER,
