@@ -8,6 +8,12 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 2_000,
   mutants: [
     {
+      bug: "a follower that suspects its leader skips the pre-vote",
+      file: "packages/paxos/src/log/core/log-core.ts",
+      original: "this.#member.canLead) this.#preVote();",
+      planted: "this.#member.canLead) this.#campaign();",
+    },
+    {
       bug: "a promise for an earlier ballot is counted",
       firstSeed: 564,
       file: `${LOG}/phase1.ts`,

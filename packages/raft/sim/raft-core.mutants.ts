@@ -115,6 +115,30 @@ const mutants: MutantsOfTarget = {
       planted: "votedFor !== null ||",
     },
     {
+      bug: "a follower that suspects its leader skips the pre-vote",
+      file: `${CORE}/raft-core.ts`,
+      original: "    this.#preCampaign();\n    return true;",
+      planted: "    this.#campaign(true);\n    return true;",
+    },
+    {
+      bug: "a follower that suspects its leader campaigns during the lease that it granted",
+      file: `${CORE}/raft-core.ts`,
+      original: "start(Math.max(0, this.#server.leasedMs))",
+      planted: "start()",
+    },
+    {
+      bug: "a follower that suspects its leader votes during the lease that it granted",
+      file: `${CORE}/raft-core.ts`,
+      original: "start(Math.max(0, this.#server.leasedMs));",
+      planted: "start(Math.max(0, this.#server.leasedMs));\n    this.#server.leasedMs = 0;",
+    },
+    {
+      bug: "followers that suspect their leader together split the vote",
+      file: `${CORE}/raft-core.ts`,
+      original: "if (yields) this.#follow(this.#server.term, undefined);",
+      planted: "void yields;",
+    },
+    {
       bug: "a lost append is never sent again",
       file: `${SHARED}/progress.ts`,
       original:

@@ -15,6 +15,7 @@ const target: SimulationTarget = coreTarget<Envelope>({
       cluster.act(id, (core) => core.wake(integerBetween(idle, 0, 300)));
     const options = {
       quiesces,
+      readLeases: random.fork("leases").next() < 0.2,
       maxInflightMessages: integerBetween(random, 1, 4),
       maxAppendBytes: 40,
       maxLogBytesInMemory: pick(random.fork("memory"), [0, 50, 1_000_000]),
@@ -22,6 +23,7 @@ const target: SimulationTarget = coreTarget<Envelope>({
     const cluster = new CoreCluster(size, options, seed);
     return {
       cluster,
+      hasLeases: options.readLeases,
       safety: new Figure3(cluster),
       extra: quiesces ? [{ weight: pick(idle, [0, 0.3, 3]), act: suspect }] : [],
       look: (id) => {

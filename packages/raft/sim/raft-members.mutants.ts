@@ -44,9 +44,9 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a voter that is being removed never campaigns, even if no other node can win",
       firstSeed: 20,
-      file: `${CORE}/follower.ts`,
-      original: "(isVoter || this.#isBeingRemoved)",
-      planted: "isVoter",
+      file: `${CORE}/server.ts`,
+      original: "(this.isVoter || this.#isBeingRemoved)",
+      planted: "this.isVoter",
     },
     {
       bug: "a change is left in its joint configuration",

@@ -13,6 +13,22 @@ function quiescent(): CoreCluster {
 const quiescentIn = (cluster: CoreCluster): string[] =>
   cluster.voters.filter((id) => cluster.core(id).quiescentWith);
 
+describe("a busy group that can be quiescent", () => {
+  it("sends heartbeats only to the followers that its appends do not reach", () => {
+    const cluster = quiescent();
+    cluster.connect(isolated("n3"));
+    cluster.settle();
+    cluster.sent.length = 0;
+    for (let count = 0; count < 50; count++) {
+      cluster.propose("n1", `${count}`);
+      cluster.settle();
+      cluster.run(5, 5);
+    }
+    expect(new Set(cluster.sentOf("heartbeat").map(({ to }) => to))).toEqual(new Set(["n3"]));
+    expect(cluster.leaders).toEqual(["n1"]);
+  });
+});
+
 describe("an idle group", () => {
   it("sends nothing indefinitely, and keeps its leader", () => {
     const cluster = quiescent();

@@ -77,8 +77,8 @@ export class EtcdCluster {
     this.#processes.set(name, node);
   }
 
-  kill(name: string): void {
-    this.#processes.get(name)!.kill("SIGKILL");
+  kill(name: string, signal: NodeJS.Signals): void {
+    this.#processes.get(name)!.kill(signal);
   }
 
   /** Sends 256-byte puts, or linearizable gets, to the leader, with `callers` in flight. */

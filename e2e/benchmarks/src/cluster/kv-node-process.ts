@@ -15,6 +15,7 @@ node.onFailure((error) => {
   process.exit(1);
 });
 serveKv(node, transport);
+transport.onRequest("bench/leader", () => new TextEncoder().encode(node.status().leader ?? ""));
 await node.start();
 process.on("SIGTERM", () => void node.stop().then(() => process.exit(0)));
 process.send?.("ready");

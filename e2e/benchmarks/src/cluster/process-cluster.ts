@@ -83,9 +83,9 @@ export class ProcessCluster {
     await once(child, "message");
   }
 
-  /** Simulates a machine failure with SIGKILL, except that the OS still closes the connections. */
-  kill(name: string): void {
-    this.#processes.get(name)!.kill("SIGKILL");
+  /** After SIGKILL, the OS closes the node's connections. After SIGSTOP, they stay open. */
+  kill(name: string, signal: NodeJS.Signals = "SIGKILL"): void {
+    this.#processes.get(name)!.kill(signal);
   }
 
   async stop(): Promise<void> {

@@ -1,80 +1,129 @@
-import { defineBench, measured, percentile, type Sample } from "@quorate/bench";
+import { defineBench, measured, percentile, type Run, type Sample } from "@quorate/bench";
+import { createKvClient, type KvClient } from "@quorate/kv";
 import { EtcdCluster } from "../cluster/etcd-cluster.ts";
+import { ProcessCluster } from "../cluster/process-cluster.ts";
 import { findLeader, RaftCluster } from "../cluster/raft-cluster.ts";
 
+const PAXOS_NODE = new URL("../paxos/log-node-process.ts", import.meta.url);
+const KV_NODE = new URL("../cluster/kv-node-process.ts", import.meta.url);
 const COMMAND = new Uint8Array(256).fill(120);
-/** The default in both Quorate and etcd. */
-const ELECTION_TIMEOUT_MS = 1_000;
-const KILLS = 5;
+const FAILURES = 5;
 const TRY_EVERY_MS = 10;
+const ETCD = "etcd, 3 nodes";
+
+type Failure = "SIGKILL" | "SIGSTOP";
 
 /** The operations that the Quorate and etcd clusters have in common. */
 interface Cluster {
   readonly names: readonly string[];
   findLeader(): Promise<string>;
-  kill(node: string): void;
+  kill(node: string, signal: NodeJS.Signals): void;
   startNode(node: string): Promise<void> | void;
   /** Commits a command by way of `node`, or rejects. */
   put(node: string): Promise<unknown>;
 }
 
-/** Measures the time from killing the leader's process to the first commit by another node. */
+/**
+ * Measures the time from the failure of the leader's process to the first commit by another node.
+ * All clusters have their default election timeout of 1,000 ms.
+ */
 export default defineBench(async (options) => {
+  if (options.case && !/failover/.test(options.case)) return [];
   const raft = await RaftCluster.start(options);
+  const paxos = await RaftCluster.start(options, PAXOS_NODE);
+  const store = await ProcessCluster.start(options, KV_NODE);
+  const kv = createKvClient({ nodes: store.names }, { transport: store.client });
   const etcd = await EtcdCluster.start(options);
-  const kills = options.quick ? 1 : KILLS;
+  const count = options.quick ? 1 : FAILURES;
+  const peersFor = (failure: Failure): Record<string, Run> => ({
+    "Quorate's Paxos": () => failovers(asCluster(paxos), failure, count),
+    ...(etcd && { [ETCD]: () => failovers(etcd, failure, count) }),
+  });
   try {
-    const row = await measured(options, {
-      case: "failover, election timeout 1,000 ms",
-      unit: "ms",
-      ours: () => failovers(asCluster(raft), kills),
-      ...(etcd && { peers: { "etcd, 3 nodes": () => failovers(etcd, kills) } }),
-      goal: ({ ours }) => {
-        const goal = 2 * ELECTION_TIMEOUT_MS;
-        return { goal, met: ours <= goal };
-      },
-    });
-    return [row];
+    return [
+      await measured<string>(options, {
+        case: "failover after the leader's process is killed",
+        unit: "ms",
+        ours: () => failovers(asCluster(raft), "SIGKILL", count),
+        peers: {
+          "one put of Quorate's kv client": () => clientFailovers(store, kv, count),
+          ...peersFor("SIGKILL"),
+        },
+        ...(etcd && {
+          goal: ({ ours, peers }) => ({
+            goal: 0.1 * peers[ETCD]!,
+            met: ours <= 0.1 * peers[ETCD]!,
+          }),
+        }),
+      }),
+      await measured<string>(options, {
+        case: "failover after the leader's process is frozen",
+        unit: "ms",
+        ours: () => failovers(asCluster(raft), "SIGSTOP", count),
+        peers: peersFor("SIGSTOP"),
+      }),
+    ];
   } finally {
-    await etcd?.stop();
-    await raft.stop();
+    await kv.stop();
+    await Promise.all([etcd?.stop(), raft.stop(), paxos.stop(), store.stop()]);
   }
 });
 
-function asCluster(raft: RaftCluster): Cluster {
-  const { nodes } = raft;
+function asCluster(log: RaftCluster): Cluster {
+  const { nodes } = log;
   return {
     names: nodes.names,
     findLeader: () => findLeader(nodes),
-    kill: (node) => nodes.kill(node),
+    kill: (node, signal) => nodes.kill(node, signal),
     startNode: (node) => nodes.startNode(node),
-    put: (node) => raft.propose(COMMAND, node),
+    put: (node) => log.propose(COMMAND, node),
   };
 }
 
-async function failovers(cluster: Cluster, kills: number): Promise<Sample> {
-  const tookMs: number[] = [];
-  for (let kill = 0; kill < kills; kill++) tookMs.push(await failover(cluster));
-  const p50Ms = percentile(tookMs, 50);
-  return { value: p50Ms, p50Ms, p99Ms: percentile(tookMs, 99) };
+function failovers(cluster: Cluster, failure: Failure, count: number): Promise<Sample> {
+  return medianOf(count, async () => {
+    const leader = await cluster.findLeader();
+    const others = cluster.names.filter((name) => name !== leader);
+    const failedMs = performance.now();
+    cluster.kill(leader, failure);
+    await new Promise<void>((resolve) => {
+      // Attempts overlap, because one may wait for the dead leader until it times out.
+      const timer = setInterval(() => {
+        for (const node of others) void cluster.put(node).then(committed, () => {});
+      }, TRY_EVERY_MS);
+      const committed = (): void => {
+        clearInterval(timer);
+        resolve();
+      };
+    });
+    const tookMs = performance.now() - failedMs;
+    if (failure === "SIGKILL") await cluster.startNode(leader);
+    else cluster.kill(leader, "SIGCONT");
+    return tookMs;
+  });
 }
 
-async function failover(cluster: Cluster): Promise<number> {
-  const leader = await cluster.findLeader();
-  const others = cluster.names.filter((name) => name !== leader);
-  const killedMs = performance.now();
-  cluster.kill(leader);
-  await new Promise<void>((resolve) => {
-    // Attempts overlap, because one may wait for the dead leader until it times out.
-    const timer = setInterval(() => {
-      for (const node of others) void cluster.put(node).then(committed, () => {});
-    }, TRY_EVERY_MS);
-    const committed = (): void => {
-      clearInterval(timer);
-      resolve();
-    };
+/** Times one call, including the client's own retries and its search for the new leader. */
+function clientFailovers(store: ProcessCluster, kv: KvClient, count: number): Promise<Sample> {
+  const put = async (): Promise<void> => {
+    const { kind } = await kv.put("key", COMMAND);
+    if (kind !== "committed") throw new Error(`a put was ${kind}`);
+  };
+  return medianOf(count, async () => {
+    const leader = await findLeader(store);
+    await put();
+    const failedMs = performance.now();
+    store.kill(leader);
+    await put();
+    const tookMs = performance.now() - failedMs;
+    await store.startNode(leader);
+    return tookMs;
   });
-  const tookMs = performance.now() - killedMs;
-  await cluster.startNode(leader);
-  return tookMs;
+}
+
+async function medianOf(count: number, measureMs: () => Promise<number>): Promise<Sample> {
+  const tookMs: number[] = [];
+  while (tookMs.length < count) tookMs.push(await measureMs());
+  const p50Ms = percentile(tookMs, 50);
+  return { value: p50Ms, p50Ms, p99Ms: percentile(tookMs, 99) };
 }

@@ -30,7 +30,7 @@ export class Follower implements Role {
     this.#timer.tick(elapsedMs, this.#server.isRestoring);
     if (!this.#timer.isOver) return false;
     if (this.#server.isLearner) this.#findLeader();
-    else if (this.#mayCampaign) this.#server.become.preCampaign();
+    else if (this.#server.mayCampaign) this.#server.become.preCampaign();
     else return false;
     return true;
   }
@@ -47,24 +47,6 @@ export class Follower implements Role {
     for (const voter of others) {
       outbox.send(voter, { type: "pre-vote-request", term: term + 1, last: log.last });
     }
-  }
-
-  /**
-   * A node with a hung disk could not persist its own vote, and a node that is restoring a snapshot
-   * could not serve requests. A voter that is being removed may be the only node with that entry,
-   * and is then needed "until the C_new entry is committed" (dissertation, §4.2.2).
-   */
-  get #mayCampaign(): boolean {
-    const { isVoter, diskHangs, isRestoring, isBeforeJoin } = this.#server;
-    if (isBeforeJoin) return false;
-    return (isVoter || this.#isBeingRemoved) && !diskHangs && !isRestoring;
-  }
-
-  /** Whether an uncommitted entry removes this node from the voters. */
-  get #isBeingRemoved(): boolean {
-    const { log, commitIndex, id } = this.#server;
-    const index = log.configured?.index ?? 0;
-    return index > commitIndex && (log.membersAt(index - 1)?.outgoing?.includes(id) ?? false);
   }
 
   receive(from: string, message: Received): void {
@@ -85,7 +67,7 @@ export class Follower implements Role {
         this.#recordContact(from);
         return this.#install(from, message);
       case "timeout-now":
-        if (this.#mayCampaign) this.#server.become.campaign(true);
+        if (this.#server.mayCampaign) this.#server.become.campaign(true);
         return;
       default: // A late reply to a role that this node no longer has.
     }

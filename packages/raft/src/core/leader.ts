@@ -224,16 +224,17 @@ export class Leader implements Role {
     this.#sinceHeartbeatMs += elapsedMs;
     if (this.#sinceHeartbeatMs < heartbeatMs) return isCheckDue;
     this.#sinceHeartbeatMs = 0;
-    for (const [to, progress] of this.#followers) {
-      // With no entries left to send, only an empty append can reveal the follower's position.
-      const isUnknown = progress.state === "probe" && progress.nextIndex > log.lastIndex;
-      if (progress.seemsLost() || isUnknown) this.#sendEmptyAppend(to, progress);
-    }
     const hasWork =
       this.#handover.successor || !this.#reads.isEmpty || this.#reconfiguration.isInProgress;
     const isIdle = !hasWork && this.#quiescence.isDue;
     for (const [to, progress] of this.#followers) {
-      if (!isIdle || !this.#quiescence.isSupportedBy(to)) this.#sendHeartbeat(to, progress);
+      // Among many groups, the heartbeats of the busy ones would outnumber their appends.
+      const isInContact = progress.takeExchanged() && options.quiesces && !hasWork;
+      // With no entries left to send, only an empty append can reveal the follower's position.
+      const isUnknown = progress.state === "probe" && progress.nextIndex > log.lastIndex;
+      if (progress.seemsLost() || isUnknown) this.#sendEmptyAppend(to, progress);
+      if (isInContact || (isIdle && this.#quiescence.isSupportedBy(to))) continue;
+      this.#sendHeartbeat(to, progress);
     }
     if (isIdle) this.#quiescence.begin();
     return true;

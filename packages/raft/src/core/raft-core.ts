@@ -5,6 +5,7 @@ import {
   type ChangeEnd,
   type ConfirmedRead,
   type ConsensusCore,
+  EarlyElection,
   type Entry,
   invariant,
   isOfLaterEra,
@@ -57,6 +58,7 @@ export interface Ready extends AnyReady<Message, Write> {
  */
 export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   readonly #server: Server;
+  readonly #earlyElection: EarlyElection;
   #role: Role;
   #lastDelivered: number;
   readonly #confirmedReads: ConfirmedRead[] = [];
@@ -70,6 +72,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
       campaign: (byTransfer) => this.#campaign(byTransfer),
       lead: () => this.#lead(),
     });
+    this.#earlyElection = new EarlyElection(this.#server);
     this.#role = new Follower(this.#server);
     this.#lastDelivered = recovered.snapshot.index;
   }
@@ -126,7 +129,18 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     if (this.#server.isQuiescent) return false;
     this.#server.persistence.tick(elapsedMs);
     this.#server.leasedMs -= elapsedMs;
-    return this.#role.tick(elapsedMs);
+    const isDue = this.#earlyElection.tick(elapsedMs);
+    if (!isDue || !this.#server.mayCampaign) return this.#role.tick(elapsedMs);
+    this.#preCampaign();
+    return true;
+  }
+
+  /** If `peer` is the leader, stops following it and campaigns as soon as its lease has expired. */
+  suspect(peer: string): void {
+    if (peer !== this.#server.leader || this.#leading) return;
+    this.wake();
+    this.#server.leader = undefined;
+    this.#earlyElection.start(Math.max(0, this.#server.leasedMs));
   }
 
   /**
@@ -360,6 +374,9 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     const granted = term > this.#server.term && !this.#hasLiveLeader && this.#mayVoteFor(last);
     const replyTerm = granted ? term : this.#server.term;
     outbox.send(from, { type: "pre-vote-reply", term: replyTerm, granted });
+    // Followers that lose their leader campaign together, and would split the vote.
+    const yields = granted && this.#role instanceof PreCandidate && from < this.#server.id;
+    if (yields) this.#follow(this.#server.term, undefined);
   }
 
   /** §5.2 and §5.4.1: one vote per term, and only for a log with all possibly committed entries. */

@@ -116,6 +116,23 @@ export class Server {
     return this.persistence.pendingMs >= this.options.electionTimeoutMs;
   }
 
+  /**
+   * A node with a hung disk could not persist its own vote, and a node that is restoring a snapshot
+   * could not serve requests. A voter that is being removed may be the only node with that entry,
+   * and is then needed "until the C_new entry is committed" (dissertation, §4.2.2).
+   */
+  get mayCampaign(): boolean {
+    if (this.isBeforeJoin) return false;
+    return (this.isVoter || this.#isBeingRemoved) && !this.diskHangs && !this.isRestoring;
+  }
+
+  /** Whether an uncommitted entry removes this node from the voters. */
+  get #isBeingRemoved(): boolean {
+    const { log, commitIndex, id } = this;
+    const index = log.configured?.index ?? 0;
+    return index > commitIndex && (log.membersAt(index - 1)?.outgoing?.includes(id) ?? false);
+  }
+
   lease(): void {
     if (this.options.readLeases) this.leasedMs = this.options.electionTimeoutMs;
   }

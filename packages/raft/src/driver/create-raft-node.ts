@@ -19,6 +19,7 @@ export const DEPENDENCY_RULES: OptionRules<RaftDependencies<StateMachine>> = {
   clock: is.clock(),
   random: is.random("next", "fork"),
   failureDetector: is.object("a FailureDetector", ["watch"]),
+  ticker: is.object("a SharedTicker", ["start"]),
 };
 
 /**
@@ -36,13 +37,13 @@ export function createRaftNode<S extends StateMachine>(
     DEPENDENCY_RULES,
   );
   const { transport, machine, clock = systemClock, random = systemRandom } = dependencies;
-  const { failureDetector } = dependencies;
+  const { failureDetector, ticker } = dependencies;
   const { nodeId } = transport;
   const all = validated(options, transport);
   const { directory, voters } = all;
   const storage = dependencies.storage ?? new WalStorage({ directory, nodeId, voters });
   const maxLogBytesInMemory = bytesInMemory(storage, all);
-  const parts = { transport, machine, storage, clock, random, failureDetector };
+  const parts = { transport, machine, storage, clock, random, failureDetector, ticker };
   const quiesces = failureDetector !== undefined;
   return new ReconfigurableLog(
     all,

@@ -3,6 +3,7 @@ import type {
   FailureDetector,
   MemberStatus,
   ReconfigurableNode,
+  SharedTicker,
 } from "@quorate/replication/driver";
 import type { Clock, Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
@@ -28,6 +29,8 @@ export interface RaftDependencies<S extends StateMachine> {
    * @internal
    */
   readonly failureDetector?: Pick<FailureDetector, "watch">;
+  /** The timer that all groups of this process share. @internal */
+  readonly ticker?: SharedTicker;
 }
 
 /** One member of a Raft cluster. */

@@ -3,6 +3,7 @@ import {
   FailureDetector,
   NODE_OPTION_RULES,
   requireThat,
+  SharedTicker,
   validate,
 } from "@quorate/replication/driver";
 import {
@@ -95,6 +96,7 @@ export class RaftHost implements AsyncDisposable {
   readonly #dependencies: Required<RaftHostDependencies>;
   readonly #log: SharedLog;
   readonly #failureDetector: FailureDetector;
+  readonly #ticker: SharedTicker;
   readonly #nodes = new Map<string, RaftNode<StateMachine>>();
   /** By group: resolves when its replaced nodes have stopped and its deletion has finished. */
   readonly #pending = new Map<string, Promise<void>>();
@@ -113,6 +115,7 @@ export class RaftHost implements AsyncDisposable {
     this.#spellings = new Map(log.groups.map((group) => [group.toLowerCase(), group]));
     const timing = { intervalMs: heartbeatMs, suspectAfterMs };
     this.#failureDetector = new FailureDetector(dependencies, timing);
+    this.#ticker = new SharedTicker(dependencies.clock);
   }
 
   /**
@@ -178,9 +181,10 @@ export class RaftHost implements AsyncDisposable {
       first === group ? free : free.then(() => this.#requireSeparateDirectories([first, group]));
     const owner = { group, voters, directory, nodeId: transport.nodeId, whenFree };
     const storage = new SharedStorage(owner, this.#log, fileSystem);
+    const shared = { failureDetector: this.#failureDetector, ticker: this.#ticker };
     const node = createRaftNode(
       { snapshotAfterBytes: 8 * MIB, maxLogBytesInMemory: MIB, ...checked, directory },
-      { transport, clock, random, machine, storage, failureDetector: this.#failureDetector },
+      { transport, clock, random, machine, storage, ...shared },
     );
     const free = this.#retireNode(group, async () => {
       // An earlier `deleteGroup` may have failed halfway.

@@ -70,6 +70,7 @@ export class Progress {
   snapshotIndex = 0;
   #probing = false;
   #matchAtHeartbeat = 0;
+  #nextAtHeartbeat = 0;
   #inflight: InFlight[] = [];
   #inflightBytes = 0;
   readonly #limits: FlowLimits;
@@ -172,6 +173,16 @@ export class Progress {
   snapshotEnded(index: number, arrived: boolean): void {
     this.probeFrom(arrived ? index + 1 : this.matchIndex + 1);
     this.#probing = true;
+  }
+
+  /**
+   * Called at each heartbeat, before `seemsLost`. Returns whether entries were both sent and
+   * acknowledged since the last one, which does the work of a heartbeat.
+   */
+  takeExchanged(): boolean {
+    const hasSent = this.nextIndex > this.#nextAtHeartbeat;
+    this.#nextAtHeartbeat = this.nextIndex;
+    return hasSent && this.matchIndex > this.#matchAtHeartbeat && this.state === "replicate";
   }
 
   /**

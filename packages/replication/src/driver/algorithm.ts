@@ -6,6 +6,7 @@ import type { FirstStart } from "../identity/admission.ts";
 import type { MessageCodec } from "./consensus-core.ts";
 import type { FailureDetector } from "./failure-detector.ts";
 import type { LogStorage, StoredLog } from "./log-storage.ts";
+import type { SharedTicker } from "./shared-ticker.ts";
 import type { Stalls } from "./stalls.ts";
 
 /** The collaborators of a `DrivenLog`. @internal */
@@ -18,6 +19,8 @@ export interface DriverDependencies<S extends StateMachine, Recovered, Write, Pr
   readonly random: Random;
   /** The failure detector of this process. Without one, the node never becomes quiescent. */
   readonly failureDetector?: Pick<FailureDetector, "watch"> | undefined;
+  /** The ticker of this process. Without one, the node has its own timer. */
+  readonly ticker?: SharedTicker | undefined;
 }
 
 /** Describes a consensus algorithm to the driver. @internal */

@@ -66,6 +66,11 @@ export interface ConsensusCore<Message, Write, Proof> {
   readonly quiescentWith?: readonly string[] | undefined;
   /** Ends quiescence. `silentMs` is how long a peer has been unresponsive. */
   wake?(silentMs?: number): void;
+  /**
+   * Reports that the process of `peer` appears to have exited. If that is the leader, an election
+   * starts early. The report may be wrong, so only liveness may depend on it.
+   */
+  suspect(peer: string): void;
   receive(from: string, message: Message): void;
   /**
    * Appends a copy of a command and returns its index. Appends nothing and returns undefined if

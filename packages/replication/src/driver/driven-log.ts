@@ -32,6 +32,7 @@ import { Proposer } from "./write/proposer.ts";
 import { type Protocols, protocolsOf } from "./protocols.ts";
 import { ReadLease } from "./read/read-lease.ts";
 import { assemble, type Running } from "./running.ts";
+import { SharedTicker } from "./shared-ticker.ts";
 import { prepareRestore } from "./snapshot/snapshot-keeper.ts";
 import type { OpenSnapshot } from "./snapshot/snapshot-store.ts";
 import { StallDetector } from "./stalls.ts";
@@ -286,14 +287,15 @@ export class DrivenLog<
 
   #startTicking(running: Running<Message, Write, Proof, Core>): void {
     this.#hurryFirstElection(running);
-    const { clock, failureDetector } = this.#dependencies;
+    const { clock, failureDetector, ticker = new SharedTicker(clock) } = this.#dependencies;
     this.#ticking = new Ticking({
       engine: running.engine,
       admission: running.admission,
       reads: running.reads,
       proposals: this.#proposals,
-      clock,
+      ticker,
       failureDetector,
+      hasLeases: this.#lease !== undefined,
       heartbeatMs: this.#options.heartbeatMs,
       onHeartbeat: () => void this.#stalls.sample(this.status(), clock.now()),
     });
@@ -380,6 +382,7 @@ export class DrivenLog<
     if (leader === id) this.#logClock.resumeFrom(this.#machine.timeMs);
     // The next leader may still commit these entries, so their outcomes are unknown.
     this.#proposals.settleAll("leadership-lost");
+    if (leader !== undefined) this.#running!.forwarding.retryNow();
   }
 
   /** The running node, once it can serve requests. */
@@ -412,6 +415,7 @@ export class DrivenLog<
   async #end(): Promise<void> {
     this.#ticking?.stop();
     this.#ticking = undefined;
+    this.#running?.unwatchLeaderExit();
     this.#running?.gate.stop();
     this.#running?.upgrade.stop();
     this.#leaderWatch.look(undefined, 0);

@@ -13,6 +13,7 @@ export {
   type Outgoing,
   type Persisted,
 } from "../core/durability.ts";
+export { EarlyElection } from "../core/early-election.ts";
 export {
   bytesOnDisk,
   copiedEntry,
@@ -87,6 +88,7 @@ export {
   withSurvivor,
 } from "./recovery.ts";
 export { FailureDetector } from "./failure-detector.ts";
+export { SharedTicker } from "./shared-ticker.ts";
 export { SnapshotStore } from "./snapshot/snapshot-store.ts";
 export { startTicking } from "./start-ticking.ts";
 export { BIRTHS_RULE, parseStoredRecord } from "./stored-record.ts";

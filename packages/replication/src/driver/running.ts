@@ -1,4 +1,5 @@
 import type { Random } from "@quorate/runtime";
+import type { Unsubscribe } from "@quorate/transport";
 import type { SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { Admission } from "../identity/admission.ts";
 import type { DriverDependencies } from "./algorithm.ts";
@@ -17,6 +18,7 @@ import type { Protocols } from "./protocols.ts";
 import { ReadIndexService } from "./read/read-index-service.ts";
 import type { ReadLease } from "./read/read-lease.ts";
 import { SnapshotKeeper, type SnapshotTold } from "./snapshot/snapshot-keeper.ts";
+import { watchLeaderExit } from "./watch-leader-exit.ts";
 
 /** The parts of a node that exist once its storage has been loaded. */
 export interface Running<Message, Write, Proof, Core extends ConsensusCore<Message, Write, Proof>> {
@@ -30,6 +32,7 @@ export interface Running<Message, Write, Proof, Core extends ConsensusCore<Messa
   readonly admission: Admission | undefined;
   readonly gate: ClusterGate;
   readonly upgrade: ClusterUpgrade;
+  readonly unwatchLeaderExit: Unsubscribe;
 }
 
 interface NodeContext<Message, Write, Proof> {
@@ -180,5 +183,6 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     admission,
     gate,
     upgrade,
+    unwatchLeaderExit: watchLeaderExit(transport, engine),
   };
 }

@@ -245,8 +245,11 @@ export class SimulatedNetwork implements NetworkSwitch {
     const connection = this.#connections.get(pair(from.nodeId, to));
     const side = connection?.sideOf(from);
     if (side?.transport === from && side.isOpen) return side.session;
-    if (this.#names.has(to)) return unreachable(`there is no connection to ${to}`);
-    throw new TransportError("unknown-peer", `no node is named ${to}`);
+    if (!this.#names.has(to)) throw new TransportError("unknown-peer", `no node is named ${to}`);
+    // A blocked link is silent. Otherwise the peer's machine refuses the connection.
+    const isBlocked =
+      this.#direction(from.nodeId, to).blocked || this.#direction(to, from.nodeId).blocked;
+    return unreachable(`there is no connection to ${to}`, isBlocked ? {} : { cause: "refused" });
   }
 
   /** An unknown name is only a warning, because the node may be added later. */
@@ -390,9 +393,9 @@ function pair(a: string, b: string): string {
   return a < b ? `${a.length}:${a}${b}` : `${b.length}:${b}${a}`;
 }
 
-function unreachable(reason: string): Route {
+function unreachable(reason: string, options: ErrorOptions): Route {
   const fail = (): never => {
-    throw new TransportError("unreachable", reason);
+    throw new TransportError("unreachable", reason, options);
   };
   return { send: () => false, request: fail, openStream: fail };
 }

@@ -7,6 +7,7 @@ import {
   type TargetResult,
   Trace,
 } from "@quorate/simulation";
+import { checkLeaderExit, type SuspectingCluster } from "./leader-exit.ts";
 import {
   type ExtraStep,
   RandomSchedule,
@@ -35,14 +36,12 @@ export interface CoreRunParts<E extends ScheduledEnvelope> {
   /** Called after the network heals, to remove anything else that would block progress. */
   readonly settle?: () => void;
   readonly commitIndexOf: (id: string) => number;
+  /** Whether followers delay elections for the leader's read leases. */
+  readonly hasLeases?: boolean;
 }
 
-interface HealableCluster<E extends ScheduledEnvelope> extends ScheduledCluster<E> {
-  /** From now on, delivers only the messages for which `delivers` returns true. */
-  connect(delivers: (way: { readonly from: string; readonly to: string }) => boolean): void;
-  disksAreFast: boolean;
-  run(ms: number): void;
-}
+type HealableCluster<E extends ScheduledEnvelope> = ScheduledCluster<E> &
+  SuspectingCluster & { disksAreFast: boolean };
 
 interface CountedSafety extends ScheduledSafety {
   readonly elections: number;
@@ -88,6 +87,10 @@ class CoreRun<E extends ScheduledEnvelope> {
   readonly #trace: Trace;
   readonly #core: readonly string[];
   readonly #receivesFromLost: boolean;
+  readonly #suspicions: Random;
+  /** The probability that a step ends with a node that suspects the leaders, usually wrongly. */
+  readonly #suspicionRate: number;
+  readonly #checksLeaderExit: boolean;
   #steps = 0;
 
   constructor(definition: CoreRunDefinition<E>, seed: string | number, { mode }: TargetOptions) {
@@ -108,6 +111,9 @@ class CoreRun<E extends ScheduledEnvelope> {
     const lost = mayLose ? integerBetween(random, 0, Math.ceil(size / 2) - 1) : 0;
     this.#core = cluster.voters.slice(lost);
     this.#receivesFromLost = random.next() < 0.5;
+    this.#suspicions = random.fork("suspicions");
+    this.#suspicionRate = pick(this.#suspicions, [0, 0, 0.01, 0.1]);
+    this.#checksLeaderExit = maySeparate && lost === 0 && size >= 3;
   }
 
   run(): TargetResult {
@@ -116,6 +122,7 @@ class CoreRun<E extends ScheduledEnvelope> {
     try {
       for (; this.#steps < STEPS; this.#steps++) this.#step();
       this.#heal();
+      if (this.#checksLeaderExit) this.#exitLeader();
     } catch (error) {
       failure = this.#explain(error);
     }
@@ -138,6 +145,21 @@ class CoreRun<E extends ScheduledEnvelope> {
     const id = this.#schedule.step();
     this.#parts.look?.(id);
     this.#parts.safety.check(id);
+    if (this.#suspicions.next() < this.#suspicionRate) this.#suspect(id);
+  }
+
+  #suspect(id: string): void {
+    const cluster: SuspectingCluster = this.#parts.cluster;
+    this.#trace.record(id, "suspects", cluster.leaders.join());
+    this.#trace.count("leader suspected");
+    for (const leader of cluster.leaders) cluster.act(id, (core) => core.suspect(leader));
+  }
+
+  #exitLeader(): void {
+    const { cluster, safety, hasLeases = false } = this.#parts;
+    checkLeaderExit(cluster, hasLeases, this.#suspicions);
+    // The checks must know of the new leader before they see its commits.
+    for (const id of [...cluster.leaders, ...cluster.voters]) safety.check(id);
   }
 
   /**

@@ -106,6 +106,40 @@ export function memberCases(started: (options: object) => Promise<Cluster>): voi
     });
   });
 
+  describe("a leader whose connections close", () => {
+    const TIMING = { electionTimeoutMs: 10_000, heartbeatMs: 1_000 };
+
+    it("is replaced within a heartbeat if it has exited, and forwarded commands follow", async () => {
+      const cluster = await started(TIMING);
+      await propose(cluster, "before");
+      const leader = await cluster.leader();
+      const follower = cluster.members.find((member) => member !== leader)!;
+      await leader.transport.stop();
+      const exitedMs = cluster.clock.now();
+      const outcome = follower.log.propose(new TextEncoder().encode("after"), { forward: true });
+      expect(await cluster.settled(outcome)).toMatchObject(COMMITTED);
+      expect(cluster.clock.now() - exitedMs).toBeLessThan(TIMING.heartbeatMs);
+      await cluster.stop();
+    });
+
+    it("stays the leader if they open again, at once or after a short partition", async () => {
+      const cluster = await started(TIMING);
+      await propose(cluster, "before");
+      const leader = await cluster.leader();
+      const { term } = leader.log.status();
+      for (const { name } of cluster.members) {
+        if (name !== leader.name) cluster.network.disconnect(name, leader.name);
+      }
+      await cluster.pass(2 * TIMING.heartbeatMs);
+      cluster.isolate(leader.name);
+      await cluster.pass(2 * TIMING.heartbeatMs);
+      cluster.heal();
+      await propose(cluster, "after");
+      for (const { log } of cluster.members) expect(log.status().term).toBe(term);
+      await cluster.stop();
+    });
+  });
+
   describe("a retry of a pending command", () => {
     it("waits for the existing log entry and gets its result", async () => {
       const cluster = await started({ electionTimeoutMs: 2_000 });

@@ -5,6 +5,7 @@ import {
   type ChangeEnd,
   type ConfirmedRead,
   type ConsensusCore,
+  EarlyElection,
   type Entry,
   isOfLaterEra,
   type LogPosition,
@@ -57,6 +58,7 @@ export interface LogReady extends AnyReady<Message, Write<LogRecord>> {
  */
 export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persisted> {
   readonly #member: Member;
+  readonly #earlyElection: EarlyElection;
   #role: Role;
   #deliveredUpTo: number;
   #confirmedReads: ConfirmedRead[] = [];
@@ -77,6 +79,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
       lead: (phase1) => this.#lead(phase1),
     });
     this.#role = new Follower(this.#member);
+    this.#earlyElection = new EarlyElection(this.#member);
     this.#catchUp = new CatchUpSender(this.#member);
     this.#deliveredUpTo = recovered.snapshot.index;
   }
@@ -122,7 +125,15 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   /** Advances time. Call it several times per heartbeat interval. */
   tick(elapsedMs: number): void {
     this.#member.persistence.tick(elapsedMs);
-    this.#role.tick(elapsedMs);
+    if (this.#earlyElection.tick(elapsedMs) && this.#member.canLead) this.#preVote();
+    else this.#role.tick(elapsedMs);
+  }
+
+  /** If `peer` is the leader, stops following it and campaigns without an election timeout. */
+  suspect(peer: string): void {
+    if (peer !== this.#member.leader || this.#leading) return;
+    this.#follow(undefined);
+    this.#earlyElection.start();
   }
 
   /**
@@ -364,6 +375,9 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
       decided <= acceptor.decided && !configurations.hasMemberSince(acceptor.decided + 1, from);
     const granted = round > promised.round && !this.#hasLiveLeader && !isBehind && !isRemoved;
     outbox.send(from, { type: "canvass-reply", round, granted, promised, life });
+    // Followers that lose their leader campaign together, and would split the vote.
+    const yields = granted && this.#role instanceof PreCandidate && from < this.#member.id;
+    if (yields) this.#follow(undefined);
     const knowsItIsRemoved = !configurations.hasMemberSince(decided + 1, from);
     if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);
   }

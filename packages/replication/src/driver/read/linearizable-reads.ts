@@ -57,6 +57,7 @@ export class LinearizableReads {
   }
 
   tick(nowMs: number): void {
+    if (this.#reads.size + this.#confirmed.length === 0) return;
     for (const read of this.#reads) {
       if (read.deadlineMs > nowMs) continue;
       this.forget(read);

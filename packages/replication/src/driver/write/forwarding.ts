@@ -50,6 +50,8 @@ interface Parts {
 export class Forwarding {
   readonly #parts: Parts;
   readonly #unsubscribe: Unsubscribe;
+  /** Functions that end the wait of a proposal before its next attempt. */
+  readonly #waiting = new Set<() => void>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -60,7 +62,8 @@ export class Forwarding {
 
   /**
    * Proposes locally, and forwards the command if another node is the leader. While no leader
-   * accepts it, which proves that it is not in the log, retries every heartbeat until the timeout.
+   * accepts it, which proves that it is not in the log, retries until the timeout: every heartbeat,
+   * and as soon as there is a new leader.
    */
   async propose<R extends Uint8Array | number>(
     command: LogCommand,
@@ -84,13 +87,25 @@ export class Forwarding {
         if (!isNotLeader(outcome)) return outcome;
       }
       if (clock.now() + heartbeatMs >= deadlineMs) return outcome;
-      await pause(clock, heartbeatMs, [signal]);
+      await this.#pause(signal);
       if (signal?.aborted) return outcome;
     }
   }
 
+  /** Called when this node has learned of a new leader. */
+  retryNow(): void {
+    for (const retry of this.#waiting) retry();
+  }
+
   stop(): void {
     this.#unsubscribe();
+  }
+
+  async #pause(signal: AbortSignal | undefined): Promise<void> {
+    let retry = (): void => {};
+    const isDue = new Promise<void>((resolve) => this.#waiting.add((retry = resolve)));
+    await pause(this.#parts.clock, this.#parts.heartbeatMs, [signal], isDue);
+    this.#waiting.delete(retry);
   }
 
   async #forward(
