@@ -17,21 +17,15 @@ import {
 import { countStoredOrders, FEATURES } from "@quorate/food-ordering";
 import { createPaxosLog, LogWalStorage } from "@quorate/paxos/log";
 import { createRaftNode, WalStorage } from "@quorate/raft";
-import {
-  createTcpTransport,
-  type TcpTransport,
-  type TcpTransportOptions,
-} from "@quorate/transport/tcp";
+import { createTcpTransport } from "@quorate/transport/tcp";
 import { loadRing, shardNames } from "./routing.ts";
 import { CARTS, type OrderSettings } from "./settings.ts";
 
-export const ORDER_NODE: NodeWiring<OrderSettings> = { createTransport, configure: orderNode };
-
-/** `options` has the node's name and address, its peers and, on several machines, its TLS files. */
-function createTransport(options: TcpTransportOptions): TcpTransport {
-  // Requests wait for a connection, so a restarted node must be reached again quickly.
-  return createTcpTransport({ ...options, reconnectBackoffMs: { min: 50, max: 200 } });
-}
+/** The transport gets the node's name and address, its peers and, on several machines, TLS files. */
+export const ORDER_NODE: NodeWiring<OrderSettings> = {
+  createTransport: createTcpTransport,
+  configure: orderNode,
+};
 
 /** Returns the options of a node whose shards hold orders. */
 export function orderNode(

@@ -15,21 +15,8 @@ import { ClusterError } from "../cluster-error.ts";
  */
 export type NodeAddresses = Readonly<Record<string, TcpAddress>>;
 
-/**
- * A short backoff, so that a restarted node is reached quickly. Connection attempts are cheap, and
- * requests wait for them.
- */
-const RECONNECT_BACKOFF_MS = {
-  min: 50,
-  max: 200,
-};
-
 /** Creates a transport without starting it. `options` has the names, addresses and TLS files. */
 export type CreateTransport = (options: TcpTransportOptions) => TcpTransport;
-
-function createDefaultTransport(options: TcpTransportOptions): TcpTransport {
-  return createTcpTransport({ reconnectBackoffMs: RECONNECT_BACKOFF_MS, ...options });
-}
 
 const LOOPBACK = "127.0.0.1";
 
@@ -63,7 +50,7 @@ export class KnownNodes<T extends PeerList = TcpTransport> {
    */
   static connect(
     options: TcpTransportOptions,
-    createTransport: CreateTransport = createDefaultTransport,
+    createTransport: CreateTransport = createTcpTransport,
   ): KnownNodes {
     const { listen } = options;
     const host =

@@ -64,7 +64,7 @@ export interface NodeOptions<C = unknown> extends NodeStart, OptionalParts {
    * @default Raft or Paxos, according to `replication`
    */
   readonly createLog?: (context: LogContext) => ShardNode;
-  /** Creates the node's transport. @default TCP with a short reconnect backoff */
+  /** Creates the node's transport. @default createTcpTransport */
   readonly createTransport?: CreateTransport | undefined;
 }
 

@@ -56,7 +56,7 @@ export interface TcpTransportOptions<
    * to `max`. Half of each delay is random. The time that a connection lasted counts towards the
    * next delay, so a lost connection is usually redialed at once. 1 ≤ min ≤ max.
    *
-   * @default { min: 50, max: 2_000 }
+   * @default { min: 50, max: 200 }
    */
   readonly reconnectBackoffMs?: { readonly min: number; readonly max: number };
   /**
@@ -122,7 +122,7 @@ export const TCP_OPTION_RULES: OptionRules<TcpTransportOptions> = {
 /** Checks what the rules cannot, and applies defaults. @throws {TransportError} `invalid-option`. */
 export function checkedTcpOptions(options: TcpTransportOptions<NetworkAddress>): CheckedTcpOptions {
   const { nodeId, listen, peers = {} } = options;
-  const { min, max } = options.reconnectBackoffMs ?? { min: 50, max: 2_000 };
+  const { min, max } = options.reconnectBackoffMs ?? { min: 50, max: 200 };
   validate.argument("reconnectBackoffMs.max", max, is.integer({ min }));
   if (listen && isClientId(nodeId)) {
     const message = `nodeId ${nodeId} is a client ID, so the listen option is not allowed`;

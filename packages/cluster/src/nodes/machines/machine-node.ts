@@ -37,7 +37,7 @@ export interface MachineNodeOptions<S = unknown, C = unknown> {
   readonly node: (start: NodeStart, settings: S) => NodeOptions<C>;
   /** Returns the stores to add to a cluster that was created with these settings. */
   readonly laterShards?: (settings: S) => readonly string[];
-  /** Creates the node's transport. @default TCP with a short reconnect backoff */
+  /** Creates the node's transport. @default createTcpTransport */
   readonly createTransport?: CreateTransport | undefined;
   /** Called when the node fails. It should exit the process, so that it is restarted. */
   readonly fail: (error: Error) => void;
