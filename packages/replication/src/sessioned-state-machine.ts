@@ -110,6 +110,14 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
   }
 
   /**
+   * Runs `run`, which calls `apply` without `upTo`, as one batch of a durable state. `run` returns
+   * the position that it has reached.
+   */
+  applyTogether(durable: DurableState, run: () => LogPosition): void {
+    durable.batch(() => this.#save(durable, run()));
+  }
+
+  /**
    * Same as `StateMachine.snapshot`. The sessions are captured by this call. Unless
    * `concurrentSnapshots` is true, do not call `apply` until the last chunk has been read.
    */

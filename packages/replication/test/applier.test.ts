@@ -37,14 +37,42 @@ function busyClock(): { readonly clock: VirtualClock; readonly busy: Clock } {
   return { clock, busy };
 }
 
+function inBackground(backlog: () => Promise<void> | undefined): Ledger {
+  const records = new Map<string, Uint8Array>();
+  const durable = {
+    backlog,
+    batch: <R>(run: () => R): R => run(),
+    get: (name: string) => records.get(name),
+    set: (name: string, value: Uint8Array) => records.set(name, value),
+    startingWith: () => [],
+  };
+  return Object.assign(new Ledger(), { durable });
+}
+
 const state = (): AsyncIterable<Uint8Array> => new SessionedStateMachine(new Ledger()).snapshot();
 
 describe("the applier", () => {
+  it("yields between the slow commands of a machine that commits in the background", async () => {
+    const { clock, busy } = busyClock();
+    const machine = inBackground(() => undefined);
+    const { applier: subject } = applier(busy, machine);
+    subject.apply(
+      11,
+      Array.from({ length: 100 }, () => noop),
+    );
+    expect(subject.last.index).toBeLessThan(40);
+    expect(new SessionedStateMachine(machine).position).toEqual(subject.last);
+    await clock.advance(10);
+    expect(new SessionedStateMachine(machine).position).toEqual({ index: 110, term: 1 });
+  });
+
   it("waits while a durable machine has a backlog", async () => {
     let drained = (): void => {};
     let backlog: Promise<void> | undefined = new Promise((resolve) => (drained = resolve));
-    const durable = { backlog: () => backlog, get: () => undefined };
-    const { applier: subject } = applier(undefined, Object.assign(new Ledger(), { durable }));
+    const { applier: subject } = applier(
+      undefined,
+      inBackground(() => backlog),
+    );
     subject.apply(11, [noop]);
     subject.apply(12, [noop]);
     expect(subject.last.index).toBe(10);

@@ -1,3 +1,4 @@
+import { ReplicationError } from "@quorate/replication";
 import { systemClock, type Timer } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { type RootDatabase, TransactionFlags } from "lmdb";
@@ -129,6 +130,6 @@ export class Commits {
   #fail(problem: string, cause: unknown): void {
     this.#timer?.cancel();
     const message = `the LMDB engine must be reopened, because ${problem}: ${messageOf(cause)}`;
-    this.#failure ??= new Error(message, { cause });
+    this.#failure ??= new ReplicationError("storage-failed", message, { cause });
   }
 }

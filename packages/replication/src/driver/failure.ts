@@ -19,7 +19,8 @@ export function failureOf(
   cause: unknown,
 ): ReplicationError {
   if (cause instanceof ReplicationError && SPECIFIC_CODES.includes(cause.code)) return cause;
-  return new ReplicationError(code, describeThrown(cause), { cause });
+  const isStorage = cause instanceof ReplicationError && cause.code === "storage-failed";
+  return new ReplicationError(isStorage ? cause.code : code, describeThrown(cause), { cause });
 }
 
 /** Emits a process warning for a node that failed while it had no `onFailure` listener. */

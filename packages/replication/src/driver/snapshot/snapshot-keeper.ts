@@ -330,7 +330,9 @@ export async function prepareRestore(
   await snapshot.close();
   // The snapshot holds only a position. The machine is complete if it missed no command before it.
   if (!isBehind || (log && hasNoCommands(log, held, position.index))) return undefined;
-  const reason = `the state machine's stored state ends at index ${held}, but the log starts later`;
+  const reason =
+    `the state machine's stored state ends at index ${held}, but the log starts later. ` +
+    "Put that state back, or replace the node like one that has lost its disk";
   throw new ReplicationError("damaged", reason);
 }
 

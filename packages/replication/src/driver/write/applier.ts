@@ -28,6 +28,11 @@ interface QueuedEntries {
 const TURN_MS = 10;
 /** Number of entries applied between two checks of the clock. */
 const SLICE_ENTRIES = 256;
+/**
+ * The same for a machine that commits in the background. One of its commands can read thousands of
+ * records from disk, and its slices share one batch, so short ones cost little.
+ */
+const BACKGROUND_SLICE_ENTRIES = 2;
 /** A pause for a snapshot is reported by `explain` once it has lasted this long. */
 const LONG_PAUSE_MS = 1_000;
 /** Smaller snapshot chunks are combined into blocks of this size, to save disk writes. */
@@ -170,21 +175,28 @@ export class Applier {
 
   #work(): void {
     if (this.#stopped || this.isRestoring || this.#pause || this.#nextTurn) return;
-    const endsAtMs = this.#clock.now() + TURN_MS;
     const { durable } = this.#machine.machine;
-    for (let next = this.#queue[0]; next; next = this.#queue[0]) {
-      const backlog = durable?.backlog?.();
-      if (backlog || this.#clock.now() >= endsAtMs) {
-        this.#continueAfter(backlog);
-        break;
-      }
+    const backlog = durable?.backlog?.();
+    if (!durable?.backlog) {
+      this.#applyTurn(SLICE_ENTRIES, true);
+    } else if (!backlog && this.#queue.length > 0) {
+      this.#machine.applyTogether(durable, () => this.#applyTurn(BACKGROUND_SLICE_ENTRIES, false));
+    }
+    if (this.#queue.length > 0) this.#continueAfter(backlog);
+    this.#events.caughtUp();
+  }
+
+  /** Applies queued entries for up to `TURN_MS`, and returns the position that it has reached. */
+  #applyTurn(sliceEntries: number, savesEach: boolean): LogPosition {
+    const endsAtMs = this.#clock.now() + TURN_MS;
+    for (let next = this.#queue[0]; next && this.#clock.now() < endsAtMs; next = this.#queue[0]) {
       const { firstIndex, entries, at } = next;
-      next.at += SLICE_ENTRIES;
+      next.at += sliceEntries;
       if (next.at >= entries.length) this.#queue.shift();
       const isWhole = at === 0 && next.at >= entries.length;
-      this.#apply(firstIndex + at, isWhole ? entries : entries.slice(at, next.at));
+      this.#apply(firstIndex + at, isWhole ? entries : entries.slice(at, next.at), savesEach);
     }
-    this.#events.caughtUp();
+    return this.#last;
   }
 
   /** Continues when `backlog` has settled or, without one, in the next turn of the event loop. */
@@ -206,7 +218,7 @@ export class Applier {
     }
   }
 
-  #apply(firstIndex: number, entries: readonly Entry[]): void {
+  #apply(firstIndex: number, entries: readonly Entry[], saves: boolean): void {
     const commands: Committed[] = [];
     const terms: number[] = [];
     const { index } = this.#last;
@@ -225,7 +237,8 @@ export class Applier {
       terms.push(entry.term);
     }
     const last = { index: firstIndex + entries.length - 1, term: entries.at(-1)!.term };
-    const results = commands.length > 0 ? this.#machine.apply(commands, last) : [];
+    const results =
+      commands.length > 0 ? this.#machine.apply(commands, saves ? last : undefined) : [];
     this.#last = last;
     for (let at = 0; at < results.length; at++) {
       this.#events.applied(commands[at]!.index, terms[at]!, results[at]!);
