@@ -86,7 +86,7 @@ export class CallQueue {
       readiness.requireRunning();
       this.#calls++;
       const copier = new ValueCopier();
-      const args = given.map((arg, at) => copier.copy(arg, `${action}(): arguments[${at}]`));
+      const args = given.map((arg, at) => copier.copy(arg, () => `${action}(): arguments[${at}]`));
       const bytes = copier.bytes + action.length + 10;
       const isFull = this.#pendingBytes + bytes > MAX_PENDING_BYTES && this.#pendingCalls > 0;
       if (isFull || this.#pendingCalls >= MAX_PENDING_CALLS) {

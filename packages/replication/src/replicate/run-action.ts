@@ -50,7 +50,8 @@ export function runAction(
   }
   if (!wantsResult) return result;
   try {
-    return { ...result, value: transaction.detach(result.value) };
+    const { value, digest, effect } = result;
+    return { threw: false, value: transaction.detach(value), digest, effect };
   } catch (cause) {
     const message = "the action was applied, but its result could not be copied";
     const error = new ReplicationError("outcome-unknown", message, { cause });

@@ -142,7 +142,10 @@ class HashedWrites implements Writes {
   adopt(value: unknown, key: unknown): unknown {
     this.record(key);
     this.#copier ??= new ValueCopier({ keep: (object) => this.#existing(object) });
-    const copy = this.#copier.copy(value, `the value written to ${JSON.stringify(String(key))}`);
+    const copy = this.#copier.copy(
+      value,
+      () => `the value written to ${JSON.stringify(String(key))}`,
+    );
     this.record(this.#copier.digest);
     return copy;
   }

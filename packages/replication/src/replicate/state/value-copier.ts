@@ -49,10 +49,10 @@ export class ValueCopier {
   }
 
   /**
-   * @param name Describes `value` in an error message.
+   * @param name Describes `value` in an error message. A function is called only for an error.
    * @throws {ReplicationError} `not-storable`.
    */
-  copy<T>(value: T, name: string): T {
+  copy<T>(value: T, name: string | (() => string)): T {
     const copy = this.#start(value, undefined, name);
     for (let next = this.#unfilled.pop(); next; next = this.#unfilled.pop()) this.#fill(next);
     return copy as T;
@@ -171,5 +171,5 @@ function pathOf(parent: Unfilled | undefined, key: unknown): string {
     path = (isName ? `.${String(step)}` : `[${quoted}]`) + path;
     step = container.key;
   }
-  return String(step) + path;
+  return String(typeof step === "function" ? step() : step) + path;
 }
