@@ -24,7 +24,8 @@ export const PUBLISHED_CASES: Readonly<Record<string, readonly PublishedCase[]>>
   raft: [
     { prefix: "replicate(), 1,000 calls" },
     { prefix: "replicate(), 1 call" },
-    { prefix: "failover" },
+    { prefix: "failover after the leader's process is killed", name: "Quorate's Raft" },
+    { prefix: "failover after the leader's process is frozen", name: "Quorate's Raft" },
   ],
   paxos: [
     { prefix: "log: commits", ...PAXOS_LOG },
