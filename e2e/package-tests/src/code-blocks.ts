@@ -35,3 +35,8 @@ export function examplesIn(markdown: string): readonly Example[] {
 export function withScopedNames(code: string): string {
   return code.replaceAll(/(["'])quorate\//g, "$1@quorate/");
 }
+
+/** The same code for an app with the all-in-one package, in which `@quorate/raft` is `quorate/raft`. */
+export function withAllInOneNames(example: Example): Example {
+  return { ...example, code: example.code.replaceAll(/(["'])@quorate\//g, "$1quorate/") };
+}

@@ -9,13 +9,13 @@ import { ROOT } from "@quorate/packaging/workspace";
 export const EXAMPLE_TIMEOUT_MS = 60_000;
 
 /**
- * Creates a directory in which `quorate/raft` and the libraries of the examples are found, as in an
- * app that has installed them. The packages are those of `pnpm build`. The caller removes it.
+ * Creates a directory in which `quorate/raft`, `@quorate/raft` and the libraries of the examples are
+ * found, as in an app that has installed them. The packages are those of `pnpm build`. The caller removes it.
  */
 export async function createExampleDirectory(): Promise<string> {
   // Git ignores it; a directory with a package.json of its own would not see `quorate`.
   const directory = await mkdtemp(join(ROOT, "tools/.example-"));
-  for (const name of EXAMPLE_LIBRARIES) {
+  for (const name of ["@quorate", ...EXAMPLE_LIBRARIES]) {
     const link = join(directory, "node_modules", name);
     await mkdir(dirname(link), { recursive: true });
     await symlink(join(import.meta.dirname, "../node_modules", name), link, "junction");

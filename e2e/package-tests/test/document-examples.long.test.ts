@@ -7,12 +7,21 @@ import { documents } from "../src/documents.ts";
 import { createExampleDirectory, EXAMPLE_TIMEOUT_MS, runExample } from "../src/run-example.ts";
 import { checkStrictTypes } from "../src/strict-types.ts";
 import { instructionsIn } from "../src/tutorial.ts";
-import { ROOT } from "@quorate/packaging/workspace";
+import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
 const examples = documents().flatMap((path) =>
   examplesIn(readFileSync(path, "utf8")).map((example, index) => {
     return [relative(ROOT, path), index + 1, example];
   }),
+);
+
+it.each(publicPackages())(
+  "the README of $name starts with TypeScript for the package alone",
+  ({ folder }) => {
+    const readme = readFileSync(join(folder, "README.md"), "utf8");
+    expect(examplesIn(readme)[0].language).toBe("ts");
+    expect(readme).not.toContain('from "quorate/');
+  },
 );
 
 describe.concurrent("an example in the documents", () => {
@@ -27,7 +36,7 @@ describe.concurrent("an example in the documents", () => {
 });
 
 it(
-  "the cluster's README and the tutorial are strict TypeScript",
+  "the TypeScript examples and the tutorial pass the strict type check",
   { timeout: 2 * EXAMPLE_TIMEOUT_MS },
   async () => {
     const directory = await createExampleDirectory();
@@ -37,8 +46,10 @@ it(
     const files = instructionsIn(pages.map(read).join("\n")).filter(({ kind }) => kind === "save");
     expect(files.map(({ name }) => name)).toContain("app.ts");
     for (const { name, content } of files) await writeFile(join(directory, name), content);
-    const [{ code }] = examplesIn(read("packages/cluster/README.md"));
-    await writeFile(join(directory, "hotel.ts"), code);
+    for (const [path, number, { code, language }] of examples) {
+      const name = `${path.replaceAll(/\W/g, "-")}-${number}.ts`;
+      if (language === "ts") await writeFile(join(directory, name), code);
+    }
 
     const checked = await checkStrictTypes(directory);
     expect(checked.exitCode, checked.report).toBe(0);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { packAllInOne } from "../src/all-in-one.ts";
-import { examplesIn } from "../src/code-blocks.ts";
+import { examplesIn, withAllInOneNames } from "../src/code-blocks.ts";
 import { InstalledApp } from "../src/installed-app.ts";
 import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
@@ -46,7 +46,8 @@ describe("all packages as one, installed by npm from a git URL", () => {
     { timeout: TIMEOUT_MS },
     async (source) => {
       const [example] = examplesIn(readFileSync(join(ROOT, source, "README.md"), "utf8"));
-      const ran = await app.example(example.code, example.language);
+      const { code, language } = withAllInOneNames(example);
+      const ran = await app.example(code, language);
       expect(ran.exitCode, ran.report).toBe(0);
       expect(ran.stdout).not.toBe("");
     },

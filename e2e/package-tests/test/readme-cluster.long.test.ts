@@ -1,10 +1,11 @@
 import { fork, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { ROOT } from "@quorate/packaging/workspace";
 import { freePort } from "@quorate/servers";
+import { transform } from "esbuild";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { examplesIn } from "../src/code-blocks.ts";
 import { createExampleDirectory } from "../src/run-example.ts";
@@ -36,11 +37,11 @@ test.each(["raft", "paxos"])(
   "%s: the README's example applies each purchase once through kills, a join and a leave",
   { timeout: 240_000 },
   async (name) => {
-    // Inside the repository, "quorate/…" resolves to the built package.
-    const cwd = mkdtempSync(join(ROOT, "tools/.example-"));
+    const cwd = await createExampleDirectory();
     const [{ code }] = examplesIn(readFileSync(join(ROOT, "packages", name, "README.md"), "utf8"));
     expect(code.split("\n").length).toBeLessThanOrEqual(25);
-    const program = code.replace("soup: 100", `soup: ${STOCK}`) + DRIVER;
+    const { code: javascript } = await transform(code, { loader: "ts" });
+    const program = javascript.replace("soup: 100", `soup: ${STOCK}`) + DRIVER;
     writeFileSync(join(cwd, "voter.mjs"), program);
     writeFileSync(join(cwd, "joiner.mjs"), program.replace("  peers,", "  join: peers,"));
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { publicPackages, withDependencies } from "@quorate/packaging/workspace";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { examplesIn, withScopedNames } from "../src/code-blocks.ts";
+import { examplesIn } from "../src/code-blocks.ts";
 import { InstalledApp } from "../src/installed-app.ts";
 import { startRegistry } from "../src/loopback-registry.ts";
 import { WorkspaceCopy } from "../src/workspace-copy.ts";
@@ -76,7 +76,7 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
       join(app.folder, "node_modules/@quorate", name, "README.md"),
       "utf8",
     );
-    await expectExampleToRun(app, examplesIn(withScopedNames(readme))[0]);
+    await expectExampleToRun(app, examplesIn(readme)[0]);
   });
 
   it("writes to the directory of --out", async () => {

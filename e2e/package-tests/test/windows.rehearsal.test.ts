@@ -6,7 +6,7 @@ import { publicPackages } from "@quorate/packaging/workspace";
 import { hasProgram, PEERS } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { packAllInOne } from "../src/all-in-one.ts";
-import { examplesIn } from "../src/code-blocks.ts";
+import { examplesIn, withAllInOneNames } from "../src/code-blocks.ts";
 import { ownPort, run } from "../src/command.ts";
 import { InstalledApp } from "../src/installed-app.ts";
 
@@ -60,7 +60,8 @@ describe.runIf(hasWine)("Node.js for Windows, under Wine", { timeout: TIMEOUT_MS
   });
 
   it.each(publicPackages())("runs the first example of $name", async ({ folder }) => {
-    await app.saveExample(examplesIn(readFileSync(join(folder, "README.md"), "utf8"))[0]);
+    const [example] = examplesIn(readFileSync(join(folder, "README.md"), "utf8"));
+    await app.saveExample(withAllInOneNames(example));
     expect(await expectSuccess("example.mjs")).not.toBe("");
   });
 
