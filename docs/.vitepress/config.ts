@@ -29,6 +29,8 @@ const REFERENCE = readdirSync(join(REPOSITORY, "docs/reference"))
 /** In reading order. */
 const CLUSTER_PAGES = ["cluster-declare", "cluster-requests", "cluster-deploy", "cluster-operate"];
 
+const UNSEARCHED = /^design\/|DESIGN\.md$|upgrading\.md$/;
+
 /** API pages are static files, so links to them must bypass the VitePress router. */
 const STATIC_PAGE = { target: "_self" };
 
@@ -69,7 +71,23 @@ export default defineConfig({
     },
   },
   themeConfig: {
-    search: { provider: "local" },
+    search: {
+      provider: "local",
+      options: {
+        // Designs and upgrade steps mention every topic, but are not how a user gets a task done.
+        _render: (source, page, markdown) =>
+          UNSEARCHED.test(page.relativePath) ? "" : markdown.render(source, page),
+        miniSearch: {
+          options: {
+            // This function is sent to the browser as text, so it must use nothing outside itself.
+            processTerm: (term: string) =>
+              /^(an?|are|can|do|does|for|how|i|in|is|my|of|on|the|to|what|why|with)$/i.test(term)
+                ? null
+                : term.toLowerCase(),
+          },
+        },
+      },
+    },
     nav: [
       { text: "Getting started", link: "/getting-started" },
       { text: "Tutorial", link: "/build-your-own-cluster" },
@@ -78,6 +96,7 @@ export default defineConfig({
       { text: "API", link: "/api/index.html", ...STATIC_PAGE },
     ],
     sidebar: [
+      { text: "Packages", items: HEADLINE_PACKAGES.map(pagesOf) },
       {
         text: "Guides",
         items: [
@@ -112,7 +131,6 @@ export default defineConfig({
         text: "Run a service",
         items: CLUSTER_PAGES.map((page) => ({ text: titleOf(page), link: `/reference/${page}` })),
       },
-      { text: "Headline packages", items: HEADLINE_PACKAGES.map(pagesOf) },
       { text: "Supporting packages", items: SUPPORTING_PACKAGES.map(pagesOf) },
       {
         text: "How Quorate is tested",
