@@ -11,8 +11,8 @@ import { Validator } from "@quorate/runtime/options";
  * - `not-running`: no cluster responds at the given address.
  * - `bad-input`: input data is invalid. The message says where.
  * - `node-failed`: a process could not start, or exited. The message includes its exit reason.
- * - `not-ready`: no leader was elected or replicas did not catch up in time, or the membership
- *   cannot be changed now.
+ * - `not-ready`: no leader was elected or replicas did not catch up in time, the membership
+ *   cannot be changed now, or no ports are free.
  */
 export type ClusterErrorCode =
   | "invalid-option"

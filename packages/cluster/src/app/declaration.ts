@@ -17,7 +17,8 @@ import type { StartOptions } from "./local-cluster.ts";
 
 /**
  * The stores, services and background processes of a cluster. Every process of the cluster
- * evaluates the same declaration and runs only its own part.
+ * evaluates the same declaration and runs only its own part. Names consist of lowercase letters,
+ * digits and hyphens.
  */
 export interface ClusterDeclaration<
   Store extends string = string,
@@ -76,7 +77,7 @@ export type ConfigureNode<Settings> = (start: NodeStart, settings: Settings) => 
 
 /** Options that services and background processes have in common. */
 export interface InstanceOptions {
-  /** Number of processes on a single machine. @default 2 for a service, 1 otherwise */
+  /** Number of processes on a single machine, at most 64. @default 2 for a service, 1 otherwise */
   readonly instances?: number;
   /** Names the instances on a single machine, counted from 1. @default "NAME-1", "NAME-2", ... */
   readonly id?: (number: number) => string;
@@ -112,7 +113,10 @@ export interface ServiceDeclaration<
    * @default false
    */
   readonly isPublic?: boolean;
-  /** Instead of `fetch`: JSON routes by method and path, such as `PUT /rooms/:room`. */
+  /**
+   * Instead of `fetch`: JSON routes by method and path, such as `PUT /rooms/:room`. If there is a
+   * `GET /health/ready`, the gateway uses it as the health check.
+   */
   readonly routes?: Readonly<Record<string, Route<Store, Settings>>>;
   /**
    * Called in each instance before it accepts requests, and again after a restore. The routes that
@@ -149,6 +153,11 @@ export interface StartedService {
 export type Route<Store extends string = string, Settings extends object = object> =
   | RouteHandler<Store, Settings>
   | {
+      /**
+       * JSON Schemas (draft 7 or 2020-12) for `params`, `query`, `headers` and `body`. A violation
+       * gets 400. Defaults are applied, and the strings of the first three are converted to the
+       * declared types.
+       */
       readonly schemas?: ApiRoute["schemas"];
       readonly handle: RouteHandler<Store, Settings>;
       /**
@@ -165,7 +174,10 @@ export interface RouteRequest extends Omit<Parameters<ApiRoute["handle"]>[0], "p
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** Handles a validated request. Build the response with `respond`, `problem` or `uncommitted`. */
+/**
+ * Handles a validated request. Build the response with `respond`, `problem` or `uncommitted`. A
+ * thrown error, such as that of `committed`, is converted as by `errorResponse`.
+ */
 export type RouteHandler<Store extends string = string, Settings extends object = object> = (
   request: RouteRequest,
   context: ProcessContext<Store, Settings>,
@@ -199,7 +211,7 @@ export interface ProcessContext<
   readonly directory: string;
   /** @deprecated Use `directory`. */
   readonly folder: string;
-  /** A client for each declared store. */
+  /** A client for each declared store. Operations time out after 5 s. */
   readonly stores: Readonly<Record<Store, ExtendedKvClient>>;
   /** Locks shared by the whole cluster. They are stored in the coordination store. */
   readonly locks: Locks;

@@ -50,7 +50,7 @@ export interface StartOptions {
   readonly at?: number | undefined;
   /** Limits the requests of each client. @default no limit */
   readonly rateLimit?: RateLimitOptions | undefined;
-  /** Adds dashboard buttons that kill, pause and cut off processes. @default false */
+  /** Adds dashboard buttons that kill, pause and cut off processes. Not for production. @default false */
   readonly isDemo?: boolean | undefined;
   /** Aborting it before `start` resolves stops all processes, and rejects with its reason. */
   readonly signal?: AbortSignal | undefined;
