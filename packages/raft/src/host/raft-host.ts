@@ -163,6 +163,9 @@ export class RaftHost implements AsyncDisposable {
    * Creates this process's node of a group. Call `start` to join the group. A group has one node at
    * a time: creating another stops an earlier one that has not started yet.
    *
+   * A group's name is also a directory name. On a file system that ignores case, a group whose name
+   * differs from another's only in case fails to start with `invalid-option`.
+   *
    * @throws {ReplicationError} `invalid-option`, also if the group has a running node; `stopped`.
    */
   createNode<S extends StateMachine>(options: HostedNodeOptions, machine: S): RaftNode<S> {
