@@ -5,27 +5,37 @@ import { messageOf, Validator } from "@quorate/runtime/options";
  * The codes of a `ReplicationError`:
  *
  * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
- * - `unavailable`: no quorum responded in time to confirm a read. Nothing was changed.
- * - `stopped`: the node was stopped, or has not been started.
- * - `corrupt`: a log entry, a snapshot or a message could not be decoded.
+ *   Also thrown if an action returns a promise or calls `node.actions`.
+ * - `unavailable`: no leader or quorum responded in time, too many reads are waiting, or the node
+ *   is not ready or awaits a migration. Nothing was changed, so it is safe to retry.
+ * - `stopped`: the node was stopped, or has not been started. If it failed, `cause` has the reason.
+ * - `corrupt`: a log entry, a snapshot, a backup or a message could not be decoded. If it is the
+ *   node's own data, stop the node, keep the data and report the error.
  * - `wrong-directory`: the data belongs to another node or another cluster, or the cluster was
- *   recovered without this node.
+ *   recovered without this node. Give each node its own directory, and an empty one after a
+ *   recovery. Raft and Paxos also throw it if the directory was created with other `voters`.
  * - `data-lost`: the node was a member before, but its directory no longer has that data. It must
- *   not vote. The message explains how to continue.
- * - `damaged`: a file is corrupt, and `cause` gives the location. Nothing was changed.
+ *   not vote. Mount its original disk, or replace the node as the message explains.
+ * - `damaged`: a file is corrupt, and `cause` gives the location. Nothing was changed. Keep the
+ *   files, and replace the node.
  * - `storage-failed`: a write failed. The node has stopped, unless `takeSnapshot` threw this error.
+ *   Check the disk, then restart the process.
  * - `state-machine-failed`: the state machine's `snapshot` or `restore` failed. The node has
- *   stopped.
+ *   stopped. Fix the state machine.
  * - `invariant-broken`: the state machine's `apply` threw or returned invalid results, or the
- *   algorithm violated an invariant. The node has stopped.
+ *   algorithm violated an invariant. The node has stopped. If the message names `apply()`, fix the
+ *   state machine. Otherwise keep the data and report the error.
  * - `outcome-unknown`: the action or membership change may have been applied, or may still be.
  *
  * Only `replicate()` uses these:
  *
  * - `not-storable`: an argument or a written value cannot be replicated. The message gives its
  *   path.
- * - `too-large`, `overloaded`: the call exceeds a limit, and was not applied.
- * - `out-of-sync`: this replica's state differs from that of the others.
+ * - `too-large`: the arguments exceed `log.maxCommandBytes`. The call was not applied.
+ * - `overloaded`: 100,000 calls or about 64 MiB of arguments are pending on this node. The call was
+ *   not applied.
+ * - `out-of-sync`: this replica's state differs from that of the others, or no running replica has
+ *   a trusted state.
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.
  * - `not-empty`: a backup cannot be restored into a cluster that has been used.
  */

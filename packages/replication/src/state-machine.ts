@@ -39,6 +39,10 @@ export interface StateMachine {
    * Replaces the state with a snapshot from this node or another. The bytes are those that
    * `snapshot` produced, but **chunk boundaries are not preserved**. Read all chunks before
    * replacing the state. If `chunks` throws, keep the old state and let the error propagate.
+   *
+   * A failure stops the node, or rejects `start()`, with `state-machine-failed`. At startup, one of
+   * Quorate's own errors, such as a `KvError`, is passed on unchanged. Unread bytes cause the
+   * process warning `QUORATE_SNAPSHOT_UNREAD`.
    */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }

@@ -78,7 +78,7 @@ export interface NodeOptions {
   readonly catchUpBytes?: number;
   /**
    * Rate limit for all the snapshots that a node sends, which leaves disk and network capacity for
-   * other work.
+   * other work. Set it far above the write rate, or a follower never catches up.
    *
    * @default no limit
    */

@@ -52,6 +52,12 @@ export interface ReconfigurableNode<
    *
    * The change is rejected with `overloaded` while another change is in progress, and with
    * `no-quorum` if a quorum of the new voters does not respond within an election timeout.
+   * `wrong-cluster` means that a new node has another cluster's data: move that data aside, since
+   * it may be the only copy. If a new voter does not catch up within `timeoutMs`, the outcome is
+   * `unknown`.
+   *
+   * `addLearner` does not wait for the learner. `voters` promotes the learners that it lists, and
+   * other learners stay.
    *
    * @returns An outcome whose result lists the voters after the change.
    * @throws {ReplicationError} `invalid-option` if the change is malformed, leaves no voter,

@@ -27,7 +27,8 @@ export interface MemberOptions {
   readonly directory: string;
   /**
    * Address to listen on. Port 0 picks a free port at the first start and reuses it afterwards.
-   * Without `listen`, the node runs alone and no other node can ever join it.
+   * Without `listen`, the node runs alone and no other node can ever join it. Port 0 cannot be
+   * combined with `peers` or `advertise`.
    */
   readonly listen?: NetworkAddress | undefined;
   /**
@@ -44,8 +45,8 @@ export interface MemberOptions {
    */
   readonly peers?: readonly NetworkAddress[] | undefined;
   /**
-   * With `false`, a majority of `peers` creates a cluster. Use it only for a first start: a majority
-   * that has lost its disks would start again with an empty state.
+   * With `false`, a majority of `peers` creates a cluster. Use it only for a first start: a
+   * majority that has lost its disks would start again with an empty state.
    *
    * @default true
    */

@@ -71,8 +71,10 @@ const POLL_MS = 1_000;
  * directory.
  *
  * @throws {ReplicationError} `invalid-option`; `wrong-directory` if the data belongs to another
- * address or algorithm, or to a removed node; `unavailable` if a join times out; `damaged`,
- * `data-lost`.
+ * address or algorithm, to a removed node, or to a node of the low-level API; `unavailable` if a
+ * join times out; `outcome-unknown` if it may still take effect; `damaged`; `data-lost`.
+ * `invalid-option` also means that the peers disagree about their list, or that the cluster runs
+ * another algorithm.
  * @throws {TransportError} `address-in-use`; `refused` if the nodes in `join` reject the handshake.
  * @throws {FileSystemError} `in-use` if another node is using the directory.
  */

@@ -9,7 +9,8 @@ import { isObject, kindOf } from "./state/value-kind.ts";
 export interface ActionContext {
   /**
    * The time of the call, in milliseconds since 1970, from the clock of the node that made it,
-   * unless the other nodes disagree. Only `repair()` can decrease it. Use it instead of `Date.now()`.
+   * unless the other nodes disagree. Only `repair()` can decrease it. Use it instead of
+   * `Date.now()`.
    */
   readonly now: number;
   /** Returns a number that is at least 0 and less than 1. Not fit for secrets. */
@@ -40,7 +41,11 @@ export type ActionCalls<A> = {
 
 /** The state and the code that changes it. Every node of a cluster is given the same definition. */
 export interface Definition<State extends object, A extends Actions<State>> {
-  /** The state of a new cluster. It is copied, and is ignored once the cluster has a state. */
+  /**
+   * The state of a new cluster: an object, array, Map or Set. It is copied, and is ignored once the
+   * cluster has a state. A new cluster adopts that of an arbitrary node, and a node with a
+   * different one emits the warning `QUORATE_STATE_DIFFERS`.
+   */
   readonly state: State;
   readonly actions: A;
   /**
@@ -51,8 +56,8 @@ export interface Definition<State extends object, A extends Actions<State>> {
   readonly version?: number | undefined;
   /**
    * Converts a state of an earlier version and returns the result. Once a majority of the voters
-   * have the new `version`, it runs on one node, and all replicas receive the result. Nodes that are
-   * upgraded before then run it as a trial, so it should have no side effects.
+   * have the new `version`, it runs on one node, and all replicas receive the result. Nodes that
+   * are upgraded before then run it as a trial, so it should have no side effects.
    */
   readonly migrate?: ((state: any, fromVersion: number) => NoInfer<State>) | undefined;
 }

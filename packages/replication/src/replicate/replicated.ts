@@ -34,7 +34,10 @@ export interface Replicated<State, A> extends AsyncDisposable {
   readLocal<Result>(query: (state: State) => Result): Result;
   /** Resolves once a majority is reachable and this node can serve. Calls and reads wait anyway. */
   ready(options?: WaitOptions): Promise<void>;
-  /** Subscribes to changes of this node's state. The listener can use `readLocal`. */
+  /**
+   * Subscribes to changes of this node's state. Several changes may share one call. The listener
+   * can use `readLocal`.
+   */
   onChange(listener: (change: StateChange) => void): () => void;
   /**
    * Subscribes to changes of the leader. `leader` is an address, or `undefined` during elections.
@@ -48,8 +51,9 @@ export interface Replicated<State, A> extends AsyncDisposable {
   onError(listener: (error: ReplicationError) => void): () => void;
   status(): ReplicatedStatus;
   /**
-   * For an orchestrator's probes. `isCaughtUp` is false while this replica is out of sync or its
-   * migration fails. During a change of `version`, it is also true on nodes that cannot serve.
+   * For an orchestrator's probes. `isCaughtUp` is false while this replica is out of sync, if its
+   * migration fails, and if the node started with code older than the state. During a change of
+   * `version`, it is also true on nodes that cannot serve.
    */
   health(): MemberHealth;
   metrics(): ReplicatedMetrics;
@@ -69,6 +73,8 @@ export interface Replicated<State, A> extends AsyncDisposable {
   backup(path: string): Promise<void>;
   /**
    * Verifies a backup, migrates it if it is older, and makes it the state of this cluster.
+   *
+   * It is safe to retry after `unavailable` or `outcome-unknown`.
    *
    * @throws {ReplicationError} `not-empty` if the cluster has applied a call or restored a backup;
    * `corrupt`, `version-mismatch`, `unavailable`, `outcome-unknown`, `stopped`.
