@@ -11,10 +11,12 @@ import { Validator } from "@quorate/runtime/options";
  * - `stopped`: the node was stopped, or failed (see `cause`). Proposals in flight may still take
  *   effect.
  * - `wrong-directory`: the data belongs to another node or another cluster.
- * - `damaged`: a file is corrupt or incomplete. Nothing was changed.
+ * - `damaged`: a file is corrupt or incomplete. Nothing was changed. Keep the files.
  * - `storage-failed`: a disk operation failed. The node has stopped; create a new one to resume.
- * - `invariant-broken`: an internal invariant was violated. The node has stopped.
- * - `malformed`: a message or record cannot be decoded by this version.
+ * - `invariant-broken`: an internal invariant was violated. The node has stopped. Report it, with
+ *   the data.
+ * - `malformed`: a message or record cannot be decoded by this version. Malformed messages are only
+ *   counted, in `metrics()`.
  */
 export type PaxosErrorCode =
   | "invalid-option"

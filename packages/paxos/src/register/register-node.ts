@@ -98,6 +98,9 @@ export interface RegisterNode extends AsyncDisposable {
    * unreachable, because the change would stop the cluster. After `unknown`, the cluster uses the
    * old members, or both sets, until any node calls this method again.
    *
+   * The call retries an unreachable new member until its timeout, and `explain()` names that node.
+   * The old and new members together must be at most 31.
+   *
    * @throws {PaxosError} `invalid-option`, `not-started`, or `wrong-directory` if a new member has
    *   the data of another cluster.
    */

@@ -6,8 +6,9 @@ import { validate } from "../paxos-error.ts";
 /** Options for `createRegisterNode`. */
 export interface RegisterOptions {
   /**
-   * The initial acceptors, the same on all nodes. Every operation needs a majority of them. Use
-   * `changeMembers` to change them later. A node that is not a member still serves operations.
+   * The initial acceptors, at most 31 and the same on all nodes. Every operation needs a majority
+   * of them. Use `changeMembers` to change them later. A node that is not a member still serves
+   * operations.
    */
   readonly members: readonly string[];
   /** Data directory. Each node needs its own; it is created if missing. */
@@ -50,7 +51,11 @@ export interface RegisterOptions {
   readonly maxBackoffMs?: number;
   /** Delay before a deleted key is garbage-collected on all members, in ms. @default 1_000 */
   readonly collectAfterMs?: number;
-  /** Maximum size of a key in UTF-8, at most 4,096. @default 1_024 */
+  /**
+   * Maximum size of a key in UTF-8, at most 4,096. A longer key throws `invalid-option`.
+   *
+   * @default 1_024
+   */
   readonly maxKeyBytes?: number;
   /**
    * Maximum size of a value. At most 60 MiB, and at least 8 KiB below the transport's
