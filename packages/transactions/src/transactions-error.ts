@@ -5,12 +5,12 @@ import { Validator } from "@quorate/runtime/options";
  * - `invalid-option`: an option or argument has the wrong type or value.
  * - `unsuitable`: a server's settings, version or schema do not allow the operation. The message
  *   says what to change.
- * - `over`: a transaction's handle was used after the transaction had finished.
+ * - `over`: a transaction's handle was used after the transaction had finished or timed out.
  * - `refused`: a service rejected an action, for the reason in the message.
  * - `unavailable`: the decision store or a participant failed or did not respond in time.
  * - `conflict`: the transaction collided with another one and can be run again.
- * - `saga-stuck`: a saga cannot continue, because its steps have changed or it needs a result that
- *   could not be stored. It stays open.
+ * - `saga-stuck`: a saga cannot continue, because its steps have changed, a step keeps crashing its
+ *   process, or it needs a result that could not be stored. It stays open.
  * - `saga-abandoned`: an operator ended the saga without finishing or compensating it.
  */
 export type TransactionsErrorCode =

@@ -46,20 +46,21 @@ export interface TransactionsOptions<P extends Participants> {
   readonly keepMs?: number | undefined;
   /**
    * Timeout for each of the coordinator's own calls, such as prepare, commit and writing the
-   * decision. Also the time for which `stop` waits.
+   * decision. Also the time for which `stop` waits. Raise it for slow deferred constraints.
    *
    * @default 10_000
    */
   readonly callTimeoutMs?: number | undefined;
   /**
-   * Default of the `retries` option of `run`.
+   * Default of the `retries` option of `run`. At most 1,000.
    *
    * @default 0
    */
   readonly retries?: number | undefined;
   /**
    * While retries remain, a transaction is treated as deadlocked when it waits this long for one
-   * participant while it holds locks in a participant that is listed later. Doubles with each retry.
+   * participant while it holds locks in a participant that is listed later. Doubles with each retry
+   * and does not apply to the last, so a query that is merely slow still completes.
    *
    * @default 1_000
    */
@@ -84,21 +85,23 @@ export interface TransactionsDependencies {
 export interface RunOptions {
   /**
    * Idempotency key: at most one run with this ID commits. 1 to 64 letters, digits, `.`, `_`, `:`
-   * and `-`.
+   * and `-`. `null` means no ID.
    *
    * @default a new unique ID
    */
   readonly id?: string | undefined;
   /**
    * Timeout for one execution of the callback, including the wait for connections. At most a
-   * quarter of `keepMs`.
+   * quarter of `keepMs`. A transaction that reaches it is not retried, and its outcome's `cause` is
+   * a plain `Error` with the code `timeout`.
    *
    * @default 10_000
    */
   readonly timeoutMs?: number | undefined;
   /**
    * How often the callback is run again after a serialization failure, a deadlock or another
-   * conflict. It must then have no effects outside the transaction.
+   * conflict. It must then have no effects outside the transaction. A wrapped error counts if it is
+   * reachable through `cause`. Retries wait 10 ms to 1 s, with jitter. At most 1,000.
    *
    * @default the `retries` of `createTransactions`
    */

@@ -141,7 +141,8 @@ export class Transactions<P extends Participants = Participants> implements Asyn
 
   /**
    * Stops recovery, and waits up to `callTimeoutMs` for the transactions and saga steps in flight.
-   * Call it before you close the pools.
+   * Call it before you close the pools. It does not reject later runs. Calls of `Saga.run` continue,
+   * but retry nothing until the next `start`.
    */
   async stop(): Promise<void> {
     const { clock, callTimeoutMs } = this.#settings;

@@ -40,7 +40,9 @@ const MAX_TITLE_CHARACTERS = 2_000;
  * service's `typeof actions` as the type argument.
  *
  * A `try` rejects with a `TransactionsError`: `refused` if the action threw, `conflict` if it can
- * be retried, and `unavailable` if there was no valid response.
+ * be retried, and `unavailable` if there was no valid response. Redirects are not followed.
+ * An input that cannot be stored, or a request above 1 MiB, is `invalid-option`. A result may have
+ * up to 16 MiB, and the action is cancelled if its result cannot be sent.
  *
  * @param url The service's endpoint, such as `https://stock.internal/transactions`.
  * @throws {TransactionsError} `invalid-option`.

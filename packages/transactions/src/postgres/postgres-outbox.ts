@@ -60,7 +60,9 @@ export interface Outbox extends AsyncDisposable {
    * Stores a message in a transaction.
    *
    * @param db The transaction's handle, such as `t.orders`, or a client in your own transaction.
-   * A transaction of Drizzle or Prisma also works. With a pool, the message is committed immediately and a process warning is emitted.
+   * A transaction of Drizzle, TypeORM or Prisma also works; for Prisma, pass the argument of the
+   * `$transaction` callback. With a pool, the message is committed immediately and the process
+   * warning `QUORATE_OUTBOX_POOL` is emitted.
    * @param body JSON, or another value that can be stored, such as a Date, Map or BigInt.
    * @throws {TransactionsError} `invalid-option`.
    */

@@ -16,7 +16,9 @@ export interface SagaContext<Input, Results> {
   readonly results: Results;
   /**
    * Idempotency key, `ID/STEP`. It is the same each time this step runs or is compensated. Send it
-   * to the service, so that the service can recognize a repeated request.
+   * to the service, so that the service can recognize a repeated request. It does not include the
+   * saga's name, so two sagas can share a key, as can the step `b/c` of the ID `a` and the step `c`
+   * of the ID `a/b`.
    */
   readonly key: string;
   /**
@@ -56,7 +58,9 @@ export interface SagaStep<Input, Results, Result, Name extends string = never> {
   /**
    * Timeout for one call of `run` or `compensate`, in ms. A step that times out may still have its
    * effect. It therefore counts as failed only if it has a compensation and does not come after the
-   * pivot. Otherwise it is retried.
+   * pivot. Otherwise it is retried, with exponential backoff of up to 30 s. While the call that
+   * timed out is still running in this process, a retry that throws is repeated. Afterwards, a
+   * retry that throws fails the step, unless the step comes after the pivot.
    *
    * @default No timeout.
    */
@@ -103,7 +107,9 @@ export class SagaSteps<Input, Results extends object = object> {
   }
 
   /**
-   * Adds a step. Its name is stored in the journal, and must be unique within the saga.
+   * Adds a step. Its name is stored in the journal, has up to 120 bytes, and must be unique within
+   * the saga. Returns a new list: a step that is missing from the list that the definition returns
+   * never runs, and causes the process warning `QUORATE_SAGA_MISTAKE`.
    *
    * @throws {TransactionsError} `invalid-option`.
    */
@@ -116,7 +122,8 @@ export class SagaSteps<Input, Results extends object = object> {
 
   /**
    * Adds the pivot. Once it has succeeded, the saga is never compensated: each later step is
-   * retried until it succeeds.
+   * retried until it succeeds. A second pivot acts as an ordinary step, and causes the process
+   * warning `QUORATE_SAGA_MISTAKE`.
    *
    * @throws {TransactionsError} `invalid-option`.
    */
