@@ -5,7 +5,10 @@ import { DURATION, SEED, validate } from "../validation.ts";
 
 /** Options for `createSimulation`. By default no faults are injected. */
 export interface SimulationOptions {
-  /** The source of all randomness. The same seed and program produce the same run. */
+  /**
+   * The source of all randomness. The same seed and program produce the same run. `1` and `"1"` are
+   * different seeds.
+   */
   readonly seed: string | number;
   /** Latency and fault rates of the network. */
   readonly network?: NetworkOptions;
