@@ -14,7 +14,7 @@ import { describeValue, Validator } from "@quorate/runtime/options";
  * - `out-of-range`: the offset is beyond the partition's end, or retention has removed it.
  * - `undecodable`: the topic's codec cannot decode a message.
  * - `corrupt`: a batch is not in Kafka's record format.
- * - `revoked`: the member no longer owns the partition.
+ * - `revoked`: the member no longer owns the partition or job.
  * - `unavailable`, `overloaded`, `not-leader`, `closed`: the call had no effect.
  * - `unknown`: the call may have taken effect, or may take effect later.
  * - `damaged`: a node's file is corrupt.

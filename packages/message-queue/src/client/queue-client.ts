@@ -186,7 +186,10 @@ export class QueueClient implements AsyncDisposable {
     return restoreFromFile(this.#link, this.#fileSystem, path);
   }
 
-  /** Leaves all groups, and waits for running jobs and for the outcomes of published messages. */
+  /**
+   * Leaves all groups, and waits for running jobs and for the outcomes of published messages. A job
+   * must therefore not await it.
+   */
   async close(): Promise<void> {
     try {
       await Promise.all([...this.#link.users].map((user) => user.stop()));

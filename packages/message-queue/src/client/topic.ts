@@ -13,7 +13,11 @@ import { type Job, startWorker, type Worker, type WorkOptions } from "./worker.t
 
 /** Options for `Topic.read`. */
 export interface ReadOptions {
-  /** The partition to read. @default all partitions, one after the other */
+  /**
+   * The partition to read. In a topic with several, it is required to follow or to start at an offset.
+   *
+   * @default all partitions, one after the other
+   */
   readonly partition?: number;
   /**
    * Where to start. A number is an offset, and a `Date` selects the first message with that

@@ -33,7 +33,12 @@ export interface MessageQueueOptions
   readonly voters?: readonly string[];
   /** Interval at which retention and compaction are applied, in ms. @default 60_000 */
   readonly cleanEveryMs?: number;
-  /** Log growth after which messages move to segment files; 1 KiB to 64 MiB. @default 8 MiB */
+  /**
+   * Log growth after which messages move to segment files; 1 KiB to 64 MiB. It overrides the
+   * snapshot and catch-up limits in `log`.
+   *
+   * @default 8 MiB
+   */
   readonly checkpointBytes?: number;
   /** Approximate maximum size of a segment file; 1 KiB to 256 MiB. @default 64 MiB */
   readonly segmentBytes?: number;
