@@ -5,9 +5,9 @@ import { Validator } from "@quorate/runtime/options";
  * The codes of {@link KeeperError}:
  * - `invalid-option`: an argument is invalid.
  * - `corrupt`: a backup, a snapshot or a client's request is malformed.
- * - `not-empty`: the target of a restore already has znodes.
- * - `too-many`: a client has exceeded a limit.
- * - `unavailable`: a majority of the nodes did not respond in time.
+ * - `not-empty`: the target of a restore already has znodes, or another restore has started.
+ * - `too-many`: a client has exceeded a limit. Passed to `onClientError`.
+ * - `unavailable`: a majority of the nodes did not respond in time, or a restore has not finished.
  */
 export type KeeperErrorCode =
   | "invalid-option"

@@ -33,11 +33,11 @@ export interface KeeperOptions extends MemberOptions {
   readonly clientTls?: TlsOptions | undefined;
   /** Allows a `host` other than loopback without TLS. @default false */
   readonly insecure?: boolean | undefined;
-  /** `raftConsensus`, or `paxosConsensus` from `@quorate/paxos/log`. @default raftConsensus */
+  /** `raftConsensus`, or `paxosConsensus` from `@quorate/paxos/log` on every node. @default raftConsensus */
   readonly consensus?: Consensus | undefined;
-  /** A client that asks for a shorter session timeout gets this one. @default 1_000 */
+  /** A client that requests a shorter session timeout gets this one; at least 100. @default 1_000 */
   readonly minSessionTimeoutMs?: number | undefined;
-  /** A client that asks for a longer session timeout gets this one. @default 60_000 */
+  /** A client that requests a longer session timeout gets this one. @default 60_000 */
   readonly maxSessionTimeoutMs?: number | undefined;
   /** Interval at which empty containers are deleted, in ms. @default 1_000 */
   readonly containerIntervalMs?: number | undefined;
