@@ -74,7 +74,12 @@ export class StreamError extends QuorateError<StreamErrorCode> {
   }
 
   override readonly name = "StreamError";
-  /** Where the failed record was read, if that is known. */
+  /**
+   * Where the failed record was read, if that is known.
+   *
+   * In messages such as "record 3 after line 5000", records are counted from 1. Headers, blank
+   * lines and invalid records are not counted.
+   */
   readonly place: RecordLocation | undefined;
 
   constructor(code: StreamErrorCode, message: string, options: StreamErrorOptions = {}) {

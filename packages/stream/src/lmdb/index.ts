@@ -26,6 +26,13 @@ export type { LmdbStateOptions } from "./lmdb-state.ts";
  * cache of the checkpoints: a file that matches the newest checkpoint is reused, and any other is
  * rebuilt from the checkpoint.
  *
+ * A start deletes the state files of operators and threads that no longer exist, and no other
+ * files. A corrupt row causes `state-failed`, and the restart rebuilds the file. If two runs share
+ * a directory, the earlier one fails with the same code.
+ *
+ * `keyGroups` can be at most 65,536. With `fileCheckpoints` and `savepointDirectory`, no step loads
+ * all state into memory. A custom checkpoint store can do the same by implementing `open`.
+ *
  * @throws {StreamError} `invalid-option`
  */
 export function lmdbState(options: LmdbStateOptions): StateBackend {

@@ -88,6 +88,9 @@ export class PipelineRun implements AsyncDisposable {
    * Stops reading, takes and commits a last checkpoint, and ends the run. Open windows stay open,
    * and the next run resumes from that checkpoint. Returns the same result as `done`.
    *
+   * Closing then waits up to 5 seconds each for the current write, the sources and the sinks. The
+   * checkpoint directory is released once no disk operation in it is in progress.
+   *
    * @param target Also receives the last checkpoint as a savepoint, unless the run was cancelled.
    * @throws {StreamError} `timeout` if the checkpoint is not committed within `stopTimeoutMs`. The
    * run still ends, and the next run resumes from the last stored checkpoint.

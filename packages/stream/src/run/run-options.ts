@@ -31,7 +31,13 @@ export interface RunOptions {
   readonly minPauseMs?: number;
   /** Timeout for one checkpoint, in ms. When it expires, the run restarts. @default 600000 */
   readonly checkpointTimeoutMs?: number;
-  /** Number of consecutive failures to store a checkpoint that the run tolerates. @default 0 */
+  /**
+   * Number of consecutive failures to store a checkpoint that the run tolerates.
+   *
+   * The next checkpoint includes their changes.
+   *
+   * @default 0
+   */
   readonly maxFailedCheckpoints?: number;
   /** Time that `stop()` waits for the last checkpoint to be committed, in ms. @default 30000 */
   readonly stopTimeoutMs?: number;
@@ -41,6 +47,18 @@ export interface RunOptions {
   readonly allowDropped?: readonly string[];
   /**
    * Decides whether and when the run restarts after a failure.
+   *
+   * Some failures end the run under any strategy. These are the codes `invalid-option`,
+   * `invalid-graph`, `invalid-timestamp`, `invalid-record`, `window-too-large`,
+   * `incompatible-state`, `damaged-checkpoint`, `position-lost`, `transaction-lost` and `fenced`.
+   *
+   * So do a `TypeError`, `ReferenceError` or `RangeError` without a `cause` (a network failure of
+   * `fetch` has one), and a `SyntaxError` while a record is processed in the thread that read it.
+   *
+   * So do a missing or inaccessible path (`ENOENT`, `ENOTDIR`, `EISDIR`, `EACCES`, `EROFS`,
+   * `ELOOP`) before the run's first checkpoint, a file name that cannot be stored (`ENAMETOOLONG`,
+   * `EILSEQ`), and, outside worker threads, the failure of a stream or iterable that was passed to
+   * a source or sink.
    *
    * @default `exponentialDelay()` if `checkpoints` is set, otherwise `noRestart`
    */
@@ -89,6 +107,10 @@ export interface RunOptions {
   readonly metricsIntervalMs?: number;
   /**
    * Called with each failure that leads to a restart. If it throws or rejects, the run fails.
+   *
+   * The run does not wait for this callback or `onMetrics`, and waits up to 5 seconds for
+   * `onDropped` at its end. A rejection after the end becomes the warning
+   * `QUORATE_STREAM_CALLBACK`.
    *
    * @default emits a process warning, at most once a minute
    */

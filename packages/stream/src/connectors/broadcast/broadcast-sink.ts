@@ -20,10 +20,18 @@ export interface BroadcastOptions {
    * checkpoints, the sink increasingly slows the pipeline until the next checkpoint, and
    * temporarily retains twice the size written.
    *
+   * If such a backlog sees no checkpoint for 10 minutes, the run fails with `invalid-option`.
+   *
    * @default 16 MiB
    */
   readonly replayBytes?: number;
-  /** Maximum number of connected clients. Further clients are rejected. @default 10000 */
+  /**
+   * Maximum number of connected clients. Further clients are rejected.
+   *
+   * The rejection has status 503, or close code 1013 for a WebSocket.
+   *
+   * @default 10000
+   */
   readonly maxClients?: number;
   /** Interval between heartbeats, in ms. @default 15000 */
   readonly heartbeatMs?: number;

@@ -23,6 +23,9 @@ export interface FilesSourceOptions<T> {
    * `filesSink`, and selects a MapReduce job's `_SUCCESS` and `_bad-records.jsonl` only if it
    * rejects the same name without the underscore.
    *
+   * In a name that is not UTF-8, each byte above 127 appears as U+FFFD, `x` and two hexadecimal
+   * digits. The default also skips `lost+found`.
+   *
    * @default all files except those that start with `.`, or start with `_` and contain no `=`
    */
   readonly matches?: (name: string) => boolean | PromiseLike<boolean>;
@@ -113,6 +116,30 @@ export interface FilesSourceDependencies {
  * A file is recognized by its first bytes and by the last bytes that were read, so reading resumes
  * in a log that was renamed or compressed. If a file is removed before it was read to its end, the
  * source fails with `position-lost`. If `directory` does not exist, it fails with `invalid-option`.
+ *
+ * The compared ranges are the first 4 KiB and the last 4 KiB that were read (8 bytes, if the file
+ * is compressed). A change between them is not noticed, and a new file that has both ranges of a
+ * removed file is read from the old position. A file that is compressed again with other settings
+ * counts as another file. A compressed file is decompressed from its start each time reading
+ * resumes in it.
+ *
+ * A finished file that is overwritten is read from its start if it differs in the first 64 bytes.
+ * Otherwise the source fails with `position-lost` if the file is shorter than the position or
+ * differs in the first 4 KiB. If it differs only in the last range, it is read from its start, with
+ * the warning `QUORATE_FILES_REPLACED`.
+ *
+ * The last line of a rotated log is read even without a line end, after `settledAfterMs`. Rotated
+ * files that `matches` does not select and that exist when the source first sees the log are never
+ * read, and neither are later ones with the same first 4 KiB. All others are read, so a log may be
+ * rotated several times between two polls or runs. With `copytruncate`, a copy is skipped with the
+ * warning `QUORATE_FILES_COPY` until the log is truncated. A source that selects both files and
+ * first starts between the copying and the truncation reads both.
+ *
+ * A waiting file holds the watermark at its first record, even with `idleAfterMs`.
+ *
+ * A symbolic link is skipped if the source also selects its target. Hard links, and several links
+ * to a file that is not selected, are each read. Selecting the output of a `filesSink` in the same
+ * pipeline causes the warning `QUORATE_FILES_LOOP`; that check does not resolve links.
  *
  * @throws {StreamError} `invalid-option`
  */

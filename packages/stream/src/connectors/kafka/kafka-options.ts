@@ -21,7 +21,11 @@ export interface KafkaOptions<Address extends BrokerAddress = string> {
   readonly clientId?: string;
   /** Enables TLS. Takes the options of `tls.connect`. */
   readonly tls?: NonNullable<BaseOptions["tls"]>;
-  /** Enables SASL. Takes `mechanism`, and `username` and `password` or a `token`. */
+  /**
+   * Enables SASL. Takes `mechanism`, and `username` and `password` or a `token`.
+   *
+   * Credentials never appear in messages.
+   */
   readonly sasl?: NonNullable<BaseOptions["sasl"]>;
   /** Timeout for one request, in ms. @default 30000 */
   readonly requestTimeoutMs?: number;

@@ -59,6 +59,8 @@ export interface KafkaSinkOptions<
    * Maximum bytes of records in one request. Keep it below the broker's `message.max.bytes`. A
    * single record that is too large for its topic fails with `unavailable`, which names its key.
    *
+   * The size includes keys and headers. Batches are split further if a topic has a lower limit.
+   *
    * @default 900000
    */
   readonly maxRequestBytes?: number;

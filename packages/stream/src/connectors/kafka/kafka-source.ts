@@ -43,10 +43,18 @@ export interface KafkaSourceOptions<
    * topic was recreated. Like Kafka's `auto.offset.reset`. `"fail"` fails with `position-lost`. The
    * other values emit a process warning that names the skipped offsets.
    *
+   * Each offset that they pass counts as a skipped record.
+   *
    * @default "fail"
    */
   readonly afterLoss?: "fail" | "earliest" | "latest";
-  /** `"end"` stops at the end offsets as of the time the source is opened. @default "never" */
+  /**
+   * `"end"` stops at the end offsets as of the time the source is opened.
+   *
+   * For committed records, that is the start of the first open transaction.
+   *
+   * @default "never"
+   */
   readonly until?: "never" | "end";
   /**
    * Consumer group to which offsets are committed after each checkpoint, for tools that monitor

@@ -28,6 +28,9 @@ export interface PostgresSinkOptions<T> {
    * The table that stores the IDs of written checkpoints. It is created if missing, as is a second
    * table with the suffix `_rows`.
    *
+   * A run's row is retained for a year after the run last wrote or started. Rows are never deleted
+   * if the table belongs to another user and has no `noted_at` column.
+   *
    * @default "quorate_stream_progress"
    */
   readonly progressTable?: string;

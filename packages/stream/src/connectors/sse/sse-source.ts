@@ -44,6 +44,9 @@ export interface SseSourceOptions<T> extends ReconnectOptions, LossOptions {
   /**
    * The `Last-Event-ID` to send when there is no checkpoint. Without it, the server chooses where
    * to start, so a restart before the first checkpoint fails with `position-lost`.
+   *
+   * An ID without data also counts as a position. If the server starts each response with one, as
+   * `sseSink` does, nothing is lost when a connection breaks before the first event.
    */
   readonly from?: string;
   /**

@@ -12,7 +12,11 @@ export interface WatermarkStrategy<T> {
   readonly timestampOf: (value: T) => number;
   /** Returns the watermark after a record. It is ignored unless it exceeds the previous one. */
   readonly after: (value: T, timestampMs: number) => number;
-  /** Processing time without a record after which a split is idle, in ms. May be `Infinity`. */
+  /**
+   * Processing time without a record after which a split is idle, in ms. May be `Infinity`.
+   *
+   * Time during which backpressure paused reading does not count.
+   */
   readonly idleAfterMs: number;
   /** See `WatermarkOptions.maxAheadMs`. @default Infinity */
   readonly maxAheadMs?: number;
@@ -28,6 +32,9 @@ export interface WatermarkOptions {
   /**
    * A record does not advance the watermark to more than this far ahead of the clock, in ms. The
    * limit does not apply to a source whose times start beyond it, or pass it without a jump.
+   *
+   * Set Infinity if time jumps into the future on purpose, or if records that were late before a
+   * restart must also be late just after it. `runForTest` applies no limit.
    *
    * @default 15 minutes for `boundedDisorder`, Infinity for `punctuated`
    */
