@@ -19,6 +19,10 @@ export interface CsvOptions {
    * Whether the file has a header. If this is not set, a first row that looks like a record is an
    * error.
    *
+   * A header may contain years, dates above values that are not dates, and three or more
+   * consecutive integers (or `0,1`), as pivot tables do. Any other number, amount, percentage or
+   * date in it needs `true`, or `fields` that the row contains. `false` requires `columns`.
+   *
    * @default true, or false if `columns` is set
    */
   readonly header?: boolean | undefined;

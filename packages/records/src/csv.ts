@@ -116,6 +116,9 @@ export interface CsvRecordOptions {
 /**
  * Formats values as one CSV record, without a line end. `csvFields` reads it back unchanged.
  *
+ * `null` and `undefined` become empty fields, a `Date` becomes ISO 8601, an object with its own
+ * `toString` becomes that string, and other objects and arrays become JSON.
+ *
  * @throws {RecordsError} `invalid-record` for a value that has no text form, such as a `Map`.
  */
 export function csvRecord(

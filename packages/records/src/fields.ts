@@ -1,7 +1,14 @@
 import { is } from "@quorate/runtime/options";
 import { validate } from "./records-error.ts";
 
-/** The type that a field is converted to. */
+/**
+ * The type that a field is converted to.
+ *
+ * `"text"` is a CSV field unchanged, or a JSON string, number or boolean as it is written.
+ * `"number"` follows `decimal` and `thousands`, and also accepts a JSON string that contains a
+ * number. `"boolean"` is `true` or `false`, in any letter case in CSV. `"json"` is any JSON value,
+ * including `null`; a CSV field is parsed as JSON.
+ */
 export type FieldType = "text" | "number" | "boolean" | "json";
 
 /**

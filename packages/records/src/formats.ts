@@ -22,6 +22,9 @@ import { RecordTexts } from "./text.ts";
 /**
  * Defines how text is split into records and how each record is decoded. Use `textLines`,
  * `jsonLines`, `jsonArray` or `csvRows`, or write an object with these three members.
+ *
+ * A format that is derived from a built-in one keeps its options: `{ ...textLines(), decode: (line)
+ * => line.split(" ") }`.
  */
 export interface RecordFormat<T> {
   /** Whether a line end inside a quoted CSV field belongs to the record. */
@@ -256,6 +259,9 @@ export interface CsvRowsOptions<F extends Fields = Fields>
   extends TextOptions, NumberFormat, JsonOptions, CsvOptions {
   /**
    * The columns to read, with their types: `{ city: "text", total: "number", note: "text?" }`.
+   *
+   * If no column has exactly the requested name, case and surrounding spaces are ignored, provided
+   * that only one column matches.
    *
    * @default all columns, as text
    */
