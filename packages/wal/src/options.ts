@@ -34,7 +34,7 @@ export interface WalOptions {
    */
   readonly maxQueuedBytes?: number;
   /**
-   * Index of the first record of a new log. Ignored if the log exists.
+   * Index of the first record of a new log, 0 or higher. Ignored if the log exists.
    *
    * @default 1
    */
@@ -44,7 +44,8 @@ export interface WalOptions {
 /** The second argument of `openWal`: replacements for system facilities. */
 export interface WalDependencies {
   /**
-   * Stores the segments. The directory is locked only with the default.
+   * Stores the segments. The directory is locked only if this is `systemFileSystem` or its
+   * `underlying` leads to it, as that of an `EncryptedFileSystem` does.
    *
    * @default systemFileSystem
    */

@@ -8,8 +8,9 @@ import { describeValue } from "@quorate/runtime/options";
  *
  * - `invalid-option`: an option or argument has the wrong type or is outside its range.
  * - `damaged`: acknowledged data is corrupt or missing; `segment` and `offset` give the location.
- *   The files were not modified.
- * - `unsupported-version`: `segment` has a format version that this release cannot read.
+ *   The files were not modified. Restore a backup or rebuild the replica; do not just delete them.
+ * - `unsupported-version`: `segment` has a format version that this release cannot read. Use the
+ *   release that wrote it.
  * - `too-large`: a record exceeds `maxRecordBytes`, or one call exceeds `maxQueuedBytes`. Nothing
  *   was appended.
  * - `overloaded`: the write queue is full (`maxQueuedBytes`). Nothing was appended; retry later.
@@ -18,7 +19,7 @@ import { describeValue } from "@quorate/runtime/options";
  * - `failed`: the log could not be opened, or a write, sync or directory update failed (see
  *   `cause`). Pending writes may or may not be durable. Later calls reject with the same error
  *   until the log is reopened.
- * - `closed`: the log was closed.
+ * - `closed`: the log was closed, or this process opened its directory again.
  */
 export type WalErrorCode =
   | "invalid-option"

@@ -49,6 +49,8 @@ export interface Wal {
    * checksum**, so include your own in the record. A record that was dropped or truncated stays
    * readable here until its segment is deleted.
    *
+   * Places cover the first 16,777,215 segments of a log.
+   *
    * @param place A value from `appendPlaced` or `read`. Other numbers may return arbitrary bytes.
    * @throws {WalError} `out-of-range` if the segment was deleted or `place` cannot be a place;
    * `damaged` if no valid record length is stored there.
@@ -89,6 +91,8 @@ export interface Wal {
   /**
    * Waits for pending writes, closes the files and unlocks the directory, also if the log has
    * failed. Other methods then reject with `closed`. Repeated calls return the same promise.
+   *
+   * There is no timeout, because a disk write cannot be cancelled.
    *
    * @throws {WalError} `failed` if closing itself fails. A pending write that fails rejects its own
    * promise, not this one.
