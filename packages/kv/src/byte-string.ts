@@ -8,7 +8,13 @@ import { validate } from "./kv-error.ts";
  */
 export type ByteString = string;
 
-/** A key or value as a caller passes it. A string is stored as UTF-8. */
+/**
+ * A key or value as a caller passes it. A string is stored as UTF-8.
+ *
+ * An unpaired surrogate becomes U+FFFD, as in `Buffer.from`. A client copies bytes when you call
+ * it. Builders such as `put` and `value` do not, so leave their buffers unchanged until you have
+ * called `transaction`.
+ */
 export type BytesLike = string | Uint8Array;
 
 export const BYTES_LIKE_RULE: Rule = {

@@ -32,6 +32,9 @@ const URL_PARTS = /^([a-z][a-z\d+.-]+):\/\/([^/]*)\/?(.*)$/is;
  *   credential provider is used. See `S3Options.credentials`.
  * - `QUORATE_S3_ADDRESSING`. See `S3Options.addressing`.
  *
+ * `s3://BUCKET//` selects the prefix `/`. In a directory, subdirectories and unrelated files are
+ * ignored.
+ *
  * @throws {KvError} `invalid-option`.
  */
 export function objectsAt(location: string, options?: LocationOptions): ObjectStore {

@@ -36,14 +36,24 @@ export interface S3Options {
    * The URL style: `path` is `https://ENDPOINT/BUCKET/KEY`, and `virtual-hosted` is
    * `https://BUCKET.ENDPOINT/KEY`.
    *
+   * `virtual-hosted` needs a lowercase bucket name and an endpoint that is not an IP address. Over
+   * HTTPS, the bucket name must have no dots.
+   *
    * @default "virtual-hosted" for Alibaba Cloud OSS and Tencent Cloud COS, otherwise "path"
    */
   readonly addressing?: "path" | "virtual-hosted" | undefined;
-  /** The bucket's region, as the server names it. */
+  /**
+   * The bucket's region, as the server names it.
+   *
+   * For a server without regions, use the one that it expects in signatures, often `us-east-1`.
+   */
   readonly region: string;
   /**
    * The credentials, or a function that is called for each request so that they can be rotated. If
    * the function throws, the call rejects with that error.
+   *
+   * With the default, the first request fails with `invalid-option` if that package is missing, and
+   * with `refused` if it finds no credentials.
    *
    * @default the environment, profile or role, through `@aws-sdk/credential-provider-node`, which
    *   you must install
@@ -102,6 +112,11 @@ export interface S3Dependencies {
  *
  * The methods fail with a `KvError`: `unavailable` after the last retry, `refused` with advice for
  * a permanent error, and `invalid-option` for a name that S3 does not allow.
+ *
+ * An object appears completely or not at all, and an interrupted download resumes. A name can have
+ * 1,024 bytes including the prefix, and no path segment may be `.` or `..`. Objects of 8 MiB or
+ * more use a multipart upload, which takes about 100 MB of memory. Above 10 GiB, each upload part
+ * grows to 1/1,400 of the bytes sent so far, and memory to a few times that.
  *
  * @throws {KvError} `invalid-option`.
  */

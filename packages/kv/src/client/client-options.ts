@@ -36,6 +36,8 @@ export interface KvClientOptions {
   /**
    * Maximum number of calls in flight. Further calls are rejected as `overloaded`.
    *
+   * Keep it below the log's `maxResultsPerSession`, which is 10,000 by default.
+   *
    * @default 1_024
    */
   readonly maxInflight?: number;

@@ -45,6 +45,9 @@ export type RangeOptions = ReadCallOptions & Omit<Range, "kind" | "key" | "range
  *
  * Calls made in the same turn of the event loop share a message, up to 256 of them, if they have
  * the same kind, consistency and timeout. That is much cheaper than sending them one by one.
+ *
+ * Small byte arrays in results share Node.js's buffer pool, so pass `new Uint8Array(value)` to a
+ * worker thread. A client can have 100,000 watches.
  */
 export interface KvClient extends AsyncDisposable {
   /** Sets the value of a key. */
@@ -142,6 +145,8 @@ export interface KvClient extends AsyncDisposable {
    * Stops the client. Calls in flight finish their current attempt but are not retried, so this
    * resolves within `attemptTimeoutMs`. Watches fail and leases are lost with `stopped`, and caches
    * stop. Calling it again has no effect.
+   *
+   * A transport that you passed in is not stopped.
    */
   stop(): Promise<void>;
 }

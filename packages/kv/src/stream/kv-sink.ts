@@ -14,7 +14,11 @@ export interface KvSinkOptions<T> {
    * The prefix of the sink's keys. No other key may have it, because the sink may delete them all.
    */
   readonly prefix: string;
-  /** Returns a record's key, without the prefix. The last record of each key wins. */
+  /**
+   * Returns a record's key, without the prefix. The last record of each key wins.
+   *
+   * `checkpoint` and `checkpoint/N` are reserved for the sink's progress.
+   */
   readonly keyOf: (record: T) => string;
   /** @default JSON */
   readonly encode?: (record: T) => BytesLike;

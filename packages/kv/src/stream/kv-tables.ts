@@ -48,7 +48,19 @@ const RULES: OptionRules<KvTablesOptions<string>> = {
   keptMs: renamedTo("retentionMs"),
 };
 
-/** Stores a pipeline's totals and recent windows in a store, where any process can read them. */
+/**
+ * Stores a pipeline's totals and recent windows in a store, where any process can read them.
+ *
+ * @example
+ * ```ts fragment
+ * const tables = new KvTables({ prefix: "counts/", windows: ["minutes"], retentionMs: 86_400_000 });
+ * // In the pipeline: rows of { table: "minutes", startMs, of: district, value }
+ * stream.to(tables.sink(client, checkpoints), "counts");
+ * // Anywhere else:
+ * const { startMs, revision } = await tables.newest(client, "minutes");
+ * const lastHour = await tables.rows(client, "minutes", { fromMs: startMs - 3_600_000, revision });
+ * ```
+ */
 export class KvTables<Table extends string = string> {
   readonly #options: KvTablesOptions<Table>;
 

@@ -10,6 +10,8 @@ export interface CacheOptions extends CallOptions {
    * it fails with `result-too-large`. If the data outgrows it later, the cache keeps its last view
    * and reports `too-large`.
    *
+   * A reload holds both the old and the new view in memory.
+   *
    * @default 67_108_864
    */
   readonly maxBytes?: number;
