@@ -178,6 +178,8 @@ export class ShardAdmin {
   /**
    * Moves the range that contains `key` to another group, while it is read and written.
    *
+   * The outcome is `moved`, or `given-up` if another process changed the range first.
+   *
    * @throws {ShardingError} `invalid-option` if a key in the range has a lease or is too large to
    *   copy, or if the target has keys in the range that were not adopted. `no-space` if the range
    *   does not fit into the target; if the copy filled the target, it is deleted, and the target is

@@ -76,6 +76,9 @@ export function createShardedKv(
  * start with a zero byte; every method rejects such a key with `invalid-option`. The options of a
  * store's client are not supported: those that would change the result, such as `lease`, are
  * rejected too, and the others cause a warning.
+ *
+ * Concurrent writes may be applied in any order, and may share a revision. Await one write to order
+ * it before another.
  */
 export class ShardedKv {
   readonly #groups: Groups;
