@@ -53,7 +53,8 @@ export interface LeaderlessClientOptions {
 export interface CallOptions {
   /**
    * Number of nodes that must respond to a read, or persist a write. Fewer are faster and more
-   * available; more miss fewer writes.
+   * available; more miss fewer writes. Above the number of nodes, reads throw and writes are
+   * `unknown`. 0 is treated as 1. Both cases emit a warning.
    */
   readonly copies?: number;
 }
@@ -72,6 +73,14 @@ export interface ReadResult {
  * - `written`: the write is on the disks of the requested number of nodes.
  * - `unknown`: fewer nodes confirmed it, perhaps none. A node that has it passes it to the others.
  * - `rejected`: no node has the write, and none will.
+ *
+ * The `reason` of a rejected write is one of:
+ *
+ * - `unavailable`: no node was reachable.
+ * - `full`: the node is at `maxBytes` or `maxValues`, or the key would exceed 1,000 siblings or the
+ *   transport's `maxMessageBytes`. Writes at different nodes can add up to more than the limits for
+ *   one key. Such a key can still be read, synced and replaced.
+ * - `too-large`: the key and value alone, with about 1 kB of overhead, exceed `maxMessageBytes`.
  */
 export type WriteOutcome =
   | { readonly kind: "written" | "unknown"; readonly copies: number }

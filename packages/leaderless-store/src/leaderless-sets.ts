@@ -74,6 +74,9 @@ export class LeaderlessSets<T> {
    * Reads a set, calls `change` with its elements, and writes the result. A client's concurrent
    * updates of one key are applied in order, and share reads and writes.
    *
+   * An attempt that no node confirms is retried at other nodes, up to three attempts in all, and
+   * still adds each element once.
+   *
    * @param change Called again if no node confirmed the previous attempt, or if a shared write was
    * too large. Nothing is written if it adds and removes nothing.
    * @throws Same as `get`, and `UnavailableError` if 10,000 updates are waiting for the key. After

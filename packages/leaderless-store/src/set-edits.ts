@@ -10,7 +10,11 @@ export type Elements<T> = ReadonlyMap<string, T>;
 /** The elements to add to a set and to remove from it. */
 export interface SetChange<T> {
   readonly add?: readonly T[];
-  /** IDs of the elements to remove. */
+  /**
+   * IDs of the elements to remove.
+   *
+   * They are the keys of the set's elements. An ID that is no longer in the set is ignored.
+   */
   readonly remove?: readonly string[];
 }
 
