@@ -267,6 +267,8 @@ export class EncryptedFileSystem implements FileSystem {
    * Encrypts an unencrypted file atomically: after a crash, it is either unchanged or encrypted.
    * The file must not be open. Its old disk blocks are not wiped. A symbolic link is followed.
    *
+   * Other hard links to the file retain the plaintext.
+   *
    * @returns False if the file is already encrypted, or does not exist.
    * @throws {FileSystemError} `in-use` if the file is open in this file system; `io-error` if the
    * key service cannot unwrap the new key.
