@@ -5,12 +5,13 @@ import { Validator } from "@quorate/runtime/options";
  * - `not-found`, `already-exists`, `not-a-folder`, `is-a-folder`, `not-empty`: the entry at a path,
  *   or its absence, does not allow the operation.
  * - `invalid-path`, `invalid-option`: an argument has the wrong type or value.
- * - `too-large`: a file consists of too many appends.
+ * - `too-large`: a file consists of about 12,000 appends that are too large to merge.
  * - `unavailable`: too few storage nodes respond, or the metadata store does not. No file changed.
  * - `unknown`: the metadata store did not confirm the change in time. The change may have been
  *   applied or may still be, but never in part.
  * - `damaged`: no replica has an intact version of some bytes, or a metadata record is invalid.
- * - `wrong-folder`: a node's directory belongs to another node or another file system.
+ * - `wrong-folder`: a node's directory belongs to another node or another file system, or the
+ *   metadata was lost.
  */
 export type DfsErrorCode =
   | "not-found"

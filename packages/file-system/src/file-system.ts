@@ -81,6 +81,9 @@ export function createFileSystem(
 /**
  * A client of the file system. Each change to a file or directory is atomic, and is durable when
  * its call resolves. All methods reject with a `DfsError`.
+ *
+ * A path starts with `/` and has up to 60 components of up to 255 bytes each. `.` and `..` are not
+ * allowed.
  */
 export class DistributedFileSystem {
   /** The default layout of new files. */
@@ -129,7 +132,11 @@ export class DistributedFileSystem {
     });
   }
 
-  /** Appends to an existing file, and returns the offset at which the data starts. */
+  /**
+   * Appends to an existing file, and returns the offset at which the data starts.
+   *
+   * Several clients may append concurrently.
+   */
   async append(path: string, content: Content): Promise<{ readonly offset: number }> {
     return { offset: await consuming(content, () => this.#writer.append(path, content)) };
   }
@@ -238,7 +245,12 @@ export class DistributedFileSystem {
     return this.makeDirectory(path, attributes);
   }
 
-  /** Moves a file, or a directory of any size. The parent directory of `to` must exist. */
+  /**
+   * Moves a file, or a directory of any size. The parent directory of `to` must exist.
+   *
+   * The depth of the entries inside a directory is not checked. Those that end up deeper than 60
+   * components are retained and backed up, but you must move the directory back to reach them.
+   */
   async rename(from: string, to: string, options: RenameOptions = {}): Promise<void> {
     const { replace, recursive = false } = validate.options("rename", options, RENAME_RULES);
     const names = this.#names;

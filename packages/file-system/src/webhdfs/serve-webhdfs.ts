@@ -90,6 +90,9 @@ const RULES: OptionRules<WebHdfsOptions> = {
  * Starts a WebHDFS server. It serves all files, wherever their blocks are stored, and any number of
  * servers can serve the same file system.
  *
+ * A server accepts 10,000 connections and 128 KiB of headers per request. It closes a connection
+ * after 10 minutes without traffic.
+ *
  * @throws {DfsError} `invalid-option`.
  * @throws The errors of `net.Server.listen`, such as `EADDRINUSE`.
  */
