@@ -27,8 +27,8 @@ const SHOW_LOGS = "tail -n 20 machines/*/hotels/*.log";
 const page = (suffix) =>
   readFileSync(join(ROOT, `docs/build-your-own-cluster${suffix}.md`), "utf8");
 
-/** Before Node.js 22.18, step 8 asks for another version of Hono and for a loader. */
-const NEEDS_LOADER = !process.features.typescript;
+/** Before Node.js 22.12, step 8 asks for another version of Hono. */
+const NEEDS_HONO_4 = process.versions.node.localeCompare("22.12", "en", { numeric: true }) < 0;
 
 const block = (language, text) => `\n\`\`\`${language}\n${text}\n\`\`\`\n`;
 const command = (commands, output = "", language = "sh") =>
@@ -41,7 +41,10 @@ function withRestore(markdown) {
   const start = commands.find((each) => each.includes("start.sh node"));
   const stop = commands.at(-1);
   const backup = (verb) =>
-    command(`node app.ts backup ${verb} backups --config cluster.toml >&2; echo $?`, "0");
+    command(
+      `node --import tsx app.ts backup ${verb} backups --config cluster.toml >&2; echo $?`,
+      "0",
+    );
   const book = (path, result) =>
     repeated(`call -X PUT https://10.0.0.2:7302/book/${path}`, JSON.stringify({ result }));
   const counts = (rooms) => {
@@ -71,8 +74,8 @@ let app;
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), "quorate-tutorial-"));
   app = await InstalledApp.create(join(root, "hotels"), { type: "module" });
-  const forLoader = NEEDS_LOADER ? ["hono@4", "tsx"] : [];
-  await app.npmInstall(await packAllInOne(root), ...EXAMPLE_LIBRARIES, ...forLoader);
+  const hono = NEEDS_HONO_4 ? ["hono@4"] : [];
+  await app.npmInstall(await packAllInOne(root), ...EXAMPLE_LIBRARIES, "tsx", ...hono);
 }, TIMEOUT_MS);
 afterAll(() => rm(root, { recursive: true, force: true }));
 
@@ -122,9 +125,7 @@ describe.concurrent("Build your own cluster", { timeout: TIMEOUT_MS }, () => {
   it.runIf(process.platform === "linux")(
     "step 8 survives the loss of a machine, and counts on after a restore",
     async (context) => {
-      const markdown = withRestore(page("-machines"))
-        .replaceAll("10.0.0.", "127.0.0.")
-        .replaceAll("node app.ts", NEEDS_LOADER ? "node --import tsx app.ts" : "node app.ts");
+      const markdown = withRestore(page("-machines")).replaceAll("10.0.0.", "127.0.0.");
       const directory = await follow(markdown, context, page("") + page("-jobs"));
       // Here the libraries have the versions that a reader gets.
       const checked = await checkStrictTypes(directory);
