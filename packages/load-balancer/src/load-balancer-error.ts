@@ -7,12 +7,13 @@ import { Validator } from "@quorate/runtime/options";
  *
  * - `invalid-option`: an option or argument is invalid. The message names it.
  * - `no-endpoints`: the endpoint list is empty, or no endpoint is healthy and panic mode is off.
+ *   Await `start()`, and check `explain()`.
  * - `overloaded`: the concurrency limit is reached, and either the pending queue is full or the
- *   call was `pick`, which never waits.
+ *   call was `pick`, which never waits. Apply backpressure, as for `shed` and `deadline`.
  * - `shed`: requests of this priority are shed at the current load.
  * - `deadline`: the request timed out in the pending queue.
- * - `circuit-open`: the circuit breakers of all candidates are open.
- * - `stopped`: the balancer has been stopped.
+ * - `circuit-open`: the circuit breakers of all candidates are open. Retry later.
+ * - `stopped`: the balancer has been stopped. Create a new one.
  */
 export type LoadBalancerErrorCode =
   | "invalid-option"

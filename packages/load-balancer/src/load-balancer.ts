@@ -52,6 +52,10 @@ export interface ExecuteOptions<T> {
    * endpoint. So is an error with which PostgreSQL or gRPC rejects the request itself. A
    * `ReferenceError` or an invalid-argument error of Node.js is `cancelled`. Anything else is a
    * failure. Only failures are retried; other errors are rethrown immediately.
+   *
+   * The status is read from `response.status`, `response.statusCode`, `statusCode` or `status` of
+   * the error or its causes. The rejections are PostgreSQL's classes 22, 23 and 42, and gRPC's
+   * codes 3, 5, 6, 7, 9, 11 and 16.
    */
   readonly classifyError?: (error: unknown) => Outcome | undefined;
   /** Applies to the pick of every attempt. */

@@ -62,7 +62,11 @@ export interface SnapshotIterator extends AsyncIterator<readonly Endpoint[], voi
   readonly explain?: () => string | undefined;
 }
 
-/** Options for `createLoadBalancer`. Only the endpoints can change later. */
+/**
+ * Options for `createLoadBalancer`. Only the endpoints can change later. An unknown key emits a
+ * process warning, except that a misspelling of a required option, `retry.maxAttempts` or
+ * `concurrency.limit` throws.
+ */
 export interface LoadBalancerOptions {
   /**
    * The endpoints, or a sequence of snapshots of which each replaces the previous one. The list may
@@ -78,6 +82,7 @@ export interface LoadBalancerOptions {
   /**
    * If less than this percentage of the endpoints is healthy, unhealthy ones are also used (panic
    * mode). With 0, an unhealthy endpoint is never used, not even as the last resort of a retry.
+   * From 0 to 100.
    *
    * @default 50
    */
@@ -104,9 +109,9 @@ export interface LoadBalancerOptions {
   /** The queue at the concurrency limit. Has no effect without `concurrency`. */
   readonly pending?: PendingOptions;
   /**
-   * Load shedding. Element `p` is the fraction of the concurrency limit at which requests of
-   * priority `p` are shed. Priorities beyond the end use the last element. Has no effect without
-   * `concurrency`. Off by default.
+   * Load shedding. Element `p` is the fraction of the concurrency limit, from 0 to 1, at which
+   * requests of priority `p` are shed. Priorities beyond the end use the last element. Has no
+   * effect without `concurrency`. Off by default.
    */
   readonly shedAbove?: readonly number[];
 }

@@ -10,8 +10,10 @@ const AsyncFunction = (async () => {}).constructor as new (...source: readonly s
 /** Runs the first example with server c responding with `status`, and returns what it prints. */
 async function runFirstExample(status: number): Promise<unknown> {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-  const [, code = ""] = /^```js\n(.*?)^```/ms.exec(readme) ?? [];
-  const source = code.replaceAll(/^import .*$/gm, "").replace("500 : 200", `${status} : 200`);
+  const [, code = ""] = /^```ts\n(.*?)^```/ms.exec(readme) ?? [];
+  const source = code
+    .replaceAll(/^import .*$| as AddressInfo/gm, "")
+    .replace("500 : 200", `${status} : 200`);
   expect(source).toContain(`${status} : 200`);
   let printed: unknown;
   const responses: Response[] = [];

@@ -30,7 +30,21 @@ export interface LeastRequestsOptions {
   readonly bias?: number;
 }
 
-/** A policy and its options. */
+/**
+ * A policy and its options. Each policy picks as follows:
+ *
+ * - `adaptive`: the lowest average latency × ((in flight + 1) / weight)² among all endpoints.
+ * - `least-response-time`: the same without the square.
+ * - `peak-ewma`: the better of two random endpoints, by a latency estimate that rises immediately
+ *   and decays slowly.
+ * - `prequal`: the fastest endpoint that is not busy, according to probes of the servers' load.
+ * - `least-requests`: the fewest requests in flight relative to weight, among all endpoints.
+ * - `two-choices`: the same, between two random endpoints.
+ * - `round-robin`, `random`: in rotation, or at random. Weights are ignored.
+ * - `weighted-round-robin`, `weighted-random`: the same, in proportion to weight.
+ * - `ring-hash`, `maglev`: the endpoint that owns the request's `hashKey`.
+ * - `bounded-load`: the same as `ring-hash`, but keys skip a busy endpoint.
+ */
 export type PolicyOptions =
   | ({ readonly kind: "adaptive" } & AdaptiveOptions)
   | { readonly kind: "round-robin" }

@@ -57,6 +57,10 @@ export interface ProxyHandlerOptions extends Pick<
    * with a ".", ".." or empty segment, or with a percent-encoded letter, digit, "-" or "_". Such a
    * path can bypass the gateway's prefixes and guards.
    *
+   * In this check, "%2e" counts as a dot, a backslash, "%2f" and "%5c" count as slashes, and ";"
+   * ends a segment. "//" is allowed directly after ":". The check includes the mount path in
+   * Express and excludes the query. Dot segments are checked again after rewriting.
+   *
    * @default false
    */
   readonly allowDotSegments?: boolean;

@@ -52,7 +52,8 @@ const DEPENDENCY_RULES: OptionRules<ProxyHandlerDependencies> = {
  * Creates a reverse proxy for a balancer's endpoints.
  *
  * Idempotent requests are retried and hedged according to the balancer's options, unless they
- * stream a body. Any other request is retried only if none of it was sent.
+ * stream a body that is longer than `maxRetryBodyBytes` or not yet fully read. Any other request is
+ * retried only if none of it was sent.
  *
  * @throws {LoadBalancerError} `invalid-option`.
  */

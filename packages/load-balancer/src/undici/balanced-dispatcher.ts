@@ -23,7 +23,7 @@ import { ServiceOrigins } from "./service-origins.ts";
 
 /** Options for `createBalancedDispatcher`. */
 export interface BalancedDispatcherOptions extends BalanceOptions {
-  /** Options for each endpoint's undici `Pool`: connections, timeouts and TLS. */
+  /** Options for each endpoint's undici `Pool`: connections, timeouts, TLS and `allowH2`. */
   readonly pool?: Pool.Options;
   /**
    * Dispatcher for requests to other hosts, such as the target of a redirect. `pool` does not apply
@@ -39,7 +39,8 @@ export interface BalancedDispatcher extends Dispatcher {
   /**
    * Rejects new requests with `stopped` and waits for those in flight, including their retries.
    * Requests still running after `timeoutMs` (default 10,000) are aborted. `close()` does the same
-   * without a timeout. Neither stops the balancer.
+   * without a timeout. Neither stops the balancer, or closes an upgraded connection such as a
+   * WebSocket, which belongs to the caller.
    */
   stop(options?: { readonly timeoutMs?: number }): Promise<void>;
   /** Same as `stop()`. */
