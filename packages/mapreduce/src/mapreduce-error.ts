@@ -10,12 +10,14 @@ import { Validator } from "@quorate/runtime/options";
  * - `bad-record`: a record cannot be parsed (invalid UTF-8, malformed JSON), produced a value that
  *   its codec rejects (a string for a number), or made the job's code throw. `cause` has the
  *   original error and `place` the record's location.
- * - `record-too-large`: a record exceeds `maxRecordBytes`, or a pair does not fit in memory.
+ * - `record-too-large`: a record exceeds `maxRecordBytes`, or a pair exceeds an eighth of a task's
+ *   memory.
  * - `no-space`: the disk is full. Nothing was committed.
  * - `output-exists`: the output directory exists, and `overwrite` is not set or does not apply.
  * - `output-failed`: the output could not be written or committed.
- * - `task-failed`: a task failed on every allowed attempt. `cause` has its last error.
- * - `worker-lost`: no workers remain.
+ * - `task-failed`: a task failed on every allowed attempt, or once in a way that is not retried.
+ *   `cause` has its last error.
+ * - `worker-lost`: no workers of the cluster remain.
  * - `journal-failed`: this cluster master cannot continue, because it cannot write its journal or
  *   another master has taken over. The job is unfinished; start a master to resume it.
  * - `aborted`: the job's signal was aborted. Nothing was committed.

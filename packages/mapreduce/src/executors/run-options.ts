@@ -11,7 +11,10 @@ import { MapReduceError, validate } from "../mapreduce-error.ts";
 import type { InputSummary } from "./input-summary.ts";
 import type { JobProgress } from "./job-progress.ts";
 
-/** Options for running a job on this machine. */
+/**
+ * Options for running a job on this machine. A misspelling of `output` or `input` fails with
+ * `invalid-job`, and any other unknown option emits a process warning.
+ */
 export interface RunOptions {
   /**
    * The output directory, with `part-00000` and so on, and `_SUCCESS`. It appears atomically when
@@ -47,7 +50,8 @@ export interface RunOptions {
    */
   readonly splitBytes?: number;
   /**
-   * Whether to replace an earlier job's output.
+   * Whether to replace an earlier job's output. A non-empty directory that no job wrote is never
+   * replaced.
    *
    * @default false
    */

@@ -16,7 +16,8 @@ import { validate } from "../mapreduce-error.ts";
 export interface SortOptions {
   readonly input: Input;
   /**
-   * Receives the records as bytes.
+   * Receives the records as bytes. With `jsonLinesFiles()`, records of a JSON input stay as they
+   * are, and other records become JSON strings.
    *
    * @default textFiles()
    */
