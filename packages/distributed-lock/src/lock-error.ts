@@ -7,12 +7,13 @@ import { brandError, QuorateError } from "@quorate/runtime/errors";
  * - `acquire-timeout` (`AcquireTimeout`): `waitMs` elapsed. The lock was never held.
  * - `aborted` (`Aborted`): the caller's signal aborted. The lock was never held.
  * - `lock-lost` (`LockLost`): the lock was held and has been lost. `cause` gives the reason.
- * - `session-expired`: the session passed as `session` ended first. The lock was never held.
+ * - `session-expired`: the session passed as `session` ended first. The lock was never held. Open a
+ *   new session.
  * - `unreachable`: the store failed or did not respond in time. `cause` is its error, if any.
  * - `refused`: the store failed in a way that a retry cannot fix, such as a missing permission or a
  *   programming error. `cause` is its error.
  * - `overloaded`: `maxWaiting` callers are already waiting. No request was sent.
- * - `stale-token`: a fenced resource has seen a newer token. Nothing was changed.
+ * - `stale-token`: a fenced resource has seen a newer token. Nothing was changed. Stop the work.
  * - `stopped`: `stop` was called on these locks. The lock is not held.
  */
 export type LockErrorCode =

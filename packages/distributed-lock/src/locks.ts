@@ -9,7 +9,8 @@ import type { Guarantees } from "./store/guarantees.ts";
 
 /**
  * The named locks of one store. Locks with the same name share one queue, so use each name for one
- * kind of lock. The exception is a mutex, which is the `write` side of the read-write lock.
+ * kind of lock. The exception is a mutex, which is the `write` side of the read-write lock. A
+ * name is 1 to 255 bytes of UTF-8 without control characters.
  */
 export interface Locks extends AsyncDisposable {
   /** The guarantees of the underlying store. */

@@ -28,7 +28,8 @@ export interface Lock {
 
   /**
    * Acquires the lock, runs `body` and releases the lock. An error from `body` is rethrown, even if
-   * the release fails. `body` must stop its work when `held.signal` aborts.
+   * the release fails. If only the release fails, the result is returned and the failure is
+   * reported to `onRetry`. `body` must stop its work when `held.signal` aborts.
    *
    * @throws {LockLost} `body` succeeded, but the lock was lost first, so another holder may have
    * run concurrently.

@@ -1,5 +1,5 @@
 /**
- * The names of a store's keys. docs/reference/distributed-lock-redis.md describes their contents.
+ * The names of a store's keys. The package's DESIGN.md describes their contents.
  * Processes of different versions share these keys, so neither names nor contents may change.
  *
  * Every name starts with the same hash tag, which puts all keys in one slot of a cluster. A script
