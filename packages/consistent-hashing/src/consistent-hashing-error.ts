@@ -8,7 +8,7 @@ import { brandError, QuorateError } from "@quorate/runtime/errors";
  * - `invalid-node`: a node's name is empty, too long, not well-formed Unicode or not a string, its
  *   zone is not a string, or one of its properties is misspelled.
  * - `invalid-weight`: a weight is not a positive finite number, is too large, or is a fraction
- *   where the algorithm requires an integer.
+ *   where the algorithm requires an integer. Instead of a weight of 0, remove the node.
  * - `invalid-key`: a key is not a string, a `Uint8Array`, a safe integer or a 64-bit bigint.
  * - `duplicate-node`: a node with this name already exists.
  * - `unknown-node`: no node has this name.
