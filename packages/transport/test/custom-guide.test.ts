@@ -7,7 +7,6 @@ it.each(["port-transport.ts", "port-transport.test.ts"])(
   "the guide to custom transports shows %s exactly as it is tested",
   (file) => {
     const guide = read("../../../docs/reference/transport-custom.md");
-    const code = read(file).replaceAll('"@quorate/', '"quorate/');
-    expect(guide).toContain(code);
+    expect(guide).toContain(read(file));
   },
 );

@@ -8,7 +8,8 @@ import type { SessionLimits } from "./session-context.ts";
 export interface LimitOptions {
   /**
    * Maximum size of a message, request or response: 1 KiB to 1 GiB. Sending a larger one fails with
-   * `too-large`. Receiving a larger one closes the connection with `protocol-violation`.
+   * `too-large`. Receiving a larger one closes the connection with `protocol-violation`. If two
+   * nodes differ, the smaller limit applies.
    *
    * @default 16 MiB
    */
