@@ -5,10 +5,12 @@ import { Validator } from "@quorate/runtime/options";
  * The codes of `RegistryError`. The list is closed, so a `switch` over it can be exhaustive.
  *
  * - `invalid-option`: an option or argument has the wrong type or range. The message names it.
- * - `unavailable`: the store did not serve a read or confirm a write in time.
- * - `stopped`: the store's client was stopped.
- * - `superseded`: another process has registered the same instance ID.
- * - `malformed-record`: a key under the registry's prefix does not hold a valid instance.
+ * - `unavailable`: the store did not serve a read or confirm a write in time. Retry the read, or
+ *   use a watch. A registration retries automatically.
+ * - `stopped`: the store's client was stopped. Stop registrations and watches before the client.
+ * - `superseded`: another process has registered the same instance ID. Give each process its own.
+ * - `malformed-record`: a key under the registry's prefix does not hold a valid instance. Give the
+ *   registry its own prefix.
  */
 export type RegistryErrorCode =
   | "invalid-option"
