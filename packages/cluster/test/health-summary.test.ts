@@ -4,7 +4,7 @@ import {
   type HealthContext,
   summarizeHealth,
 } from "../src/gateway/administration/health-summary.ts";
-import type { AdministeredStatus } from "../src/gateway/administration/page-state.ts";
+import type { AdministeredStatus } from "../src/gateway/administration/status.ts";
 
 const BY_N3 = { leader: "n3", afterMs: 900 };
 

@@ -1,10 +1,8 @@
 /** The standard gateway of a declared cluster, and the context from which a custom one is built. */
-import type { LoadBalancer, LoadBalancerOptions } from "@quorate/load-balancer";
 import { createRegistry } from "@quorate/registry";
 import { messageOf } from "@quorate/runtime/options";
 import type { FastifyInstance } from "fastify";
 import {
-  type AdministeredNodes,
   Administration,
   type AdministrationOptions,
   fileRoutes,
@@ -12,54 +10,14 @@ import {
 import { createProblemServer } from "../gateway/http/index.ts";
 import type { ServiceBalancer } from "../gateway/service-balancer.ts";
 import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway/services.ts";
-import type { ClusterNodes, ConnectedNodes, HelperProcess } from "../nodes/index.ts";
-import type { TlsFiles } from "../nodes/machines/index.ts";
 import { type ClusterPlan, invalid } from "./cluster-plan.ts";
 import type { Route, RouteHandler, ServiceDeclaration } from "./declaration.ts";
-
-/** An HTTP gateway. The cluster makes `server` listen. */
-export interface AppGateway {
-  readonly server: FastifyInstance;
-  /** Called after the nodes have started. */
-  start(): Promise<void>;
-  /** Called before the nodes stop. It closes `server`. */
-  stop(): Promise<void>;
-}
-
-/** Options for `Administration` that come from `StartOptions` or `cluster.toml`. */
-export type GatewayAccess = Pick<
-  AdministrationOptions,
-  "others" | "isDemo" | "tokens" | "alerts" | "log" | "rateLimit"
->;
-
-/** Customizes a load balancer. `defaults` has the endpoints, the health check and the limits. */
-export type CreateBalancer = (defaults: LoadBalancerOptions) => LoadBalancer;
-
-/** Additions to the standard gateway. */
-export interface GatewayExtensions extends Pick<
-  AdministrationOptions,
-  "status" | "metrics" | "writes" | "notice" | "page"
-> {
-  readonly createBalancer?: CreateBalancer;
-}
-
-/** The cluster as a gateway sees it, on one machine or on several. */
-export interface GatewayContext<Settings extends object = object> {
-  readonly nodes: AdministeredNodes & ConnectedNodes;
-  readonly settings: Settings;
-  /** Set if the gateway must serve HTTPS. */
-  readonly tls: TlsFiles | undefined;
-  /** A custom gateway must pass these to `Administration`, or it has no authentication. */
-  readonly administration: GatewayAccess;
-  /** The background processes by their declared name. */
-  readonly processes: Readonly<Record<string, readonly HelperProcess[]>>;
-  /** Set if the whole cluster runs on this machine. */
-  readonly local?: { readonly dataDirectory: string; readonly nodes: ClusterNodes<Settings> };
-  /** Creates a balancer over the instances of a service with routes. The caller starts and stops it. */
-  balance(service: string, createBalancer?: CreateBalancer): BalancedServices;
-  /** Creates the standard gateway. Add your own routes to its `server`. */
-  createGateway(extensions?: GatewayExtensions): AppGateway;
-}
+import type {
+  AppGateway,
+  CreateBalancer,
+  GatewayContext,
+  GatewayExtensions,
+} from "./gateway-context.ts";
 
 /** The parts of the context that differ between one machine and several. */
 interface Environment extends Omit<GatewayContext, "balance" | "createGateway"> {

@@ -7,10 +7,10 @@ import type { FileFormat } from "../nodes/machines/cluster-file.ts";
 import type { MachineOptions } from "../nodes/machines/own-process.ts";
 import type { NodeStart } from "../nodes/node-processes.ts";
 import type { Part, PartStart } from "../nodes/parts.ts";
-import type { AppGateway } from "./app-gateway.ts";
+import type { AppGateway } from "./gateway-context.ts";
 import { ClusterPlan, invalid } from "./cluster-plan.ts";
-import type { ClusterDeclaration } from "./declaration.ts";
-import type { LocalCluster, StartOptions } from "./local-cluster.ts";
+import type { ClusterDeclaration, StartOptions } from "./declaration.ts";
+import type { LocalCluster } from "./local-cluster.ts";
 
 /**
  * Declares a cluster. The cluster's child processes run the same module: in those, this call runs

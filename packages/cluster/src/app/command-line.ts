@@ -8,15 +8,21 @@ import {
   timeOf,
   wholeNumber,
 } from "../gateway/commands/index.ts";
+import type { FileFormat, MachineOptions } from "../nodes/machines/index.ts";
 import { stderrPrinter } from "../supervisor/process-output.ts";
 import { EXIT_INTERRUPTED, stopSignal } from "../supervisor/stop-signal.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import type { ClusterApp } from "./cluster-app.ts";
+import type { StartOptions } from "./declaration.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 
-type App = Pick<ClusterApp, "name" | "format" | "commands" | "runOnMachine"> & {
-  start(options: Parameters<ClusterApp["start"]>[0]): Promise<RunningCluster>;
-};
+/** The parts of a `ClusterApp` that its command line uses. */
+interface App {
+  readonly name: string;
+  readonly format: FileFormat<string>;
+  readonly commands: Readonly<Record<string, string>>;
+  start(options: StartOptions): Promise<RunningCluster>;
+  runOnMachine(name: string, options: MachineOptions): Promise<void>;
+}
 
 type RunningCluster = Pick<LocalCluster, "url" | "dataDirectory" | "instances" | "stop"> & {
   readonly nodes: { readonly processes: { readonly processes: readonly SupervisedProcess[] } };

@@ -1,6 +1,7 @@
 import type { Locks, LocksOptions } from "@quorate/distributed-lock";
 import type { ExtendedKvClient } from "@quorate/kv";
 import type { ProxyHandlerOptions } from "@quorate/load-balancer/http";
+import type { RateLimitOptions } from "../gateway/administration/rate-limit.ts";
 import type { ApiResponse } from "../gateway/http/answers.ts";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { Restore } from "../nodes/backup/index.ts";
@@ -12,8 +13,7 @@ import type { NodeStart } from "../nodes/node-processes.ts";
 import type { JoinedCluster } from "../nodes/parts.ts";
 import type { NodeOptions } from "../nodes/start-node.ts";
 import type { SupervisedProgram } from "../supervisor/supervised-program.ts";
-import type { AppGateway, GatewayContext } from "./app-gateway.ts";
-import type { StartOptions } from "./local-cluster.ts";
+import type { AppGateway, GatewayContext } from "./gateway-context.ts";
 
 /**
  * The stores, services and background processes of a cluster. Every process of the cluster
@@ -238,4 +238,32 @@ export interface SettingsDeclaration<Settings extends object> {
     directory: ClusterDirectory<Settings>,
     options: StartOptions & Required<Pick<StartOptions, "directory" | "dataDirectory">>,
   ) => Readonly<Record<string, string | number>> | void;
+}
+
+/** Options for starting a cluster on this machine. */
+export interface StartOptions {
+  /** The data directory. Required. It is created if missing, and locked while the cluster runs. */
+  readonly directory?: string;
+  /** @deprecated Use `directory`. */
+  readonly dataDirectory?: string;
+  /** Nodes of a new cluster: 1, 3, 5 or 7. @default those in the directory, or 3 */
+  readonly nodes?: number | undefined;
+  /** The gateway's port on 127.0.0.1. With 0, any free port. @default 8_080 */
+  readonly port?: number | undefined;
+  /** Overrides the declared number of instances, by the name of the service or process. */
+  readonly instances?: Readonly<Record<string, number | undefined>> | undefined;
+  /** Passed to the declaration's `settings.create`. */
+  readonly settings?: Readonly<Record<string, unknown>> | undefined;
+  /** Directory of the keys that encrypt all stored data. @default no encryption */
+  readonly keys?: string | undefined;
+  /** Restores a backup from this directory or `s3://BUCKET/PREFIX` into a new cluster. */
+  readonly restore?: string | undefined;
+  /** With `restore`, selects the last backup made by this time, in ms since 1970. */
+  readonly at?: number | undefined;
+  /** Limits the requests of each client. @default no limit */
+  readonly rateLimit?: RateLimitOptions | undefined;
+  /** Adds dashboard buttons that kill, pause and cut off processes. Not for production. @default false */
+  readonly isDemo?: boolean | undefined;
+  /** Aborting it before `start` resolves stops all processes, and rejects with its reason. */
+  readonly signal?: AbortSignal | undefined;
 }

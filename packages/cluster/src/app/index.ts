@@ -37,7 +37,7 @@ export type {
   GatewayAccess,
   GatewayContext,
   GatewayExtensions,
-} from "./app-gateway.ts";
+} from "./gateway-context.ts";
 export { ClusterApp, defineCluster } from "./cluster-app.ts";
 export type {
   ClusterDeclaration,
@@ -55,6 +55,7 @@ export type {
   StartedProcess,
   StartedService,
 } from "./declaration.ts";
-export type { LocalCluster, StartOptions } from "./local-cluster.ts";
+export type { StartOptions } from "./declaration.ts";
+export type { LocalCluster } from "./local-cluster.ts";
 export { committed, uncommitted } from "./responses.ts";
 export type { ApiAnswer } from "../deprecated.ts";

@@ -4,7 +4,7 @@ import { CleanupStack, pause, systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
 import { checkPackageFile } from "@quorate/runtime/package-files";
 import { ClusterError } from "../cluster-error.ts";
-import { RATE_LIMIT_RULES, type RateLimitOptions } from "../gateway/administration/rate-limit.ts";
+import { RATE_LIMIT_RULES } from "../gateway/administration/rate-limit.ts";
 import type { Restore } from "../nodes/backup/index.ts";
 import {
   type ClusterDirectory,
@@ -18,7 +18,7 @@ import { lockDirectory } from "../supervisor/directory-lock.ts";
 import { listenLocally, requireFree } from "../supervisor/free-ports.ts";
 import { stderrPrinter } from "../supervisor/process-output.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { type AppGateway, createAppGateway } from "./app-gateway.ts";
+import { createAppGateway } from "./app-gateway.ts";
 import {
   type ClusterPlan,
   INSTANCE_COUNT,
@@ -27,34 +27,8 @@ import {
   requireUnique,
   validate,
 } from "./cluster-plan.ts";
-
-/** Options for starting a cluster on this machine. */
-export interface StartOptions {
-  /** The data directory. Required. It is created if missing, and locked while the cluster runs. */
-  readonly directory?: string;
-  /** @deprecated Use `directory`. */
-  readonly dataDirectory?: string;
-  /** Nodes of a new cluster: 1, 3, 5 or 7. @default those in the directory, or 3 */
-  readonly nodes?: number | undefined;
-  /** The gateway's port on 127.0.0.1. With 0, any free port. @default 8_080 */
-  readonly port?: number | undefined;
-  /** Overrides the declared number of instances, by the name of the service or process. */
-  readonly instances?: Readonly<Record<string, number | undefined>> | undefined;
-  /** Passed to the declaration's `settings.create`. */
-  readonly settings?: Readonly<Record<string, unknown>> | undefined;
-  /** Directory of the keys that encrypt all stored data. @default no encryption */
-  readonly keys?: string | undefined;
-  /** Restores a backup from this directory or `s3://BUCKET/PREFIX` into a new cluster. */
-  readonly restore?: string | undefined;
-  /** With `restore`, selects the last backup made by this time, in ms since 1970. */
-  readonly at?: number | undefined;
-  /** Limits the requests of each client. @default no limit */
-  readonly rateLimit?: RateLimitOptions | undefined;
-  /** Adds dashboard buttons that kill, pause and cut off processes. Not for production. @default false */
-  readonly isDemo?: boolean | undefined;
-  /** Aborting it before `start` resolves stops all processes, and rejects with its reason. */
-  readonly signal?: AbortSignal | undefined;
-}
+import type { StartOptions } from "./declaration.ts";
+import type { AppGateway } from "./gateway-context.ts";
 
 /** A cluster that runs on this machine. */
 export interface LocalCluster<

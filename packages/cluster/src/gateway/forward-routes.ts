@@ -6,7 +6,7 @@ import { type ApiRequest, apiRequest } from "./http/api.ts";
 import type { ForwardedRoute } from "./http/forwarded-route.ts";
 import { isReadMethod, parseRouteName } from "./http/route-name.ts";
 import { SERVED_BY } from "./http/service-protocol.ts";
-import type { BalancedServices } from "./services.ts";
+import type { BalancedServices } from "./balanced-services.ts";
 
 /** Options for `forwardRoutes`. */
 export interface ForwardOptions {

@@ -73,7 +73,8 @@ export {
   featureRules,
 } from "./features.ts";
 export { folderOf, type NodeOptions, runNode, type StartedNode, startNode } from "./start-node.ts";
-export { type Admission, askMembers, serveVotes, type ShardNode } from "./node-votes.ts";
+export type { Admission } from "./admission.ts";
+export { askMembers, serveVotes, type ShardNode } from "./node-votes.ts";
 export { putAside } from "./put-aside.ts";
 export type { NodeRepair } from "./repair-node.ts";
 export { type JoinedNodes, joinNodes } from "./machines/joined-nodes.ts";

@@ -4,6 +4,7 @@ import type { RaftNode } from "@quorate/raft";
 import type { WaitOptions } from "@quorate/replication";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { is } from "@quorate/runtime/options";
+import type { Admission } from "./admission.ts";
 import { CONFIG, type ConfigNode } from "./shared-config.ts";
 import { NAMES, parseMessage } from "./json-message.ts";
 
@@ -43,15 +44,6 @@ export type VoteRequest =
   | { readonly kind: "forget"; readonly part: string; readonly nodeId: string }
   | { readonly kind: "admit"; readonly part: string; readonly nodeId: string }
   | { readonly kind: "members"; readonly part: string; readonly voters: readonly string[] };
-
-/**
- * The result of a request to admit or change voters. `reason` explains a failure.
- *
- * @internal
- */
-export type Admission =
-  | { readonly votes: true }
-  | { readonly votes: false; readonly reason: string };
 
 const PROTOCOL = "quorate/cluster/votes";
 /** Includes the time to send a node all of its data, which precedes its readmission. */

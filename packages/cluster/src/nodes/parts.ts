@@ -5,11 +5,11 @@
  * @packageDocumentation
  * @internal
  */
-import type { KvClient } from "@quorate/kv";
-import { type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { systemFileSystem } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { join } from "node:path";
 import { connectCoordination } from "./coordination.ts";
+import type { JoinedCluster, Part } from "./joined-cluster.ts";
 import { KnownNodes, type NodeAddresses } from "./known-nodes.ts";
 import type { OwnProcess } from "./machines/own-process.ts";
 import {
@@ -19,39 +19,9 @@ import {
   type Supervisor,
 } from "../supervisor/supervised-program.ts";
 
-export { pauseDuringRestore, requireNoRestore } from "./backup/restore-marker.ts";
-
-/** A part's connection to its cluster, whether local or on several machines. */
-export interface JoinedCluster<S = unknown> {
-  /** The name of this process. */
-  readonly id: string;
-  /** The application's settings, fixed when the cluster was created. */
-  readonly settings: S;
-  /** The nodes, and a started transport to them. */
-  readonly nodes: KnownNodes;
-  /** A client of the coordination store, for service registrations and locks. */
-  readonly coordination: KvClient;
-  /** The host at which other processes reach this one. */
-  readonly host: string;
-  /** Gateways prefer the healthy services with the lowest priority. @default 0 */
-  readonly priority?: number | undefined;
-  /** The data directory of this process. It may not exist yet. */
-  readonly folder: string;
-  /**
-   * Returns the file system for that directory. It encrypts if the nodes' files are encrypted, and
-   * then has to wait for the nodes to provide the key.
-   */
-  readonly files: () => Promise<FileSystem>;
-  /** Sends a report to the supervisor. Does nothing when the part runs from a cluster file. */
-  readonly report: Supervisor["report"];
-  /** Logs an error that the process survives. */
-  readonly warn: (error: unknown) => void;
-  /** Exits with an error. The process is restarted. */
-  readonly fail: Supervisor["fail"];
-}
-
-/** Starts a part's work. The caller owns `cluster` and closes it after stopping the program. */
-export type Part<S> = (cluster: JoinedCluster<S>) => Promise<SupervisedProgram>;
+export { pauseDuringRestore } from "./backup/pausable-part.ts";
+export { requireNoRestore } from "./backup/restore-marker.ts";
+export type { JoinedCluster, Part } from "./joined-cluster.ts";
 
 /** The startup arguments of a part in a local cluster. */
 export interface PartStart<S = unknown>

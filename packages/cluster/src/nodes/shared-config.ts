@@ -3,7 +3,7 @@ import type { WaitOptions } from "@quorate/replication";
 import { type Clock, systemClock, type Timer } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import { ClusterError } from "../cluster-error.ts";
-import type { Admission } from "./node-votes.ts";
+import type { Admission } from "./admission.ts";
 
 /**
  * The name of the configuration register and of its subdirectory.

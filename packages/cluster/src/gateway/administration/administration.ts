@@ -20,7 +20,8 @@ import { backupRoutes } from "./backup-routes.ts";
 import { guard, rejectCrossSite } from "./guard.ts";
 import type { HealthSummary } from "./health-summary.ts";
 import { drillRoutes, PAGE, type PageOptions, pageRoutes } from "./page-routes.ts";
-import { type AdministeredStatus, PageStates } from "./page-state.ts";
+import { PageStates } from "./page-state.ts";
+import type { AdministeredStatus } from "./status.ts";
 import { limitRate, RATE_LIMIT_RULES, type RateLimitOptions } from "./rate-limit.ts";
 import {
   type ChangedNodes,

@@ -1,6 +1,6 @@
 import { unavailableServices } from "../core/availability.ts";
 import { listed, type Outage, seconds } from "../core/outages.ts";
-import type { AdministeredStatus } from "./page-state.ts";
+import type { AdministeredStatus } from "./status.ts";
 
 /** A human-readable summary of the cluster's health. */
 export interface HealthSummary {

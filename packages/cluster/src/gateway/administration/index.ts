@@ -28,7 +28,8 @@ export {
 } from "./file-routes.ts";
 export type { HealthSummary } from "./health-summary.ts";
 export type { PageOptions } from "./page-routes.ts";
-export type { AdministeredStatus, PageState } from "./page-state.ts";
+export type { PageState } from "./page-state.ts";
+export type { AdministeredStatus } from "./status.ts";
 export type { RateLimitOptions } from "./rate-limit.ts";
 export type {
   /** @internal */

@@ -2,19 +2,12 @@ import { type Clock, pause } from "@quorate/runtime";
 import type { Outage } from "../core/outages.ts";
 import type { Drills } from "../drills.ts";
 import type { ClusterEvent } from "../event-log.ts";
-import type { ClusterStatus, NodeStatus } from "../../nodes/index.ts";
+import type { NodeStatus } from "../../nodes/index.ts";
 import type { ServiceProcess, ServiceStatus } from "../services.ts";
 import { type HealthSummary, summarizeHealth } from "./health-summary.ts";
 import type { LockStatus } from "./routes.ts";
+import type { AdministeredStatus } from "./status.ts";
 import type { TrafficPoint } from "./traffic.ts";
-
-/** The fields that every response of `GET /status` has. */
-export interface AdministeredStatus extends Omit<ClusterStatus, "shards" | "nodes"> {
-  readonly nodes: readonly NodeStatus[];
-  readonly shards: readonly Omit<ClusterStatus["shards"][number], "state">[];
-  /** The services that the gateway balances over. */
-  readonly services: readonly ServiceStatus[];
-}
 
 /**
  * The dashboard's data. `events` and `traffic` hold only entries that the page has not seen.

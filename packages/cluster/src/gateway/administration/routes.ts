@@ -15,7 +15,7 @@ import type {
   WantedChange,
   WatchedConfig,
 } from "../../nodes/index.ts";
-import type { AdministeredStatus } from "./page-state.ts";
+import type { AdministeredStatus } from "./status.ts";
 
 /** The operations on nodes that the admin routes call. */
 export interface ChangedNodes extends Pick<ConnectedNodes, "change" | "rotateKeys"> {

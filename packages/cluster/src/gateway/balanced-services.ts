@@ -1,0 +1,178 @@
+import {
+  type Endpoint,
+  failureReason,
+  type LoadBalancer,
+  type LoadBalancerOptions,
+  type Outcome,
+  type Pick as PickedService,
+  SUCCESS,
+} from "@quorate/load-balancer";
+import { createRegistry } from "@quorate/registry";
+import { is, messageOf } from "@quorate/runtime/options";
+import type { TcpTransport } from "@quorate/transport/tcp";
+import { validate } from "../cluster-error.ts";
+import type { ApiResponse } from "./http/answers.ts";
+import { type ApiRequest, callApi, TRANSPORT_PORT } from "./http/api.ts";
+import type { ConnectedNodes } from "../nodes/connected-nodes.ts";
+import { REQUEST_TIMEOUT_MS, RESPONSE_GRACE_MS } from "./http/service-protocol.ts";
+import { isInstanceFailure, ServiceBalancer, type ServiceProcess } from "./service-balancer.ts";
+
+/**
+ * The outcome of a forwarded request.
+ *
+ * @internal
+ */
+export type ServiceOutcome =
+  | { readonly kind: "answered"; readonly service: string; readonly answer: ApiResponse }
+  /** No service received the request. */
+  | { readonly kind: "rejected"; readonly reason: string }
+  /** A service may have received the request, but did not respond. */
+  | { readonly kind: "unknown"; readonly reason: string };
+
+/**
+ * Options for `BalancedServices`.
+ *
+ * @internal
+ */
+export interface BalancedServicesOptions {
+  /**
+   * Creates the load balancer, for example with another policy. `defaults` holds the endpoints,
+   * health check and limits. @default createLoadBalancer
+   */
+  readonly createBalancer?: ((defaults: LoadBalancerOptions) => LoadBalancer) | undefined;
+  /** The time that the instances give a handler. @default 7_000 */
+  readonly requestTimeoutMs?: number | undefined;
+}
+
+type Answered = ServiceOutcome & { readonly kind: "answered" };
+
+/**
+ * The methods of the gateway's transport that are used to call services.
+ *
+ * @internal
+ */
+export type ServiceTransport = Pick<TcpTransport, "request" | "addPeer" | "removePeer">;
+
+/** Maximum requests in flight to all services. Further requests queue, and then get 503. */
+const MAX_IN_FLIGHT = 1_024;
+
+const ERROR_RESPONSE: Outcome = { kind: "failure", reason: "status" };
+const EMPTY_REQUEST: ApiRequest = { params: {}, query: {}, headers: {} };
+
+/** Balances requests over the instances of a service that `startRegisteredApi` started. */
+export class BalancedServices extends ServiceBalancer {
+  readonly #transport: ServiceTransport;
+  readonly #attemptTimeoutMs: number;
+
+  /**
+   * @param endpoints A fixed list of instances, or a sequence of updated lists.
+   * @param processes The expected instances. `status` lists them even while they are unregistered.
+   */
+  constructor(
+    endpoints: readonly Endpoint[] | AsyncIterable<readonly Endpoint[]>,
+    transport: ServiceTransport,
+    processes: readonly ServiceProcess[] = [],
+    options: BalancedServicesOptions = {},
+  ) {
+    const { createBalancer, requestTimeoutMs = REQUEST_TIMEOUT_MS } = validate.options(
+      "BalancedServices",
+      options,
+      { createBalancer: is.function, requestTimeoutMs: is.integer({ min: 1 }) },
+    );
+    super(endpoints, processes, {
+      check: (endpoint, timeoutMs) => checkReady(transport, endpoint, timeoutMs),
+      maxInFlight: MAX_IN_FLIGHT,
+      createBalancer,
+    });
+    this.#transport = transport;
+    this.#attemptTimeoutMs = requestTimeoutMs + RESPONSE_GRACE_MS;
+    this.onChange(({ type, endpoint: { id } }) => {
+      if (type === "removed") transport.removePeer(id);
+    });
+  }
+
+  /** Balances over the instances that are registered under the name `service`. */
+  static registered(
+    service: string,
+    { coordination, known }: Pick<ConnectedNodes, "coordination" | "known">,
+    processes?: readonly ServiceProcess[],
+    options?: BalancedServicesOptions,
+  ): BalancedServices {
+    const endpoints = createRegistry(coordination).endpoints(service);
+    return new BalancedServices(endpoints, known.transport, processes, options);
+  }
+
+  /**
+   * Sends a request to one instance. After a failure it is retried on another, within the retry
+   * budget, if it `isRepeatable` or definitely was not delivered. Service failures are reported in
+   * the outcome and never reject.
+   *
+   * @param isRepeatable Whether a duplicate is harmless, even if it is applied after later writes.
+   */
+  async forward(
+    route: string,
+    request: ApiRequest,
+    isRepeatable: boolean,
+  ): Promise<ServiceOutcome> {
+    let mayHaveArrived = false;
+    const attempt = async ({ endpoint }: PickedService): Promise<Answered> => {
+      const { id } = endpoint;
+      try {
+        const answer = await call(
+          this.#transport,
+          endpoint,
+          route,
+          request,
+          this.#attemptTimeoutMs,
+        );
+        this.recordWork(id, answer.workedMs);
+        const answered = { kind: "answered", service: id, answer } as const;
+        if (isInstanceFailure(answer.status)) mayHaveArrived = true;
+        return answered;
+      } catch (error) {
+        if (failureReason(error) !== "connect") mayHaveArrived = true;
+        throw error;
+      }
+    };
+    try {
+      const answered = await this.balancer.execute(attempt, {
+        idempotent: isRepeatable,
+        classify: outcomeOf,
+      });
+      // A 503 applies only to this attempt. An earlier one may have been applied.
+      if (answered.answer.status !== 503 || !mayHaveArrived) return answered;
+      return {
+        kind: "unknown",
+        reason: "the first attempt failed after it was sent and the retry returned 503",
+      };
+    } catch (error) {
+      const reason = messageOf(error);
+      return { kind: mayHaveArrived ? "unknown" : "rejected", reason };
+    }
+  }
+}
+
+async function checkReady(
+  transport: ServiceTransport,
+  endpoint: Endpoint,
+  timeoutMs: number,
+): Promise<void> {
+  const { status } = await call(transport, endpoint, "GET /health/ready", EMPTY_REQUEST, timeoutMs);
+  if (status !== 200) throw new Error(`the health check returned ${status}`);
+}
+
+function call(
+  transport: ServiceTransport,
+  { id, host, metadata }: Endpoint,
+  route: string,
+  request: ApiRequest,
+  timeoutMs: number,
+): Promise<ApiResponse> {
+  // A restarted instance may have a new address.
+  transport.addPeer(id, { host, port: Number(metadata?.[TRANSPORT_PORT]) });
+  return callApi(transport, id, route, request, timeoutMs);
+}
+
+function outcomeOf({ answer }: Answered): Outcome {
+  return isInstanceFailure(answer.status) ? ERROR_RESPONSE : SUCCESS;
+}
