@@ -433,6 +433,9 @@ importers:
       '@quorate/wal':
         specifier: workspace:^
         version: link:../../packages/wal
+      '@types/node-zookeeper-client':
+        specifier: ^1.1.0
+        version: 1.1.0
       esbuild:
         specifier: ^0.27.7
         version: 0.27.7

@@ -15,7 +15,7 @@ export const EXAMPLE_TIMEOUT_MS = 60_000;
 export async function createExampleDirectory(): Promise<string> {
   // Git ignores it; a directory with a package.json of its own would not see `quorate`.
   const directory = await mkdtemp(join(ROOT, "tools/.example-"));
-  for (const name of ["@quorate", ...EXAMPLE_LIBRARIES]) {
+  for (const name of ["@quorate", "@types/node-zookeeper-client", ...EXAMPLE_LIBRARIES]) {
     const link = join(directory, "node_modules", name);
     await mkdir(dirname(link), { recursive: true });
     await symlink(join(import.meta.dirname, "../node_modules", name), link, "junction");

@@ -19,6 +19,7 @@ const TSCONFIG = {
     // Node.js can run a file only if removing its types is enough.
     erasableSyntaxOnly: true,
     verbatimModuleSyntax: true,
+    allowImportingTsExtensions: true,
     // The types of imported JavaScript are inferred.
     allowJs: true,
   },

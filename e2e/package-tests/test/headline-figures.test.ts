@@ -1,0 +1,72 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "@quorate/packaging/workspace";
+import { describe, expect, it } from "vitest";
+
+/** Returns Quorate's result, or a peer's, in the first case of a report that starts with `prefix`. */
+function measured(report, prefix, peer?) {
+  const { rows } = JSON.parse(readFileSync(join(ROOT, `docs/benchmarks/${report}.json`), "utf8"));
+  const row = rows.find((each) => each.case.startsWith(prefix));
+  return peer === undefined ? row.value : row.peers[peer];
+}
+
+const rounded = (value, digits = 3) =>
+  value.toLocaleString("en-US", { maximumSignificantDigits: digits });
+
+const ETCD = "etcd, 3 nodes";
+const kvPuts = (peer?) => rounded(measured("kv", "puts of 256 B through", peer));
+const kvGets = (peer?) => rounded(measured("kv", "linearizable gets", peer));
+const failover = (peer?) => measured("raft", "failover after the leader's process is killed", peer);
+const wordCount = (peer?) => rounded(measured("mapreduce", "word count of 500 MB, built-in", peer));
+const ringLookups = (peer?) =>
+  rounded(measured("consistent-hashing", "lookups, ring, 1,000", peer), 2);
+const keyedSum = (peer?) => rounded(measured("stream", "map, filter, keyed sum", peer), 2);
+const REDIS_LOCK =
+  "redlock comparison: uncontended acquire and release with ioredis, no persistence";
+
+/** The phrases that each README must contain, by its directory. */
+const PHRASES = {
+  ".": [
+    `${kvPuts()}/s`,
+    `etcd: ${kvPuts(ETCD)}/s`,
+    `${rounded(failover(), 2)} ms`,
+    `etcd: ${rounded(failover(ETCD))} ms`,
+    `${wordCount()} MB/s`,
+    `DuckDB: ${wordCount("DuckDB, 2 threads")} MB/s`,
+  ],
+  "packages/transport": [
+    `${rounded(measured("transport", "one-way"))} million one-way`,
+    `${rounded(1_000 * measured("transport", "requests"))} requests`,
+    `${rounded(1_000 * measured("transport", "round trip"), 2)} µs per round trip`,
+  ],
+  "packages/paxos": [
+    `${rounded(measured("paxos", "log: commits"))} (`,
+    `${rounded(measured("paxos", "log: commit,"))} ms`,
+    `${rounded(measured("paxos", "register: updates of 10,000 keys, each from one"))} (`,
+  ],
+  "packages/raft": [
+    `${rounded(measured("raft", "replicate(), 1,000 calls"))} calls`,
+    `${rounded(measured("raft", "replicate(), 1 call"))} ms`,
+    `replaced in ${rounded(failover(), 2)} ms`,
+  ],
+  "packages/consistent-hashing": [
+    `${ringLookups()} million lookups`,
+    `${ringLookups("consistent-hash")} million and ${ringLookups("hashring")} million`,
+  ],
+  "packages/distributed-lock": [`${rounded(measured("distributed-lock", REDIS_LOCK), 2)} ms`],
+  "packages/mapreduce": [`${wordCount()} MB/s`, `DuckDB at ${wordCount("DuckDB, 2 threads")} MB/s`],
+  "packages/stream": [`${keyedSum()} million records`, `RxJS ${keyedSum("rxjs")} million`],
+  "packages/kv": [
+    `${kvPuts()} synced writes`,
+    `${kvGets()} linearizable reads`,
+    `${kvPuts(ETCD)} and ${kvGets(ETCD)}`,
+  ],
+  "packages/reference-cluster": [`${rounded(measured("reference-cluster", "orders"))} orders`],
+};
+
+describe("the headline figures of a README equal the stored benchmark reports", () => {
+  it.each(Object.entries(PHRASES))("%s", (directory, phrases) => {
+    const readme = readFileSync(join(ROOT, directory, "README.md"), "utf8");
+    expect(phrases.filter((phrase) => !readme.includes(phrase))).toEqual([]);
+  });
+});
