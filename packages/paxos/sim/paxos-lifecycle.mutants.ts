@@ -20,7 +20,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a join that its node abandoned still removes that node later",
-      firstSeed: 1014,
+      firstSeed: 46,
       file: `${MEMBER}/serve-changes.ts`,
       original: "handle(request, log, contacts, signal)",
       planted: "handle(request, log, contacts, new AbortController().signal)",

@@ -21,14 +21,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() checks that a cluster is new only before it suspends calls",
-      firstSeed: 25,
+      firstSeed: 22,
       file: "packages/replication/src/replicate/state-sync.ts",
       original: "readiness.isReadable && !replica.isUsed",
       planted: "readiness.isReadable",
     },
     {
       bug: "replicate() falls back on its own clock while it is cut off",
-      firstSeed: 25,
+      firstSeed: 22,
       file: "packages/replication/src/replicate/peers.ts",
       original: "if (this.#isOnlyVoter) this.#prune();",
       planted: "this.#prune();",

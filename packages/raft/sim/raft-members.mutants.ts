@@ -32,7 +32,7 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/raft-log.ts`,
       original: "while ((this.configured?.index ?? 0) > index) this.#configured.pop();",
       planted: "",
-      firstSeed: 2529,
+      firstSeed: 643,
     },
     {
       bug: "a follower ignores the membership in a snapshot",
