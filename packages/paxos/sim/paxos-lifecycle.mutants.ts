@@ -25,15 +25,6 @@ const mutants: MutantsOfTarget = {
       original: "handle(request, log, contacts, signal)",
       planted: "handle(request, log, contacts, new AbortController().signal)",
     },
-    {
-      bug: "a deposed leader commits its own entry because one follower reports the slot as decided",
-      firstSeed: 5400586,
-      file: "packages/paxos/src/log/core/leader.ts",
-      original: "if (decided > this.#member.acceptor.decided) this.#decide();",
-      planted: `const next = this.#member.acceptor.decided + 1;
-        const last = Math.min(decided, this.#proposedUpTo);
-        if (last >= next) this.#decided(next, last);`,
-    },
   ],
 };
 

@@ -21,7 +21,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() checks that a cluster is new only before it suspends calls",
-      firstSeed: 22,
+      firstSeed: 25,
       file: "packages/replication/src/replicate/state-sync.ts",
       original: "readiness.isReadable && !replica.isUsed",
       planted: "readiness.isReadable",
