@@ -21,6 +21,7 @@ export function linkWithinSite(markdown: MarkdownRenderer): void {
       for (const token of children ?? []) {
         if (token.type === "link_close" && withoutTarget) token.tag = "span";
         if (token.type !== "link_open") continue;
+        withoutTarget = false;
         const href = token.attrGet("href") ?? "";
         if (/^([a-z]+:|[/#])/.test(href)) continue;
         const target = destination(directory, href);
