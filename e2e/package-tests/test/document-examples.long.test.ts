@@ -11,7 +11,7 @@ import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
 const examples = documents().flatMap((path) =>
   examplesIn(readFileSync(path, "utf8")).map((example, index) => {
-    return [relative(ROOT, path), index + 1, example];
+    return { path: relative(ROOT, path), number: index + 1, example };
   }),
 );
 
@@ -25,7 +25,7 @@ it.each(publicPackages())(
 );
 
 describe.concurrent("an example in the documents", () => {
-  it.each(examples)(
+  it.each(examples.map(({ path, number, example }) => [path, number, example]))(
     "%s, example %i, ends by itself and without an error",
     { timeout: 2 * EXAMPLE_TIMEOUT_MS },
     async (_path, _number, example) => {
@@ -46,9 +46,9 @@ it(
     const files = instructionsIn(pages.map(read).join("\n")).filter(({ kind }) => kind === "save");
     expect(files.map(({ name }) => name)).toContain("app.ts");
     for (const { name, content } of files) await writeFile(join(directory, name), content);
-    for (const [path, number, { code, language }] of examples) {
+    for (const { path, number, example } of examples) {
       const name = `${path.replaceAll(/\W/g, "-")}-${number}.ts`;
-      if (language === "ts") await writeFile(join(directory, name), code);
+      if (example.language === "ts") await writeFile(join(directory, name), example.code);
     }
 
     const checked = await checkStrictTypes(directory);

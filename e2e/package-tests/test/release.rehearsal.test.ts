@@ -136,10 +136,11 @@ describe("a release to a registry on loopback", { timeout: TIMEOUT_MS }, () => {
     "%s installs as its README says, loads, and its first example type-checks and runs",
     async (name, manifest) => {
       const page = readFileSync(join(workspace.directory, "packages", name, "README.md"), "utf8");
-      const [, names] = /^npm install (.+)$/m.exec(page);
+      const commands = [...page.matchAll(/^npm install ([^#\n]+)/gm)];
+      const names = commands.flatMap(([, listed]) => listed.trim().split(" "));
       const app = await InstalledApp.create(join(directory, `published-${name}`));
       await app.write(".npmrc", npmrc);
-      await app.npmInstall(...names.split(" "), "@types/node@20");
+      await app.npmInstall(...names, "@types/node@20");
 
       await expectEntryPointsToLoad(app, manifest);
       for (const command of Object.keys(manifest.bin ?? {})) {

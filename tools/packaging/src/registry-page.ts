@@ -44,9 +44,12 @@ export function registryPage(
     href === undefined ? match : `](${absolute(href, name, repository)})`,
   );
   const install = /^## Install\n[^]*?(?=^## )/m;
-  if (!install.test(page)) throw new Error(`the README of ${name} has no section "## Install"`);
-  const command = `npm install ${[...importedBy(page, name)].join(" ")}`;
-  return page.replace(install, `## Install\n\n\`\`\`sh\n${command}\n\`\`\`\n\n`);
+  const [section] = install.exec(page) ?? [];
+  if (!section) throw new Error(`the README of ${name} has no section "## Install"`);
+  const own = `npm install ${[...importedBy(page, name)].join(" ")}`;
+  const libraries = section.match(/^npm install .+$/gm) ?? [];
+  const commands = [own, ...libraries].join("\n");
+  return page.replace(install, `## Install\n\n\`\`\`sh\n${commands}\n\`\`\`\n\n`);
 }
 
 /** The package itself, then the others that its examples import. */

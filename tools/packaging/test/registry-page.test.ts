@@ -8,15 +8,15 @@ const NAMES = readdirSync(PACKAGES);
 const REPOSITORY = { url: "https://example.com/someone/quorate", branch: "main" };
 
 describe("a package's page on the registry", () => {
-  it("installs and imports the package, and those that its example needs, as they are published", () => {
+  it("installs and imports the package, and what its example needs, as they are published", () => {
     const readme = [
-      "# @quorate/raft\n\n## Install\n\n```sh\nnpm install git+file:///path\n```\n\nUntil then: `quorate/raft`.\n",
+      "# @quorate/raft\n\n## Install\n\n```sh\nnpx pnpm pack:one raft\nnpm install zod\n```\n\nUntil then: `quorate/raft`.\n",
       '## Example\n\n```js\nimport { a } from "quorate/raft";\nimport { b } from "quorate/transport/tcp";',
       'const protocol = "quorate/counter";\n```\n\nSee [kv](../kv/README.md#limits), [more](#example).\n',
     ].join("\n");
     expect(registryPage(readme, "raft", NAMES, REPOSITORY)).toBe(
       [
-        "# @quorate/raft\n\n## Install\n\n```sh\nnpm install @quorate/raft @quorate/transport\n```\n",
+        "# @quorate/raft\n\n## Install\n\n```sh\nnpm install @quorate/raft @quorate/transport\nnpm install zod\n```\n",
         '## Example\n\n```js\nimport { a } from "@quorate/raft";\nimport { b } from "@quorate/transport/tcp";',
         'const protocol = "quorate/counter";\n```\n\nSee [kv](https://example.com/someone/quorate/blob/main/packages/kv/README.md#limits), [more](#example).\n',
       ].join("\n"),

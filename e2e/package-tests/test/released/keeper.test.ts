@@ -63,7 +63,7 @@ describe.each(releases("keeper"))("a keeper of $release", (recording) => {
     });
     expect(client.getSessionId().toString("hex")).toBe(id);
     for (const root of ROOTS) {
-      const { ephemeralOwner } = await promisify(client.exists).call(client, `${root}/ephemeral`);
+      const { ephemeralOwner } = await promisify(client.exists.bind(client))(`${root}/ephemeral`);
       expect(ephemeralOwner.toString("hex")).toBe(id);
     }
     await expectTree(client, [...PERSISTENT, "ephemeral"]);
