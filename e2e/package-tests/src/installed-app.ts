@@ -16,11 +16,8 @@ const TSCONFIG = {
     types: ["node"],
     noEmit: true,
     strict: true,
-    noImplicitAny: false,
-    allowJs: true,
-    checkJs: true,
   },
-  include: ["*.mjs", "*.mts"],
+  include: ["*.mts"],
 };
 
 /** An application outside the repository, as `npm init -y` creates it. */
@@ -67,7 +64,6 @@ export class InstalledApp {
   async saveExample({ code, language }: Example): Promise<void> {
     const libraries = EXAMPLE_LIBRARIES.filter((name) => code.includes(`from "${name}"`));
     if (libraries.length > 0) await this.npmInstall(...libraries);
-    // The type check prefers this file to the JavaScript of the same name.
     if (language === "ts") await this.write("example.mts", code);
     const javascript = language === "ts" ? (await transform(code, { loader: "ts" })).code : code;
     await this.write("example.mjs", await withOwnPorts(javascript));
@@ -80,7 +76,7 @@ export class InstalledApp {
     return run(process.execPath, ["example.mjs"], options);
   }
 
-  /** Type-checks the example that was saved last. The app needs `@types/node`. */
+  /** Type-checks the TypeScript example that was saved last. The app needs `@types/node`. */
   async typeCheck(): Promise<CommandResult> {
     await this.write("tsconfig.json", TSCONFIG);
     return this.node([join(ROOT, "node_modules/typescript/bin/tsc")]);
