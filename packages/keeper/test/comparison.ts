@@ -4,7 +4,7 @@ import { inspect } from "node:util";
 import { expect } from "vitest";
 import { type Acl, type AclEntry, OPEN_ACL } from "../src/core/acl.ts";
 import { OPCODE, PERMISSION, STATUS } from "../src/protocol/codes.ts";
-import { digestOf } from "../src/protocol/digest.ts";
+import { digestOf } from "../src/server/connection.ts";
 import {
   authenticate,
   create,

@@ -1,9 +1,9 @@
-import type { Identities } from "../core/acl.ts";
+import { createHash } from "node:crypto";
+import { type Identities, userOf } from "../core/acl.ts";
 import type { Operation } from "../core/entries.ts";
 import type { WriteResult } from "../core/writes.ts";
 import { KeeperError } from "../keeper-error.ts";
 import { type EventType, OPCODE, STATUS, type Status } from "../protocol/codes.ts";
-import { digestOf } from "../protocol/digest.ts";
 import { Reader, Writer } from "../protocol/jute.ts";
 import {
   type Handshake,
@@ -391,4 +391,9 @@ export class Connection implements Watcher {
       this.close(error);
     }
   }
+}
+
+/** Returns the identity for credentials of the form `USER:PASSWORD`. The protocol prescribes SHA-1. */
+export function digestOf(credentials: Buffer): string {
+  return `${userOf(credentials.toString())}:${createHash("sha1").update(credentials).digest("base64")}`;
 }
