@@ -1,33 +1,10 @@
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { type DefaultTheme, defineConfig } from "vitepress";
-import {
-  entryPointsOf,
-  packagesInDependencyOrder,
-  PUBLIC_DIRECTORY,
-  REPOSITORY,
-} from "./entry-points.ts";
+import { type PackageContents, readContents } from "./contents.ts";
+import { entryPointsOf, PUBLIC_DIRECTORY } from "./entry-points.ts";
 import { linkWithinSite } from "./links.ts";
 import { responsiveTables, TABLE_STYLES } from "./tables.ts";
 
-const HEADLINE_PACKAGES = [
-  "transport",
-  "paxos",
-  "raft",
-  "consistent-hashing",
-  "distributed-lock",
-  "load-balancer",
-  "mapreduce",
-  "stream",
-];
-const SUPPORTING_PACKAGES = packagesInDependencyOrder()
-  .filter((name) => !HEADLINE_PACKAGES.includes(name))
-  .toSorted();
-const REFERENCE = readdirSync(join(REPOSITORY, "docs/reference"))
-  .filter((file) => file !== "index.md")
-  .map((file) => file.slice(0, -".md".length));
-/** In reading order. */
-const CLUSTER_PAGES = ["cluster-declare", "cluster-requests", "cluster-deploy", "cluster-operate"];
+const [HEADLINE = [], SUPPORTING = []] = readContents().map(({ packages }) => packages);
 
 const UNSEARCHED = /^design\/|DESIGN\.md$|upgrading\.md$/;
 
@@ -96,7 +73,7 @@ export default defineConfig({
       { text: "API", link: "/api/index.html", ...STATIC_PAGE },
     ],
     sidebar: [
-      { text: "Packages", items: HEADLINE_PACKAGES.map(pagesOf) },
+      { text: "Packages", items: HEADLINE.map(pagesOf) },
       {
         text: "Guides",
         items: [
@@ -108,10 +85,6 @@ export default defineConfig({
           { text: "Kubernetes and Compose", link: "/deploy" },
           { text: "Connect nodes across machines", link: "/several-machines" },
           { text: "Operate nodes", link: "/operations" },
-          { text: "Run a job on one instance", link: "/run-a-job-once" },
-          { text: "Protect a resource with a fencing token", link: "/fencing-tokens" },
-          { text: "Balance outgoing requests", link: "/balance-requests" },
-          { text: "Shard a cache", link: "/shard-a-cache" },
           { text: "Raft or Paxos?", link: "/raft-or-paxos" },
           { text: "Test your own system", link: "/test-your-own-system" },
           { text: "Performance", link: "/performance" },
@@ -129,9 +102,9 @@ export default defineConfig({
       },
       {
         text: "Run a service",
-        items: CLUSTER_PAGES.map((page) => ({ text: titleOf(page), link: `/reference/${page}` })),
+        items: SUPPORTING.flatMap(({ name, guides }) => (name === "cluster" ? guides : [])),
       },
-      { text: "Supporting packages", items: SUPPORTING_PACKAGES.map(pagesOf) },
+      { text: "Supporting packages", items: SUPPORTING.map(pagesOf) },
       {
         text: "How Quorate is tested",
         items: [
@@ -144,18 +117,14 @@ export default defineConfig({
   },
 });
 
-/** A package's sidebar group: its README, reference pages, design and API pages. */
-function pagesOf(name: string): DefaultTheme.SidebarItem {
-  const topics =
-    name === "cluster"
-      ? CLUSTER_PAGES
-      : REFERENCE.filter((page) => page === name || page.startsWith(`${name}-`)).toSorted();
+/** A package's sidebar group: its README, guides, design and API pages. */
+function pagesOf({ name, guides }: PackageContents): DefaultTheme.SidebarItem {
   return {
     text: name,
     link: `/packages/${name}`,
     collapsed: true,
     items: [
-      ...topics.map((page) => ({ text: titleOf(page), link: `/reference/${page}` })),
+      ...guides,
       { text: "Design", link: `/design/${name}` },
       {
         text: "API",
@@ -167,9 +136,4 @@ function pagesOf(name: string): DefaultTheme.SidebarItem {
       },
     ],
   };
-}
-
-function titleOf(page: string): string {
-  const text = readFileSync(join(REPOSITORY, "docs/reference", `${page}.md`), "utf8");
-  return /^# (.+)$/m.exec(text)?.[1] ?? page;
 }

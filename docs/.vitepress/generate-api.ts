@@ -8,6 +8,8 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import {
   Application,
+  Comment,
+  CommentTag,
   type Context,
   Converter,
   type DeclarationReflection,
@@ -15,6 +17,7 @@ import {
   TypeScript,
   OptionDefaults,
 } from "typedoc";
+import { readContents } from "./contents.ts";
 import {
   entryPointsOf,
   packagesInDependencyOrder,
@@ -24,6 +27,15 @@ import {
 
 // TypeDoc documents a re-exported name under the first module that exports it.
 const entryPoints = packagesInDependencyOrder().flatMap(entryPointsOf);
+
+/** The heading under which the index lists each module. */
+const headings = new Map(
+  readContents().flatMap(({ title, packages }) =>
+    packages.flatMap(({ name }) =>
+      entryPointsOf(name).map(({ importPath }) => [importPath, title]),
+    ),
+  ),
+);
 
 /** The names of the `@internal` exports of each module, according to the compiler. */
 const internalExports = new Map<DeclarationReflection, readonly string[]>();
@@ -54,7 +66,7 @@ const problems = [...missingPages(), ...leakedInternals()];
 if (problems.length > 0) throw new Error(`Invalid API reference:\n${problems.join("\n")}`);
 if (typedoc.logger.hasErrors()) throw new Error("TypeDoc reported errors");
 
-/** Titles a module by its import path, and records its internal exports. */
+/** Titles a module by its import path, places it in the index, and records its internal exports. */
 function registerModule(context: Context, module: DeclarationReflection): void {
   const { checker } = context;
   const symbol = context.getSymbolFromReflection(module);
@@ -64,6 +76,9 @@ function registerModule(context: Context, module: DeclarationReflection): void {
   );
   if (symbol === undefined || entryPoint === undefined) return;
   module.name = entryPoint.importPath;
+  const heading = headings.get(module.name) ?? "";
+  module.comment ??= new Comment();
+  module.comment.blockTags.push(new CommentTag("@group", [{ kind: "text", text: heading }]));
 
   const internal = checker.getExportsOfModule(symbol).filter((exported) => {
     const isAlias = (exported.flags & TypeScript.SymbolFlags.Alias) !== 0;

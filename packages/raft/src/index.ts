@@ -1,6 +1,8 @@
 /**
- * Raft consensus: a pure core, and a driver that connects it to a transport, a write-ahead log and
- * a state machine.
+ * Raft consensus. `replicate` keeps a typed state on several machines, and `createRaftNode` runs a
+ * replicated log for your own state machine.
+ *
+ * @packageDocumentation
  */
 export { replicate, replicateInMemory } from "./replicate.ts";
 export { ReplicationError } from "@quorate/replication";

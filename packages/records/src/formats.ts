@@ -23,8 +23,8 @@ import { RecordTexts } from "./text.ts";
  * Defines how text is split into records and how each record is decoded. Use `textLines`,
  * `jsonLines`, `jsonArray` or `csvRows`, or write an object with these three members.
  *
- * A format that is derived from a built-in one keeps its options: `{ ...textLines(), decode: (line)
- * => line.split(" ") }`.
+ * A format that is derived from a built-in one keeps its options:
+ * `{ ...textLines(), decode: (line) => line.split(" ") }`.
  */
 export interface RecordFormat<T> {
   /** Whether a line end inside a quoted CSV field belongs to the record. */

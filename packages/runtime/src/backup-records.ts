@@ -5,6 +5,9 @@
  *
  * The first frame is the header, `QRBR VERSION KIND` as text. Each further frame is one record. The
  * part ends with a frame that has the length `END` and no payload.
+ *
+ * @internal
+ * @packageDocumentation
  */
 import { crc32 } from "node:zlib";
 import { brandError, QuorateError } from "./errors.ts";

@@ -1,6 +1,6 @@
 /**
- * A lock store on etcd 3.4 or later, using npm `etcd3`. It has the same key layout as `etcdctl
- * lock` and Go's concurrency package, so their locks and these exclude each other.
+ * A lock store on etcd 3.4 or later, using npm `etcd3`. It has the same key layout as
+ * `etcdctl lock` and Go's concurrency package, so their locks and these exclude each other.
  *
  * @packageDocumentation
  */

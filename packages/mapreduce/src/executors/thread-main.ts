@@ -1,3 +1,9 @@
+/**
+ * The program of each worker thread.
+ *
+ * @internal
+ * @packageDocumentation
+ */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "@quorate/runtime";
 import { taskError } from "../task/task-error.ts";
