@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { Agent, request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "@quorate/packaging/workspace";
@@ -94,6 +95,21 @@ class Pods {
     return call.finally(() => calls.delete(call));
   }
 
+  /** Uses one connection for as long as the pod accepts it, like a client that a Service cannot move. */
+  async keepBusy(name, onResponse) {
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    const url = `http://${this.running.get(name).host.address}:8080/orders?busy`;
+    for (;;) {
+      const [response] = await once(
+        request(url, { method: "POST", agent }).end(),
+        "response",
+      ).catch(() => []);
+      if (!response) return;
+      await once(response.resume(), "end");
+      onResponse();
+    }
+  }
+
   async admin(name, path) {
     const code = `fetch("http://127.0.0.1:8081${path}", { method: "POST" }).then(async (r) => console.log(r.status, await r.text()))`;
     let output = "";
@@ -153,6 +169,7 @@ it.for(["raft", "paxos"])(
     });
 
     for (const name of first.toReversed()) {
+      await new Promise((resolve) => void pods.keepBusy(name, resolve));
       expect(await pods.stop(name, "SIGTERM")).toBe(0);
       await pods.start(name);
     }
