@@ -37,6 +37,23 @@ describe("stop", () => {
     expect(await bob.tryAcquire()).not.toBeNull();
   });
 
+  it("lets a leader finish its work before the next one starts", async () => {
+    const { world, ada } = setUp();
+    const events = [];
+    const lead = async (name) => {
+      events.push(`${name} starts`);
+      await world.sleep(TTL_MS);
+      events.push(`${name} ends`);
+    };
+    const first = ada.election("e").run(() => lead("ada"), { metadata: "ada:80" });
+    await world.clock.advance(0);
+    const election = world.process().locks.election("e");
+    expect(await election.leader()).toMatchObject({ metadata: "ada:80" });
+    const second = election.run(() => lead("bob"));
+    await world.until(Promise.all([ada.stop(), first, second]));
+    expect(events).toEqual(["ada starts", "ada ends", "bob starts", "bob ends"]);
+  });
+
   it("aborts a body at the deadline, and releases its lock only after it returns", async () => {
     const { world, ada, bob } = setUp();
     const running = ada.mutex("m").run(async (held) => {

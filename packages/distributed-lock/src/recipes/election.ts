@@ -11,8 +11,17 @@ export interface Election {
   readonly name: string;
 
   /**
+   * Waits until this candidate is the leader, runs `body` and resigns. `locks.stop()` lets `body`
+   * finish before the next leader starts. Observers see the `metadata` option.
+   *
+   * @throws The errors of `Lock.run`.
+   */
+  run<R>(body: (leadership: HeldLock) => Promise<R> | R, options?: WaitOptions): Promise<R>;
+
+  /**
    * Resolves once this candidate is the leader. It stays leader until the handle is released or
-   * lost. Observers see its `metadata`, for example its address.
+   * lost. Observers see its `metadata`, for example its address. `locks.stop()` resigns
+   * immediately, so finish the leader's work first, or use `run`.
    *
    * @throws The errors of `Lock.acquire`.
    */
@@ -50,6 +59,10 @@ export class QueueElection implements Election {
     this.name = mutex.name;
     this.#acquirer = acquirer;
     this.#mutex = mutex;
+  }
+
+  run<R>(body: (leadership: HeldLock) => Promise<R> | R, options?: WaitOptions): Promise<R> {
+    return this.#mutex.run(body, options);
   }
 
   campaign(options?: WaitOptions): Promise<HeldLock> {
