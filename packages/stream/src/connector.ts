@@ -132,7 +132,17 @@ export interface Sink<T> {
    * some of which may already be committed, and abort every other transaction that this sink left
    * prepared or open.
    */
-  recover(context: Pick<SinkContext, "id">, transactions: readonly unknown[]): void | Promise<void>;
+  recover(
+    context: Pick<SinkContext, "id"> & {
+      /**
+       * The run stores its checkpoints on disk, but found none, and has no savepoint.
+       *
+       * @internal
+       */
+      readonly isFirstStart?: boolean;
+    },
+    transactions: readonly unknown[],
+  ): void | Promise<void>;
   /** Called once per subtask, at the start and at each restart. */
   open(context: SinkContext): SinkWriter<T> | Promise<SinkWriter<T>>;
 }

@@ -24,6 +24,7 @@ export class Attempt {
   readonly ended: Promise<AttemptEnd>;
   readonly #graph: Graph;
   readonly #from: StoredCheckpoint | undefined;
+  readonly #isFirstStart: boolean;
   readonly #subtasks: readonly SubtaskHandle[];
   readonly #checkpointing: Checkpointing;
   readonly #endedSubtasks = new Set<number>();
@@ -43,6 +44,8 @@ export class Attempt {
   ) {
     this.#graph = graph;
     this.#from = from;
+    const isOnDisk = options.checkpoints.acquire !== undefined;
+    this.#isFirstStart = isOnDisk && !from && savepoint.length === 0;
     this.ended = new Promise((resolve, reject) => {
       this.#end = resolve;
       this.#fail = reject;
@@ -76,7 +79,10 @@ export class Attempt {
       const { id } = node;
       const transactions = this.#from?.transactions.get(id) ?? [];
       try {
-        await node.sink.recover({ id }, transactions);
+        await node.sink.recover(
+          this.#isFirstStart ? { id, isFirstStart: true } : { id },
+          transactions,
+        );
       } catch (cause) {
         const names = transactions.map(describeTransaction).join(", ");
         const pending = names && `, with transactions to be committed: ${names}`;

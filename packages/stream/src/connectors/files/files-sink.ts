@@ -1,5 +1,6 @@
 import {
   type Clock,
+  emitWarning,
   type FileSystem,
   type Random,
   systemClock,
@@ -82,6 +83,10 @@ export interface FilesSinkDependencies {
  * complete and durable, when the checkpoint of its records is committed. Until then, its name
  * starts with a dot. After a crash, the sink removes its hidden files that no checkpoint lists.
  *
+ * The warning `QUORATE_FILES_AHEAD` reports committed files if `fileCheckpoints` has no checkpoint,
+ * or if they follow those of the restored checkpoint. An older checkpoint that lists no file, or
+ * that was the last of its run, is not recognized as such.
+ *
  * @throws {StreamError} `invalid-option`
  */
 export function filesSink<T>(
@@ -98,13 +103,24 @@ export function filesSink<T>(
   checkLocalPath(directory);
   const encode = checked.encode === String ? strictString : checked.encode;
   const settings = { ...checked, directory, encode, rollBytes, rollAfterMs, maxOpenFiles };
-  const files = new RolledFiles(fileSystem, directory);
+  const files = new RolledFiles(fileSystem, directory, checked.suffix ?? "");
   const sink: Sink<T> & WritesFiles = {
     [EXAMPLE_FILE]: files.path(`part-0123456789ab-0-0${checked.suffix ?? ""}`),
-    recover: async ({ id }, transactions) => {
+    recover: async ({ id, isFirstStart }, transactions) => {
       await fileSystem.makeDirectory(directory);
-      for (const transaction of transactions) await files.commit(transaction as WrittenFile[]);
+      const listed = transactions as readonly (readonly WrittenFile[])[];
+      for (const transaction of listed) await files.commit(transaction);
       await files.removeUncommitted(id);
+      const ahead = await (isFirstStart
+        ? files.anyCommitted()
+        : files.committedAfter(listed.flat()));
+      if (ahead === undefined) return;
+      emitWarning(
+        "QUORATE_FILES_AHEAD",
+        `${id} found ${files.path(ahead)}, which no checkpoint covers. If the checkpoints were lost ` +
+          "or restored from a copy, the run writes those records again. In that case, start over " +
+          "with empty directories for the checkpoints and the output",
+      );
     },
     open: ({ id, subtask }) => {
       // A repeated run ID would overwrite the files of the earlier run.

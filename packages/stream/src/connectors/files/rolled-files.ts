@@ -12,10 +12,12 @@ export interface WrittenFile {
 export class RolledFiles {
   readonly #fileSystem: FileSystem;
   readonly #directory: string;
+  readonly #suffix: string;
 
-  constructor(fileSystem: FileSystem, directory: string) {
+  constructor(fileSystem: FileSystem, directory: string, suffix: string) {
     this.#fileSystem = fileSystem;
     this.#directory = directory;
+    this.#suffix = suffix;
   }
 
   path(name: string): string {
@@ -49,6 +51,31 @@ export class RolledFiles {
       if (name.startsWith(hiddenPrefix(id))) await this.#fileSystem.remove(this.path(name));
     }
     await this.#fileSystem.syncDirectory(this.#directory);
+  }
+
+  /** Returns the name of a committed file of any run, if there is one. */
+  async anyCommitted(): Promise<string | undefined> {
+    return (await this.#fileSystem.list(this.#directory)).find((name) => this.#parse(name));
+  }
+
+  /** Returns the name of a committed file that a writer of `files` started after all of them. */
+  async committedAfter(files: readonly WrittenFile[]): Promise<string | undefined> {
+    const last = new Map<string, number>();
+    for (const { writer, number } of files.flatMap(({ name }) => this.#parse(name) ?? [])) {
+      last.set(writer, Math.max(number, last.get(writer) ?? 0));
+    }
+    return (await this.#fileSystem.list(this.#directory)).find((name) => {
+      const file = this.#parse(name);
+      return file && file.number > (last.get(file.writer) ?? Infinity);
+    });
+  }
+
+  /** A writer is one subtask of one run, and numbers its files in order. */
+  #parse(name: string): { readonly writer: string; readonly number: number } | undefined {
+    if (name.startsWith(".") || !name.endsWith(this.#suffix)) return undefined;
+    const stem = name.slice(0, name.length - this.#suffix.length);
+    const [, writer, number] = /-([0-9a-f]{8,}-\d+)-(\d+)$/.exec(stem) ?? [];
+    return writer === undefined ? undefined : { writer, number: Number(number) };
   }
 
   async #size(name: string): Promise<number | undefined> {

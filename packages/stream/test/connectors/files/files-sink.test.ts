@@ -1,12 +1,18 @@
 import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   csvRecord,
   filesSink,
   type FilesSinkOptions,
 } from "../../../src/connectors/files/index.ts";
-import type { Sink } from "../../../src/index.ts";
+import {
+  createPipeline,
+  fileCheckpoints,
+  fromArray,
+  runPipeline,
+  type Sink,
+} from "../../../src/index.ts";
 
 const context = { id: "out", subtask: 0, subtasks: 1 };
 const options: FilesSinkOptions<string> = { directory: "/out", encode: (value) => value };
@@ -28,6 +34,15 @@ async function visibleFiles(disk: MemoryFileSystem): Promise<Map<string, string>
 async function visibleLines(disk: MemoryFileSystem): Promise<readonly string[]> {
   const files = await visibleFiles(disk);
   return [...files.values()].flatMap((text) => text.split("\n").filter((line) => line !== ""));
+}
+
+function recordWarnings() {
+  const codes = [];
+  const spy = vi.spyOn(process, "emitWarning").mockImplementation((_, { code }) => {
+    codes.push(code);
+  });
+  onTestFinished(() => spy.mockRestore());
+  return codes;
 }
 
 interface Checkpoint {
@@ -191,6 +206,43 @@ describe("filesSink", () => {
       '\ufeffcity,n\n"a,b",2\n',
     ]);
   });
+
+  it("warns when the checkpoints are lost, but not when a run resumes or stores none", async () => {
+    const warnings = recordWarnings();
+    const fileSystem = new MemoryFileSystem();
+    const runWith = async (directory?: string) => {
+      const pipeline = createPipeline();
+      pipeline.from(fromArray(RECORDS)).to(filesSink(options, { fileSystem }), "out");
+      const checkpoints = directory && fileCheckpoints({ directory, fileSystem });
+      await runPipeline(pipeline, checkpoints ? { checkpoints } : {}).done;
+      return warnings.splice(0);
+    };
+    expect(await runWith("/volume")).toEqual([]);
+    expect(await runWith("/volume")).toEqual([]);
+    expect(await runWith()).toEqual([]);
+    expect(await runWith("/empty-volume")).toEqual(["QUORATE_FILES_AHEAD"]);
+  });
+
+  it.each(["", "1.csv"])(
+    "warns when it resumes from a checkpoint before its files (suffix %j)",
+    async (suffix) => {
+      const warnings = recordWarnings();
+      const bucketOf = (record) => `bucket-${record.at(-1) % 2}`;
+      const sink = filesSink(
+        { ...options, suffix, bucketOf },
+        { fileSystem: new MemoryFileSystem() },
+      );
+      const stored = [];
+      await run(sink, { checkpointId: 0, position: 0, transactions: [] }, (next) =>
+        stored.push(next),
+      );
+      const [first, , last, empty] = stored;
+      for (const { transactions } of [last, empty]) await sink.recover(context, transactions);
+      expect(warnings).toEqual([]);
+      await sink.recover(context, first.transactions);
+      expect(warnings).toEqual(["QUORATE_FILES_AHEAD"]);
+    },
+  );
 
   it("rejects a bucket that is not a file name", async () => {
     const disk = new MemoryFileSystem();
