@@ -15,8 +15,8 @@ import { hasNginx } from "./support/nginx.ts";
 /** Long enough for two attempts that time out and a third that succeeds. */
 const DEADLINE_MS = 1_500;
 const CONCURRENT_CALLERS = 16;
-/** Longer than nginx avoids a server that timed out on a busy machine. */
-const WARM_UP_WITHIN_MS = 30_000;
+/** After a timeout on a busy machine, nginx avoids a server for 10 s, and HAProxy for over 30 s. */
+const WARM_UP_WITHIN_MS = 90_000;
 
 /**
  * A caller pauses after each request, so that a row spans several health checks and flaps. Rows
