@@ -26,6 +26,7 @@ interface Context {
 
 /** Runs transfers as a Restate handler, which is called through the Restate server. */
 export async function startRestate(bank: Bank): Promise<Teller> {
+  // oxlint-disable-next-line no-restricted-properties
   (Promise as { withResolvers?: unknown }).withResolvers ??= withResolvers; // missing in Node 20
   const { service, createEndpointHandler, TerminalError } = restate.load(
     "@restatedev/restate-sdk",

@@ -28,13 +28,17 @@ const JOIN_MS = 25;
 
 /** The counts per window, and the pairs of events that are close in time. */
 function expectedResults(events: readonly Event[]): string[] {
-  const windows = Map.groupBy(events, ({ key, atMs }) => `${key} ${atMs - (atMs % WINDOW_MS)}`);
+  const counts = new Map<string, number>();
+  for (const { key, atMs } of events) {
+    const window = `${key} ${atMs - (atMs % WINDOW_MS)}`;
+    counts.set(window, (counts.get(window) ?? 0) + 1);
+  }
   const pairs = events.flatMap((left) =>
     events
       .filter(({ key, atMs }) => key === left.key && Math.abs(atMs - left.atMs) <= JOIN_MS)
       .map((right) => `pair ${left.id} ${right.id}`),
   );
-  return [...[...windows].map(([name, all]) => `count ${name} ${all.length}`), ...pairs].toSorted();
+  return [...[...counts].map(([window, count]) => `count ${window} ${count}`), ...pairs].toSorted();
 }
 
 const line = (event: Event): string => `${JSON.stringify(event)}\n`;
