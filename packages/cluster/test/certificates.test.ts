@@ -36,7 +36,7 @@ describe("certificates", () => {
     const later = new Date(Date.now() + 800 * 24 * 3_600_000);
     const { cert } = await readCertificates(join(directory, "::1"), "n2");
     expect(expiryWarning({ cert }, new Date())).toBeUndefined();
-    expect(expiryWarning({ cert }, later)).toContain("renew it with quorate certs");
+    expect(expiryWarning({ cert }, later)).toContain("renew it with the certs command");
     expect(renewed(await make({}, later))).toEqual(["127.0.0.1", "::1", "ada.example"]);
   });
 
@@ -64,7 +64,7 @@ describe("certificates", () => {
     const own = join(directory, "127.0.0.1");
     await expect(readCertificates(own, "n3")).rejects.toThrow("not for n3");
     await expect(readCertificates(join(directory, "nobody"), "n3")).rejects.toThrow(
-      "quorate certs",
+      "the certs command",
     );
   });
 

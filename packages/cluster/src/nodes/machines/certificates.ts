@@ -122,7 +122,7 @@ export async function readCertificates(
   if (!isFor(certificate, name)) {
     const message =
       `${join(own, CERTIFICATE)} is for ${certificate.subjectAltName}, not for ${name}: ` +
-      `regenerate it with quorate certs, or copy the certificate of this machine`;
+      `regenerate it with the certs command, or copy the certificate of this machine`;
     throw new ClusterError("invalid-option", message);
   }
   return { ca, cert, key };
@@ -137,7 +137,7 @@ export function expiryWarning({ cert }: Pick<TlsFiles, "cert">, now: Date): stri
   const expiresMs = Date.parse(new X509Certificate(cert).validTo);
   if (expiresMs - now.getTime() > (RENEW_BEFORE_DAYS / 2) * DAY_MS) return undefined;
   const day = new Date(expiresMs).toISOString().slice(0, 10);
-  return `the certificate of this machine expires on ${day}: renew it with quorate certs`;
+  return `the certificate of this machine expires on ${day}: renew it with the certs command`;
 }
 
 /**
@@ -293,7 +293,7 @@ async function read(path: string): Promise<Buffer> {
   try {
     return await readFile(path);
   } catch (cause) {
-    const message = `${(cause as Error).message}: run quorate certs and copy this machine's files there`;
+    const message = `${(cause as Error).message}: run the certs command and copy this machine's files there`;
     throw new ClusterError("invalid-option", message, { cause });
   }
 }
