@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { once } from "node:events";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -162,11 +163,13 @@ describe("the cluster commands", () => {
     expect(errors).toContain(message);
   });
 
-  it("try the next gateway of a cluster file if one is unreachable, and send QUORATE_TOKEN", async () => {
+  it("try the next gateway of a cluster file if one is unreachable or broken, and send QUORATE_TOKEN", async () => {
     const directory = await mkdtemp(join(tmpdir(), "quorate-commands-"));
     const file = join(directory, "cluster.toml");
     const [node, closed] = await freePorts(2);
-    const gateways = `{ g1 = "127.0.0.1:${closed}", g2 = "127.0.0.1:${port()}" }`;
+    await using broken = createServer((request) => request.destroy()).listen(0, "127.0.0.1");
+    await once(broken, "listening");
+    const gateways = `{ g0 = "127.0.0.1:${broken.address().port}", g1 = "127.0.0.1:${closed}", g2 = "127.0.0.1:${port()}" }`;
     const lines = ['cluster = "stock"', `nodes = { n1 = "127.0.0.1:${node}" }`];
     await writeFile(file, [...lines, `gateways = ${gateways}`].join("\n"));
     vi.stubEnv("QUORATE_TOKEN", "secret");

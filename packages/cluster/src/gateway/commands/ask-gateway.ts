@@ -212,7 +212,8 @@ async function sendToFirst(
     try {
       return await send(url, gateways, call);
     } catch (cause) {
-      if (failureReason(cause) !== "connect") throw noResponse(url, cause as Error, call);
+      const canRepeat = (call.method ?? "GET") === "GET" || failureReason(cause) === "connect";
+      if (!canRepeat) throw noResponse(url, cause as Error, call);
       if (index === gateways.origins.length - 1) throw notRunning(url, cause as Error);
     }
   }
