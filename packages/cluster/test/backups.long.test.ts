@@ -98,7 +98,7 @@ describe("`backup create` and `backup restore`", () => {
     expect(readdirSync(folder)).toEqual(names);
   });
 
-  it("leave out the original's own keys, and continue fencing tokens above its revision", async () => {
+  it("leave out the original's own keys, and continue fencing tokens above its last one", async () => {
     await using cluster = await BackedUpCluster.start();
     const { coordination } = cluster;
     const lease = await coordination.grantLease({ ttlSeconds: 600 });
@@ -108,10 +108,11 @@ describe("`backup create` and `backup restore`", () => {
     }
     await coordination.advanceRevision(5_000);
     await create(cluster);
+    await coordination.advanceRevision(9_000);
     await using copy = await BackedUpCluster.start();
     await restore(copy);
     expect(await copy.all()).toEqual(["{}", "coordination: kept = x"]);
-    expect((await copy.coordination.get("kept"))?.createRevision).toBeGreaterThan(5_000);
+    expect((await copy.coordination.get("kept"))?.createRevision).toBeGreaterThan(9_000);
   });
 
   it("make a full backup after a compaction, and of another cluster", async () => {

@@ -21,6 +21,8 @@ import { RESTORE_MARKER } from "./restore-marker.ts";
 const OWN_PREFIXES = [FILES_KEY_PREFIX, "keys/", "quorate/members", RESTORE_MARKER];
 const BATCH_BYTES = MAX_REQUEST_BYTES / 2;
 const WRITE = { timeoutMs: 60_000 };
+/** More revisions than the original can have used since its backup: 11 days at 1,000 per second. */
+const TOKEN_MARGIN = 1_000_000_000;
 
 /**
  * Copies the keys of a backup into a running coordination store, which is never empty. Leased keys
@@ -62,9 +64,9 @@ export async function restoreCoordination(
   return count;
 }
 
-/** Fencing tokens are revisions of this store, so all later tokens are greater than `revision`. */
+/** Fencing tokens are revisions of this store. Later ones exceed all that the original issued. */
 export async function advancePast(coordination: ExtendedKvClient, revision: number): Promise<void> {
-  requireCommitted(await coordination.advanceRevision(revision + 1, WRITE));
+  requireCommitted(await coordination.advanceRevision(revision + TOKEN_MARGIN, WRITE));
 }
 
 function entriesOf(store: KvStateMachine): AsyncIterable<KeyValue> {
