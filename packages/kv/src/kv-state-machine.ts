@@ -161,6 +161,20 @@ export class KvStateMachine implements StateMachine {
     };
   }
 
+  /** The options, with their defaults. @internal */
+  get settings(): MachineSettings {
+    return this.#options;
+  }
+
+  /** Reports a full store. @internal */
+  explain(): string[] {
+    if (!this.isFull) return [];
+    return [
+      `the store is full, with ${this.bytes} of ${this.#options.quotaBytes} bytes used: ` +
+        "delete keys, then call compact() and disarm() on a client",
+    ];
+  }
+
   /** Read-only access to the stored versions. @internal */
   get reads(): StoreReads {
     return this.#store.reads;

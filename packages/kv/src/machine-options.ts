@@ -13,7 +13,8 @@ export interface KvMachineOptions {
   readonly quotaBytes?: number | undefined;
   /**
    * Enables automatic compaction: the store retains between this many and twice this many past
-   * revisions. With 0, it retains all of them until you call `compact`, as etcd does.
+   * revisions, or fewer above three quarters of `quotaBytes`. With 0, it retains all of them until
+   * you call `compact`, as etcd does.
    *
    * @default 0
    */

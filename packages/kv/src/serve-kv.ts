@@ -12,6 +12,7 @@ import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
 import { COMMAND_VERSIONS, isFromNewerClient, versionedNameOf } from "./command-versions.ts";
 import { holdsOf, WriteGate } from "./cut/write-gate.ts";
+import { HistoryTrimmer } from "./history-trimmer.ts";
 import { validate } from "./kv-error.ts";
 import type { KvStateMachine } from "./kv-state-machine.ts";
 import { type KeepAlivesOutcome, LeaseKeeper } from "./lease/lease-keeper.ts";
@@ -79,7 +80,7 @@ export interface KvServer extends AsyncDisposable {
    * transport afterwards.
    */
   stop(): Promise<void>;
-  /** After a command was rejected because of older nodes, names them until they are upgraded. */
+  /** Reports a full store, and older nodes that caused a command to be rejected. */
   explain(): string[];
 }
 
@@ -103,9 +104,9 @@ interface Served {
 }
 
 /**
- * Serves a store to `createKvClient` clients: handles their requests and watches, and expires
- * leases while this node is the leader. The transport and the log limit the number of requests in
- * flight, and each request ends within its client's timeout.
+ * Serves a store to `createKvClient` clients: handles their requests and watches. While this node
+ * is the leader, it expires leases and compacts history that nears the quota. The transport and the
+ * log limit the number of requests in flight, and each request ends within its client's timeout.
  *
  * @throws {TransportError} `already-handled` if the transport already serves a store of this name.
  * @throws {KvError} `invalid-option`.
@@ -138,7 +139,8 @@ export function serveKv(
   const gate = new WriteGate(clock);
   const served: Served = { log, leases: keeper, reads, gate, versions, inFlight: new Set() };
   const watchServer = new WatchServer(log, hub, { clock, maxMessageBytes: watchMessageBytes });
-  const cleanups: (() => void)[] = [() => gate.open(), () => versions.stop()];
+  const trimmer = new HistoryTrimmer(log, clock);
+  const cleanups: (() => void)[] = [() => gate.open(), () => versions.stop(), () => trimmer.stop()];
   if (!leases) cleanups.push(() => keeper.stop());
   if (!watches) cleanups.push(() => hub.stop());
   cleanups.push(() => watchServer.stop());
@@ -160,7 +162,7 @@ export function serveKv(
   };
   return Object.assign(close, {
     stop,
-    explain: () => versions.explain(),
+    explain: () => [...log.machine.explain(), ...versions.explain()],
     [Symbol.asyncDispose]: stop,
   });
 }

@@ -95,7 +95,7 @@ async function reportOf(sources: ReportSources): Promise<NodeReport> {
   const { peers: _, ...counters } = transport.metrics();
   const { user, system } = process.cpuUsage();
   const reasons = [...shards, [COORDINATION, coordination] as const].flatMap(([name, log]) =>
-    log.explain().map((reason) => `${name}: ${reason}`),
+    [...log.explain(), ...log.machine.explain()].map((reason) => `${name}: ${reason}`),
   );
   const { revision } = (config.seen ?? {}) as { readonly revision?: number };
   return {

@@ -28,8 +28,8 @@ export interface KvNodeOptions extends MemberOptions, KvMachineOptions {
   /** `raftConsensus`, or `paxosConsensus` from `@quorate/paxos/log`. @default raftConsensus */
   readonly consensus?: Consensus;
   /**
-   * The store retains between this many and twice this many past revisions. With 0, it retains all
-   * of them until you call `compact`.
+   * The store retains between this many and twice this many past revisions, or fewer above three
+   * quarters of `quotaBytes`. With 0, it retains all of them until you call `compact`.
    *
    * @default 100_000
    */
