@@ -118,8 +118,8 @@ export function filesSink<T>(
       emitWarning(
         "QUORATE_FILES_AHEAD",
         `${id} found ${files.path(ahead)}, which no checkpoint covers. If the checkpoints were lost ` +
-          "or restored from a copy, the run writes those records again. In that case, start over " +
-          "with empty directories for the checkpoints and the output",
+          "or restored from a copy, the run writes those records again. In that case, stop it, " +
+          "and put back the latest checkpoints or move the repeated output aside",
       );
     },
     open: ({ id, subtask }) => {
