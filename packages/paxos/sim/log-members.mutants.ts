@@ -29,13 +29,6 @@ const mutants: MutantsOfTarget = {
       firstSeed: 1_904,
     },
     {
-      bug: "a leader never requests its own promise again if it arrived late",
-      file: `${LOG}/leader.ts`,
-      original: "if (node === id) this.#member.promiseItself(ballot, from);",
-      planted: "if (node === id) return;",
-      firstSeed: 1_693,
-    },
-    {
       bug: "the window after a configuration is not filled with no-ops",
       file: `${LOG}/leader.ts`,
       original: "while (this.lastIndex < latestFrom - 1) this.append",

@@ -75,6 +75,21 @@ describe("a committed change", () => {
     expect(cluster.leaders).not.toContain("n1");
   });
 
+  it("takes effect although it needs the leader's own promise, which came after its election", () => {
+    const cluster = new LogCoreCluster(3);
+    cluster.disksAreFast = false;
+    cluster.elect("n1");
+    for (const id of ["n2", "n3"]) cluster.completeWrites(id);
+    cluster.settle();
+    expect(cluster.leaders).toEqual(["n1"]);
+    cluster.disksAreFast = true;
+    cluster.run(100);
+    expect(change(cluster, { remove: "n3" })).toMatchObject(COMMITTED);
+    cluster.propose("n1", "a");
+    cluster.run(20);
+    expect(cluster.appliedBy("n2")).toEqual(["a"]);
+  });
+
   it("is not reported before a quorum has persisted that it is in effect", () => {
     const cluster = started(2);
     cluster.disksAreFast = false;
