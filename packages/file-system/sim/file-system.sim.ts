@@ -1,6 +1,6 @@
 import { createKvClient, KvStateMachine, serveKv } from "@quorate/kv";
 import { LocalLog } from "@quorate/replication";
-import { integerBetween, pause, pick, type Random } from "@quorate/runtime";
+import { FileSystemError, integerBetween, pause, pick, type Random } from "@quorate/runtime";
 import {
   isDiskError,
   type NodeEnvironment,
@@ -324,7 +324,9 @@ class FilesRun implements SwarmRun<Machine> {
       }
       this.#context.cover(this.#isEncrypted ? "key slots corrupted" : "data corrupted");
     } catch (error) {
-      if (!isDiskError(error)) throw error;
+      // The node may have removed the replica since it was listed.
+      const isRemoved = error instanceof FileSystemError && error.code === "not-found";
+      if (!isRemoved && !isDiskError(error)) throw error;
     }
     await this.#read(fs, path);
   }

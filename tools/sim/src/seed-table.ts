@@ -25,7 +25,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   kv: { count: 20, regressions: [15] },
   "raft-replicate": { count: 4, regressions: [9] }, // Seed 9 restores a backup.
   "raft-changes": { count: 15 },
-  "file-system": { count: 15 },
+  "file-system": { count: 15, regressions: [1798553939] },
   "message-queue": { count: 10 },
   wal: { count: 3000, regressions: [541, 1795285445] },
   sharding: { count: 30, regressions: [593] },
