@@ -1,3 +1,4 @@
+import { createEntry } from "@quorate/replication/driver";
 import { describe, expect, it } from "vitest";
 import { compareBallots } from "../src/index.ts";
 import { type LogMessage } from "../src/log/index.ts";
@@ -478,6 +479,49 @@ describe("a stable leader", () => {
     expect(cluster.acceptor("n1").decided).toBeLessThan(decided);
     cluster.act("n1", (core) => core.appliedBefore(decided));
     expect(cluster.acceptor("n1").decided).toBe(decided);
+  });
+
+  it("passes a slot to a durable state machine only once it is on its own disk", () => {
+    const cluster = led();
+    cluster.act("n1", (core) => core.appliedBefore(0));
+    cluster.disksAreFast = false;
+    const slot = cluster.propose("n1", "a");
+    cluster.settle();
+    for (const id of ["n2", "n3"]) cluster.completeWrites(id);
+    cluster.settle();
+    expect(cluster.acceptor("n1").decided).toBe(slot);
+    expect(cluster.appliedBy("n1")).toEqual([]);
+    cluster.completeWrites("n1");
+    expect(cluster.appliedBy("n1")).toEqual(["a"]);
+  });
+
+  it("does not treat its own entries as decided if its state machine has applied others", () => {
+    const cluster = led();
+    cluster.connect(isolated("n1"));
+    const slot = cluster.propose("n1", "lost") as number;
+    cluster.run(500);
+    const leader = cluster.leaders[0]!;
+    expect(cluster.propose(leader, "chosen")).toBe(slot);
+    cluster.run(20);
+    const applied = { index: slot, term: cluster.core(leader).server.term };
+    cluster.boot("n1");
+    cluster.act("n1", (core) => core.appliedBefore(applied.index, applied.term));
+    expect(cluster.acceptor("n1").decided).toBeLessThan(slot);
+    expect(cluster.act("n1", (core) => core.compact(applied, 10))).toEqual(applied);
+    expect(cluster.acceptor("n1").decided).toBe(slot);
+    expect(cluster.appliedBy("n1")).not.toContain("lost");
+  });
+
+  it("replaces its own entry with a decided one that is reported under a lower ballot", () => {
+    const cluster = led();
+    cluster.connect(isolated("n1"));
+    const slot = cluster.propose("n1", "own") as number;
+    const own = cluster.acceptor("n1").promised;
+    const entry = createEntry(own.round + 1, "command", bytes("chosen"));
+    const decided = [{ slot, ballot: { ...own, incarnation: own.incarnation - 1 }, entry }];
+    cluster.act("n1", (core) => core.receive("n2", { type: "chosen", decided }));
+    expect(cluster.appliedBy("n1")).toEqual(["chosen"]);
+    expect(cluster.disk("n1").accepted.get(slot)).toEqual({ slot, ballot: own, entry });
   });
 
   it("announces decided slots immediately, even with nothing else to send", () => {

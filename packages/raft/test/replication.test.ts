@@ -11,6 +11,21 @@ describe("log replication (§5.3)", () => {
     for (const id of cluster.voters) expect(cluster.appliedBy(id)).toEqual(["a", "b", "c"]);
   });
 
+  it("a durable state machine gets a committed entry only once it is on its node's disk", () => {
+    const cluster = new CoreCluster(3);
+    cluster.act("n1", (core) => core.appliedBefore());
+    cluster.elect("n1");
+    cluster.disksAreFast = false;
+    const index = cluster.propose("n1", "a");
+    cluster.settle();
+    for (const id of ["n2", "n3"]) cluster.completeWrites(id);
+    cluster.settle();
+    expect(cluster.core("n1").server.commitIndex).toBe(index);
+    expect(cluster.appliedBy("n1")).toEqual([]);
+    cluster.completeWrites("n1");
+    expect(cluster.appliedBy("n1")).toEqual(["a"]);
+  });
+
   it("only a leader accepts proposals", () => {
     const cluster = new CoreCluster(3);
     expect(cluster.propose("n1", "a")).toBeUndefined();

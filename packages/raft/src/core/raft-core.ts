@@ -61,6 +61,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   readonly #earlyElection: EarlyElection;
   #role: Role;
   #lastDelivered: number;
+  #hasDurableMachine = false;
   readonly #confirmedReads: ConfirmedRead[] = [];
   #abandonedReads: number[] = [];
   readonly #changesEnded: ChangeEnd[] = [];
@@ -231,6 +232,11 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     this.#leading?.entriesRead(to, first, entries);
   }
 
+  /** Reports that the state machine is durable. It then gets only entries that are on this disk. */
+  appliedBefore(): void {
+    this.#hasDurableMachine = true;
+  }
+
   /** Reports whether a snapshot is being restored. The node does not campaign during a restore. */
   restoring(isRestoring: boolean): void {
     this.#server.isRestoring = isRestoring;
@@ -308,13 +314,12 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     this.#release();
     const restore = this.#takeRestore();
     const firstCommittedIndex = this.#lastDelivered + 1;
-    const committed =
-      server.commitIndex >= firstCommittedIndex
-        ? server.log.slice(firstCommittedIndex, server.commitIndex)
-        : [];
-    this.#lastDelivered = server.commitIndex;
-    const { maxLogBytesInMemory = Number.POSITIVE_INFINITY } = server.options;
     const evictable = Math.min(server.commitIndex, server.persistence.durableIndex);
+    const upTo = this.#hasDurableMachine ? evictable : server.commitIndex;
+    const committed =
+      upTo >= firstCommittedIndex ? server.log.slice(firstCommittedIndex, upTo) : [];
+    this.#lastDelivered = Math.max(this.#lastDelivered, upTo);
+    const { maxLogBytesInMemory = Number.POSITIVE_INFINITY } = server.options;
     server.log.keepInMemory(maxLogBytesInMemory, evictable);
     if (leader) this.#collect(leader);
     return {

@@ -97,10 +97,11 @@ export interface ConsensusCore<Message, Write, Proof> {
   /** True while a leadership transfer makes `propose` return `overloaded`. */
   readonly isTransferring?: boolean;
   /**
-   * Reports that the state machine had applied up to `index` at startup, possibly beyond the
-   * snapshot.
+   * Reports at startup that the state machine is durable, and has applied up to the entry at
+   * `index`, possibly beyond the snapshot. The core then passes on a committed entry only once it
+   * is on this node's disk, so that no crash leaves the machine ahead of the log.
    */
-  appliedBefore?(index: number): void;
+  appliedBefore?(index: number, term?: number): void;
   /** Reports whether a snapshot is being restored. The node does not campaign during a restore. */
   restoring(isRestoring: boolean): void;
   /** Reports that a write and all earlier writes are durable. */

@@ -79,7 +79,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
   const { snapshot } = core.server;
   const { position = snapshot } = machine;
   const applied = position.index > snapshot.index ? position : snapshot;
-  core.appliedBefore?.(applied.index);
+  if (machine.machine.durable) core.appliedBefore?.(applied.index, applied.term);
   const applier: Applier = new Applier(machine, applied, clock, {
     applied: (index, term, effect) => proposals.applied(index, term, effect),
     restored: ({ index }) => proposals.passedBySnapshot(index),

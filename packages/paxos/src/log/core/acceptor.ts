@@ -6,7 +6,7 @@ import {
   payloadOf,
 } from "@quorate/replication/driver";
 import { type AcceptorState, promise, UNTOUCHED } from "../../core/acceptor-state.ts";
-import { type Ballot, compareBallots, isSameBallot } from "../../core/ballot.ts";
+import { type Ballot, higherBallot, isSameBallot } from "../../core/ballot.ts";
 import type { Persistence } from "../../core/persistence.ts";
 import { decodeMembership, type Voter } from "./configuration.ts";
 import { Configurations, type DecidedConfiguration, firstVoters } from "./configurations.ts";
@@ -60,6 +60,7 @@ export class LogAcceptor {
   #unrecorded: number[] = [];
   /** Every configuration decided up to this slot is known. */
   #configurationsKnownUpTo: number;
+  #hasDurableMachine = false;
 
   constructor(
     options: LogCoreOptions,
@@ -110,10 +111,12 @@ export class LogAcceptor {
 
   /**
    * The last slot that may be applied. A configuration must be persisted before its slot is
-   * applied, because a snapshot may then replace its entry.
+   * applied, because a snapshot may then replace its entry. A durable state machine waits for every
+   * entry to be persisted, because `appliedBefore` trusts the log up to the machine's position.
    */
   get mayApplyUpTo(): number {
-    return Math.min(this.#decided, (this.#unrecorded[0] ?? Number.POSITIVE_INFINITY) - 1);
+    const durable = this.#hasDurableMachine ? this.#persistence.durableIndex : this.#decided;
+    return Math.min(this.#decided, durable, (this.#unrecorded[0] ?? Number.POSITIVE_INFINITY) - 1);
   }
 
   /**
@@ -168,10 +171,13 @@ export class LogAcceptor {
   }
 
   /**
-   * Marks the slots up to `index` as decided, because the state machine applied them before a
-   * restart.
+   * Marks the slots up to `index` as decided, because a durable state machine applied them before a
+   * restart. A log without the last of those entries has lost its end, and may hold entries that
+   * were never chosen. Its slots are then learned again.
    */
-  appliedBefore(index: number): void {
+  appliedBefore(index: number, term: number | undefined): void {
+    this.#hasDurableMachine = true;
+    if (term !== undefined && this.log.termAt(index) !== term) return;
     let upTo = this.#decided;
     while (upTo < index && this.log.ballotAt(upTo + 1)) upTo++;
     this.#decideUpTo(upTo);
@@ -185,9 +191,9 @@ export class LogAcceptor {
     for (const { slot, ballot, entry } of decided) {
       if (slot <= this.#decided) continue;
       if (slot !== this.#decided + 1) break;
-      const accepted = this.log.ballotAt(slot);
-      // A ballot later than the deciding one can only have proposed the same entry.
-      if (!accepted || compareBallots(ballot, accepted) > 0) this.#put(ballot, slot, [entry]);
+      // The reported ballot may be lower than the deciding one, so it cannot vouch for this node's
+      // entry. The node's own ballot never decreases, because it may be part of the deciding quorum.
+      this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);
       this.#decideUpTo(slot);
     }
     this.#recount();

@@ -217,11 +217,11 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   /**
-   * Reports that the state machine had applied everything up to `index` before this start. Its
-   * snapshots cover those slots, so the core must know the configurations decided in them.
+   * Reports that a durable state machine had applied everything up to `index` before this start.
+   * Its snapshots cover those slots, so the core must know the configurations decided in them.
    */
-  appliedBefore(index: number): void {
-    this.#member.acceptor.appliedBefore(index);
+  appliedBefore(index: number, term?: number): void {
+    this.#member.acceptor.appliedBefore(index, term);
   }
 
   /** Drops a change, unless its entry was already appended. */
@@ -281,6 +281,8 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   compact(position: LogPosition, keepEntries: number, keepBytes?: CatchUpBytes): LogPosition {
     const { acceptor } = this.#member;
+    // A durable state machine is ahead of a log that has lost its end.
+    if (position.index > acceptor.decided) this.#learn(() => acceptor.restore(position));
     acceptor.snapshot = position;
     const needed = this.#leading?.neededAfter ?? Number.POSITIVE_INFINITY;
     const index = baseBehind(position.index, keepEntries, keepBytes, needed, (slot) =>
