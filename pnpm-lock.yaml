@@ -1872,6 +1872,9 @@ importers:
       esbuild:
         specifier: ^0.28.0
         version: 0.28.2
+      oxc-parser:
+        specifier: ^0.156.0
+        version: 0.156.0
     devDependencies:
       '@types/cli-progress':
         specifier: ^3.11.6

@@ -20,7 +20,7 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
     const snapshots = new Map<string, number>();
     return {
       cluster,
-      safety: new LogSafety(cluster),
+      safety: new LogSafety(cluster, limits.window),
       look: (id) => {
         for (; sent < cluster.sent.length; sent++) {
           const { message } = cluster.sent[sent]!;

@@ -65,7 +65,7 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
       cluster.wipe(id);
       cover("nodes wiped");
     };
-    const safety = new LogSafety(cluster);
+    const safety = new LogSafety(cluster, limits.window);
     const overload = (): void => {
       const leader = cluster.leaders[0];
       if (leader !== undefined && expireCommand(cluster, leader, safety)) cover("expired commands");

@@ -1,10 +1,13 @@
 import { isSameBallot } from "../src/index.ts";
 import { type LogCoreCluster, textOf } from "../test/log-core-cluster.ts";
+import { LogProof } from "./log-proof.ts";
+import { LogWitness } from "./log-witness.ts";
 
 /**
  * Checks the log's invariants after every step. Each slot has one entry forever, and a slot and
  * term identify one entry. The leader of the highest ballot proposes only the decided entry in a
- * decided slot. Reads are not stale, and dropped commands are never applied.
+ * decided slot. Reads are not stale, and dropped commands are never applied. It also subjects every
+ * input to a `LogProof`.
  */
 export class LogSafety {
   /** Commands that expired in a leader's queue. */
@@ -21,8 +24,12 @@ export class LogSafety {
   #decided = 0;
   #reads = 0;
 
-  constructor(cluster: LogCoreCluster) {
+  constructor(cluster: LogCoreCluster, window: number) {
     this.#cluster = cluster;
+    const proof = new LogProof(cluster.initial, window);
+    for (const id of cluster.voters) {
+      cluster.witnesses.set(id, new LogWitness((fact) => proof.add(fact)));
+    }
   }
 
   get elections(): number {

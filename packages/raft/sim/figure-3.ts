@@ -1,7 +1,12 @@
 import { ElectionSafety } from "@quorate/test-kit/leaders";
 import type { CoreCluster } from "../test/core-cluster.ts";
+import { RaftProof } from "./raft-proof.ts";
+import { RaftWitness } from "./raft-witness.ts";
 
-/** Checks figure 3 of the paper, and §6.4 of the dissertation for reads, after every step. */
+/**
+ * Checks figure 3 of the paper, and §6.4 of the dissertation for reads, after every step. It also
+ * subjects every input to a `RaftProof`.
+ */
 export class Figure3 {
   readonly #cluster: CoreCluster;
   readonly #elections = new ElectionSafety();
@@ -13,6 +18,10 @@ export class Figure3 {
 
   constructor(cluster: CoreCluster) {
     this.#cluster = cluster;
+    const proof = new RaftProof();
+    for (const id of cluster.voters) {
+      cluster.witnesses.set(id, new RaftWitness((fact) => proof.add(fact)));
+    }
   }
 
   get elections(): number {

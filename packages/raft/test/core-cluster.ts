@@ -22,7 +22,7 @@ export { isolated } from "@quorate/sim/stepped-cores";
 export type Envelope = Packet<Message>;
 
 /** A simulated disk with its completed and pending writes. */
-class CoreDisk {
+export class CoreDisk {
   hardState: RecoveredState["hardState"] = { term: 0, votedFor: undefined };
   snapshot: LogPosition = LOG_START;
   log = new RaftLog();

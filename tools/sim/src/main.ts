@@ -7,6 +7,7 @@ import cliProgress from "cli-progress";
 import { parseAllCommand, runAllTargets } from "./all-targets.ts";
 import { type Command, parseCommand, USAGE } from "./arguments.ts";
 import { Campaign, type Summary } from "./campaign.ts";
+import { parseExploreCommand, runExplorations } from "./explore.ts";
 import {
   MUTANTS_USAGE,
   type MutantsCommand,
@@ -25,6 +26,11 @@ async function main(args: readonly string[]): Promise<void> {
   // The time in seconds gives each run different seeds that are short enough to type.
   const clockSeed = Math.floor(Date.now() / 1_000);
   if (args[0] === "mutants") return hunt(parseMutantsCommand(args.slice(1)));
+  if (args[0] === "explore") {
+    const command = parseExploreCommand(args.slice(1));
+    if (!(await runExplorations(PACKAGES, command, printLine))) process.exitCode = 1;
+    return;
+  }
   if (args[0] !== "all") return run(parseCommand(args, clockSeed));
   const command = { ...parseAllCommand(args.slice(1), clockSeed), forbidsSkips };
   if (!(await runAllTargets(PACKAGES, command, printLine))) process.exitCode = 1;

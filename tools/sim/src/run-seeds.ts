@@ -1,11 +1,8 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { withBundle } from "./bundle.ts";
 import type { Mutant } from "./mutants/mutant.ts";
-import { planting } from "./mutants/plant.ts";
 import type { SeedMessage, SeedRange } from "./seed-process.ts";
 import { REPOSITORY } from "./target-files.ts";
 
@@ -13,9 +10,6 @@ import { REPOSITORY } from "./target-files.ts";
 const SEED_DEADLINE_MS = 900_000;
 /** The same for a mutant that is declared to hang. */
 const HANGING_SEED_DEADLINE_MS = 20_000;
-/** Defines `require` in the bundle, for CommonJS dependencies. */
-const REQUIRE =
-  'import { createRequire as requireFrom } from "node:module"; const require = requireFrom(import.meta.url);';
 const SEED_PROCESS = join(import.meta.dirname, "seed-process.ts");
 
 /** Either all seeds passed, or the first one that did not. A crash is a failure. */
@@ -25,7 +19,6 @@ export type Outcome =
 
 /**
  * Bundles a target with the code under test, and runs seeds in a child process until one fails.
- * The bundle starts without a TypeScript loader.
  *
  * @throws {Error} The target cannot be loaded, or the mutant no longer matches the source.
  */
@@ -34,37 +27,13 @@ export async function runSeeds(
   seeds: readonly SeedRange[],
   mutant?: Mutant,
 ): Promise<Outcome> {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-sim-"));
-  try {
-    const program = join(directory, "target.mjs");
-    await bundle(targetFile, program, mutant);
-    const deadlineMs = mutant?.hangs ? HANGING_SEED_DEADLINE_MS : SEED_DEADLINE_MS;
-    return await supervise(program, seeds, deadlineMs);
-  } finally {
-    await rm(directory, { recursive: true });
-  }
-}
-
-async function bundle(targetFile: string, outfile: string, mutant?: Mutant): Promise<void> {
-  await build({
-    stdin: {
-      contents: [
-        `import target from ${JSON.stringify(targetFile)};`,
-        `import { runInChild } from ${JSON.stringify(SEED_PROCESS)};`,
-        "await runInChild(target);",
-      ].join("\n"),
-      resolveDir: REPOSITORY,
-    },
-    outfile,
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    target: "node20",
-    conditions: ["@quorate/source"],
-    banner: { js: REQUIRE },
-    plugins: mutant ? [planting(mutant)] : [],
-    logLevel: "silent",
-  });
+  const main = [
+    `import target from ${JSON.stringify(targetFile)};`,
+    `import { runInChild } from ${JSON.stringify(SEED_PROCESS)};`,
+    "await runInChild(target);",
+  ];
+  const deadlineMs = mutant?.hangs ? HANGING_SEED_DEADLINE_MS : SEED_DEADLINE_MS;
+  return withBundle(main, mutant, (program) => supervise(program, seeds, deadlineMs));
 }
 
 async function supervise(

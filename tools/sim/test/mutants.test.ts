@@ -60,15 +60,21 @@ describe("planted bugs", () => {
 });
 
 describe("the command line of pnpm sim mutants", () => {
-  it("takes a bound on seeds, a part of a name, and --json", () => {
+  it("takes a bound on seeds, a first seed, a part of a name, and --json", () => {
     expect(parseMutantsCommand([])).toEqual({ json: false, maxSeeds: undefined, only: "" });
-    const args = ["--seeds", "9", "--only", "raft", "--json"];
-    expect(parseMutantsCommand(args)).toEqual({ json: true, maxSeeds: 9, only: "raft" });
+    const args = ["--seeds", "9", "--seed", "70", "--only", "raft", "--json"];
+    expect(parseMutantsCommand(args)).toEqual({
+      json: true,
+      maxSeeds: 9,
+      firstSeed: 70,
+      only: "raft",
+    });
   });
 
   it.each([
     [["--seeds", "0"], "--seeds must be a whole number from 1, not 0"],
     [["--seeds", "many"], "--seeds must be a whole number from 1, not many"],
+    [["--seed", "1.5"], "--seed must be a non-negative integer"],
     [["raft"], "raft"],
     [["--nonsense"], "nonsense"],
   ])("refuses %j", (args, message) => {

@@ -21,20 +21,22 @@ export interface MutantsProgress {
   readonly ended: (result: MutantResult) => void;
 }
 
-/** Starts at the mutant's `firstSeed`, or at 1 if `--seeds` is given. */
+/** Starts at `--seed`, or else at the mutant's `firstSeed`, or at 1 if `--seeds` is given. */
 function seedsFor(
   { firstSeed = 1 }: Mutant,
   maxSeeds: number,
-  command: Pick<MutantsCommand, "maxSeeds">,
+  command: Pick<MutantsCommand, "maxSeeds" | "firstSeed">,
 ): SeedRange {
-  if (command.maxSeeds !== undefined) return { firstSeed: 1, count: command.maxSeeds };
-  return { firstSeed, count: maxSeeds };
+  const unchosen = command.maxSeeds === undefined ? firstSeed : 1;
+  return { firstSeed: command.firstSeed ?? unchosen, count: command.maxSeeds ?? maxSeeds };
 }
 
 /** Runs all mutants, one per processor at a time. Returns the results in file order. */
 export async function runMutants(
   packagesFolder: string,
-  command: Pick<MutantsCommand, "maxSeeds" | "only"> & { readonly forbidsSkips: boolean },
+  command: Pick<MutantsCommand, "maxSeeds" | "firstSeed" | "only"> & {
+    readonly forbidsSkips: boolean;
+  },
   progress: MutantsProgress,
 ): Promise<readonly MutantResult[]> {
   const hunts = (await loadMutants(packagesFolder)).flatMap(

@@ -1,0 +1,60 @@
+import type { MutantsOfTarget } from "@quorate/sim";
+
+const LOG = "packages/paxos/src/log/core";
+
+const mutants: MutantsOfTarget = {
+  target: "log-late",
+  maxSeeds: 40_000,
+  mutants: [
+    {
+      bug: "a node keeps its own entry in a learned slot if its ballot is higher",
+      file: `${LOG}/acceptor.ts`,
+      original:
+        "this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);",
+      planted: `const own = this.log.ballotAt(slot);
+        if (!own || higherBallot(own, ballot) !== own) this.#put(ballot, slot, [entry]);`,
+    },
+    {
+      bug: "a learned slot lowers the ballot of the node's own entry",
+      file: `${LOG}/acceptor.ts`,
+      original:
+        "this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);",
+      planted: "this.#put(ballot, slot, [entry]);",
+    },
+    {
+      bug: "a durable machine applies slots before they are on its node's disk",
+      file: `${LOG}/acceptor.ts`,
+      original: "this.#hasDurableMachine = true;",
+      planted: "",
+    },
+    {
+      bug: "a deposed leader takes one follower's report as the decision of its own entry",
+      file: `${LOG}/leader.ts`,
+      original: "if (decided > this.#member.acceptor.decided) this.#decide();",
+      planted: `const next = this.#member.acceptor.decided + 1;
+        const last = Math.min(decided, this.#proposedUpTo);
+        if (last >= next) this.#decided(next, last);`,
+    },
+    {
+      bug: "a leader never requests its own promise again if it arrived late",
+      file: `${LOG}/leader.ts`,
+      original: "if (node === id) this.#member.promiseItself(ballot, from);",
+      planted: "if (node === id) return;",
+    },
+    {
+      bug: "a recovering leader stays after it learns a slot in which it has proposed",
+      file: `${LOG}/leader.ts`,
+      original: "if (first <= this.#proposedUpTo) return become.follow(undefined);",
+      planted: "",
+    },
+    {
+      bug: "an established leader stays after it learns slots from another node",
+      file: `${LOG}/leader.ts`,
+      original: "const { acceptor, become } = this.#member;\n    // Another leader",
+      planted:
+        "const { acceptor, become } = this.#member;\n    if (this.#isEstablished) return;\n    //",
+    },
+  ],
+};
+
+export default mutants;

@@ -1,0 +1,197 @@
+import { integerBetween, pick, type Random } from "@quorate/runtime";
+import type { ExploredCluster, Sent } from "./explored-cluster.ts";
+
+/** Maximum steps that one action may cause, in case the messages never end. */
+const MAX_STEPS_PER_ACTION = 500;
+const FAULTS = ["restarts", "compacts", "hands-over", "reconfigures", "times-out"] as const;
+
+type Action = (typeof FAULTS)[number] | "proposes" | "ticks";
+
+/** The messages of a campaign that are held: the votes, or what the winner sends or receives. */
+type Cut = "votes" | "from leader" | "to leader" | "none";
+
+/**
+ * Generates a schedule with several campaigns. Uniformly random schedules rarely keep an old term
+ * alive, because almost any message ends it. This one does so on purpose:
+ *
+ * - Former candidates and some of their voters, a minority in all, are *stale*. They receive no
+ *   message of a later term than their own, but all others, and those of each other first.
+ * - A campaign is usually cut short by holding back one part of its messages. A few other messages
+ *   are held or duplicated at random.
+ * - The held messages arrive after the last campaign, one at a time. Then the stale nodes time out.
+ */
+export class Adversary {
+  /** Number of messages that arrived after a later term had elected a leader. */
+  lateMessages = 0;
+  readonly #cluster: ExploredCluster;
+  readonly #random: Random;
+  readonly #names: readonly string[];
+  /** The requests and faults of this run. One that is listed twice is twice as frequent. */
+  readonly #actions: readonly Action[];
+  readonly #lossProbability: number;
+  readonly #slowDiskProbability: number;
+  /** The highest term that each stale node hears of. */
+  readonly #horizons = new Map<string, number>();
+  readonly #termsLed = new Set<number>();
+  /** Messages in flight between stale nodes, and all others. */
+  readonly #nearby: Sent[] = [];
+  readonly #inFlight: Sent[] = [];
+  #held: Sent[] = [];
+  #holdProbability = 0;
+  #slowDisks: readonly string[] = [];
+  #isCut: (sent: Sent) => boolean = () => false;
+
+  constructor(cluster: ExploredCluster, random: Random) {
+    this.#cluster = cluster;
+    this.#random = random;
+    this.#names = [...cluster.nodes.keys()];
+    this.#actions = ["proposes", "proposes", "ticks", ...FAULTS.filter(() => this.#chance(0.25))];
+    this.#lossProbability = pick(random, [0, 0, 0, 0.1]);
+    this.#slowDiskProbability = pick(random, [0, 0, 0.3]);
+  }
+
+  get elections(): number {
+    return this.#termsLed.size;
+  }
+
+  run(): void {
+    for (let rounds = pick(this.#random, [1, 1, 2]); rounds > 0; rounds--) {
+      this.#horizons.clear();
+      for (let left = pick(this.#random, [1, 2, 2, 2, 3]); left > 0; left--) {
+        const cut = pick<Cut>(this.#random, ["votes", "from leader", "to leader", "none"]);
+        this.#leaveBehind(this.#campaign(cut));
+      }
+      this.#campaign("none");
+      this.#release();
+    }
+  }
+
+  /** Makes the nodes that are not stale lose their leader, and returns the one that campaigns. */
+  #campaign(cut: Cut): string {
+    this.#holdProbability = pick(this.#random, [0, 0.1, 0.5]);
+    this.#slowDisks = this.#names.filter(() => this.#chance(this.#slowDiskProbability));
+    const current = this.#names.filter((id) => !this.#horizons.has(id));
+    for (const id of current) {
+      this.#stepDown(id);
+      this.#run(id, `${id} suspects`);
+    }
+    const candidate = pick(this.#random, current);
+    const node = this.#cluster.nodes.get(candidate)!;
+    const { term } = node;
+    const share = pick(this.#random, [0.7, 1, 1]);
+    const isPart = ({ from, to }: Sent): boolean => {
+      if (cut === "votes") return to === candidate && node.term > term;
+      return cut !== "none" && node.isLeader && (cut === "to leader" ? to : from) === candidate;
+    };
+    this.#isCut = (sent) => isPart(sent) && this.#chance(share);
+    this.#run(candidate, `${candidate} times-out`);
+    this.#act(integerBetween(this.#random, 1, 4));
+    this.#isCut = () => false;
+    return candidate;
+  }
+
+  /** Usually makes a candidate stale, and sometimes another node with it. */
+  #leaveBehind(candidate: string): void {
+    const { term } = this.#cluster.nodes.get(candidate)!;
+    const others = this.#chance(0.6) ? [pick(this.#random, this.#names)] : [];
+    for (const id of this.#chance(0.9) ? [candidate, ...others] : others) {
+      if (this.#horizons.has(id)) continue;
+      const isFull = 2 * (this.#horizons.size + 1) >= this.#names.length;
+      if (isFull && id !== candidate) continue;
+      if (isFull) this.#horizons.delete(pick(this.#random, [...this.#horizons.keys()]));
+      this.#horizons.set(id, term);
+    }
+  }
+
+  #release(): void {
+    const held = this.#held;
+    this.#held = [];
+    const latest = Math.max(0, ...this.#termsLed);
+    // Messages of stale nodes can change the most, so the others are more often lost.
+    const lucky = this.#names.filter((id) => this.#chance(this.#horizons.has(id) ? 0.6 : 0.05));
+    const due = held.filter(({ from, to }) => lucky.includes(from) || lucky.includes(to));
+    while (due.length > 0) {
+      const sent = this.#takeAny(due);
+      if (sent.term > 0 && sent.term < latest) this.lateMessages++;
+      this.#deliver(sent);
+      this.#act(0);
+    }
+    this.#act(integerBetween(this.#random, 1, 3));
+    for (const stale = [...this.#horizons.keys()]; stale.length > 0; this.#act(0)) {
+      this.#timeOut(this.#takeAny(stale));
+    }
+  }
+
+  /** Delivers the messages in flight in random order, with `count` actions among or after them. */
+  #act(count: number): void {
+    for (let steps = 0, left = count; steps < MAX_STEPS_PER_ACTION * (count + 1); steps++) {
+      const next = this.#nearby.length > 0 ? this.#nearby : this.#inFlight;
+      const writing = this.#slowDisks.filter((id) => this.#cluster.nodes.get(id)!.pendingWrites);
+      if (writing.length > 0 && this.#chance(next.length === 0 ? 0.7 : 0.02)) {
+        const id = pick(this.#random, writing);
+        this.#run(id, `${id} writes`);
+      } else if (left > 0 && (next.length === 0 || this.#chance(0.01))) {
+        left--;
+        this.#perform(pick(this.#random, this.#actions));
+      } else if (next.length > 0) {
+        this.#deliver(this.#takeAny(next));
+      } else {
+        return;
+      }
+    }
+  }
+
+  #perform(action: Action): void {
+    const any = pick(this.#random, this.#names);
+    if (action === "times-out") return this.#timeOut(any);
+    if (action === "restarts" || action === "compacts") return this.#run(any, `${any} ${action}`);
+    for (const [id, node] of this.#cluster.nodes) {
+      if (!node.isLeader) continue;
+      const share = this.#random.next();
+      const voters = this.#names.filter((name) => name === any || this.#chance(share));
+      this.#run(id, `${id} ${action}${action === "reconfigures" ? ` ${voters.join()}` : ""}`);
+    }
+  }
+
+  #timeOut(id: string): void {
+    this.#stepDown(id);
+    this.#run(id, `${id} times-out`);
+  }
+
+  /** A leader steps down after two timeouts without a response. Its heartbeats are lost. */
+  #stepDown(id: string): void {
+    for (let count = 0; count < 2 && this.#cluster.nodes.get(id)!.isLeader; count++) {
+      this.#cluster.run(`${id} times-out`);
+    }
+  }
+
+  #deliver({ to, term, step }: Sent): void {
+    const isBeyondHorizon = term > (this.#horizons.get(to) ?? Infinity);
+    if (!isBeyondHorizon && !this.#chance(this.#lossProbability)) this.#run(to, step);
+  }
+
+  /** Runs a step of node `id`, and its writes unless its disk is slow. */
+  #run(id: string, step: string): void {
+    const node = this.#cluster.nodes.get(id)!;
+    for (const sent of this.#cluster.run(step)) this.#route(sent);
+    if (node.isLeader) this.#termsLed.add(node.term);
+    if (node.pendingWrites > 0 && !this.#slowDisks.includes(id)) this.#run(id, `${id} writes`);
+  }
+
+  #route(sent: Sent): void {
+    const isCut = this.#isCut(sent);
+    const isHeld = isCut || this.#chance(this.#holdProbability);
+    if (isHeld) this.#held.push(sent);
+    if (isCut || (isHeld && this.#chance(0.1))) return; // Otherwise it is held as a duplicate.
+    const isNearby = this.#horizons.has(sent.from) && this.#horizons.has(sent.to);
+    (isNearby ? this.#nearby : this.#inFlight).push(sent);
+  }
+
+  #takeAny<T>(items: T[]): T {
+    return items.splice(Math.floor(this.#random.next() * items.length), 1)[0]!;
+  }
+
+  #chance(probability: number): boolean {
+    return this.#random.next() < probability;
+  }
+}

@@ -1,0 +1,102 @@
+import { shrink } from "@quorate/simulation";
+import { type ExploredAlgorithm, type Setup, TIMING } from "./explored-algorithm.ts";
+import { ExploredCluster, type Sent } from "./explored-cluster.ts";
+
+/** The last step of a schedule that also checks liveness. */
+export const HEAL = "heal";
+/** A healed cluster must apply a new command within this many heartbeat intervals. */
+const HEALING_TICKS = (20 * TIMING.electionTimeoutMs) / TIMING.heartbeatMs;
+/** Heartbeat intervals that a membership change is given to take effect. */
+const TICKS_PER_CHANGE = 3;
+/** Maximum messages per heartbeat interval in a healed cluster. More indicate an endless exchange. */
+const MAX_MESSAGES_PER_TICK = 10_000;
+
+/** A sequence of steps of an `ExploredCluster`. */
+export interface Schedule {
+  readonly setup: Setup;
+  readonly steps: readonly string[];
+}
+
+/** A schedule that violates a condition. */
+export interface Violation extends Schedule {
+  readonly error: Error;
+}
+
+/** Runs a schedule on a new cluster. Returns its steps up to the first violation, if there is one. */
+export function replay(algorithm: ExploredAlgorithm, schedule: Schedule): Violation | undefined {
+  const { setup, steps } = schedule;
+  const cluster = new ExploredCluster(algorithm, setup);
+  for (const [at, step] of steps.entries()) {
+    try {
+      if (step === HEAL) heal(cluster);
+      else cluster.run(step);
+    } catch (error) {
+      return { setup, steps: steps.slice(0, at + 1), error: error as Error };
+    }
+  }
+  return undefined;
+}
+
+/** Removes steps until the removal of any further one makes the schedule pass. */
+export async function minimize(
+  algorithm: ExploredAlgorithm,
+  schedule: Schedule,
+): Promise<Violation> {
+  const { setup } = schedule;
+  const fails = async (steps: readonly string[]): Promise<boolean> =>
+    replay(algorithm, { setup, steps }) !== undefined;
+  const steps = await shrink(schedule.steps, fails, Infinity);
+  const violation = replay(algorithm, { setup, steps });
+  if (!violation) throw new Error("a failed schedule passes when it is replayed");
+  return violation;
+}
+
+/** Formats a schedule as the argument of `replay`. */
+export function formatSchedule({ setup, steps }: Schedule): string {
+  return `{ "setup": ${JSON.stringify(setup)}, "steps": ${JSON.stringify(steps, undefined, 2)} }`;
+}
+
+/**
+ * Runs the cluster without faults. Messages that were in flight are lost. A leader must apply new
+ * entries, also after it was asked to become the only voter. It then depends on its own state
+ * alone, so that the other nodes cannot make up for a defect in it.
+ */
+export function heal(cluster: ExploredCluster): void {
+  const leader = progress(cluster);
+  settle(cluster, `${leader} reconfigures ${leader}`);
+  for (let tick = 0; tick < TICKS_PER_CHANGE; tick++) tickAll(cluster);
+  progress(cluster);
+}
+
+/** Runs until a leader applies an entry in response to a proposal, and returns its name. */
+function progress(cluster: ExploredCluster): string {
+  for (let tick = 0; tick < HEALING_TICKS; tick++) {
+    tickAll(cluster);
+    for (const [id, node] of cluster.nodes) {
+      if (!node.isLeader) continue;
+      const { index } = node.applied;
+      settle(cluster, `${id} proposes`);
+      if (node.isLeader && node.applied.index > index) return id;
+    }
+  }
+  throw new Error("no progress: the healed cluster applies no new command");
+}
+
+function tickAll(cluster: ExploredCluster): void {
+  for (const id of cluster.nodes.keys()) settle(cluster, `${id} ticks`);
+}
+
+/** Runs a step, and then all writes and deliveries that follow from it. */
+function settle(cluster: ExploredCluster, first: string): void {
+  const inFlight: Sent[] = [];
+  const run = (step: string, id: string): void => {
+    inFlight.push(...cluster.run(step));
+    const node = cluster.nodes.get(id)!;
+    while (node.pendingWrites > 0) inFlight.push(...cluster.run(`${id} writes`));
+  };
+  run(first, first.split(" ")[0]!);
+  for (const { step, to } of inFlight) {
+    if (inFlight.length > MAX_MESSAGES_PER_TICK) throw new Error("no progress: endless messages");
+    run(step, to);
+  }
+}
