@@ -19,7 +19,11 @@ const QUICK: readonly Bounds[] = [
 ];
 
 /** The further bounds of `--full`. */
-const FULL: readonly Bounds[] = [{ ...THREE_TERMS, commands: 2, duplicates: 1, deviations: 1 }];
+const FULL: readonly Bounds[] = [
+  { ...ONE_TERM, commands: 1, duplicates: 1 },
+  { ...TWO_TERMS, commands: 1, deviations: 2 },
+  { ...THREE_TERMS, commands: 2, duplicates: 1, deviations: 1 },
+];
 
 /** Prints its results line by line, and resolves with whether no schedule has failed. */
 export type Exploration = (isFull: boolean, print: (line: string) => void) => Promise<boolean>;
