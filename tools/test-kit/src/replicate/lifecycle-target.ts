@@ -1,8 +1,10 @@
 /**
  * Simulates `startMember` under an orchestrator that only ever passes `peers`. The cluster forms,
- * grows from three nodes to five, and has volumes replaced or left unmounted.
+ * grows from three nodes to five, and has volumes replaced or left unmounted. In some runs the first
+ * three nodes lose their volumes together, and an operator recovers one of the other two.
  */
 import type { StateMachine } from "@quorate/replication";
+import type { RecoverDependencies, RecoverOptions } from "@quorate/replication/driver";
 import { type Consensus, type Member, startMember } from "@quorate/replication/member";
 import { pause, pick } from "@quorate/runtime";
 import {
@@ -18,15 +20,39 @@ import { addressOf, withAddresses } from "./address-transport.ts";
 interface Pod {
   /** Undefined while the node is starting, or is not scheduled. */
   member?: Member<StateMachine & { length: number }>;
+  /** Whether the node has started its log as an initial voter. */
+  isInitialVoter?: () => boolean;
+  /** Since when the node has been waiting with a clear link to each survivor that has one. */
+  readonly reachableSinceMs: Map<string, number>;
+  /** Whether a survivor has had enough time to reach the node while it was waiting. */
+  isInformed?: boolean;
 }
 
+/** The time from the loss of all initial voters' volumes until a survivor has been recovered. */
+interface Disaster {
+  readonly clusterId: string | undefined;
+  /** Nodes that the orchestrator does not start yet. */
+  readonly held: Set<string>;
+  /** Set once the operator has chosen the node to recover. */
+  survivor?: string;
+  isRecovered?: boolean;
+}
+
+type Recover = (options: RecoverOptions, dependencies: RecoverDependencies) => Promise<unknown>;
+
 const INITIAL_SIZE = 3;
+/** Enough for a poll that times out and one that succeeds. */
+const INFORMED_AFTER_MS = 3_000;
 
 class LifecycleRun implements SwarmRun<Pod> {
   readonly #context: SwarmContext<Pod>;
   readonly #consensus: Consensus;
+  readonly #recover: Recover;
   /** Whether `peers` grows with the cluster, or keeps naming the first nodes. */
-  readonly #peersGrow: boolean;
+  #peersGrow: boolean;
+  #isDisasterDue: boolean;
+  #disaster: Disaster | undefined;
+  #hasRecovered = false;
   /** The commands in the order in which the first node to reach each position applied them. */
   readonly #history: string[] = [];
   /** The directory that stands for each node's current volume. */
@@ -35,15 +61,17 @@ class LifecycleRun implements SwarmRun<Pod> {
   #lastId = 0;
   #isOperating = true;
 
-  constructor(context: SwarmContext<Pod>, consensus: Consensus) {
+  constructor(context: SwarmContext<Pod>, consensus: Consensus, recover: Recover) {
     this.#context = context;
     this.#consensus = consensus;
-    this.#peersGrow = context.random.next() < 0.5;
+    this.#recover = recover;
+    this.#isDisasterDue = context.random.next() < 0.4;
+    this.#peersGrow = context.random.next() < (this.#isDisasterDue ? 0.1 : 0.6);
   }
 
   async boot(environment: NodeEnvironment): Promise<Pod> {
-    const pod: Pod = {};
-    this.#run(pod, environment).catch((error: unknown) => this.#context.world.fail(error));
+    const pod: Pod = { reachableSinceMs: new Map() };
+    this.#run(pod, environment).catch((error: unknown) => this.#failed(environment.name, error));
     return pod;
   }
 
@@ -52,9 +80,13 @@ class LifecycleRun implements SwarmRun<Pod> {
     const { world, random } = context;
     for (; !context.core; await world.sleep(2_000 * random.next())) {
       const choice = random.next();
-      if (choice < 0.1 && this.#size === INITIAL_SIZE && (!this.#peersGrow || this.#isHealthy)) {
+      const wantsGrowth = this.#size === INITIAL_SIZE && (choice < 0.1 || this.#isDisasterDue);
+      if (wantsGrowth && (!this.#peersGrow || this.#isHealthy)) {
         this.#size = context.nodes.length;
         context.cover("scale-ups");
+      } else if (choice < 0.7 && this.#isDisasterDue && this.#isHealthy) {
+        this.#isDisasterDue = false;
+        await this.#loseInitialVoters();
       } else if (choice < 0.7 && this.#isHealthy) {
         this.#emptyVolumes([pick(random, this.#scheduled)]);
         context.cover("replaced volumes");
@@ -65,7 +97,22 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#isOperating = false;
   }
 
-  check(): void {}
+  check(): void {
+    const disaster = this.#disaster;
+    if (!disaster || disaster.survivor) return;
+    for (const node of this.#scheduled.slice(0, INITIAL_SIZE)) {
+      const pod = node.instance;
+      if (!pod?.member) continue;
+      const { clusterId } = pod.member.log.status();
+      if (clusterId !== undefined && clusterId === disaster.clusterId) {
+        throw new Error(`${node.name} has the ID of a cluster that cannot have added it`);
+      }
+      if (!pod.isInitialVoter?.()) this.#trackSurvivors(node, pod);
+      else if (pod.isInformed) {
+        throw new Error(`${node.name} created a cluster although a member with data reached it`);
+      }
+    }
+  }
 
   leader(): string | undefined {
     return this.#context
@@ -116,6 +163,76 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#context.cover("unmounted majorities");
   }
 
+  /** The first three nodes lose their volumes. Later, an operator recovers one of the others. */
+  async #loseInitialVoters(): Promise<void> {
+    const { world, random } = this.#context;
+    const lost = this.#scheduled.slice(0, INITIAL_SIZE);
+    const survivors = this.#scheduled.slice(INITIAL_SIZE);
+    const { clusterId } = survivors[0]!.instance!.member!.log.status();
+    const disaster: Disaster = { clusterId, held: new Set() };
+    this.#disaster = disaster;
+    const choice = random.next();
+    if (choice < 0.35) disaster.held.add(pick(random, lost).name);
+    else if (choice < 0.9) {
+      const forMs = 1_500 * random.next();
+      for (const from of survivors) {
+        for (const to of lost) world.network.clog(from.name, to.name, forMs);
+      }
+    }
+    this.#emptyVolumes(lost);
+    if (disaster.held.size > 0) await world.sleep(INFORMED_AFTER_MS + 2_000);
+    disaster.held.clear();
+    await world.sleep(4_000);
+    const hasSecondCluster = lost.some(({ instance }) => instance?.isInitialVoter?.());
+    this.#context.cover(hasSecondCluster ? "second clusters" : "lost majorities that wait");
+
+    // Nodes that are waiting for a survivor need no help. The others get new volumes and `peers`.
+    const survivor = pick(random, survivors);
+    const isWaiting = !hasSecondCluster && lost.every(({ instance }) => instance?.isInformed);
+    disaster.survivor = survivor.name;
+    this.#peersGrow = true;
+    this.#emptyVolumes(
+      this.#scheduled.filter((node) => {
+        return node !== survivor && !(isWaiting && lost.includes(node));
+      }),
+    );
+    this.#restart([survivor]);
+    while (!disaster.isRecovered || !survivor.instance?.member?.health().isCaughtUp) {
+      await world.sleep(100);
+    }
+    // Commands that only the lost nodes had are no longer part of the history.
+    this.#history.length = survivor.instance.member.log.machine.length;
+    this.#disaster = undefined;
+    this.#hasRecovered = true;
+    this.#context.cover("recoveries");
+  }
+
+  #trackSurvivors(node: SimulatedNode<Pod>, pod: Pod): void {
+    const { network, clock } = this.#context.world;
+    for (const { name, state, instance } of this.#scheduled.slice(INITIAL_SIZE)) {
+      const isUp = state === "running" && node.state === "running" && instance?.member;
+      if (isUp && network.isClear(name, node.name) && network.isClear(node.name, name)) {
+        const sinceMs = pod.reachableSinceMs.get(name) ?? clock.now();
+        pod.reachableSinceMs.set(name, sinceMs);
+        pod.isInformed ||= clock.now() - sinceMs >= INFORMED_AFTER_MS;
+      } else pod.reachableSinceMs.delete(name);
+    }
+  }
+
+  /** Fails the run, unless the error is one that the documentation announces. */
+  #failed(name: string, error: unknown): void {
+    const { world, swarm, nodes } = this.#context;
+    const isSurvivor = this.#disaster && swarm.names.indexOf(name) >= INITIAL_SIZE;
+    const isOutvoted = isSurvivor && /Either they lost their data/.test(String(error));
+    if (isOutvoted && !this.#disaster?.isRecovered) return;
+    // The operator has changed `peers`, and some empty nodes still run with the old list.
+    const hasNewPeers = this.#disaster?.survivor !== undefined || this.#hasRecovered;
+    if (!hasNewPeers || !/Give all nodes the same peers/.test(String(error)))
+      return world.fail(error);
+    const { instance } = nodes.find((node) => node.name === name)!;
+    this.#context.replace(name, (pod) => pod === instance);
+  }
+
   #emptyVolumes(nodes: readonly SimulatedNode<Pod>[]): void {
     for (const { name } of nodes) this.#volumes.set(name, `/data-${++this.#lastId}`);
     this.#restart(nodes);
@@ -132,18 +249,24 @@ class LifecycleRun implements SwarmRun<Pod> {
     pod: Pod,
     { name, clock, random, fileSystem, transport }: NodeEnvironment,
   ): Promise<void> {
-    const { swarm, world } = this.#context;
+    const { swarm } = this.#context;
     do await pause(clock, 1_000 * random.next());
-    while (swarm.names.indexOf(name) >= this.#size);
+    while (swarm.names.indexOf(name) >= this.#size || this.#disaster?.held.has(name));
+    const directory = this.#volumes.get(name) ?? "/data";
+    const disaster = this.#disaster;
+    if (disaster?.survivor === name && !disaster.isRecovered) {
+      await this.#recover({ directory, nodeId: addressOf(name) }, { fileSystem, random });
+      disaster.isRecovered = true;
+    }
     const member = await startMember(
       {
-        directory: this.#volumes.get(name) ?? "/data",
+        directory,
         listen: addressOf(name),
         peers: swarm.names.slice(0, this.#peersGrow ? this.#size : INITIAL_SIZE).map(addressOf),
         log: { snapshotAfterBytes: 2_000, catchUpEntries: 10 },
       },
       {
-        consensus: this.#consensus,
+        consensus: observed(this.#consensus, pod),
         machine: checkedMachine(this.#history),
         clock,
         random,
@@ -151,16 +274,28 @@ class LifecycleRun implements SwarmRun<Pod> {
         createTransport: () => withAddresses(transport),
       },
     );
-    member.onError((error) => world.fail(error));
+    member.onError((error) => this.#failed(name, error));
     pod.member = member;
-    while (!this.#context.core) {
+    for (; !this.#context.core; await pause(clock, 500 * random.next())) {
+      if (this.#disaster) continue; // A second cluster would have a history of its own.
       const outcome = await member.log.propose(Buffer.from(String(++this.#lastId)), {
         forward: true,
       });
       if (outcome.kind === "committed") this.#context.operations++;
-      await pause(clock, 500 * random.next());
     }
   }
+}
+
+/** Lets `pod` report whether its node has started as an initial voter. */
+function observed(consensus: Consensus, pod: Pod): Consensus {
+  return {
+    name: consensus.name,
+    createNode(options, dependencies) {
+      const node = consensus.createNode(options, dependencies);
+      pod.isInitialVoter = () => !options.joined && node.status().role !== "stopped";
+      return node;
+    },
+  };
 }
 
 /** Fails if it applies another command at a position than any other machine did. */
@@ -186,12 +321,23 @@ function checkedMachine(history: string[]): StateMachine & { length: number } {
   };
 }
 
-export function lifecycleTarget(name: string, consensus: Consensus): SimulationTarget {
+export function lifecycleTarget(
+  name: string,
+  consensus: Consensus,
+  recover: Recover,
+): SimulationTarget {
   return swarmTarget<Pod>({
     name,
     clusterSizes: [5],
-    coverage: ["scale-ups", "replaced volumes", "unmounted majorities"],
+    coverage: [
+      "scale-ups",
+      "replaced volumes",
+      "unmounted majorities",
+      "lost majorities that wait",
+      "second clusters",
+      "recoveries",
+    ],
     faults: ["crash", "kill", "pause", "partition", "clog", "slow", "disconnect", "leader-cut-off"],
-    begin: (context) => new LifecycleRun(context, consensus),
+    begin: (context) => new LifecycleRun(context, consensus, recover),
   });
 }
