@@ -172,15 +172,10 @@ class LifecycleRun implements SwarmRun<Pod> {
     const disaster: Disaster = { clusterId, held: new Set() };
     this.#disaster = disaster;
     const choice = random.next();
-    if (choice < 0.35) disaster.held.add(pick(random, lost).name);
-    else if (choice < 0.9) {
-      const forMs = 1_500 * random.next();
-      for (const from of survivors) {
-        for (const to of lost) world.network.clog(from.name, to.name, forMs);
-      }
-    }
+    if (choice < 0.3) disaster.held.add(pick(random, lost).name);
     this.#emptyVolumes(lost);
-    if (disaster.held.size > 0) await world.sleep(INFORMED_AFTER_MS + 2_000);
+    if (choice < 0.3) await world.sleep(INFORMED_AFTER_MS + 2_000);
+    else if (choice < 0.9) await this.#cutOffUntilCreated(survivors, lost);
     disaster.held.clear();
     await world.sleep(4_000);
     const hasSecondCluster = lost.some(({ instance }) => instance?.isInitialVoter?.());
@@ -205,6 +200,21 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#disaster = undefined;
     this.#hasRecovered = true;
     this.#context.cover("recoveries");
+  }
+
+  /** Heals the links at about the time of the empty nodes' first election, or after five seconds. */
+  async #cutOffUntilCreated(
+    survivors: readonly SimulatedNode<Pod>[],
+    lost: readonly SimulatedNode<Pod>[],
+  ): Promise<void> {
+    const { world, random } = this.#context;
+    const links = survivors.flatMap((from) => lost.map((to) => [from.name, to.name] as const));
+    world.network.partition(links);
+    const deadlineMs = world.clock.now() + 5_000;
+    const isCreated = (): boolean => lost.every(({ instance }) => instance?.isInitialVoter?.());
+    while (!isCreated() && world.clock.now() < deadlineMs) await world.sleep(20);
+    await world.sleep(1_000 * random.next() ** 3);
+    for (const link of links) world.network.unblock(...link);
   }
 
   #trackSurvivors(node: SimulatedNode<Pod>, pod: Pod): void {
