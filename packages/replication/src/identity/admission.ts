@@ -255,6 +255,7 @@ export class Admission {
     // The peer's ID was dropped while this request was in flight. `ask` must still request it.
     if (isIdMissing() && !needsStorageId) return;
     this.#responses.set(other, response);
+    if (response === "blank" && this.#own.term === 0) record.isBootstrapping = true;
     if (this.#isJoining && response === "has-data") {
       const voters = configuration?.voters ?? [];
       this.#reportedVoters.set(other, voters);

@@ -4,7 +4,7 @@
  * therefore neither vote, nor receive entries, nor overwrite any.
  *
  * A node learns the ID by applying the `identify` entry (see `ClusterUpgrade`), or earlier from a
- * member that has applied it. A dropped message is answered with a greeting, which tells the sender
+ * leader or one of its own voters. A dropped message is answered with a greeting, which tells the sender
  * this node's ID, so that it either catches up or can report the mismatch.
  */
 import { Buffer } from "node:buffer";
@@ -25,11 +25,18 @@ import type { IdentityRecord } from "./identity-record.ts";
 const KIND = { message: 0, greeting: 1 } as const;
 const HEAD_BYTES = 1 + 8;
 /** A greeting continues with the sender's storage ID and these flags. */
-const FLAG = { wantsReply: 1, isMember: 2 } as const;
+const FLAG = {
+  wantsReply: 1,
+  isMember: 2,
+  /** Negative, so that a release that does not report its role can still add a node. */
+  isNotLeader: 4,
+} as const;
 const GREETING_BYTES = HEAD_BYTES + 8 + 1;
 const NO_CLUSTER_ID = 0;
 /** Maximum number of peers whose state is tracked. The oldest is evicted. */
 const MAX_PEERS = 256;
+/** The oldest is dropped, and its sender retries. */
+const MAX_HELD_MESSAGES = 16;
 /** A mismatch is reported for this many election timeouts after the peer's last message. */
 const MISMATCH_TIMEOUTS = 10;
 const NEVER_ABORTED: AbortSignal = new AbortController().signal;
@@ -44,6 +51,8 @@ interface Mismatch {
 export interface MemberView {
   readonly leader: string | undefined;
   readonly lastIndex: number;
+  /** False if this node's votes are known not to count. */
+  readonly mayVote: boolean;
   readonly voters: readonly string[];
   /** Voters, learners, and any other nodes that this node replicates to as leader. */
   readonly members: readonly string[];
@@ -51,9 +60,9 @@ export interface MemberView {
 
 /** Extracts the view from a status. Only some algorithms report learners and followers. */
 export function memberViewOf(status: ReplicationStatus & Partial<MemberStatus>): MemberView {
-  const { leader, lastIndex, voters, learners = [], followers = {} } = status;
+  const { leader, lastIndex, voters, isVoter = true, learners = [], followers = {} } = status;
   const members = [...new Set([...voters, ...learners, ...Object.keys(followers)])];
-  return { leader, lastIndex, voters, members };
+  return { leader, lastIndex, mayVote: isVoter, voters, members };
 }
 
 interface Parts {
@@ -84,6 +93,8 @@ export class ClusterGate {
   /** Peers whose messages without an ID are still accepted. */
   #switching = new Set<string>();
   #id: number | undefined;
+  /** Messages to a blank node that wait for a greeting to show whether their sender is a leader. */
+  #held: { readonly from: string; readonly id: number; readonly message: Uint8Array }[] = [];
   #lastFrame: { readonly message: Uint8Array; readonly frame: Uint8Array } | undefined;
 
   /** @param id The cluster ID that was stored with this node's data. */
@@ -110,6 +121,7 @@ export class ClusterGate {
   adopt(id: number, switching: Iterable<string> = []): void {
     if (this.#id !== undefined) return;
     this.#id = id;
+    this.#held = [];
     this.#switching = new Set(switching);
     this.#parts.record?.setClusterId(id).catch(this.#parts.failed);
   }
@@ -124,12 +136,16 @@ export class ClusterGate {
   /** Tells a peer this node's cluster ID, or that it has none. */
   greet(to: string, wantsReply: boolean): void {
     const { transport, protocols, record, view } = this.#parts;
-    const isMember = view().members.includes(to);
+    const { members, leader } = view();
+    const flags =
+      (wantsReply ? FLAG.wantsReply : 0) |
+      (members.includes(to) ? FLAG.isMember : 0) |
+      (leader === transport.nodeId ? 0 : FLAG.isNotLeader);
     const greeting = new ByteWriter(GREETING_BYTES)
       .byte(KIND.greeting)
       .number(this.#id ?? NO_CLUSTER_ID)
       .number(record?.storageId ?? NO_STORAGE_ID)
-      .byte((wantsReply ? FLAG.wantsReply : 0) | (isMember ? FLAG.isMember : 0));
+      .byte(flags);
     trySend(transport, to, protocols.cluster, greeting.finish());
   }
 
@@ -199,8 +215,12 @@ export class ClusterGate {
   #receiveMessage(from: string, id: number, message: Uint8Array): void {
     if (this.#id === undefined) {
       if (!this.#parts.isAdmitted(from)) return;
-      const { leader, lastIndex } = this.#parts.view();
-      if (leader !== from && lastIndex > 0) return this.greet(from, true);
+      const { leader, lastIndex, voters } = this.#parts.view();
+      if (leader !== from && (lastIndex > 0 || !voters.includes(from))) {
+        if (lastIndex === 0) this.#held.push({ from, id, message: new Uint8Array(message) });
+        if (this.#held.length > MAX_HELD_MESSAGES) this.#held.shift();
+        return this.greet(from, true);
+      }
       this.adopt(id);
     }
     if (id !== this.#id) {
@@ -214,14 +234,28 @@ export class ClusterGate {
   #receiveGreeting(from: string, id: number, storageId: number, flags: number): void {
     if (id !== NO_CLUSTER_ID && this.#id === undefined && this.#parts.isAdmitted(from)) {
       const isMember = (flags & FLAG.isMember) !== 0;
+      const isLeader = (flags & FLAG.isNotLeader) === 0;
+      const held = this.#held.filter((each) => each.from === from && each.id === id);
+      this.#held = this.#held.filter((each) => each.from !== from);
       if (isMember && this.#isOwnVoter(from, storageId)) this.adopt(id);
+      else if (held.length > 0 && isLeader && this.#followsAnyLeader) this.adopt(id);
       else if (this.#parts.view().lastIndex > 0) this.#reject(from, id);
+      if (this.#id === id) for (const { message } of held) this.#accept(from, message);
     } else if (id !== NO_CLUSTER_ID && this.#id !== undefined && id !== this.#id) {
       this.#reject(from, id);
     } else {
       this.#parts.greeted(from);
     }
     if (flags & FLAG.wantsReply) this.greet(from, false);
+  }
+
+  /**
+   * Whether to take the ID from a leader that is not among this node's voters. Empty voters that can
+   * elect each other must not, or they would start a second history under the ID of the first.
+   */
+  get #followsAnyLeader(): boolean {
+    const { lastIndex, mayVote } = this.#parts.view();
+    return lastIndex === 0 && !(mayVote && this.#parts.record?.isBootstrapping);
   }
 
   /** Whether `peer` is a voter that this node knows, and not another node with the same name. */

@@ -31,6 +31,11 @@ const PEER_JOIN_INDEX_PREFIX = `${JOIN_INDEX_KEY}:`;
 
 /** A node's durable knowledge of its own identity, its cluster's and its peers'. */
 export class IdentityRecord {
+  /**
+   * Whether this node started without data and found another voter without data, so that they may
+   * be creating a cluster. Not stored: a node that is still blank asks the voters at each start.
+   */
+  isBootstrapping = false;
   readonly #stored: Births;
   readonly #nodeId: string;
   #peersDurable: Promise<void> = Promise.resolve();
