@@ -1,4 +1,5 @@
 import { emitWarning, Listeners, pause } from "@quorate/runtime";
+import { isOfLaterEra } from "../core/era.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { KEEP_DIRECTORY } from "../replication-error.ts";
 import { newestView } from "./contacts.ts";
@@ -44,6 +45,8 @@ export class ClusterWatch {
   readonly #duplicate = new AbortController();
   #conflicts: readonly string[] = [];
   #hasSeenLeader = false;
+  /** A failed log reports no ID, and without one any cluster could confirm this node's removal. */
+  #lastClusterId: string | undefined;
 
   constructor(
     link: ClusterLink,
@@ -61,6 +64,8 @@ export class ClusterWatch {
     onView(link.transport, (from, view) => {
       this.announcements.emit(from, view);
       if (link.clock.now() < probationEndMs && this.#isOriginal(view)) this.#duplicate.abort();
+      // The next poll reports the conflict.
+      if (this.#isFormerCluster(view)) link.contacts.dial([from]);
     });
     log.onLeader(() => this.dialMembers());
   }
@@ -68,7 +73,9 @@ export class ClusterWatch {
   /** Identifies this node's cluster, as far as the log knows it yet. */
   get cluster(): ClusterKey {
     const { algorithm, initialVoters } = this.#cluster();
-    return { algorithm, initialVoters, clusterId: this.#log.status().clusterId };
+    const { role, clusterId } = this.#log.status();
+    if (role !== "stopped") this.#lastClusterId = clusterId;
+    return { algorithm, initialVoters, clusterId: this.#lastClusterId };
   }
 
   /** One sentence for each member that belonged to another cluster at the last poll. */
@@ -93,6 +100,7 @@ export class ClusterWatch {
     if (this.#signal.aborted) return;
     const status = this.#log.status();
     if (status.role === "stopped") return;
+    this.#lastClusterId = status.clusterId;
     this.#link.contacts.dial([...allMembers(status), ...Object.keys(status.followers ?? {})]);
   }
 
@@ -114,7 +122,8 @@ export class ClusterWatch {
     const members = allMembers(this.#log.status());
     const strays = [...views].filter(
       ([peer, view]) =>
-        members.includes(peer) && !view.isEmpty && describeMismatch(this.cluster, peer, view),
+        this.#isFormerCluster(view) ||
+        (members.includes(peer) && !view.isEmpty && describeMismatch(this.cluster, peer, view)),
     );
     this.#setConflicts(strays.map(([peer, view]) => describeMismatch(this.cluster, peer, view)!));
     // A wiped first node knows no other node, so it learns of this cluster only from this message.
@@ -140,6 +149,21 @@ export class ClusterWatch {
       view.leader !== undefined &&
       allMembers(view).includes(nodeId) &&
       describeMismatch(this.cluster, view.leader, view) !== undefined
+    );
+  }
+
+  /**
+   * Whether the view shows another cluster that still lists this node, and that this node's cluster
+   * was not recovered from. It may have the data that this node lost.
+   */
+  #isFormerCluster(view: ClusterView): boolean {
+    const { nodeId, term } = this.#log.status();
+    return (
+      term > 0 &&
+      view.term > 0 &&
+      !isOfLaterEra(term, view.term) &&
+      allMembers(view).includes(nodeId) &&
+      describeMismatch(this.cluster, nodeId, view) !== undefined
     );
   }
 
