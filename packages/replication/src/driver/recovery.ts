@@ -9,6 +9,7 @@ import {
 import { lockDataDirectory, lockDirectory } from "@quorate/runtime/directory-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
+import { reinstateMember } from "../member/reinstate-member.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import { SnapshotStore } from "./snapshot/snapshot-store.ts";
 
@@ -61,6 +62,7 @@ export interface Survivor extends Required<RecoverDependencies> {
 
 /**
  * Verifies the newest snapshot of a stopped node, and runs `recover` with its directory locked.
+ * Afterwards the node is a member, even if it had been removed or was still joining.
  *
  * @throws {ReplicationError} `invalid-option`; `wrong-directory` if there is no data; `damaged`.
  * @throws {FileSystemError} `in-use` if the node is running.
@@ -72,9 +74,12 @@ export function withSurvivor(
   recover: (found: Survivor) => Promise<Recovery>,
 ): Promise<Recovery> {
   return withStoppedNode(options, dependencies, async ({ fileSystem, random }) => {
-    const { directory } = options;
+    const { directory, dryRun = false } = options;
     const snapshot = await checkSnapshot(new SnapshotStore(`${directory}/snapshots`, fileSystem));
-    return recover({ fileSystem, random, snapshot });
+    const recovery = await recover({ fileSystem, random, snapshot });
+    // Also if the log is unchanged, because an earlier call may have crashed at this point.
+    if (!dryRun) await reinstateMember(fileSystem, directory);
+    return recovery;
   });
 }
 
