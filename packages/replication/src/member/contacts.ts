@@ -114,10 +114,10 @@ export class Contacts {
     return this.#collect(this.addresses, isOwn, (address) => address);
   }
 
-  /** Queries the nodes that are being dialed, and waits for each to respond or time out. */
-  survey(): Promise<Survey> {
+  /** Queries nodes that are dialed or connected, and waits for each to respond or time out. */
+  survey(addresses: readonly string[] = this.addresses): Promise<Survey> {
     return this.#collect(
-      this.addresses,
+      addresses,
       () => false,
       (address) => address,
     );

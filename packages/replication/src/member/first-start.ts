@@ -6,6 +6,7 @@ import { warn } from "./cluster-watch.ts";
 import type { MemberSettings } from "./member-options.ts";
 import { type ClusterKey, type ClusterView, describeMismatch } from "./member-protocol.ts";
 import type { ClusterLink } from "./request-change.ts";
+import type { UnlistedMembers } from "./unlisted-members.ts";
 
 const POLL_INTERVAL_MS = 200;
 /** A wait of this length is reported once, as a process warning. */
@@ -13,29 +14,51 @@ const WARN_AFTER_MS = 15_000;
 
 type Decision = "create" | "join" | { readonly wait: string; readonly isMistake?: boolean };
 
+const RECOVERY_ADVICE =
+  "If a majority of the voters lost their data, run recoverRaft or recoverPaxosLog on a node " +
+  "that still has it";
+
+function findData(views: ReadonlyMap<string, ClusterView>): ReadonlyMap<string, ClusterView> {
+  return new Map([...views].filter(([, view]) => !view.isEmpty));
+}
+
+/** Decides from the views of the peers that have data. */
+function followPeers(withData: ReadonlyMap<string, ClusterView>): Decision {
+  const cluster = chooseCluster(withData);
+  if (cluster?.leader !== undefined) return "join";
+  const names = [...withData.keys()].join(", ");
+  if (!cluster) return { wait: `its peers ${names} belong to different clusters` };
+  return { wait: `it joins the cluster of ${names} once that has a leader. ${RECOVERY_ADVICE}` };
+}
+
+/** Returns undefined unless this node or an empty peer has found a member outside `peers`. */
+async function followUnlisted(
+  unlisted: UnlistedMembers,
+  views: ReadonlyMap<string, ClusterView>,
+): Promise<Decision | undefined> {
+  if (chooseCluster(await unlisted.poll())?.leader !== undefined) return "join";
+  const reported = [...views.values()].flatMap(({ waitsFor = [] }) => waitsFor);
+  const names = [...new Set([...unlisted.addresses, ...reported])].sort().join(", ");
+  if (names === "") return undefined;
+  return {
+    wait:
+      `it joins the cluster of ${names} once that has a leader. ${RECOVERY_ADVICE}. ` +
+      `To create an empty cluster instead, stop ${names} and restart the nodes in peers`,
+  };
+}
+
 /**
  * Creates a cluster only if every peer has been seen without data since this node started. A
  * majority is not enough: it may have lost its disks, while an unreachable peer has the only copy.
  *
  * @param own The cluster that this node would create.
+ * @param views Views of empty peers.
  */
 function decide(
   { address, peers, waitForAllPeers }: MemberSettings,
   own: ClusterKey,
   views: ReadonlyMap<string, ClusterView>,
 ): Decision {
-  const withData = new Map([...views].filter(([, view]) => !view.isEmpty));
-  if (withData.size > 0) {
-    const cluster = chooseCluster(withData);
-    if (cluster?.leader !== undefined) return "join";
-    const names = [...withData.keys()].join(", ");
-    if (!cluster) return { wait: `its peers ${names} belong to different clusters` };
-    return {
-      wait:
-        `it joins the cluster of ${names} once that has a leader. If a majority of the voters ` +
-        "lost their data, run recoverRaft or recoverPaxosLog on a node that still has it",
-    };
-  }
   for (const [peer, view] of views) {
     const mismatch = describeMismatch(own, peer, view);
     if (mismatch === undefined) continue;
@@ -55,6 +78,8 @@ function decide(
 
 interface Observer {
   readonly signal: AbortSignal;
+  /** If it has addresses after the decision to join, they lead to the cluster and no peer does. */
+  readonly unlisted: UnlistedMembers;
   readonly announcements: Listeners<[from: string, view: ClusterView]>;
   readonly sendView: (peers: Iterable<string>) => void;
   /** Called after each poll that does not decide. */
@@ -71,7 +96,7 @@ export async function createOrJoin(
   link: ClusterLink,
   settings: MemberSettings,
   own: ClusterKey,
-  { signal, announcements, sendView, onWait }: Observer,
+  { signal, unlisted, announcements, sendView, onWait }: Observer,
 ): Promise<"create" | "join"> {
   const { contacts, clock } = link;
   const others = settings.peers.filter((peer) => peer !== settings.address);
@@ -89,10 +114,15 @@ export async function createOrJoin(
     contacts.dial(others);
     for (let isFirstPoll = true; ; isFirstPoll = false) {
       newPeer = new AbortController();
-      const survey = await contacts.survey();
-      signal.throwIfAborted();
+      const survey = await contacts.survey(others);
       for (const [peer, view] of survey.views) views.set(peer, view);
-      const decision = decide(settings, own, views);
+      const outside = findData(views).size > 0 ? undefined : await followUnlisted(unlisted, views);
+      signal.throwIfAborted();
+      // A peer may have announced its data in the meantime.
+      const withData = findData(views);
+      if (withData.size > 0) unlisted.clear();
+      const decision =
+        withData.size > 0 ? followPeers(withData) : (outside ?? decide(settings, own, views));
       if (typeof decision !== "string")
         requireThat(!(decision.isMistake && isFirstPoll), decision.wait);
       sendView(survey.views.keys());

@@ -20,6 +20,7 @@ import {
 } from "./member-record.ts";
 import { type ClusterLink, RETRY_MS } from "./request-change.ts";
 import { serveView } from "./serve-view.ts";
+import { UnlistedMembers } from "./unlisted-members.ts";
 
 interface Parts<S extends StateMachine> {
   readonly settings: MemberSettings;
@@ -42,6 +43,7 @@ export class Lifecycle<S extends StateMachine> {
   readonly watch: ClusterWatch;
   readonly sendView: (peers?: Iterable<string>) => void;
   readonly #parts: Parts<S>;
+  readonly #unlisted: UnlistedMembers;
   /** Until it is stored, this describes the cluster that the node would create. */
   #record: MemberRecord;
   /** Whether the log is known to have been empty when it was opened. */
@@ -59,11 +61,13 @@ export class Lifecycle<S extends StateMachine> {
     const initialVoters = [...new Set([address, ...peers])].sort();
     this.#record = stored ?? { address, algorithm, initialVoters, state: "member" };
     this.#wasEmpty = !stored;
+    this.#unlisted = new UnlistedMembers(link, peers);
     this.log = new MemberLog(this.#createNode(), link.clock);
     this.sendView = serveView(link.transport, () => ({
       cluster: stored || join.length === 0 || this.#record.joined ? this.#record : undefined,
       status: this.log.status(),
       wasEmpty: this.#wasEmpty && !this.#record.joined,
+      waitsFor: this.#unlisted.addresses,
     }));
     const options = {
       intervalMs,
@@ -138,14 +142,40 @@ export class Lifecycle<S extends StateMachine> {
     };
     const observer = {
       signal,
+      unlisted: this.#unlisted,
       announcements: this.watch.announcements,
       sendView: this.sendView,
       onWait,
     };
-    if ((await createOrJoin(link, settings, this.#record, observer)) === "create")
-      return this.#record;
-    this.log.wait(`${settings.address} has no data, and is joining its cluster`);
-    return this.#prepareJoin();
+    while ((await createOrJoin(link, settings, this.#record, observer)) === "join") {
+      this.log.wait(`${settings.address} has no data, and is joining its cluster`);
+      if (this.#unlisted.addresses.length === 0) return this.#prepareJoin();
+      this.#release();
+      const record = await this.#prepareJoinThrough(this.#unlisted.addresses);
+      if (record) return record;
+    }
+    return this.#record;
+  }
+
+  /**
+   * Makes one attempt with additional seeds. Their leader may be about to notice that it has lost
+   * its majority, so after a failure the node decides again.
+   */
+  async #prepareJoinThrough(seeds: readonly string[]): Promise<MemberRecord | undefined> {
+    const { settings, link, signal, algorithm, intervalMs } = this.#parts;
+    const deadlineMs = link.clock.now() + MAX_ATTEMPT_MS;
+    const peers = [...settings.peers, ...seeds];
+    try {
+      return await prepareJoin(
+        { link, settings: { ...settings, peers }, signal, deadlineMs },
+        algorithm,
+      );
+    } catch (error) {
+      if (!isTransient(error)) throw error;
+      this.log.wait(messageOf(error));
+      await pause(link.clock, intervalMs, [signal]);
+      return undefined;
+    }
   }
 
   async #startLog(): Promise<void> {
@@ -208,9 +238,7 @@ export class Lifecycle<S extends StateMachine> {
         this.#joinProblem = undefined;
         return result;
       } catch (error) {
-        const { code } = error as ReplicationError;
-        const isTransient = code === "unavailable" || code === "outcome-unknown";
-        if (!isRepeated || !isTransient || this.log.status().role === "stopped") throw error;
+        if (!isRepeated || !isTransient(error) || this.log.status().role === "stopped") throw error;
         this.#joinProblem = messageOf(error);
         this.#release();
         await pause(link.clock, RETRY_MS, [signal]);
@@ -237,4 +265,9 @@ export class Lifecycle<S extends StateMachine> {
       ...(joined && { joined: { voters: joined.voters, isComplete: !this.isJoining } }),
     });
   }
+}
+
+function isTransient(error: unknown): boolean {
+  const { code } = error as ReplicationError;
+  return code === "unavailable" || code === "outcome-unknown";
 }

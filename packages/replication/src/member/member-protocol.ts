@@ -24,6 +24,8 @@ export interface ClusterView {
   readonly term: number;
   /** Whether the node is known to have no data, and no cluster that it is joining. */
   readonly isEmpty: boolean;
+  /** Members with data that an empty node has found outside its `peers`. */
+  readonly waitsFor?: readonly string[] | undefined;
 }
 
 /**
@@ -71,7 +73,7 @@ export function parseObject(bytes: Uint8Array): Record<string, unknown> | undefi
 }
 
 export function decodeView(bytes: Uint8Array): ClusterView {
-  const { algorithm, initialVoters, clusterId, voters, learners, leader, term, isEmpty } =
+  const { algorithm, initialVoters, clusterId, voters, learners, leader, term, isEmpty, waitsFor } =
     parseObject(bytes) ?? {};
   if (
     typeof algorithm === "string" &&
@@ -92,6 +94,7 @@ export function decodeView(bytes: Uint8Array): ClusterView {
       leader,
       term,
       isEmpty: isEmpty === true,
+      ...(isAddressList(waitsFor) && { waitsFor }),
     };
   }
   throw new Error("the response is not a valid cluster view");

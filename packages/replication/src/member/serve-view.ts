@@ -19,12 +19,17 @@ import {
  */
 export function serveView(
   transport: Transport,
-  state: () => { cluster: ClusterKey | undefined; status: MemberStatus; wasEmpty: boolean },
+  state: () => {
+    cluster: ClusterKey | undefined;
+    status: MemberStatus;
+    wasEmpty: boolean;
+    waitsFor: readonly string[];
+  },
 ): (peers?: Iterable<string>) => void {
   // A failed log reports no cluster ID, but clients must still see whose data this node holds.
   let lastRunning: MemberStatus | undefined;
   const encodeView = (): Uint8Array => {
-    const { cluster, status: current, wasEmpty } = state();
+    const { cluster, status: current, wasEmpty, waitsFor } = state();
     if (current.role !== "stopped") lastRunning = current;
     const status = lastRunning && { ...lastRunning, leader: current.leader };
     if (!cluster) {
@@ -42,6 +47,7 @@ export function serveView(
       leader,
       term,
       isEmpty,
+      ...(isEmpty && waitsFor.length > 0 && { waitsFor }),
     });
   };
   const connected = new Set<string>();

@@ -1,0 +1,59 @@
+import { isAddress } from "./member-options.ts";
+import {
+  allMembers,
+  type ClusterKey,
+  type ClusterView,
+  describeMismatch,
+} from "./member-protocol.ts";
+import type { ClusterLink } from "./request-change.ts";
+
+/** One is enough to make a node wait. More only give it more ways to find the leader. */
+const MAX_MEMBERS = 64;
+
+/**
+ * Finds the members with data that an empty node's `peers` do not list, because they joined later.
+ * The node does not know their addresses, but they keep dialing it while they count it as a member.
+ */
+export class UnlistedMembers {
+  readonly #link: ClusterLink;
+  readonly #connected = new Set<string>();
+  readonly #found = new Map<string, ClusterKey>();
+
+  /** Call it before the transport starts. */
+  constructor(link: ClusterLink, peers: readonly string[]) {
+    this.#link = link;
+    if (peers.length === 0) return;
+    link.transport.onPeer(({ peer, state }) => {
+      if (state !== "up") this.#connected.delete(peer);
+      else if (isAddress(peer) && !peers.includes(peer)) this.#connected.add(peer);
+    });
+  }
+
+  /** Includes members that have become unreachable, because a recovery stops them. */
+  get addresses(): string[] {
+    return [...this.#found.keys()];
+  }
+
+  /** Updates `addresses`, and returns the views of those that responded. */
+  async poll(): Promise<ReadonlyMap<string, ClusterView>> {
+    const { contacts, transport } = this.#link;
+    const { views } = await contacts.survey([...new Set([...this.#connected, ...this.addresses])]);
+    for (const [address, view] of views) {
+      const { algorithm, initialVoters, term, isEmpty } = view;
+      const known = this.#found.get(address);
+      if (isEmpty || (known && describeMismatch(known, address, view))) {
+        this.#found.delete(address);
+      } else if (term > 0 && allMembers(view).includes(transport.nodeId)) {
+        // Without the cluster ID, which a recovery changes.
+        if (this.#found.size < MAX_MEMBERS) this.#found.set(address, { algorithm, initialVoters });
+      }
+    }
+    // A recovered member no longer dials this node.
+    contacts.dial(this.addresses);
+    return new Map([...views].filter(([address]) => this.#found.has(address)));
+  }
+
+  clear(): void {
+    this.#found.clear();
+  }
+}
