@@ -25,6 +25,24 @@ const mutants: MutantsOfTarget = {
       original: "handle(request, log, contacts, signal)",
       planted: "handle(request, log, contacts, new AbortController().signal)",
     },
+    {
+      bug: "empty nodes create a cluster although a member outside their peers has data",
+      file: `${MEMBER}/first-start.ts`,
+      original: "outside ?? decide(",
+      planted: "decide(",
+    },
+    {
+      bug: "an empty node takes the cluster ID of any sender",
+      file: "packages/replication/src/identity/cluster-gate.ts",
+      original: "(lastIndex > 0 || !voters.includes(from))",
+      planted: "lastIndex > 0",
+    },
+    {
+      bug: "another cluster confirms the removal of a node whose log has failed",
+      file: `${MEMBER}/cluster-watch.ts`,
+      original: "clusterId: this.#lastClusterId }",
+      planted: "clusterId }",
+    },
   ],
 };
 
