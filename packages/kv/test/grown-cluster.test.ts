@@ -82,7 +82,7 @@ describe.each([
     ["a leader", [...added, "f:1", "g:1"]],
   ])(
     "a second cluster neither takes the ID of members with %s nor removes them",
-    async (_, rest) => {
+    async (_kind, rest) => {
       const { cluster, clock, network, wipe, start, cutOff, idOf, explain } = await grow(rest);
       const id = idOf(D);
       await wipe(peers);

@@ -22,7 +22,7 @@ interface Pod {
   member?: Member<StateMachine & { length: number }>;
   /** Whether the node has started its log as an initial voter. */
   isInitialVoter?: () => boolean;
-  /** Since when the node has been waiting with a clear link to each survivor that has one. */
+  /** For each survivor, the time since which the waiting node has had a clear link to it. */
   readonly reachableSinceMs: Map<string, number>;
   /** Whether a survivor has had enough time to reach the node while it was waiting. */
   isInformed?: boolean;
@@ -243,6 +243,10 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#context.replace(name, (pod) => pod === instance);
   }
 
+  #mayStart(name: string): boolean {
+    return this.#scheduled.some((node) => node.name === name) && !this.#disaster?.held.has(name);
+  }
+
   #emptyVolumes(nodes: readonly SimulatedNode<Pod>[]): void {
     for (const { name } of nodes) this.#volumes.set(name, `/data-${++this.#lastId}`);
     this.#restart(nodes);
@@ -261,7 +265,7 @@ class LifecycleRun implements SwarmRun<Pod> {
   ): Promise<void> {
     const { swarm } = this.#context;
     do await pause(clock, 1_000 * random.next());
-    while (swarm.names.indexOf(name) >= this.#size || this.#disaster?.held.has(name));
+    while (!this.#mayStart(name));
     const directory = this.#volumes.get(name) ?? "/data";
     const disaster = this.#disaster;
     if (disaster?.survivor === name && !disaster.isRecovered) {
