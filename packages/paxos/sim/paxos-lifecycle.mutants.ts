@@ -20,7 +20,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a join that its node abandoned still removes that node later",
-      firstSeed: 46,
       file: `${MEMBER}/serve-changes.ts`,
       original: "handle(request, log, contacts, signal)",
       planted: "handle(request, log, contacts, new AbortController().signal)",

@@ -149,13 +149,19 @@ class LifecycleRun implements SwarmRun<Pod> {
     );
   }
 
-  /** All nodes but one start without their volumes while that one is cut off. The volumes return. */
+  /**
+   * All nodes but one start without their volumes, which return later. That one is either cut off,
+   * or is the leader and receives requests to join that it cannot commit.
+   */
   async #unmountMajority(): Promise<void> {
     const { world, random } = this.#context;
-    const survivor = pick(random, this.#scheduled.slice(0, INITIAL_SIZE));
+    const candidates = this.#scheduled.slice(0, INITIAL_SIZE);
+    const sparesLeader = !this.#isDisasterDue && !this.#hasRecovered && random.next() < 0.4;
+    const leader = candidates.find(({ name }) => sparesLeader && name === this.leader());
+    const survivor = leader ?? pick(random, candidates);
     const others = this.#scheduled.filter((node) => node !== survivor);
     const original = new Map(this.#volumes);
-    for (const { name } of others) world.network.clog(survivor.name, name, 6_000);
+    if (!leader) for (const { name } of others) world.network.clog(survivor.name, name, 6_000);
     this.#emptyVolumes(others);
     await world.sleep(8_000);
     this.#volumes = original;
