@@ -1,3 +1,4 @@
+export { diskLossTarget } from "./disk-loss-run.ts";
 export { identityTarget } from "./identity-run.ts";
 export type { WatchedLedger } from "./ledger-oracle.ts";
 export {
