@@ -151,6 +151,7 @@ export class KvStateMachine implements StateMachine {
     const { records } = engine;
     if (!records) return undefined;
     return {
+      stateDirectory: engine.stateDirectory,
       backlog: () => engine.backlog,
       batch: (run) => engine.batch(run, true),
       flush: () => engine.flush(),

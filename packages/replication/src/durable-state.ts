@@ -1,9 +1,11 @@
 /**
  * Provided by a state machine that stores its own state on disk, so that a node need not restore
  * and replay everything at each start. The log stores small named records in it, atomically with
- * the state: the last applied position and the sessions.
+ * the state: the last applied position, the sessions, and the ID of the log that they came from.
  */
 export interface DurableState {
+  /** The directory that holds the state. An error that rejects the node's data names it. */
+  readonly stateDirectory?: string | undefined;
   /**
    * Runs `run` as one atomic change to the state and the records. The change may become durable
    * later. After a crash, the disk must hold all batches up to some point and none after it.

@@ -23,6 +23,7 @@ export type Applied =
 /** Names of the records that are stored with a durable state. */
 const POSITION = "log/position";
 const SESSION = "log/session/";
+const OWNER = "log/owner";
 
 /** A command that is waiting for its result from the state machine. */
 interface Fresh {
@@ -45,6 +46,8 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
   readonly #sessions: SessionTable;
   #position: LogPosition | undefined;
   #clusterId: number | undefined;
+  #owner: number | undefined;
+  #nextOwner: number | undefined;
 
   /** @throws {ReplicationError} `invalid-option`. */
   constructor(machine: S, options?: SessionOptions) {
@@ -61,6 +64,16 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
    */
   get position(): LogPosition | undefined {
     return this.#position;
+  }
+
+  /** The storage ID of the log that last advanced a durable state, if that is recorded. */
+  get owner(): number | undefined {
+    return this.#owner;
+  }
+
+  /** Records `storageId` as the `owner` with the next change that advances the position. */
+  claimFor(storageId: number | undefined): void {
+    this.#nextOwner = storageId;
   }
 
   /** The latest log time, in ms. */
@@ -132,6 +145,7 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
     const sessions = await source.take(size);
     await restoreInto(this.machine, source.rest());
     this.#clusterId = this.#sessions.decode(sessions);
+    this.#owner = undefined;
     // A crash before this write leaves a state without a position, which is then restored again
     // from the same file.
     const { durable } = this.machine;
@@ -153,6 +167,11 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
     const writer = new ByteWriter(32).number(index).number(term).number(this.#sessions.timeMs);
     if (this.#clusterId !== undefined) writer.number(this.#clusterId);
     durable.set(POSITION, writer.finish());
+    const owner = this.#nextOwner;
+    if (owner !== undefined && owner !== this.#owner && index > (this.#position?.index ?? 0)) {
+      durable.set(OWNER, new ByteWriter(8).number(owner).finish());
+      this.#owner = owner;
+    }
     this.#position = { index, term };
   }
 
@@ -164,6 +183,33 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
     );
     this.#sessions.load(reader.float(), sessions);
     if (!reader.isAtEnd) this.#clusterId = reader.number();
+    const owner = durable.get(OWNER);
+    this.#owner = owner && new ByteReader(owner).number();
+  }
+}
+
+/** Whether a machine has a durable state to which some log has applied entries. */
+export function hasAppliedEntries({ durable }: StateMachine): boolean {
+  return durable?.get(POSITION) !== undefined;
+}
+
+/**
+ * Reads the cluster ID from the start of a snapshot of `bytes` bytes. Returns undefined if it has
+ * none or cannot be decoded, which a restore would report.
+ */
+export async function clusterIdInSnapshot(
+  chunks: AsyncIterable<Uint8Array>,
+  bytes: number,
+): Promise<number | undefined> {
+  const source = new ChunkSource(chunks);
+  try {
+    const size = new ByteReader(await source.take(SIZE_BYTES)).number();
+    if (size > bytes) return undefined;
+    const sessions = new SessionTable(validatedSessionOptions(undefined), false);
+    return sessions.decode(await source.take(size));
+  } catch (error) {
+    if (error instanceof ReplicationError) return undefined;
+    throw error;
   }
 }
 

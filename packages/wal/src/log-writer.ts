@@ -85,6 +85,10 @@ export class LogWriter {
     return this.#chain.layout;
   }
 
+  get logId(): number {
+    return this.#chain.logId;
+  }
+
   get currentSegment(): number {
     return this.#segment;
   }

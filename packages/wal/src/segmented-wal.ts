@@ -58,6 +58,10 @@ export class SegmentedWal implements Wal {
     this.#unlock = unlock;
   }
 
+  get logId(): number | undefined {
+    return this.#writer.logId || undefined;
+  }
+
   get firstIndex(): number {
     return this.#queue.firstIndex;
   }

@@ -24,6 +24,8 @@ import { openError } from "./wal-error.ts";
 export interface Wal {
   /** A report of what `openWal` checked, discarded and removed. */
   readonly recovery: WalRecovery;
+  /** The random ID that the log was created with. Undefined if it has none. @internal */
+  readonly logId?: number | undefined;
   /** Index of the oldest retained record, or `lastIndex + 1` if the log is empty. */
   readonly firstIndex: number;
   /** Index of the newest record, durable or not, or `firstIndex - 1` if the log is empty. */

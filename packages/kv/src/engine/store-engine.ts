@@ -49,6 +49,8 @@ export interface StoreEngine extends StoreReads {
   readonly maxKeyBytes: number;
   /** Undefined if the engine is not persistent. */
   readonly records: Records | undefined;
+  /** Same as `DurableState.stateDirectory`. */
+  readonly stateDirectory?: string | undefined;
   /** Same as `DurableState.backlog`. */
   readonly backlog?: Promise<void> | undefined;
   /**

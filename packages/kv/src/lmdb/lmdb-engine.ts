@@ -49,6 +49,8 @@ interface Undo {
 export class LmdbEngine implements StoreEngine {
   readonly maxKeyBytes: number = MAX_KEY_BYTES;
   readonly records: Records;
+  /** @internal */
+  readonly stateDirectory: string;
   readonly #root: RootDatabase<Buffer, Buffer>;
   readonly #commits: Commits;
   readonly #generation: number;
@@ -64,6 +66,7 @@ export class LmdbEngine implements StoreEngine {
   #revision = 0;
 
   private constructor(
+    path: string,
     root: RootDatabase<Buffer, Buffer>,
     generation: number,
     commits: Commits = new Commits(root),
@@ -73,6 +76,7 @@ export class LmdbEngine implements StoreEngine {
         root.openDB(`${name}.${generation}`, { encoding: "binary", keyEncoding: "binary" }),
         commits,
       );
+    this.stateDirectory = path;
     this.#root = root;
     this.#commits = commits;
     this.#generation = generation;
@@ -106,7 +110,7 @@ export class LmdbEngine implements StoreEngine {
         // `Commits` forms the transactions itself.
         eventTurnBatching: false,
       });
-      return new LmdbEngine(root, Number(root.get(GENERATION) ?? 0));
+      return new LmdbEngine(path, root, Number(root.get(GENERATION) ?? 0));
     } catch (error) {
       const reason = error instanceof Error ? `: ${error.message}` : "";
       throw new KvError("corrupt", `${path} cannot be opened${reason}`, { cause: error });
@@ -265,7 +269,12 @@ export class LmdbEngine implements StoreEngine {
   }
 
   fresh(): LmdbEngine {
-    const engine = new LmdbEngine(this.#root, 1 - this.#generation, this.#commits);
+    const engine = new LmdbEngine(
+      this.stateDirectory,
+      this.#root,
+      1 - this.#generation,
+      this.#commits,
+    );
     // Discard the leftovers of an interrupted restore.
     for (const table of engine.#tables()) table.clear();
     engine.#head = 0;
@@ -273,7 +282,12 @@ export class LmdbEngine implements StoreEngine {
   }
 
   adopt(): void {
-    const before = new LmdbEngine(this.#root, 1 - this.#generation, this.#commits);
+    const before = new LmdbEngine(
+      this.stateDirectory,
+      this.#root,
+      1 - this.#generation,
+      this.#commits,
+    );
     this.batch(() => {
       this.#root.putSync(GENERATION, Buffer.from(String(this.#generation)));
       for (const table of before.#tables()) table.clear();

@@ -83,17 +83,7 @@ export class QueueMachine implements StateMachine {
   /** Called when the segments cannot be read for a snapshot. */
   onUnreadable: (error: unknown) => void = () => {};
   readonly options: MachineOptions;
-  readonly durable: DurableState = {
-    batch: (run) => run(),
-    flush: () => this.#flush(),
-    get: (name) => this.#notes.get(name),
-    set: (name, value) => {
-      this.#notes.set(name, value);
-      this.#hasChanged = true;
-    },
-    delete: (name) => void this.#notes.delete(name),
-    startingWith: (prefix) => [...this.#notes].filter(([name]) => name.startsWith(prefix)),
-  };
+  readonly durable: DurableState;
   readonly #files: SegmentFiles;
   readonly #checkpointFile: CheckpointFile;
   #notes = new Map<string, Uint8Array>();
@@ -112,6 +102,18 @@ export class QueueMachine implements StateMachine {
   private constructor(options: MachineOptions) {
     const { fileSystem, directory, reserve } = options;
     this.options = options;
+    this.durable = {
+      stateDirectory: directory,
+      batch: (run) => run(),
+      flush: () => this.#flush(),
+      get: (name) => this.#notes.get(name),
+      set: (name, value) => {
+        this.#notes.set(name, value);
+        this.#hasChanged = true;
+      },
+      delete: (name) => void this.#notes.delete(name),
+      startingWith: (prefix) => [...this.#notes].filter(([name]) => name.startsWith(prefix)),
+    };
     this.#files = new SegmentFiles(fileSystem, directory);
     this.#checkpointFile = new CheckpointFile(reserve.fileSystemFor("checkpoint"), directory);
   }

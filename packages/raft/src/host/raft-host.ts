@@ -20,6 +20,7 @@ import { createRaftNode, DEPENDENCY_RULES } from "../driver/create-raft-node.ts"
 import type { RaftNode } from "../driver/raft-node.ts";
 import { DIRECTORY_RULE, GROUP_OPTION_RULES, type RaftOptions } from "../options.ts";
 import { SharedLog } from "./shared-log.ts";
+import { namesIn } from "../storage/names-in.ts";
 import { removeSnapshots, SharedStorage } from "./shared-storage.ts";
 
 const MIB = 1024 * 1024;
@@ -182,7 +183,14 @@ export class RaftHost implements AsyncDisposable {
     this.#spellings.set(group.toLowerCase(), first);
     const whenFree = (): Promise<void> =>
       first === group ? free : free.then(() => this.#requireSeparateDirectories([first, group]));
-    const owner = { group, voters, directory, nodeId: transport.nodeId, whenFree };
+    const owner = {
+      group,
+      voters,
+      directory,
+      nodeId: transport.nodeId,
+      whenFree,
+      hostDirectory: this.#directory,
+    };
     const storage = new SharedStorage(owner, this.#log, fileSystem);
     const shared = { failureDetector: this.#failureDetector, ticker: this.#ticker };
     const node = createRaftNode(
@@ -213,7 +221,8 @@ export class RaftHost implements AsyncDisposable {
     validate.argument("group", group, GROUP_RULE);
     this.#requireRunning();
     await this.#retireNode(group, async () => {
-      if (this.#log.has(group)) await this.#deleteData(group);
+      if (this.#log.has(group) || (await this.#hasLeftSnapshots(group)))
+        await this.#deleteData(group);
       const key = group.toLowerCase();
       if (this.#spellings.get(key) === group && !this.#nodes.has(group))
         this.#spellings.delete(key);
@@ -260,6 +269,15 @@ export class RaftHost implements AsyncDisposable {
     const pending = result.then(forget, forget);
     this.#pending.set(group, pending);
     return result;
+  }
+
+  /** Whether a group without records has snapshots, which happens if the log was lost. */
+  async #hasLeftSnapshots(group: string): Promise<boolean> {
+    const { fileSystem } = this.#dependencies;
+    // On a file system that ignores case, the directory could be that of another group.
+    const groups = await namesIn(`${this.#directory}/snapshots`, fileSystem);
+    if (!groups.includes(group)) return false;
+    return (await namesIn(this.#snapshotDirectory(group), fileSystem)).length > 0;
   }
 
   async #deleteData(group: string): Promise<void> {

@@ -32,6 +32,11 @@ export class SharedStorage implements RaftStorage {
     this.snapshots = new SnapshotStore(options.directory, fileSystem);
   }
 
+  get dataLocation(): string {
+    const { hostDirectory, group } = this.#owner;
+    return `${hostDirectory ?? "the host's directory"} (or only the group ${group}, with deleteGroup)`;
+  }
+
   async load(): Promise<RecoveredState> {
     const { group, whenFree } = this.#owner;
     await whenFree?.();
@@ -76,6 +81,8 @@ export interface SharedStorageOptions {
   readonly voters: readonly string[];
   /** Directory of the group's snapshots. */
   readonly directory: string;
+  /** Directory of the host, for error messages. */
+  readonly hostDirectory?: string;
   /** Awaited before loading. Resolves once nothing else uses the group's data. */
   readonly whenFree?: () => Promise<void>;
 }

@@ -22,6 +22,8 @@ export interface HardStateRecord extends HardState {
   readonly voters: readonly string[];
   /** The storage IDs and the cluster ID. See `Births`. */
   readonly births?: Readonly<Record<string, number>>;
+  /** The ID of the write-ahead log that holds the entries, if it is a separate one. */
+  readonly logId?: number | undefined;
 }
 
 const RECORD_RULES: OptionRules<HardStateRecord> = {
@@ -30,6 +32,7 @@ const RECORD_RULES: OptionRules<HardStateRecord> = {
   term: required(is.integer({ min: 0 })),
   votedFor: is.string,
   births: BIRTHS_RULE,
+  logId: is.integer({ min: 0 }),
 };
 
 /** `Births` that are stored in the hard state. `write` persists a hard state with the given IDs. */

@@ -1,5 +1,11 @@
 import { ReplicationError } from "@quorate/replication";
-import { type Entry, LOG_START, type SnapshotStore } from "@quorate/replication/driver";
+import {
+  CLUSTER_ID_KEY,
+  type Entry,
+  LOG_START,
+  requireOwnSnapshot,
+  type SnapshotStore,
+} from "@quorate/replication/driver";
 import { decodeMembers } from "../core/configuration.ts";
 import { RaftLog } from "../core/raft-log.ts";
 import type { RecoveredState } from "../core/server.ts";
@@ -45,7 +51,7 @@ export async function recover(
   if (!hardState && (entries.length > 0 || snapshot.index > 0)) {
     throw new ReplicationError(
       "damaged",
-      `${directory} has a log, but its hard state (term and vote) is missing`,
+      `${directory} has a ${entries.length > 0 ? "log" : "snapshot"}, but its hard state (term and vote) is missing`,
     );
   }
   if (firstIndex > snapshot.index + 1) {
@@ -54,6 +60,7 @@ export async function recover(
       `${directory} is missing entries: the snapshot ends at ${snapshot.index} and the log starts at ${firstIndex}`,
     );
   }
+  if (hardState?.term) await requireOwnSnapshot(snapshots, hardState.births?.[CLUSTER_ID_KEY]);
   const file = await snapshots.open();
   await file?.close();
   const members = file?.file.members && decodeMembers(file.file.members);

@@ -20,6 +20,7 @@ import {
   openHardStates,
   RecordedBirths,
 } from "./hard-state-record.ts";
+import { namesIn } from "./names-in.ts";
 import type { RaftStorage } from "./raft-storage.ts";
 import { recover, requireOwn } from "./recovered-state.ts";
 
@@ -78,6 +79,11 @@ export class WalStorage implements RaftStorage {
     this.snapshots = new SnapshotStore(`${options.directory}/snapshots`, fileSystem);
   }
 
+  /** @internal */
+  get dataLocation(): string {
+    return this.#options.directory;
+  }
+
   async load(): Promise<RecoveredState> {
     try {
       return await this.#load();
@@ -119,23 +125,49 @@ export class WalStorage implements RaftStorage {
   }
 
   async #load(): Promise<RecoveredState> {
-    const { directory, segmentBytes } = this.#options;
+    const { directory } = this.#options;
     const dependencies = { fileSystem: this.#fileSystem, random: this.#random };
     await this.snapshots.load();
     this.#hardStates = await openHardStates(directory, dependencies);
     const hardState = await lastHardState(this.#hardStates);
     requireOwn(hardState, this.#options);
-    const logOptions = segmentBytes === undefined ? {} : { segmentBytes };
-    this.#log = await openWal({ directory: `${directory}/log`, ...logOptions }, dependencies);
-    const { firstIndex, lastIndex } = this.#log;
+    await this.#openLog(hardState);
+    const { firstIndex, lastIndex, logId } = this.#log;
     const entries = await this.#entries(firstIndex, lastIndex);
     const found = await recover({ hardState, firstIndex, entries }, this.snapshots, this.#options);
     const { state, hasOldLog } = found;
     if (hasOldLog) await this.#log.reset(state.snapshot.index + 1);
-    this.#hardState = found.hardState;
+    this.#hardState = { ...found.hardState, logId };
     this.births.load(this.#hardState);
     if (!hardState) await this.#hardStates.append([encodeHardState(this.#hardState)]);
     return state;
+  }
+
+  /**
+   * The other voters trust the storage ID in the hard state. With a term, the node may have
+   * acknowledged entries under that ID, so it must not continue with a new log or with another one.
+   */
+  async #openLog(hardState: HardStateRecord | undefined): Promise<void> {
+    const { segmentBytes } = this.#options;
+    const directory = `${this.#options.directory}/log`;
+    const used = hardState && hardState.term > 0 ? hardState : undefined;
+    // This comes first, because opening a missing log would create it.
+    if (used && !(await hasSegments(this.#fileSystem, directory))) {
+      throw new ReplicationError(
+        "damaged",
+        `${directory} is missing or empty, but the node has taken part in term ${used.term}. ` +
+          "If it voted without its log, acknowledged commands could be lost",
+      );
+    }
+    this.#log = await openWal(
+      { directory, ...(segmentBytes === undefined ? {} : { segmentBytes }) },
+      { fileSystem: this.#fileSystem, random: this.#random },
+    );
+    const { logId } = this.#log;
+    if (logId !== undefined && logId !== (used?.logId ?? logId)) {
+      const message = `${directory} is not the log that belongs to this node's hard state (term and vote)`;
+      throw new ReplicationError("wrong-directory", message);
+    }
   }
 
   async #entries(first: number, last: number): Promise<Entry[]> {
@@ -184,6 +216,10 @@ export class WalStorage implements RaftStorage {
     if (entries.length > 0) steps.push(log.append(entries.map(({ record }) => record)));
     await Promise.all(steps);
   }
+}
+
+async function hasSegments(fileSystem: FileSystem, directory: string): Promise<boolean> {
+  return (await namesIn(directory, fileSystem)).some((name) => name.endsWith(".wal"));
 }
 
 /**

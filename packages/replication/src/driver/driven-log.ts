@@ -23,6 +23,7 @@ import { memberViewOf } from "../identity/cluster-gate.ts";
 import type { ConsensusCore, EntriesToRead, Ready, Standing } from "./consensus-core.ts";
 import { Counters } from "./counters.ts";
 import type { ConsensusNode, NodeMetrics } from "./consensus-node.ts";
+import { withDirectoryAdvice } from "./directory-advice.ts";
 import { failureOf, warnOfFailure } from "./failure.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
@@ -36,6 +37,7 @@ import { SharedTicker } from "./shared-ticker.ts";
 import { prepareRestore } from "./snapshot/snapshot-keeper.ts";
 import type { OpenSnapshot } from "./snapshot/snapshot-store.ts";
 import { StallDetector } from "./stalls.ts";
+import { originOfState, type StateOrigin } from "./state-origin.ts";
 import { Ticking } from "./ticking.ts";
 
 /**
@@ -240,9 +242,12 @@ export class DrivenLog<
       this.#identity = storage.births && new IdentityRecord(storage.births, transport.nodeId);
       const storedLog = this.#algorithm.logOf?.(recovered);
       toRestore = await prepareRestore(storage.snapshots, this.#machine, storedLog);
+      // A restore replaces the state, wherever it came from.
+      const stateOrigin = toRestore ? "own" : this.#originOfState(recovered);
       const startAdmission = await this.#prepareAdmission(recovered);
+      this.#machine.claimFor(this.#identity?.storageId);
       this.#requireWanted();
-      this.#running = this.#assemble(recovered, startAdmission);
+      this.#running = this.#assemble(recovered, startAdmission, stateOrigin);
       this.#running.admission?.configurationLoaded();
       this.#startTicking(this.#running);
       // The node votes and stores entries during the restore. After a full outage, a group then
@@ -255,8 +260,23 @@ export class DrivenLog<
     } catch (error) {
       await toRestore?.close();
       await (this.#running ? (this.#ended ??= this.#end()) : storage.close()).catch(() => {});
-      throw error;
+      throw this.#withAdvice(error);
     }
+  }
+
+  #originOfState(recovered: Recovered): StateOrigin {
+    const { firstStart } = this.#algorithm;
+    const identity = this.#identity;
+    if (!firstStart || !identity) return "own";
+    const { voters, termOf, isTold = () => true } = firstStart;
+    const { nodeId } = this.#dependencies.transport;
+    const isAlone = isTold(recovered) && voters.every((voter) => voter === nodeId);
+    return originOfState(this.#machine, { identity, term: termOf(recovered), isAlone });
+  }
+
+  #withAdvice<E>(error: E): E | ReplicationError {
+    const { storage, machine } = this.#dependencies;
+    return withDirectoryAdvice(error, storage.dataLocation ?? "its data directory", machine);
   }
 
   async #prepareAdmission(recovered: Recovered): Promise<(() => Admission) | undefined> {
@@ -321,6 +341,7 @@ export class DrivenLog<
   #assemble(
     recovered: Recovered,
     startAdmission: (() => Admission) | undefined,
+    stateOrigin: StateOrigin,
   ): Running<Message, Write, Proof, Core> {
     const { random, transport } = this.#dependencies;
     const { group } = this.#options;
@@ -339,6 +360,7 @@ export class DrivenLog<
       lease: this.#lease,
       identity: this.#identity,
       clusterId: this.#storedClusterId(recovered),
+      stateOrigin,
       view: () => memberViewOf(this.status()),
       log: this,
       startAdmission,
@@ -399,7 +421,7 @@ export class DrivenLog<
   /** Stops the node permanently and notifies the failure listeners. */
   #fail(code: "storage-failed" | "invariant-broken", cause: unknown): void {
     if (this.#failure || this.#ended) return;
-    this.#failure = failureOf(code, cause);
+    this.#failure = this.#withAdvice(failureOf(code, cause));
     this.#publish("failure", { error: this.#failure });
     this.#ended = this.#end().catch(() => {});
     const { nodeId } = this.#dependencies.transport;

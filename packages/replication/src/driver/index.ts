@@ -91,6 +91,7 @@ export { FailureDetector } from "./failure-detector.ts";
 export { SharedTicker } from "./shared-ticker.ts";
 export { SnapshotStore } from "./snapshot/snapshot-store.ts";
 export { startTicking } from "./start-ticking.ts";
+export { requireOwnSnapshot } from "./state-origin.ts";
 export { BIRTHS_RULE, parseStoredRecord } from "./stored-record.ts";
 export { trySend } from "./try-send.ts";
 export { VersionGate } from "./version-gate.ts";

@@ -32,6 +32,8 @@ export function bytesInMemory(
  */
 export interface LogStorage<Recovered, Write, Proof> {
   readonly snapshots: SnapshotStore;
+  /** Names the directory that holds all of this storage, in errors that advise emptying it. */
+  readonly dataLocation?: string;
   /**
    * Stores the storage IDs and the cluster ID. Without it, the driver cannot detect lost data, and
    * the node learns its cluster ID again after each restart.

@@ -18,6 +18,7 @@ import type { Protocols } from "./protocols.ts";
 import { ReadIndexService } from "./read/read-index-service.ts";
 import type { ReadLease } from "./read/read-lease.ts";
 import { SnapshotKeeper, type SnapshotTold } from "./snapshot/snapshot-keeper.ts";
+import { requireSameHistory, type StateOrigin } from "./state-origin.ts";
 import { watchLeaderExit } from "./watch-leader-exit.ts";
 
 /** The parts of a node that exist once its storage has been loaded. */
@@ -52,6 +53,7 @@ interface NodeContext<Message, Write, Proof> {
   readonly identity: IdentityRecord | undefined;
   /** The cluster ID that was stored with this node's data. */
   readonly clusterId: number | undefined;
+  readonly stateOrigin: StateOrigin;
   readonly view: () => MemberView;
   /** Serves the proposals that other nodes forward. */
   readonly log: ConstructorParameters<typeof Forwarding>[0]["log"];
@@ -79,7 +81,16 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
   const { snapshot } = core.server;
   const { position = snapshot } = machine;
   const applied = position.index > snapshot.index ? position : snapshot;
-  core.appliedBefore?.(applied.index);
+  // A state from another log says nothing about the entries in this one.
+  core.appliedBefore?.(context.stateOrigin === "own" ? applied.index : snapshot.index);
+  let isStateConfirmed = context.stateOrigin !== "unconfirmed";
+  const receive = (from: string, message: Message): void => {
+    core.receive(from, message);
+    if (isStateConfirmed) return;
+    // An error stops the engine before it writes or sends anything, so the log stays blank.
+    requireSameHistory(machine, gate.id, core.server.term);
+    isStateConfirmed = core.server.term > 0;
+  };
   const applier: Applier = new Applier(machine, applied, clock, {
     applied: (index, term, effect) => proposals.applied(index, term, effect),
     restored: ({ index }) => proposals.passedBySnapshot(index),
@@ -117,7 +128,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
       deliver: (from, bytes) => {
         if (!isAdmitted(from)) return;
         const message = codec.decode(bytes);
-        if (message) engine.input(() => core.receive(from, message));
+        if (message) engine.input(() => receive(from, message));
         else counters.messagesRefused++;
       },
       greeted: (from) => upgrade.confirm(from),
@@ -156,7 +167,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
       counters,
       transport: guarded,
       clock,
-      takesPart: () => admission?.isOpen ?? true,
+      takesPart: () => isStateConfirmed && (admission?.isOpen ?? true),
       protocol: protocols.snapshot,
       tell: context.onSnapshot,
     },

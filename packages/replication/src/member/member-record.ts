@@ -45,7 +45,7 @@ export async function readRecord(
     throw new ReplicationError(
       "wrong-directory",
       `${directory} has a log but no ${FILE}. If createRaftNode or createPaxosLog wrote it, ` +
-        "open it with that function; for a new node, use an empty directory",
+        `open it with that function. Otherwise put ${FILE} back, or use an empty directory`,
     );
   }
   const path = `${directory}/${FILE}`;
@@ -57,6 +57,16 @@ export async function readRecord(
   } finally {
     await file.close();
   }
+}
+
+/** Whether the directory has any segment of a log or a hard state, or any snapshot. */
+export async function hasLogFiles(fileSystem: FileSystem, directory: string): Promise<boolean> {
+  for (const part of await fileSystem.list(directory)) {
+    if (!LOG_DIRECTORIES.includes(part)) continue;
+    const names = await fileSystem.list(`${directory}/${part}`);
+    if (names.some((name) => name.endsWith(".wal") || name.startsWith("snapshot-"))) return true;
+  }
+  return false;
 }
 
 function decodeRecord(path: string, bytes: Uint8Array): MemberRecord {

@@ -11,12 +11,16 @@ import { lockDirectory } from "@quorate/runtime/directory-lock";
 import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Transport } from "@quorate/transport";
 import { parseAddress } from "@quorate/transport/tcp";
+import { withDirectoryAdvice } from "../driver/directory-advice.ts";
 import { requireThat, STATE_MACHINE_RULE } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
+import { stateWithoutLog } from "../driver/state-origin.ts";
 import { validate } from "../replication-error.ts";
+import { hasAppliedEntries } from "../sessioned-state-machine.ts";
 import type { StateMachine } from "../state-machine.ts";
 import type { Consensus } from "./consensus.ts";
 import { Contacts } from "./contacts.ts";
+import { seedsOf } from "./join.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { type Member, RunningMember, stoppedError } from "./member.ts";
 import {
@@ -28,7 +32,13 @@ import {
   type MemberSettings,
   memberSettings,
 } from "./member-options.ts";
-import { type MemberRecord, readRecord, requireUsable, writeRecord } from "./member-record.ts";
+import {
+  hasLogFiles,
+  type MemberRecord,
+  readRecord,
+  requireUsable,
+  writeRecord,
+} from "./member-record.ts";
 import { createMemberTransport, withChosenPort } from "./member-transport.ts";
 import { serveChanges } from "./serve-changes.ts";
 
@@ -71,8 +81,8 @@ const POLL_MS = 1_000;
  * directory.
  *
  * @throws {ReplicationError} `invalid-option`; `wrong-directory` if the data belongs to another
- * address or algorithm, to a removed node, or to a node of the low-level API; `unavailable` if a
- * join times out; `outcome-unknown` if it may still take effect; `damaged`; `data-lost`.
+ * address or algorithm, to a removed node, or to a node of the low-level API, or if its parts do not
+ * belong together; `unavailable` if a join times out; `outcome-unknown` if it may still take effect; `damaged`; `data-lost`.
  * `invalid-option` also means that the peers disagree about their list, or that the cluster runs
  * another algorithm.
  * @throws {TransportError} `address-in-use`; `refused` if the nodes in `join` reject the handshake.
@@ -99,7 +109,10 @@ export async function startMember<S extends StateMachine>(
     return await start(settings, checked, cleanup);
   } catch (error) {
     await cleanup.run().catch(() => {});
-    throw error;
+    const { machine } = checked;
+    // The errors already name `directory`, but not the one of a durable machine.
+    const isDurable = typeof machine !== "function" && machine.durable;
+    throw isDurable ? withDirectoryAdvice(error, settings.directory, machine) : error;
   }
 }
 
@@ -118,6 +131,7 @@ async function start<S extends StateMachine>(
   cleanup.add(() => transport.stop());
   const machine =
     typeof parts.machine === "function" ? await parts.machine(transport) : parts.machine;
+  const mustJoin = !stored && hasAppliedEntries(machine);
   const intervalMs = Math.max(POLL_MS, settings.log.electionTimeoutMs ?? 0);
   const link = { transport, clock, contacts: new Contacts(transport, clock, intervalMs) };
   const stopping = new AbortController();
@@ -130,7 +144,10 @@ async function start<S extends StateMachine>(
     signal: stopping.signal,
     createNode: (options) =>
       consensus.createNode(options, { transport, machine, clock, random, fileSystem }),
-    saveRecord,
+    saveRecord: async (record) => {
+      if (!mustJoin || record.joined) return saveRecord(record);
+      throw withDirectoryAdvice(stateWithoutLog(machine), directory, machine);
+    },
   });
   await transport.start();
 
@@ -141,7 +158,13 @@ async function start<S extends StateMachine>(
   cleanup.add(() => lifecycle.sendView());
   cleanup.add(() => stopping.abort(stoppedError(address)));
   serveChanges(transport, log, link.contacts);
-  await lifecycle.start();
+  await new Promise<void>((resolve, reject) => {
+    // A join would otherwise run into its timeout, and not report the reason.
+    const unsubscribe = log.onFailure((error) => {
+      if (lifecycle.isJoining && error.code === "wrong-directory") reject(error);
+    });
+    void lifecycle.start().then(resolve, reject).finally(unsubscribe);
+  });
   return new RunningMember({ link, lifecycle, directory, cleanup, stopping: stopping.signal });
 }
 
@@ -163,7 +186,11 @@ async function openDirectory(
   const previous = hasPort ? parseAddress(stored.address) : undefined;
   const settings = await withChosenPort(requested, previous);
   if (stored) requireUsable(stored, { ...settings, algorithm: consensus.name });
-  return { settings, stored };
+  // A record alone must not let the node skip the checks that keep empty nodes from creating a
+  // second cluster.
+  const mayStartEmpty = stored?.state === "member" && seedsOf(settings).length > 0;
+  const isEmpty = mayStartEmpty && !(await hasLogFiles(fileSystem, directory));
+  return { settings, stored: isEmpty ? undefined : stored };
 }
 
 /** Returns a function that stores the record. The directory stays locked until it has finished. */

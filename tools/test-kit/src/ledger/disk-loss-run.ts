@@ -218,7 +218,9 @@ class DiskLossRun implements SwarmRun<Pod> {
       },
       {
         consensus: this.#consensus,
-        machine: this.#isDurable ? new BackgroundLedger(state, clock, this.#commitMs) : new Ledger(),
+        machine: this.#isDurable
+          ? new BackgroundLedger(state, clock, this.#commitMs)
+          : new Ledger(),
         clock,
         random,
         fileSystem: await mountParts(fileSystem, volumes),

@@ -2,10 +2,12 @@ import { ReplicationError } from "@quorate/replication";
 import {
   type Births,
   bytesOnDisk,
+  CLUSTER_ID_KEY,
   type Entry,
   LOG_START,
   type LogPosition,
   type Persisted,
+  requireOwnSnapshot,
   SnapshotStore,
   storedEntry,
   validate,
@@ -80,6 +82,11 @@ export class LogWalStorage implements PaxosLogStorage {
     this.snapshots = new SnapshotStore(`${options.directory}/snapshots`, fileSystem);
   }
 
+  /** @internal */
+  get dataLocation(): string {
+    return this.#options.directory;
+  }
+
   async load(): Promise<RecoveredNode> {
     const { directory, segmentBytes } = this.#options;
     await this.snapshots.load();
@@ -95,6 +102,8 @@ export class LogWalStorage implements PaxosLogStorage {
     else if (snapshot.index > 0) {
       throw new ReplicationError("damaged", `${directory} has a snapshot, but its log is missing`);
     }
+    if (promised.round > 0)
+      await requireOwnSnapshot(this.snapshots, state?.births?.[CLUSTER_ID_KEY]);
     const identity = this.#identity(state);
     const { configurations = [], contestedRound, survivor } = state ?? {};
     const { voters, window } = this.#options;

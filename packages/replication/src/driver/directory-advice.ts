@@ -1,0 +1,32 @@
+import {
+  KEEP_DIRECTORY,
+  ReplicationError,
+  type ReplicationErrorCode,
+} from "../replication-error.ts";
+import type { StateMachine } from "../state-machine.ts";
+
+/** The codes with which a node rejects its data. */
+const REFUSALS: readonly ReplicationErrorCode[] = ["damaged", "data-lost", "wrong-directory"];
+const ADVICE = "To start this node without its data and add it to its cluster again, empty";
+
+/** Names the place where a durable machine stores its state. */
+export function describeStateOf({ durable }: StateMachine): string {
+  return durable?.stateDirectory ?? "the state machine's own storage";
+}
+
+/**
+ * Adds every directory of a node to an error that rejects its data, because emptying only one of
+ * them leaves parts that do not belong together. Returns any other error unchanged.
+ */
+export function withDirectoryAdvice<E>(
+  error: E,
+  directory: string,
+  machine: StateMachine,
+): E | ReplicationError {
+  if (!(error instanceof ReplicationError) || !REFUSALS.includes(error.code)) return error;
+  if (error.message.includes(ADVICE)) return error;
+  const problem = error.message.replace(`. ${KEEP_DIRECTORY}`, "");
+  const places = machine.durable ? `both ${directory} and ${describeStateOf(machine)}` : directory;
+  const message = `${problem}. ${ADVICE} ${places}. ${KEEP_DIRECTORY}`;
+  return new ReplicationError(error.code, message, "cause" in error ? { cause: error.cause } : {});
+}
