@@ -171,3 +171,51 @@ it("a backup file restores only whole, and only into an unused queue", async () 
   expect(await target.restore("/backups/first")).toMatchObject({ messages: 2 });
   expect(await valuesOf(target.topic("t").read())).toEqual([1, 2]);
 });
+
+it("a node that loses any parts of its directory catches up, or names the directory to empty", async () => {
+  const { clock, disks, nodes, start, stop, publish, read } = world();
+  const files = {
+    record: ["", /^member\.json$/],
+    log: ["/log", /./],
+    hardState: ["/hard-state", /./],
+    snapshots: ["/snapshots", /./],
+    checkpoint: ["/topics", /^checkpoint$/],
+    segments: ["/topics", /\.segment$/],
+  } as const;
+  const parts = Object.entries(files);
+  for (const address of PEERS) await start(address, { peers: PEERS });
+  await publish(nodes.get("a:1"), upTo(20));
+  const rejoined: string[] = [];
+  for (let subset = 1; subset < 2 ** parts.length; subset++) {
+    const lost = parts.filter((_, at) => subset & (1 << at));
+    await clock.until(nodes.get("c:1")!.raft.takeSnapshot());
+    await stop("c:1");
+    const disk = disks.get("c:1")!;
+    for (const [, [directory, pattern]] of lost) {
+      const names = (await disk.list(`/q${directory}`)).filter((name) => pattern.test(name));
+      for (const name of names) await disk.remove(`/q${directory}/${name}`);
+    }
+    const refusal = await start("c:1", { peers: PEERS }).then(
+      () => void rejoined.push(lost.map(([name]) => name).join()),
+      ({ message }) => message,
+    );
+    expect(refusal ?? "empty /q.").toMatch(/empty (both )?\/q[. ]|^\/q has a log but no member/);
+    if (refusal) {
+      disks.delete("c:1");
+      await start("c:1", { peers: PEERS });
+    }
+    const { raft } = nodes.get("c:1")!;
+    while (!nodes.get("c:1")!.health().isCaughtUp) await clock.advance(100);
+    if (refusal) continue;
+    if (raft.status().role !== "leader") {
+      await clock.until(nodes.get(raft.status().leader!)!.raft.transferLeadership("c:1"));
+    }
+    expect(await read(nodes.get("c:1"))).toEqual(upTo(20));
+  }
+  expect(rejoined).toEqual(
+    expect.arrayContaining([
+      "log,hardState,snapshots",
+      "log,hardState,snapshots,checkpoint,segments",
+    ]),
+  );
+});

@@ -1,6 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { FileSystemError, integerBetween, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { subsetsOf } from "@quorate/test-kit/ledger";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { NO_BALLOT, Write } from "../src/index.ts";
@@ -57,6 +58,33 @@ function mounted(disk: MemoryFileSystem): { fileSystem: MemoryFileSystem; end: (
 }
 
 describe("LogRegisterStorage", () => {
+  it("has every key, fails as damaged, or does not vote after losing any of its files", async () => {
+    const keys = ["a", "b", "c"];
+    const filled = async (): Promise<MemoryFileSystem> => {
+      const disk = new MemoryFileSystem();
+      const { storage } = await opened(disk, true);
+      for (const [at, key] of keys.entries()) {
+        await storage.persist(new Write(at + 1, [record(key, 1, key.repeat(3_000))]));
+      }
+      await storage.close();
+      return disk;
+    };
+    const outcomeOf = async (disk: MemoryFileSystem): Promise<string> => {
+      const { storage, loaded } = await opened(disk);
+      const found = await allKeys(storage);
+      await storage.close();
+      if (found.length === keys.length) return "complete";
+      return loaded.identity.votes ? "votes without its keys" : "no vote";
+    };
+    const outcomes = new Set<string>();
+    for (const lost of subsetsOf(await (await filled()).list("/data"))) {
+      const disk = await filled();
+      for (const name of lost) await disk.remove(`/data/${name}`);
+      outcomes.add(await outcomeOf(disk).catch(({ code }: { code: string }) => code));
+    }
+    expect([...outcomes].toSorted()).toEqual(["complete", "damaged", "no vote"]);
+  });
+
   it("behaves like a map whose persisted writes survive any sequence of crashes", async () => {
     const step = fc.record({
       key: fc.integer({ min: 0, max: 12 }).map((number) => `k${number}`),

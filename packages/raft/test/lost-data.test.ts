@@ -1,6 +1,7 @@
 import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { loseParts } from "@quorate/test-kit/ledger";
 import { describe, expect, it } from "vitest";
 import { bytes } from "./core-cluster.ts";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
@@ -79,6 +80,44 @@ describe("a voter without its data", () => {
     await cluster.pass(1_000);
     expect(swapped.log.explain().join()).toContain("has lost its data");
     await cluster.stop();
+  });
+
+  it("fails at every start if only its log is missing", async () => {
+    const cluster = await newCluster().start();
+    await commit(cluster, "a");
+    const { disk } = cluster.members[0]!;
+    await cluster.stop();
+    await loseParts(disk, "/n1", ["log"]);
+    const refusal = { code: "damaged", message: expect.stringContaining("empty /n1.") };
+    await expect(cluster.boot("n1", disk)).rejects.toMatchObject(refusal);
+    await expect(cluster.boot("n1", disk)).rejects.toMatchObject(refusal);
+  });
+
+  it.each([
+    { part: "log", isSameCluster: true },
+    { part: "log", isSameCluster: false },
+    { part: "snapshots", isSameCluster: false },
+  ])("fails to start with a part of another node's data: %j", async ({ part, isSameCluster }) => {
+    const [own, other] = [newCluster(), newCluster()];
+    // Each boot has the next seed, so the two clusters then generate different IDs.
+    for (const name of ["n1", "n2", "n3"]) await (await other.boot(name)).stop();
+    for (const cluster of [own, other]) {
+      await cluster.start();
+      await commit(cluster, "a");
+      await cluster.pass(1_000);
+      await cluster.settled(cluster.members[1]!.log.takeSnapshot());
+      await cluster.stop();
+    }
+    const { disk } = own.members[0]!;
+    const source = (isSameCluster ? own : other).members[1]!.disk;
+    await loseParts(disk, "/n1", [part]);
+    for (const name of await source.list(`/n2/${part}`)) {
+      const from = await source.open(`/n2/${part}/${name}`);
+      const content = new Uint8Array(Math.min(await from.size(), 65_536));
+      await from.read(content, 0);
+      await (await disk.open(`/n1/${part}/${name}`, { create: "new" })).write(content, 0);
+    }
+    await expect(own.boot("n1", disk)).rejects.toMatchObject({ code: "wrong-directory" });
   });
 
   it("is reported as damaged if only its term and vote are missing", async () => {

@@ -1,6 +1,7 @@
 import { Ledger } from "@quorate/replication/compliance";
 import { type FileSystem, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { loseParts } from "@quorate/test-kit/ledger";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { RaftHost, type RaftNode, recoverRaftHost } from "../src/index.ts";
@@ -242,4 +243,31 @@ it.each([
     host.createNode({ group, voters: ["n1"] }, new Ledger()).start();
   await start("eu");
   expect(await start("EU").catch((error: { code: string }) => error.code)).toBe(code);
+});
+
+it("a group with a snapshot does not start after the shared log is lost, until it is deleted", async () => {
+  const clock = new VirtualClock();
+  const fileSystem = new MemoryFileSystem();
+  await using transport = createMemoryNetwork({}, { clock }).transport("n1");
+  await transport.start();
+  const open = () => RaftHost.open({ directory: "/host" }, { transport, clock, fileSystem });
+  const start = async (host: RaftHost): Promise<RaftNode<Ledger>> => {
+    const node = host.createNode({ group: "g", voters: ["n1"] }, new Ledger());
+    await node.start();
+    return node;
+  };
+  const first = await open();
+  const node = await start(first);
+  await clock.until(node.propose(bytes("a"), { forward: true }));
+  await clock.until(node.takeSnapshot());
+  await first.stop();
+  await loseParts(fileSystem, "/host", ["log"]);
+
+  await using host = await open();
+  await expect(start(host)).rejects.toMatchObject({
+    code: "damaged",
+    message: expect.stringContaining("empty /host (or only the group g, with deleteGroup)"),
+  });
+  await host.deleteGroup("g");
+  expect((await start(host)).machine.lines).toEqual([]);
 });

@@ -14,6 +14,7 @@ import {
 } from "@quorate/runtime";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
+import { QueueError } from "../queue-error.ts";
 import { DiskAlarms } from "../storage/disk-alarms.ts";
 import { QueueMachine } from "../storage/queue-machine.ts";
 import { Reserve } from "../storage/reserve.ts";
@@ -56,7 +57,8 @@ export async function startLog(
       `${directory} belongs to a node with an address. Start it with the same listen option`,
     );
   }
-  if (!isMember && settings.member && names.includes("log")) {
+  // Only a member has its hard state here. If it has lost its record, `startMember` reports that.
+  if (!isMember && settings.member && names.includes("log") && !names.includes("hard-state")) {
     throw new ReplicationError(
       "wrong-directory",
       `${directory} belongs to a node that was created without listen, and it keeps its name. ` +
@@ -140,6 +142,12 @@ async function openMachine(
     clock,
     reserve,
     alarms: new DiskAlarms(name, reserve, { transport, clock }),
+  }).catch((error: unknown) => {
+    if (!(error instanceof QueueError) || error.code !== "damaged") throw error;
+    const advice =
+      `To start this node without its data and add it to its queue again, empty ${directory}. ` +
+      "Do not delete the old files until you have checked the data of the other nodes";
+    throw new QueueError("damaged", `${error.message}. ${advice}`, { cause: error });
   });
 }
 

@@ -1,0 +1,122 @@
+import { paxosConsensus, recoverPaxosLog } from "@quorate/paxos/log";
+import { raftConsensus, recoverRaft } from "@quorate/raft";
+import { type Member, type MemberOptions, startMember } from "@quorate/replication/member";
+import { seededRandom } from "@quorate/runtime";
+import { BackgroundLedger, loseParts, type StateVolume } from "@quorate/test-kit/ledger";
+import { describe, expect, it } from "vitest";
+import { MemberCluster } from "./member-cluster.ts";
+
+const PEERS = ["a:1", "b:1", "c:1"];
+const LOG_PARTS = ["log", "hard-state", "snapshots"];
+const REFUSAL = {
+  code: "wrong-directory",
+  message: expect.stringContaining("empty both /data and /state"),
+};
+
+describe.each([
+  { consensus: raftConsensus, recover: recoverRaft },
+  { consensus: paxosConsensus, recover: recoverPaxosLog },
+])("members of $consensus.name", ({ consensus, recover }) => {
+  /** A cluster whose members have a durable state, which survives `wipe`. */
+  class DurableCluster extends MemberCluster {
+    readonly states = new Map<string, StateVolume>();
+    #starts = 0;
+
+    override async launch(address: string, options: Partial<MemberOptions> = {}) {
+      if (!this.states.has(address)) this.states.set(address, {});
+      const member: Member<BackgroundLedger> = await startMember(
+        { directory: "/data", listen: address, ...options },
+        {
+          consensus,
+          machine: new BackgroundLedger(this.states.get(address)!, this.clock, 0),
+          clock: this.clock,
+          random: seededRandom(`start ${this.#starts++}`),
+          fileSystem: this.disk(address),
+          createTransport: (name) => this.network.transport(name),
+        },
+      );
+      this.running.set(address, member);
+      return member;
+    }
+
+    /** Stops a node once its state includes every line. */
+    async stopCaughtUp(address: string): Promise<void> {
+      await this.read(address);
+      await this.clock.advance(1);
+      await this.stop(address);
+    }
+  }
+
+  it("rejoin their cluster with their state after losing their directory", async () => {
+    const cluster = new DurableCluster(consensus);
+    await cluster.create(PEERS);
+    await cluster.stopCaughtUp("c:1");
+    cluster.wipe("c:1");
+    await cluster.write("a:1", "second");
+    await cluster.start("c:1", { peers: PEERS });
+    expect(await cluster.read("c:1")).toEqual(["first", "second"]);
+  });
+
+  it("rebuild a lost state from a complete log", async () => {
+    const cluster = new DurableCluster(consensus);
+    await cluster.create(["a:1"]);
+    await cluster.stopCaughtUp("a:1");
+    cluster.states.clear();
+    await cluster.start("a:1");
+    expect(await cluster.read("a:1")).toEqual(["first"]);
+  });
+
+  it.each([[LOG_PARTS], [[...LOG_PARTS, "member.json"]]])(
+    "do not create a cluster from a state after losing %j",
+    async (lost) => {
+      const cluster = new DurableCluster(consensus);
+      await cluster.create(["a:1"]);
+      await cluster.stopCaughtUp("a:1");
+      await loseParts(cluster.disk("a:1"), "/data", lost);
+      await expect(cluster.start("a:1")).rejects.toMatchObject(REFUSAL);
+      await expect(cluster.start("a:1")).rejects.toMatchObject(REFUSAL);
+    },
+  );
+
+  it("do not join with the state of another cluster, and do once it is emptied", async () => {
+    const cluster = new DurableCluster(consensus);
+    await cluster.create(["a:1"]);
+    await cluster.start("b:1");
+    await cluster.write("b:1", "stray");
+    await cluster.stopCaughtUp("b:1");
+    cluster.wipe("b:1");
+    await expect(cluster.start("b:1", { join: "a:1" })).rejects.toMatchObject(REFUSAL);
+    await expect(cluster.start("b:1", { join: "a:1" })).rejects.toMatchObject(REFUSAL);
+    cluster.states.delete("b:1");
+    await cluster.start("b:1", { join: "a:1" });
+    expect(await cluster.read("b:1")).toEqual(["first"]);
+  });
+
+  it("do not join with a state from before a recovery", async () => {
+    const cluster = new DurableCluster(consensus);
+    await cluster.create(PEERS);
+    await cluster.stopCaughtUp("a:1");
+    await cluster.write("b:1", "unknown to the survivor");
+    await cluster.stopCaughtUp("b:1");
+    await cluster.stop("c:1");
+    const dependencies = { fileSystem: cluster.disk("a:1"), random: seededRandom("recovery") };
+    await recover({ directory: "/data", nodeId: "a:1" }, dependencies);
+    await cluster.start("a:1");
+    cluster.wipe("b:1");
+    await expect(cluster.start("b:1", { join: "a:1" })).rejects.toMatchObject(REFUSAL);
+  });
+
+  it("wait for the last copy if a majority has only member.json left", async () => {
+    const cluster = new MemberCluster(consensus);
+    await cluster.create(PEERS);
+    await cluster.read("c:1");
+    for (const address of PEERS) await cluster.stop(address);
+    for (const address of ["a:1", "b:1"]) {
+      await loseParts(cluster.disk(address), "/data", LOG_PARTS);
+      await cluster.start(address, { peers: PEERS });
+    }
+    await cluster.clock.advance(10_000);
+    expect(cluster.node("a:1").log.status().leader).toBeUndefined();
+    expect(cluster.node("a:1").explain().join()).toContain("waiting for c:1");
+  });
+});
