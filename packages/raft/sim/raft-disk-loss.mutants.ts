@@ -9,7 +9,7 @@ const mutants: MutantsOfTarget = {
       file: "packages/raft/src/storage/wal-storage.ts",
       original: "hardState && hardState.term > 0 ? hardState : undefined;",
       planted:
-        "hardState && hardState.term > 0 && (await hasSegments(this.#fileSystem, directory)) ? { ...hardState, logId: undefined } : undefined;",
+        "hardState && hardState.term > 0 && (await hasSegments(this.#fileSystem, directory)) ? hardState : undefined;",
     },
     {
       bug: "a durable state is trusted, whichever log it came from",

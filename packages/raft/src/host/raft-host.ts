@@ -208,7 +208,7 @@ export class RaftHost implements AsyncDisposable {
   /**
    * Stops this process's node of a group and permanently deletes its log and snapshots. The
    * deletion is durable when the promise resolves, and a crash leaves the group either intact or
-   * deleted. Does nothing if the group has no data here.
+   * deleted. Does nothing if the group has neither records nor snapshots here.
    *
    * Other processes keep their replicas. To delete a whole group, call this on each of them. To
    * take only this process out, first remove it with `reconfigure`. A later node of the same name

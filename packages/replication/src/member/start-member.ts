@@ -186,10 +186,10 @@ async function openDirectory(
   const previous = hasPort ? parseAddress(stored.address) : undefined;
   const settings = await withChosenPort(requested, previous);
   if (stored) requireUsable(stored, { ...settings, algorithm: consensus.name });
-  // A record alone must not let the node skip the checks that keep empty nodes from creating a
-  // second cluster.
-  const mayStartEmpty = stored?.state === "member" && seedsOf(settings).length > 0;
-  const isEmpty = mayStartEmpty && !(await hasLogFiles(fileSystem, directory));
+  // A record without a log counts as an empty directory. Otherwise the node would skip the steps
+  // that remove its former self, and that keep empty nodes from creating a second cluster.
+  const isEmpty =
+    stored && seedsOf(settings).length > 0 && !(await hasLogFiles(fileSystem, directory));
   return { settings, stored: isEmpty ? undefined : stored };
 }
 

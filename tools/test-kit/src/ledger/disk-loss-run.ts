@@ -152,13 +152,13 @@ class DiskLossRun implements SwarmRun<Pod> {
   #damage(name: string, peer: string): void {
     const random = this.#random;
     let disks = this.#disks.get(name)!;
-    const count = pick(random, [0, 1, 1, 1, 2, 3, 4, 4, 5]);
+    const count = pick(random, [0, 1, 1, 1, 1, 1, 1, 2, 3, 4, 4, 5]);
     const [replaced, ...rest] = shuffled(random, PARTS);
     const empty = this.#emptyDisks();
     for (const part of [...rest, replaced!].slice(0, count)) disks = withPart(disks, part, empty);
     if (count > 0) this.#context.cover("lost parts");
     if (count === 0 || random.next() < 0.3) disks = this.#withStrangePart(disks, name, peer);
-    // The processes of the other nodes still write to their states.
+    // The state is copied, because a running process still writes to the original.
     this.#disks.set(name, { ...disks, state: { ...disks.state }, isSuspect: true });
   }
 
