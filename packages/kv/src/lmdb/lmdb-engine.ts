@@ -66,9 +66,8 @@ export class LmdbEngine implements StoreEngine {
   #revision = 0;
 
   private constructor(
-    path: string,
     root: RootDatabase<Buffer, Buffer>,
-    generation: number,
+    { path, generation }: { readonly path: string; readonly generation: number },
     commits: Commits = new Commits(root),
   ) {
     const table = (name: string): LmdbTable =>
@@ -110,7 +109,7 @@ export class LmdbEngine implements StoreEngine {
         // `Commits` forms the transactions itself.
         eventTurnBatching: false,
       });
-      return new LmdbEngine(path, root, Number(root.get(GENERATION) ?? 0));
+      return new LmdbEngine(root, { path, generation: Number(root.get(GENERATION) ?? 0) });
     } catch (error) {
       const reason = error instanceof Error ? `: ${error.message}` : "";
       throw new KvError("corrupt", `${path} cannot be opened${reason}`, { cause: error });
@@ -269,12 +268,7 @@ export class LmdbEngine implements StoreEngine {
   }
 
   fresh(): LmdbEngine {
-    const engine = new LmdbEngine(
-      this.stateDirectory,
-      this.#root,
-      1 - this.#generation,
-      this.#commits,
-    );
+    const engine = this.#otherGeneration();
     // Discard the leftovers of an interrupted restore.
     for (const table of engine.#tables()) table.clear();
     engine.#head = 0;
@@ -282,12 +276,7 @@ export class LmdbEngine implements StoreEngine {
   }
 
   adopt(): void {
-    const before = new LmdbEngine(
-      this.stateDirectory,
-      this.#root,
-      1 - this.#generation,
-      this.#commits,
-    );
+    const before = this.#otherGeneration();
     this.batch(() => {
       this.#root.putSync(GENERATION, Buffer.from(String(this.#generation)));
       for (const table of before.#tables()) table.clear();
@@ -296,6 +285,12 @@ export class LmdbEngine implements StoreEngine {
 
   close(): Promise<void> {
     return this.#commits.close();
+  }
+
+  /** Opens the set of tables that this engine does not use. */
+  #otherGeneration(): LmdbEngine {
+    const other = { path: this.stateDirectory, generation: 1 - this.#generation };
+    return new LmdbEngine(this.#root, other, this.#commits);
   }
 
   #tables(): LmdbTable[] {
