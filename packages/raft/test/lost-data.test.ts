@@ -1,7 +1,7 @@
 import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { loseParts } from "@quorate/test-kit/ledger";
+import { BackgroundLedger, loseParts, type StateVolume } from "@quorate/test-kit/ledger";
 import { describe, expect, it } from "vitest";
 import { bytes } from "./core-cluster.ts";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
@@ -198,6 +198,28 @@ describe("a first start without `bootstrap`", () => {
     await cluster.boot("n1", first.disk);
     await commit(cluster, "b");
     await cluster.pass(500);
+    expect(late.machine.lines).toEqual(["a", "b"]);
+    await cluster.stop();
+  });
+});
+
+describe("a durable state from another log", () => {
+  it("is not taken as a snapshot until the node's own log has passed it", async () => {
+    const volumes: StateVolume[] = [{}, {}, {}];
+    let starts = 0;
+    const cluster: Cluster = new VirtualRaftCluster(
+      3,
+      () => new BackgroundLedger(volumes[starts++] ?? volumes[0]!, cluster.clock, 0),
+    );
+    await cluster.start();
+    await commit(cluster, "a");
+    const late = await cluster.boot("n4", undefined, undefined, ["n1", "n2", "n3"]);
+    await cluster.settled(late.log.takeSnapshot());
+    expect(late.log.metrics().snapshotsTaken).toBe(0);
+    await cluster.settled((await cluster.leader()).log.reconfigure({ add: "n4" }));
+    await commit(cluster, "b");
+    await cluster.settled(late.log.takeSnapshot());
+    expect(late.log.status().snapshotIndex).toBe(late.log.status().commitIndex);
     expect(late.machine.lines).toEqual(["a", "b"]);
     await cluster.stop();
   });

@@ -35,6 +35,8 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   "queue-jobs": { count: 20, regressions: [14901400, 14901403] },
   "raft-lifecycle": { count: 6 },
   "paxos-lifecycle": { count: 6, regressions: [5400586, 5400762] },
+  "raft-disk-loss": { count: 8 },
+  "paxos-disk-loss": { count: 5 },
   "paxos-replicate": { count: 3 },
   stream: { count: 50, regressions: [1612, 2842, 9000586] },
   lock: { count: 20 },

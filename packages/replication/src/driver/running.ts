@@ -170,6 +170,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
       transport: guarded,
       clock,
       takesPart: () => isStateConfirmed && (admission?.isOpen ?? true),
+      borrowedIndex: isOwnState ? 0 : applied.index,
       protocol: protocols.snapshot,
       tell: context.onSnapshot,
     },

@@ -49,6 +49,7 @@ export class SnapshotKeeper {
   readonly #transfer: SnapshotTransfer;
   readonly #sender: SnapshotSender;
   readonly #fail: (error: unknown) => void;
+  readonly #borrowedIndex: number;
   readonly #inProgress = new Set<Promise<void>>();
   /** The most recent restore. Restores run in sequence, so that an older one cannot finish last. */
   #lastRestore: Promise<void> = Promise.resolve();
@@ -74,6 +75,8 @@ export class SnapshotKeeper {
       readonly tell: SnapshotTold;
       /** Whether this node has been admitted, and may acknowledge anything. */
       readonly takesPart: () => boolean;
+      /** The index up to which the state was applied from another log, or 0. */
+      readonly borrowedIndex: number;
     },
     /** Called with errors that must stop the node, such as a failed disk or a failed restore. */
     fail: (error: unknown) => void,
@@ -87,6 +90,7 @@ export class SnapshotKeeper {
     this.#clock = parts.clock;
     this.#fail = fail;
     this.#report = parts.tell;
+    this.#borrowedIndex = parts.borrowedIndex;
     const { transport, protocol, machine, applier, engine, clock } = parts;
     const store = parts.storage.snapshots;
     this.#transfer = new SnapshotTransfer({
@@ -201,7 +205,9 @@ export class SnapshotKeeper {
 
   /** The position that a snapshot taken now would have. */
   get #position(): LogPosition | undefined {
-    return this.#machine.machine.durable ? this.#machine.position : this.#applier.last;
+    if (!this.#machine.machine.durable) return this.#applier.last;
+    // Until this log has passed a borrowed state, it does not know the members at that position.
+    return this.#applier.last.index > this.#borrowedIndex ? this.#machine.position : undefined;
   }
 
   #begin(): Promise<void> | undefined {
