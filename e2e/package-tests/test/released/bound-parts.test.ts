@@ -10,12 +10,12 @@ async function keysIn(directory: string): Promise<string[]> {
   const network = createMemoryNetwork();
   const engine = LmdbEngine.open(join(directory, "state"));
   try {
-    await using _node = await startKvNode(
+    await using node = await startKvNode(
       { directory: join(directory, "log"), listen: "kv:7000" },
       { engine, createTransport: (address) => network.transport(address) },
     );
     await using kv = await connectKv(
-      { nodes: "kv:7000" },
+      { nodes: node.address },
       { createTransport: () => network.transport("client") },
     );
     return [...(await kv.getStrings("")).keys()];
