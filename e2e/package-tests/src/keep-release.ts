@@ -19,7 +19,10 @@ const examples = join(folder, "examples");
 mkdirSync(examples, { recursive: true });
 for (const parent of [root, ...publicPackages(root).map((one) => one.folder)]) {
   for (const name of readdirSync(parent).filter((one) => /^README.*\.md$/.test(one))) {
-    const title = [basename(parent), ...name.split(".").slice(1, -1)].join("-");
+    const title = [
+      parent === root ? "quorate" : basename(parent),
+      ...name.split(".").slice(1, -1),
+    ].join("-");
     const blocks = examplesIn(readFileSync(join(parent, name), "utf8"));
     for (const [index, { code, language }] of blocks.entries()) {
       const file = `${title}-${index + 1}.${language === "ts" ? "ts" : "mjs"}`;
