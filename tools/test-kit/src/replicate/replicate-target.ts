@@ -1,7 +1,8 @@
 /**
  * Simulates `replicate()`. Every node appends unique IDs to a list and reads it. Depending on the
  * seed, one action is nondeterministic, one clock is wrong, nodes restore and take backups, and a
- * deployment adds an action or a version with a migration.
+ * deployment adds an action or a version with a migration. A new version is rolled out, or started
+ * after all nodes have stopped.
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
@@ -82,6 +83,8 @@ function notingPeers(transport: Transport, knownPeers: Set<string>): Transport {
 const CALLERS_PER_NODE = 3;
 const HOUR_MS = 3_600_000;
 const MAX_TIME_ERROR_MS = 15_000;
+/** A node that has not stopped within this time is killed. */
+const STOP_GRACE_MS = 5_000;
 
 class ReplicateRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
@@ -91,6 +94,10 @@ class ReplicateRun implements SwarmRun<Instance> {
   /** If set, all other clocks are right. Otherwise any clock may jump. */
   readonly #wrongClock: string | undefined;
   readonly #usesBackups: boolean;
+  /** Whether the operator stops all nodes before starting the new version. */
+  readonly #stopsAll: boolean;
+  /** The nodes whose last run of the first version was caught up, and ended with `stop()`. */
+  readonly #stoppedCleanly = new Set<string>();
   /** Whether each restore with a known outcome succeeded, by path. */
   readonly #restores = new Map<string, boolean>();
   readonly #snapshotAfterBytes: number;
@@ -109,11 +116,14 @@ class ReplicateRun implements SwarmRun<Instance> {
     this.#consensus = consensus;
     const { random, swarm } = context;
     this.#deployment = pick(random, ["none", "action", "version"] as const);
-    this.#noiseRate = this.#deployment === "action" ? 0 : pick(random, [0, 0, 0.01, 0.05]);
+    this.#stopsAll = this.#deployment === "version" && random.fork("stops-all").next() < 0.6;
+    const noiseRate = this.#deployment === "action" ? 0 : pick(random, [0, 0, 0.01, 0.05]);
+    this.#noiseRate = this.#stopsAll ? 0 : noiseRate;
     this.#wrongClock =
       random.next() < 0.6 && swarm.names.length > 1 ? pick(random, swarm.names) : undefined;
     this.#usesBackups = random.next() < 0.5;
-    this.#snapshotAfterBytes = pick(random, [2_000, 50_000]);
+    // A log that takes a snapshot within the calls that a stop has left behind needs a repair.
+    this.#snapshotAfterBytes = pick(random, this.#stopsAll ? [50_000] : [2_000, 50_000]);
   }
 
   get #version(): number {
@@ -128,6 +138,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     const version = this.#version;
     const isDeployed = this.#isDeployed;
     let hasRunMigration = false;
+    if (!isDeployed) this.#stoppedCleanly.delete(name);
     const node = await replicateWith(
       this.#consensus,
       {
@@ -170,7 +181,11 @@ class ReplicateRun implements SwarmRun<Instance> {
     const stopsCleanly = random.next() < 0.5;
     for (let elapsedMs = 0; ; elapsedMs += 1_000) {
       await world.sleep(1_000);
-      if (elapsedMs >= upgradeAtMs) this.#isDeployed = true;
+      const isTime = elapsedMs >= upgradeAtMs;
+      if (this.#stopsAll && !this.#isDeployed && (isTime || this.#areAllServing)) {
+        await this.#stopAll();
+      }
+      if (isTime) this.#isDeployed = true;
       const running = this.#context.running();
       const isDue = this.#isDeployed && elapsedMs % upgradeIntervalMs === 0;
       const old = running.filter(({ instance }) => isDue && !instance!.isDeployed);
@@ -179,15 +194,70 @@ class ReplicateRun implements SwarmRun<Instance> {
         if (stopsCleanly) instance!.node.stop().then(replace, replace);
         else replace();
       }
-      const stuck = running.find(({ instance }) =>
-        /repair\(\) on the node/.test(instance!.node.explain()[0] ?? ""),
-      );
-      if (!stuck) continue;
-      if (this.#noiseRate === 0 && this.#version === 1) throw new Error("a repair is needed");
-      this.#context.cover("manual repairs");
-      this.#wasRepaired = true;
-      stuck.instance!.node.repair().catch(() => {});
+      this.#repairIfAsked();
     }
+  }
+
+  get #areAllServing(): boolean {
+    const serving = this.#context.running().filter(({ instance }) => instance!.node.status().isReady);
+    return serving.length === this.#context.nodes.length && this.#acknowledged.size > 0;
+  }
+
+  /**
+   * Stops the nodes a moment apart while calls arrive, and then starts the new version on them. In
+   * some runs, one node is killed instead.
+   */
+  async #stopAll(): Promise<void> {
+    const { world, random, nodes } = this.#context;
+    const spreadMs = pick(random, [5, 300, 300, 1_000]);
+    const leader = this.leader();
+    const killed = random.next() < 0.3 ? leader : undefined;
+    const last = random.next() < 0.8 ? leader : undefined;
+    const stop = async (simulated: SimulatedNode<Instance>): Promise<void> => {
+      await world.sleep(spreadMs * (simulated.name === last ? 1.5 : random.next()));
+      const { name, state, instance } = simulated;
+      if (state !== "running") return;
+      if (name === killed) return simulated.kill();
+      const { isCaughtUp } = instance!.node.health();
+      await instance!.node.stop();
+      if (isCaughtUp && simulated.instance === instance) this.#stoppedCleanly.add(name);
+    };
+    // The `stop()` of a node that crashes never settles.
+    await Promise.race([Promise.allSettled(nodes.map(stop)), world.sleep(STOP_GRACE_MS)]);
+    if (this.#haveAllStoppedCleanly) this.#context.cover("stops of all nodes");
+    this.#isDeployed = true;
+    for (const { instance, name } of this.#context.running()) {
+      const replace = (): void => this.#context.replace(name, (now) => now === instance);
+      world.clock.setTimer(name === last ? 0 : 2_000 * random.next(), replace);
+    }
+    const down = nodes.find(({ name }) => name === killed);
+    if (down) this.#context.nemesis.boot(down);
+    await world.sleep(2_000);
+  }
+
+  get #haveAllStoppedCleanly(): boolean {
+    return this.#stoppedCleanly.size === this.#context.nodes.length;
+  }
+
+  #repairIfAsked(): void {
+    const { random, mode, core } = this.#context;
+    const stuck = this.#context
+      .running()
+      .map(({ instance }) => ({ node: instance!.node, advice: instance!.node.explain()[0] ?? "" }))
+      .filter(({ advice }) => advice.includes("call repair() on"));
+    if (stuck.length === 0) return;
+    const { node, advice } = pick(random, stuck);
+    if (this.#noiseRate === 0 && this.#version === 1) throw new Error("a repair is needed");
+    if (this.#haveAllStoppedCleanly) {
+      if (advice.includes("Start the code")) {
+        throw new Error(`all nodes were stopped with stop(), but a repair is needed: ${advice}`);
+      }
+      // The node waits for a member, which returns unless it is outside the core.
+      if (!core || mode === "safety") return;
+    }
+    this.#context.cover("manual repairs");
+    this.#wasRepaired = true;
+    node.repair().catch(() => {});
   }
 
   check(): void {
@@ -360,6 +430,7 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
       "divergences",
       "migrations",
       "manual repairs",
+      "stops of all nodes",
       "new actions",
       "backups",
       "restores",
