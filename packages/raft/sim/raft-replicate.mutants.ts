@@ -37,6 +37,19 @@ const mutants: MutantsOfTarget = {
       planted: "const isForeign = false;",
     },
     {
+      bug: "replicate() gives up its state for a call that a stop of all nodes left in the log",
+      file: REPLICA,
+      original: "if (!isForeign) this.#run(accepted, false);",
+      planted: "if (batch.calls) this.#run(accepted, isForeign);",
+    },
+    {
+      bug: "replicate() discards the last calls of an old version after a crash",
+      file: "packages/replication/src/replicate/survey.ts",
+      original: "if (unreachable.length > 0 || stops.length < reports.size) return [];",
+      planted:
+        "if (stops) return [...reports.keys()].filter((member) => unreachable.length === 0 && reports.get(member)?.deferredCallers);",
+    },
+    {
       bug: "replicate() keeps the changes of an action that threw",
       file: "packages/replication/src/replicate/state/array-draft.ts",
       original: "replaceRange(this.base, start, inserted.length, removed);",

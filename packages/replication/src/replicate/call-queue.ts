@@ -108,6 +108,8 @@ export class CallQueue {
 
   /** Settles the calls of a batch that the local replica has applied. */
   applied(sequence: number, results: readonly CallResult[]): void {
+    // A later version may discard the calls that follow the node's `StopRecord`.
+    if (this.#parts.readiness.isStopped) return;
     if (sequence === this.#sequence) this.#deliver(this.#inFlight, results);
   }
 
@@ -265,6 +267,7 @@ export class CallQueue {
 
   #errorInFlight(isLost: boolean): ReplicationError {
     const { version, replica, readiness } = this.#parts;
+    if (isLost && readiness.isStopped) return this.#outcomeUnknown();
     if (isLost) {
       const message =
         "the action has run, but this node was catching up and does not have its result";

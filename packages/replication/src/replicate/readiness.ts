@@ -5,6 +5,7 @@ import type { Program } from "./definition.ts";
 import { describeDivergence } from "./divergence.ts";
 import type { Peers } from "./peers.ts";
 import type { Replica } from "./replica.ts";
+import { membersWithoutStop, memberWithNewerState, type Survey } from "./survey.ts";
 
 interface Parts {
   readonly program: Program;
@@ -19,8 +20,7 @@ interface Parts {
 interface FailedSearch {
   /** The replica's log index at the start of the round. */
   readonly index: number;
-  /** Members that did not respond or are still starting. */
-  readonly unreachable: readonly string[];
+  readonly survey: Survey;
 }
 
 /** Decides whether this node may serve calls and reads, says why not, and waits until it may. */
@@ -182,7 +182,7 @@ export class Readiness {
     }
     if (this.hasMigrationFailed) return this.#migrationFailure;
     const noSource = this.#noSource;
-    if (!noSource || noSource.unreachable.length > 0) return undefined;
+    if (!noSource || noSource.survey.unreachable.length > 0) return undefined;
     return new ReplicationError("out-of-sync", this.#describeNoSource(noSource));
   }
 
@@ -192,14 +192,24 @@ export class Readiness {
     return !isTrusted && this.#failedSearch?.index === index ? this.#failedSearch : undefined;
   }
 
-  #describeNoSource({ unreachable }: FailedSearch): string {
+  #describeNoSource({ survey }: FailedSearch): string {
+    const { unreachable } = survey;
     const remedy =
       unreachable.length > 0
         ? `Start ${unreachable.join(" or ")}`
         : "Start the code that made those calls and stop it with stop()";
+    const newer = memberWithNewerState(survey, this.#parts.replica.intactIndex);
+    const repaired = newer
+      ? `${newer}, which has the newest state`
+      : "the node whose state you accept";
+    const crashed = this.#isOlder ? membersWithoutStop(survey) : [];
+    const risk =
+      crashed.length > 0
+        ? `. Clients may have seen those calls, because no stop() is recorded on ${crashed.join(" and ")}`
+        : "";
     return (
-      `${this.#distrust()}. No running replica has a state to copy. ${remedy}, ` +
-      "or call repair() on the node whose state you accept"
+      `${this.#distrust()}${risk}. No running replica has a state to copy. ${remedy}, ` +
+      `or call repair() on ${repaired}`
     );
   }
 
@@ -220,6 +230,12 @@ export class Readiness {
 
   #distrust(): string {
     const { replica, program } = this.#parts;
+    if (this.#isOlder) {
+      return (
+        `this node's code has version ${program.version}, and cannot replay the calls of version ` +
+        `${replica.version} after log index ${replica.intactIndex}`
+      );
+    }
     if (replica.divergence) return describeDivergence(replica.divergence, program);
     return `the last calls of version ${replica.version} were replayed by other code, unverified`;
   }

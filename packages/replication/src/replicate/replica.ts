@@ -6,6 +6,9 @@
  * a transfer replaces its state. The first checkpoint of a range is the only one that counts, so
  * its author is always in sync and can be the source of that transfer.
  *
+ * A call of another version is deferred until a checkpoint can confirm its effect, so that the state
+ * stays intact if none follows.
+ *
  * User code never affects the bookkeeping in `Progress`, which is therefore the same on all
  * replicas.
  */
@@ -64,6 +67,13 @@ interface Verification {
   divergence: Divergence | undefined;
 }
 
+/** A batch that counts as applied, with the values that its calls run with. */
+interface AcceptedBatch {
+  readonly batch: Batch;
+  readonly index: number;
+  readonly timeMs: number;
+}
+
 /** Receives a replica's events. Its methods are called during `apply` and must not throw. */
 export interface ReplicaObserver {
   /** The ID in this node's own batches. */
@@ -101,6 +111,8 @@ export class Replica implements StateMachine {
   #verification: Verification = { calls: [], divergence: undefined };
   /** Whether any unverified call is foreign. */
   #hasForeignCalls = false;
+  /** Foreign batches that follow the unverified calls, and have not run. */
+  #deferred: AcceptedBatch[] = [];
 
   constructor(program: Program, observer: ReplicaObserver) {
     this.#program = program;
@@ -137,6 +149,31 @@ export class Replica implements StateMachine {
    * by another version of the code count only once a checkpoint has confirmed them.
    */
   get isTrusted(): boolean {
+    return this.#isIntact && this.#deferred.length === 0;
+  }
+
+  /** The log index up to which this replica has had a trusted state. */
+  get intactIndex(): number {
+    const doubted = [
+      this.divergence,
+      this.#verification.calls.find((call) => call.isForeign),
+      this.#deferred[0],
+    ];
+    return Math.min(this.index, ...doubted.flatMap((call) => (call ? call.index - 1 : [])));
+  }
+
+  /** The callers of the deferred batches, if `state` is still the one at `intactIndex`. */
+  get deferredCallers(): string[] | undefined {
+    if (!this.#isIntact) return undefined;
+    return [...new Set(this.#deferred.map(({ batch }) => batch.caller))];
+  }
+
+  /** Whether the state would be trusted without the batches that were deferred up to `index`. */
+  isTrustedWithout(index: number): boolean {
+    return this.#isIntact && this.#deferred.every((deferred) => deferred.index <= index);
+  }
+
+  get #isIntact(): boolean {
     return this.version > 0 && !this.divergence && !this.#hasForeignCalls;
   }
 
@@ -146,7 +183,8 @@ export class Replica implements StateMachine {
   }
 
   get unverifiedCalls(): number {
-    return this.#verification.calls.length;
+    const deferred = this.#deferred.reduce((sum, { batch }) => sum + batch.calls.length, 0);
+    return this.#verification.calls.length + deferred;
   }
 
   lastSequenceOf(caller: string): number {
@@ -178,6 +216,13 @@ export class Replica implements StateMachine {
     return { state, results, changedBy };
   }
 
+  /** Runs deferred batches with this node's code, until `calls` unverified calls have run. */
+  runDeferred(calls: number = Infinity): void {
+    while (this.#deferred.length > 0 && this.#verification.calls.length < calls) {
+      this.#run(this.#deferred.shift()!, true);
+    }
+  }
+
   apply(entries: readonly Committed[]): Uint8Array[] {
     for (const { index, command } of entries) {
       this.#progress.index = index;
@@ -192,6 +237,7 @@ export class Replica implements StateMachine {
 
   /** Reads the live state, so it relies on the log to pause `apply` in the meantime. */
   async *snapshot(): AsyncIterable<Uint8Array> {
+    this.runDeferred();
     const header = [this.#progress, this.#verification];
     yield* encodeImage("snapshot", { header, state: this.#state });
   }
@@ -201,6 +247,7 @@ export class Replica implements StateMachine {
     const [progress, verification] = header as [Progress, Verification];
     this.#state = state;
     this.#progress = progress;
+    this.#deferred = [];
     this.#setVerification(verification);
     this.#observer.replaced();
     this.#observer.changed(progress.index, []);
@@ -219,15 +266,22 @@ export class Replica implements StateMachine {
     }
     progress.timeMs = Math.max(progress.timeMs, batch.timeMs);
 
-    const isOwn = caller === this.#observer.caller;
+    const accepted = { batch, index, timeMs: progress.timeMs };
     const isForeign = version !== this.#program.version;
+    if (!isForeign) this.#run(accepted, false);
+    else if (batch.calls.length > 0) this.#deferred.push(accepted);
+  }
+
+  #run({ batch, index, timeMs }: AcceptedBatch, isForeign: boolean): void {
+    const { caller, sequence } = batch;
+    const isOwn = caller === this.#observer.caller;
     this.#hasForeignCalls ||= isForeign;
     const seed = `${caller}/${sequence}`;
     const changedBy: string[] = [];
     const results = batch.calls.map(([name, args], position) => {
       const action = this.#program.actions.get(name);
       if (!action) this.#diverge({ kind: "unknown-action", action: name, index });
-      const context = createContext(progress.timeMs, seed, position);
+      const context = createContext(timeMs, seed, position);
       const result = runAction(this.#state, (view) => action?.call(context, view, ...args), isOwn);
       const { digest, effect } = result;
       this.#verification.calls.push({ action: name, index, digest, effect, isForeign });
@@ -241,6 +295,7 @@ export class Replica implements StateMachine {
 
   #verify({ from, digests, effects }: Checkpoint): void {
     if (from !== this.#progress.verified) return;
+    this.runDeferred(digests.length);
     this.#progress.verified += digests.length;
     const calls = this.#verification.calls.splice(0, digests.length);
     this.#setVerification(this.#verification);
@@ -299,6 +354,7 @@ export class Replica implements StateMachine {
     this.#progress.version = version;
     // The extra 1 invalidates any checkpoint that was computed from the replaced state.
     this.#progress.verified += this.unverifiedCalls + 1;
+    this.#deferred = [];
     this.#setVerification({ calls: [], divergence: undefined });
     this.#observer.replaced(id);
     this.#observer.changed(this.index, changedBy);

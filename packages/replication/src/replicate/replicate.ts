@@ -58,7 +58,9 @@ export async function replicateWith<State extends object, A extends Actions<Stat
   // A snapshot writes the whole state, so the next one waits until the log has grown by the size of
   // the last.
   const log = { snapshotAfterPercent: 100, ...memberOptions.log };
-  const node = new ReplicatedNode<State, A>({ program, timeoutMs, clock, random, fileSystem });
+  const { directory } = memberOptions;
+  const settings = { program, directory, timeoutMs, clock, random, fileSystem };
+  const node = new ReplicatedNode<State, A>(settings);
   return node.start((machine) =>
     startMember({ ...memberOptions, log }, { ...injected, consensus, machine }),
   );

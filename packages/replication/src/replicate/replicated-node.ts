@@ -3,6 +3,7 @@ import {
   createFile,
   emitWarning,
   type FileSystem,
+  FileSystemError,
   Listeners,
   pause,
   type Random,
@@ -26,10 +27,12 @@ import type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } fro
 import { requireOutsideAction, runQuery } from "./run-action.ts";
 import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
+import { type StopRecord, StopRecordFile } from "./stop-record.ts";
 import { Upkeep } from "./upkeep.ts";
 
 interface Settings {
   readonly program: Program;
+  readonly directory: string;
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly random: Random;
@@ -57,6 +60,7 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   readonly #caller: string;
   readonly #replica: Replica;
   readonly #readiness: Readiness;
+  readonly #stopFile: StopRecordFile;
   readonly #changeListeners = new Listeners<[StateChange]>();
   readonly #errorListeners = new Listeners<[ReplicationError]>();
   /** Actions for which a warning was emitted, so that a busy action warns only once. */
@@ -70,6 +74,7 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     const { program, clock, random } = settings;
     this.#settings = settings;
     this.#caller = randomName(random);
+    this.#stopFile = new StopRecordFile(settings.fileSystem, settings.directory);
     this.#replica = new Replica(program, {
       caller: this.#caller,
       applied: (sequence, results) => this.#running.calls.applied(sequence, results),
@@ -116,12 +121,15 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
       timeoutMs,
       replica: this.#replica,
     });
-    const sync = new StateSync({ ...shared, program, transport, sender });
-    const upkeep = new Upkeep({ ...shared, sync });
+    const stopFile = this.#stopFile;
+    const sync = new StateSync({ ...shared, program, transport, sender, stopFile });
+    const beforeServing = (): Promise<void> => stopFile.open(program.version);
+    const upkeep = new Upkeep({ ...shared, sync, beforeServing });
     this.#running = { member, calls, peers, sender, sync, upkeep };
     member.onError((error) => this.#failed(error));
     upkeep.run().catch((cause: unknown) => {
-      this.#failed(new ReplicationError("invariant-broken", String(cause), { cause }));
+      const code = cause instanceof FileSystemError ? "storage-failed" : "invariant-broken";
+      this.#failed(new ReplicationError(code, String(cause), { cause }));
     });
     this.#whenReadable(() => this.#warnAboutMissingKeys());
     // Nodes that were upgraded earlier reject calls until they know of this one.
@@ -275,8 +283,9 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     const readiness = this.#readiness;
     readiness.requireRunning();
     const { clock, timeoutMs } = this.#settings;
-    await readiness.until(() => readiness.isCaughtUp, clock.now() + timeoutMs);
-    if (readiness.isCaughtUp && (await this.#running.sync.imposeOwnState())) return;
+    const deadlineMs = clock.now() + timeoutMs;
+    await readiness.until(() => readiness.isCaughtUp, deadlineMs);
+    if (readiness.isCaughtUp && (await this.#running.sync.imposeOwnState(deadlineMs))) return;
     const message = `the state may or may not have been replaced: ${readiness.describe()}`;
     throw new ReplicationError("outcome-unknown", message);
   }
@@ -298,12 +307,22 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     const { member, calls, peers, sync, upkeep } = this.#running;
     this.#readiness.beginStop();
     await this.#drain();
+    const record = this.#stopRecord();
     this.#readiness.stop();
     await upkeep.snapshot();
+    if (record) await this.#stopFile.write(record);
     sync.stop();
     peers.stop();
     await member.stop();
     await calls.drained;
+  }
+
+  /** Returns undefined if the node has failed, or an earlier run may have served later entries. */
+  #stopRecord(): StopRecord | undefined {
+    const { isCaughtUp, isStopped } = this.#readiness;
+    const { version, index } = this.#replica;
+    if (!isCaughtUp || isStopped || version !== this.#settings.program.version) return undefined;
+    return { stateVersion: version, caller: this.#caller, index };
   }
 
   async #drain(): Promise<void> {

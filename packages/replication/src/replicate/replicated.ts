@@ -86,7 +86,10 @@ export interface Replicated<State, A> extends AsyncDisposable {
    * error that asks for it; replicas otherwise repair each other. If `this.now` is in the future
    * and all members are running, it also sets that back.
    *
-   * @throws {ReplicationError} `outcome-unknown`.
+   * If another replica is in sync and this one is not, this one first receives that state.
+   *
+   * @throws {ReplicationError} `out-of-sync` if another running member has a newer state. The
+   * message names that member, and nothing was changed. `outcome-unknown`.
    */
   repair(): Promise<void>;
   /** Uses new certificates for future connections. */

@@ -5,6 +5,7 @@
 import { type Clock, emitWarning, pause } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
+import { parseObject } from "../member/member-protocol.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { Program } from "./definition.ts";
 import { migrate, type VersionedState } from "./migration.ts";
@@ -12,6 +13,13 @@ import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
 import type { StateSender, StateToSend } from "./state-sender.ts";
+import type { StopRecordFile } from "./stop-record.ts";
+import {
+  membersWithAllServedCalls,
+  memberWithNewerState,
+  type ReplicaReport,
+  type Survey,
+} from "./survey.ts";
 
 interface Parts {
   readonly program: Program;
@@ -21,9 +29,13 @@ interface Parts {
   readonly clock: Clock;
   readonly peers: Peers;
   readonly sender: StateSender;
+  readonly stopFile: StopRecordFile;
 }
 
-/** The request is 1 to hold batches afterwards, else 0. The response is a `SOURCE`. */
+/**
+ * The request is 1 to hold batches afterwards, else 0. The response is a `SOURCE`, followed by a
+ * `ReplicaReport` as JSON.
+ */
 const REPAIR_PROTOCOL = "quorate.replicate/repair";
 const SOURCE = { untrusted: 0, trusted: 1, starting: 2 };
 const REQUEST_TIMEOUT_MS = 1_000;
@@ -47,7 +59,7 @@ export class StateSync {
     this.#parts = parts;
     this.#replica = log.machine;
     this.stop = transport.onRequest(REPAIR_PROTOCOL, (_from, [hold]) =>
-      Uint8Array.of(this.#serve(hold === 1)),
+      Buffer.concat([Uint8Array.of(this.#serve(hold === 1)), this.#encodeReport()]),
     );
   }
 
@@ -84,12 +96,27 @@ export class StateSync {
   /**
    * Installs this replica's state on all replicas, whether or not it is trusted, and corrects a
    * time in the log that lies in the future.
+   *
+   * @throws {ReplicationError} `out-of-sync` if another member has a newer state.
    */
-  async imposeOwnState(): Promise<boolean> {
-    const { sender, peers } = this.#parts;
+  async imposeOwnState(deadlineMs: number): Promise<boolean> {
+    const { sender, peers, readiness } = this.#parts;
+    const replica = this.#replica;
     await peers.poll();
+    const survey = replica.isTrusted ? undefined : await this.#findSource(false);
+    // Without a survey, a trusted member is sending its state.
+    if (!survey) await readiness.until(() => replica.isTrusted, deadlineMs);
+    const newer = survey && !replica.isTrusted && memberWithNewerState(survey, replica.intactIndex);
+    if (newer) {
+      throw new ReplicationError(
+        "out-of-sync",
+        `repair() would lose calls, because ${newer} has a newer state than this node, whose own ` +
+          `is intact up to log index ${replica.intactIndex}; call repair() on ${newer} instead`,
+      );
+    }
     const outcome = await sender.send(() => {
-      if (this.#replica.version === 0) return undefined;
+      if (replica.version === 0 || (!survey && !replica.isTrusted)) return undefined;
+      replica.runDeferred();
       const resetsTime = peers.logLeadMs > 0 && peers.areAllClocksKnown;
       return { ...this.#own(false), ...(resetsTime && { timeMs: peers.timeMs }) };
     });
@@ -122,10 +149,13 @@ export class StateSync {
     return { state: this.#replica.state, version: this.#replica.version, hold };
   }
 
-  #migrated(): StateToSend | undefined {
+  /** @param discardedIndex The log index up to which deferred calls are left out. */
+  #migrated(discardedIndex: number = 0): StateToSend | undefined {
     const { program, readiness } = this.#parts;
-    const { isTrusted, state, version } = this.#replica;
-    if (!isTrusted || version >= program.version) return undefined;
+    const { state, version } = this.#replica;
+    if (!this.#replica.isTrustedWithout(discardedIndex) || version >= program.version) {
+      return undefined;
+    }
     try {
       return migrate(program, { state, version });
     } catch (error) {
@@ -136,20 +166,45 @@ export class StateSync {
   }
 
   async #requestRepair(hold: boolean): Promise<void> {
-    const { log, transport, readiness } = this.#parts;
+    const { log, readiness, sender } = this.#parts;
     const { index } = this.#replica;
+    const survey = await this.#findSource(hold);
+    const migrators = survey ? membersWithAllServedCalls(survey) : [];
+    readiness.searchedForSource(survey && migrators.length === 0 ? { index, survey } : undefined);
+    if (migrators.includes(log.status().nodeId)) await sender.send(() => this.#migrated(index));
+  }
+
+  /** Asks the members for their state. Resolves to undefined if one of them will send it. */
+  async #findSource(hold: boolean): Promise<Survey | undefined> {
+    const { log, transport } = this.#parts;
     const { voters, learners } = log.status();
     const unreachable: string[] = [];
+    const reports = new Map<string, ReplicaReport | undefined>();
     for (const node of [...voters, ...learners]) {
       const response = await transport
         .request(node, REPAIR_PROTOCOL, Uint8Array.of(Number(hold)), {
           timeoutMs: REQUEST_TIMEOUT_MS,
         })
         .catch(() => undefined);
-      if (response?.[0] === SOURCE.trusted) return readiness.searchedForSource(undefined);
+      if (response?.[0] === SOURCE.trusted) return undefined;
       if (response?.[0] !== SOURCE.untrusted) unreachable.push(node);
+      reports.set(
+        node,
+        response && (parseObject(response.subarray(1)) as ReplicaReport | undefined),
+      );
     }
-    readiness.searchedForSource({ index, unreachable });
+    return { unreachable, reports };
+  }
+
+  #encodeReport(): Uint8Array {
+    const { intactIndex, deferredCallers, version } = this.#replica;
+    const { record } = this.#parts.stopFile;
+    const report: ReplicaReport = {
+      intactIndex,
+      deferredCallers,
+      stop: record?.stateVersion === version ? record : undefined,
+    };
+    return Buffer.from(JSON.stringify(report));
   }
 
   #serve(hold: boolean): number {

@@ -12,6 +12,8 @@ interface Parts {
   readonly readiness: Readiness;
   readonly peers: Peers;
   readonly sync: StateSync;
+  /** Called once the log has caught up. The node serves when it has resolved. */
+  readonly beforeServing: () => Promise<void>;
   readonly clock: Clock;
 }
 
@@ -81,9 +83,13 @@ export class Upkeep {
   }
 
   async #catchUp(): Promise<void> {
-    const { log, peers, readiness } = this.#parts;
+    const { log, peers, readiness, beforeServing } = this.#parts;
     await peers.poll();
-    if (peers.areKnown) await log.read(() => readiness.caughtUp(), { timeoutMs: LOG_TIMEOUT_MS });
+    if (!peers.areKnown) return;
+    await log.read(() => {}, { timeoutMs: LOG_TIMEOUT_MS });
+    if (readiness.isStopped) return;
+    await beforeServing();
+    readiness.caughtUp();
   }
 
   async #step(): Promise<void> {

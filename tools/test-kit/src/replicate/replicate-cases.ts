@@ -5,6 +5,7 @@ import { backupCases } from "./backup-cases.ts";
 import { clockCases } from "./clock-cases.ts";
 import { deploymentCases } from "./deployment-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
+import { restartCases } from "./restart-cases.ts";
 
 /** Declares the tests of `replicate()` on one algorithm. */
 export function replicateCases(consensus: Consensus): void {
@@ -19,6 +20,9 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("rolling deployments", () => {
     deploymentCases(consensus);
+  });
+  describe("a new version after all nodes have stopped", () => {
+    restartCases(consensus);
   });
   describe("clocks", () => {
     clockCases(consensus);

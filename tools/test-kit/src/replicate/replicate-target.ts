@@ -199,7 +199,9 @@ class ReplicateRun implements SwarmRun<Instance> {
   }
 
   get #areAllServing(): boolean {
-    const serving = this.#context.running().filter(({ instance }) => instance!.node.status().isReady);
+    const serving = this.#context
+      .running()
+      .filter(({ instance }) => instance!.node.status().isReady);
     return serving.length === this.#context.nodes.length && this.#acknowledged.size > 0;
   }
 

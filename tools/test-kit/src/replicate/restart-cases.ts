@@ -1,0 +1,85 @@
+import type { Consensus } from "@quorate/replication/member";
+import { expect, test } from "vitest";
+import { A, createLab, type Node, type Options, second, soupOf } from "./lab.ts";
+
+const stockOf = (state: { stock: { soup: number } }): number => state.stock.soup;
+
+export function restartCases(consensus: Consensus): void {
+  /**
+   * Stops the followers one after the other, with one sale before each stop. A third sale then
+   * reaches only the leader's log.
+   */
+  async function leaveCallBehind() {
+    const lab = createLab(consensus);
+    const { done, clock } = lab;
+    const nodes = await lab.startAll();
+    const leader = nodes.find((node) => node.status().isLeader)!;
+    const [early, late] = nodes.filter((node) => node !== leader) as [Node, Node];
+    for (const follower of [early, late]) {
+      await done(leader.actions.buy(1));
+      await clock.advance(1_000);
+      await done(follower.stop());
+    }
+    const outcome = leader.actions.buy(1).catch((error) => error.code);
+    await clock.advance(50);
+    /** Starts the former leader first, so that its last entry is committed. */
+    const upgradeMajority = async (code: Options = second): Promise<[Node, Node]> => {
+      const started: [Node, Node] = [
+        await lab.start(leader.address, code),
+        await lab.start(early.address, code),
+      ];
+      await clock.advance(10_000);
+      return started;
+    };
+    return { ...lab, leader, late, outcome, upgradeMajority };
+  }
+
+  test("a call that no node applied before stop() does not block a new version", async () => {
+    const { late, outcome, upgradeMajority, start, done, errors } = await leaveCallBehind();
+    const majority = await upgradeMajority();
+    expect(await outcome).toBe("outcome-unknown");
+    expect(majority[0].explain()[0]).toContain(`Start ${late.address}`);
+    const nodes = [...majority, await start(late.address, second)];
+    expect(await done(Promise.all(nodes.map((node) => node.read(stockOf))))).toEqual([8, 8, 8]);
+    expect(errors).toEqual([]);
+  });
+
+  test("a migration that fails after such a stop leaves every call to the old version", async () => {
+    const { late, upgradeMajority, start, startAll, done } = await leaveCallBehind();
+    const broken = { ...second, migrate: undefined };
+    const [newest] = await upgradeMajority(broken);
+    await start(late.address, broken);
+    await expect(done(newest.ready())).rejects.toThrow("the migrate option is missing");
+    const nodes = await startAll();
+    expect(await done(Promise.all(nodes.map((node) => node.read(soupOf))))).toEqual([7, 7, 7]);
+  });
+
+  test("after a crash, the error names the crashed node, and repair() accepts only the newest state", async () => {
+    const { leader, late, upgradeMajority, start, kill, done, clock } = await leaveCallBehind();
+    await kill(leader.address);
+    const [newest, stale] = await upgradeMajority();
+    await start(late.address, second);
+    await clock.advance(5_000);
+    const advice = `call repair() on ${newest.address}`;
+    const error = await done(stale.read(stockOf).catch((reason) => reason));
+    expect(error.code).toBe("out-of-sync");
+    expect(error.message).toContain("version 2, and cannot replay the calls of version 1");
+    expect(error.message).toContain(`no stop() is recorded on ${newest.address}.`);
+    expect(error.message).toContain(advice);
+
+    const rejection = { code: "out-of-sync", message: expect.stringContaining(advice) };
+    await expect(done(stale.repair())).rejects.toMatchObject(rejection);
+    await done(newest.repair());
+    await clock.advance(1_000);
+    expect(await done(stale.read(stockOf))).toBe(8);
+  });
+
+  test("an earlier stop() does not let a new version discard a call that preceded a crash", async () => {
+    const { start, kill, done } = createLab(consensus, { peers: [] });
+    await done((await start(A)).ready());
+    expect(await done((await start(A)).actions.buy(1))).toBe(9);
+    await kill(A);
+    await expect(done((await start(A, second)).ready())).rejects.toThrow("no stop() is recorded");
+    expect(await done((await start(A)).read(soupOf))).toBe(9);
+  });
+}
