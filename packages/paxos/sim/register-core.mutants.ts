@@ -23,10 +23,33 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "new members need not accept during a change of members",
-      firstSeed: 48,
       file: `${REGISTER}/core/config-quorums.ts`,
       original: "isOld(set) && isNew(set)",
       planted: "isOld(set) && (isNew(set) || true)",
+    },
+    {
+      bug: "a key's acceptor replies before its state is durable",
+      file: `${REGISTER}/core/register-acceptor.ts`,
+      original: "if (isDurable) this.#parts.reply(to, reply);",
+      planted: "if (isDurable || writtenIn) this.#parts.reply(to, reply);",
+    },
+    {
+      bug: "a collected key's promise is lost in a restart",
+      file: `${REGISTER}/core/register-acceptor.ts`,
+      original: 'if (forgotten.raise(ballot)) persistence.record({ kind: "forgotten", ballot });',
+      planted: "forgotten.raise(ballot);",
+    },
+    {
+      bug: "a proposer builds on the last promise's value, not that of the highest ballot",
+      file: `${REGISTER}/core/key-proposer.ts`,
+      original: "this.#propose(phase.promises, phase.forgotten,",
+      planted: "this.#propose({ ballot, highest: accepted }, phase.forgotten,",
+    },
+    {
+      bug: "a proposer uses its promised ballot twice",
+      file: `${REGISTER}/core/key-proposer.ts`,
+      original: "this.#keep({ promised: next.ballot, accepted: proposal });",
+      planted: "this.#keep({ promised: proposal.ballot, accepted: proposal });",
     },
     {
       bug: "a request is never retransmitted",

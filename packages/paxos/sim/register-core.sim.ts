@@ -23,9 +23,9 @@ import {
   type Envelope,
   put,
   read,
-  RegisterCluster,
 } from "../test/register-cluster.ts";
 import { RegisterChange } from "./register-change.ts";
+import { CheckedRegisterCluster } from "./register-core-safety.ts";
 
 const STEPS = 1_000;
 const KEYS = 2;
@@ -52,11 +52,11 @@ const COVERAGE = [
  * Simulates the register's cores without the driver, the disk format or a transport. Clients use
  * all nodes concurrently, the members change, and the scheduler reorders, drops and crashes at
  * random. Each key's history must be linearizable, and every operation must finish despite lost
- * messages.
+ * messages. `CheckedRegisterCluster` checks the conditions of the proof at every step.
  */
 class RegisterCoreRun {
   readonly #random: Random;
-  readonly #cluster: RegisterCluster;
+  readonly #cluster: CheckedRegisterCluster;
   readonly #history = new History<KeyValueInput, KeyValueOutput>();
   readonly #handles = new Map<Operation, OperationHandle>();
   readonly #submitted = new Map<
@@ -90,7 +90,7 @@ class RegisterCoreRun {
     const first = this.#changes > 0 ? nodes.slice(0, integerBetween(random, 1, size)) : nodes;
     const collectAfterMs = pick(random, [50, 1_000_000]);
     const options = { collectAfterMs, timeoutMs: 300 };
-    this.#cluster = new RegisterCluster(nodes, options, String(seed), first);
+    this.#cluster = new CheckedRegisterCluster(nodes, options, String(seed), first);
     this.#lossProbability = pick(random, [0, 0.05, 0.3]);
     this.#maxOvertaken = pick(random, [0, 8, 40]);
     this.#crashes = pick(random, this.#changes > 0 ? [0, 0.3] : [0, 1, 4]);

@@ -8,7 +8,6 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a ballot is used again after a restart",
-      firstSeed: 55,
       file: `${CORE}/identity.ts`,
       original: "incarnation: last.incarnation + 1",
       planted: "incarnation: last.incarnation",
@@ -28,7 +27,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a promise for an earlier ballot counts for the current one",
-      firstSeed: 55,
       file: `${CORE}/promise-count.ts`,
       original: "if (!isSameBallot(ballot, this.ballot)) return false;",
       planted: "",
@@ -75,18 +73,15 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/acceptor-state.ts`,
       original: "{ promised: proposal.ballot, accepted: proposal }",
       planted: "{ promised: state.promised, accepted: proposal }",
-      firstSeed: 3004,
     },
     {
       bug: "an acceptor accepts below its promise",
-      firstSeed: 89,
       file: `${CORE}/acceptor-state.ts`,
       original: "if (compareBallots(proposal.ballot, state.promised) < 0) return undefined;",
       planted: "",
     },
     {
       bug: "an acceptor promises below its promise",
-      firstSeed: 27,
       file: `${CORE}/acceptor-state.ts`,
       original: "if (order < 0) return undefined;",
       planted: "",
@@ -124,7 +119,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "half of the weight is a quorum",
-      firstSeed: 45,
       file: `${CORE}/quorum/weighted-quorums.ts`,
       original: "2 * weightOf(set, byNode) > total",
       planted: "2 * weightOf(set, byNode) >= total",

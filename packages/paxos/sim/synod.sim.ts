@@ -7,9 +7,9 @@ import {
   type TargetResult,
   Trace,
 } from "@quorate/simulation";
-import { type Envelope, SynodCluster } from "../test/synod-cluster.ts";
+import type { Envelope } from "../test/synod-cluster.ts";
 import { type DrawnQuorums, drawQuorums } from "./drawn-quorums.ts";
-import { SynodSafety } from "./synod-safety.ts";
+import { ObservedSynodCluster, SynodSafety } from "./synod-safety.ts";
 import { SynodSchedule } from "./synod-schedule.ts";
 
 const STEPS = 400;
@@ -37,7 +37,7 @@ class SynodRun {
   readonly #mode: TargetOptions["mode"];
   readonly #coverage = Object.fromEntries(COVERAGE.map((name) => [name, 0]));
   readonly #drawn: DrawnQuorums;
-  readonly #cluster: SynodCluster;
+  readonly #cluster: ObservedSynodCluster;
   readonly #safety: SynodSafety;
   readonly #schedule: SynodSchedule;
   readonly #trace: Trace;
@@ -51,9 +51,9 @@ class SynodRun {
     const random = seededRandom(seed).fork("synod");
     this.#drawn = drawQuorums(random);
     const { quorums } = this.#drawn;
-    this.#cluster = new SynodCluster(quorums, String(seed));
+    this.#cluster = new ObservedSynodCluster(quorums, String(seed));
     this.#cluster.disksAreFast = false;
-    this.#safety = new SynodSafety(this.#cluster, this.#drawn.isPhase2Quorum);
+    this.#safety = new SynodSafety(this.#cluster, this.#drawn);
     this.#trace = new Trace(() => this.#steps);
     this.#lost = mode === "safety" ? new Set() : this.#drawLost(shuffled(random, quorums.nodes));
     this.#cutLinks = new Set(

@@ -2,7 +2,7 @@ import { seededRandom } from "@quorate/runtime";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { drawQuorums } from "../sim/drawn-quorums.ts";
-import { SynodSafety } from "../sim/synod-safety.ts";
+import { ObservedSynodCluster, SynodSafety } from "../sim/synod-safety.ts";
 import target from "../sim/synod.sim.ts";
 import {
   type AcceptorState,
@@ -290,9 +290,9 @@ describe("Paxos Made Simple, §2.1, in any order of messages, writes, losses and
     fc.assert(
       fc.property(fc.integer(), someSteps, (seed, steps) => {
         const drawn = drawQuorums(seededRandom(seed));
-        const cluster = new SynodCluster(drawn.quorums, String(seed));
+        const cluster = new ObservedSynodCluster(drawn.quorums, String(seed));
         cluster.disksAreFast = false;
-        const safety = new SynodSafety(cluster, drawn.isPhase2Quorum);
+        const safety = new SynodSafety(cluster, drawn);
         runSteps(cluster, safety, steps);
         cluster.disksAreFast = true;
         for (const id of cluster.nodes) cluster.completeWrites(id);
@@ -317,8 +317,11 @@ describe("Paxos Made Simple, §2.1, in any order of messages, writes, losses and
     let ballots = 0;
     fc.assert(
       fc.property(fc.integer(), someSteps, (seed, steps) => {
-        const cluster = new SynodCluster(THREE, String(seed));
-        const safety = new SynodSafety(cluster, ({ size }) => size >= 2);
+        const cluster = new ObservedSynodCluster(THREE, String(seed));
+        const safety = new SynodSafety(cluster, {
+          isPhase1Quorum: ({ size }) => size >= 2,
+          isPhase2Quorum: ({ size }) => size >= 2,
+        });
         const all = rememberAll(cluster);
         runSteps(
           cluster,
