@@ -85,6 +85,8 @@ const HOUR_MS = 3_600_000;
 const MAX_TIME_ERROR_MS = 15_000;
 /** A node that has not stopped within this time is killed. */
 const STOP_GRACE_MS = 5_000;
+/** Time for which the core alone tries to complete a node's first start. */
+const FIRST_START_MS = 20_000;
 
 class ReplicateRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
@@ -110,6 +112,9 @@ class ReplicateRun implements SwarmRun<Instance> {
   #lastId = 0;
   #isDeployed = false;
   #agreedSinceMs: number | undefined;
+  /** The nodes that have had a state at some point. */
+  readonly #initialized = new Set<string>();
+  #healedAtMs: number | undefined;
 
   constructor(context: SwarmContext<Instance>, consensus: Consensus) {
     this.#context = context;
@@ -263,6 +268,9 @@ class ReplicateRun implements SwarmRun<Instance> {
   }
 
   check(): void {
+    for (const { name, instance } of this.#context.running()) {
+      if (instance!.node.status().version > 0) this.#initialized.add(name);
+    }
     if (this.#version === 1) return;
     for (const { name, instance } of this.#context.running()) {
       const { node, version, hasRunMigration } = instance!;
@@ -282,6 +290,7 @@ class ReplicateRun implements SwarmRun<Instance> {
 
   /** Whether all replicas have been ready and equal for longer than a checkpoint takes. */
   isSettled(core: readonly SimulatedNode<Instance>[]): boolean {
+    this.#completeFirstStart(core);
     const states = this.#inReach(core).map(({ instance }) =>
       instance?.isDeployed === this.#isDeployed &&
       instance.node.health().isCaughtUp &&
@@ -313,6 +322,16 @@ class ReplicateRun implements SwarmRun<Instance> {
     }
     if (migrations !== this.#version - 1) throw new Error(`${migrations} migrations have run`);
     this.#context.cover("migrations", migrations);
+  }
+
+  /** A node's first start may need all its peers, so they are healed if it cannot do without. */
+  #completeFirstStart(core: readonly SimulatedNode<Instance>[]): void {
+    const { world, nemesis, nodes } = this.#context;
+    this.#healedAtMs ??= world.clock.now();
+    if (world.clock.now() - this.#healedAtMs < FIRST_START_MS) return;
+    if (core.every(({ name }) => this.#initialized.has(name))) return;
+    world.network.heal();
+    nemesis.heal(nodes);
   }
 
   /** A leader outside the core may keep its majority while a core node cannot reach it. */
