@@ -98,7 +98,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   readonly #usesBackups: boolean;
   /** Whether the operator stops all nodes before starting the new version. */
   readonly #stopsAll: boolean;
-  /** The nodes whose last run of the first version was caught up, and ended with `stop()`. */
+  /** The nodes whose last run of the first version has served, and ended with `stop()`. */
   readonly #stoppedCleanly = new Set<string>();
   /** Whether each restore with a known outcome succeeded, by path. */
   readonly #restores = new Map<string, boolean>();
@@ -114,14 +114,16 @@ class ReplicateRun implements SwarmRun<Instance> {
   #agreedSinceMs: number | undefined;
   /** The nodes that have had a state at some point. */
   readonly #initialized = new Set<string>();
+  readonly #haveServed = new Set<Instance>();
   #healedAtMs: number | undefined;
 
   constructor(context: SwarmContext<Instance>, consensus: Consensus) {
     this.#context = context;
     this.#consensus = consensus;
     const { random, swarm } = context;
-    this.#deployment = pick(random, ["none", "action", "version"] as const);
-    this.#stopsAll = this.#deployment === "version" && random.fork("stops-all").next() < 0.6;
+    const deployment = pick(random, ["none", "action", "version"] as const);
+    this.#stopsAll = deployment !== "action" && random.fork("stops-all").next() < 0.4;
+    this.#deployment = this.#stopsAll ? "version" : deployment;
     const noiseRate = this.#deployment === "action" ? 0 : pick(random, [0, 0, 0.01, 0.05]);
     this.#noiseRate = this.#stopsAll ? 0 : noiseRate;
     this.#wrongClock =
@@ -216,30 +218,35 @@ class ReplicateRun implements SwarmRun<Instance> {
    */
   async #stopAll(): Promise<void> {
     const { world, random, nodes } = this.#context;
-    const spreadMs = pick(random, [5, 300, 300, 1_000]);
+    const spreadMs = pick(random, [5, 300, 1_000]);
     const leader = this.leader();
-    const killed = random.next() < 0.3 ? leader : undefined;
+    const killed = random.next() < 0.2 ? leader : undefined;
     const last = random.next() < 0.8 ? leader : undefined;
-    const stop = async (simulated: SimulatedNode<Instance>): Promise<void> => {
-      await world.sleep(spreadMs * (simulated.name === last ? 1.5 : random.next()));
+    const stop = async (simulated: SimulatedNode<Instance>, delayMs: number): Promise<void> => {
+      await world.sleep(delayMs);
       const { name, state, instance } = simulated;
       if (state !== "running") return;
       if (name === killed) return simulated.kill();
-      const { isCaughtUp } = instance!.node.health();
+      const hasServed = this.#haveServed.has(instance!);
       await instance!.node.stop();
-      if (isCaughtUp && simulated.instance === instance) this.#stoppedCleanly.add(name);
+      if (hasServed && simulated.instance === instance) this.#stoppedCleanly.add(name);
     };
     // The `stop()` of a node that crashes never settles.
-    await Promise.race([Promise.allSettled(nodes.map(stop)), world.sleep(STOP_GRACE_MS)]);
+    const waitFor = (stops: Promise<void>[]): Promise<unknown> =>
+      Promise.race([Promise.allSettled(stops), world.sleep(STOP_GRACE_MS)]);
+    const others = nodes.filter(({ name }) => name !== last);
+    await waitFor(others.map((one) => stop(one, spreadMs * random.next())));
+    const rest = nodes.filter(({ name }) => name === last);
+    await waitFor(rest.map((one) => stop(one, 200 * random.next())));
     if (this.#haveAllStoppedCleanly) this.#context.cover("stops of all nodes");
     this.#isDeployed = true;
     for (const { instance, name } of this.#context.running()) {
       const replace = (): void => this.#context.replace(name, (now) => now === instance);
-      world.clock.setTimer(name === last ? 0 : 2_000 * random.next(), replace);
+      world.clock.setTimer(name === last ? 0 : 4_000 * random.next(), replace);
     }
     const down = nodes.find(({ name }) => name === killed);
     if (down) this.#context.nemesis.boot(down);
-    await world.sleep(2_000);
+    await world.sleep(4_000);
   }
 
   get #haveAllStoppedCleanly(): boolean {
@@ -269,7 +276,9 @@ class ReplicateRun implements SwarmRun<Instance> {
 
   check(): void {
     for (const { name, instance } of this.#context.running()) {
-      if (instance!.node.status().version > 0) this.#initialized.add(name);
+      const { version, isReady } = instance!.node.status();
+      if (version > 0) this.#initialized.add(name);
+      if (isReady) this.#haveServed.add(instance!);
     }
     if (this.#version === 1) return;
     for (const { name, instance } of this.#context.running()) {
