@@ -2,7 +2,7 @@ import type { MutantsOfTarget } from "@quorate/sim";
 
 const mutants: MutantsOfTarget = {
   target: "paxos-replicate",
-  maxSeeds: 40,
+  maxSeeds: 120,
   mutants: [
     {
       bug: "replicate() leaves its sequence numbers out of a snapshot",

@@ -4,7 +4,7 @@ const REPLICA = "packages/replication/src/replicate/replica.ts";
 
 const mutants: MutantsOfTarget = {
   target: "raft-replicate",
-  maxSeeds: 40,
+  maxSeeds: 120,
   mutants: [
     {
       bug: "replicate() applies a retried batch again",

@@ -1,6 +1,8 @@
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import * as paxos from "@quorate/paxos";
 import * as raft from "@quorate/raft";
+import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import { releases, storedData } from "./releases.ts";
 
@@ -43,6 +45,35 @@ describe.each(releases("replicate-backup"))("a backup written on Raft by $releas
     await expect(used.restore(path)).rejects.toMatchObject({ code: "not-empty" });
     for (const node of [fresh, used]) {
       expect(await node.read((state) => state)).toEqual({ value: VALUE });
+    }
+  });
+});
+
+describe.each(releases("stopped-replicate"))("nodes that $release stopped", (recording) => {
+  it("start with a new version, which leaves out the call that none has applied", async () => {
+    const stored = await storedData(recording);
+    const network = createMemoryNetwork();
+    const peers = ["a:1", "b:1", "c:1"];
+    const last = await readFile(join(stored, "last.txt"), "utf8");
+    const others = peers.filter((peer) => peer !== last);
+    const code = {
+      version: 2,
+      state: { ids: new Set() },
+      actions: {},
+      migrate: ({ ids }) => ({ ids: new Set(ids) }),
+    };
+    const start = (listen: string) =>
+      raft.replicate(
+        { ...code, directory: join(stored, listen[0]), listen, peers },
+        { createTransport: (address) => network.transport(address) },
+      );
+    // Of these two, only the node with the last call can be elected.
+    await using first = await start(last);
+    await using second = await start(others[0]);
+    await new Promise((resolve) => first.onLeader((leader) => leader && resolve(leader)));
+    await using third = await start(others[1]);
+    for (const node of [first, second, third]) {
+      expect(await node.read((state) => [...state.ids])).toEqual([1, 2]);
     }
   });
 });
