@@ -4,7 +4,7 @@ const REPLICA = "packages/replication/src/replicate/replica.ts";
 
 const mutants: MutantsOfTarget = {
   target: "raft-replicate",
-  maxSeeds: 40,
+  maxSeeds: 120,
   mutants: [
     {
       bug: "replicate() applies a retried batch again",
@@ -35,6 +35,19 @@ const mutants: MutantsOfTarget = {
       file: REPLICA,
       original: "const isForeign = version !== this.#program.version;",
       planted: "const isForeign = false;",
+    },
+    {
+      bug: "replicate() gives up its state for a call that a stop of all nodes left in the log",
+      file: REPLICA,
+      original: "if (!isForeign) this.#run(accepted, false);",
+      planted: "if (batch.calls) this.#run(accepted, isForeign);",
+    },
+    {
+      bug: "replicate() discards the last calls of an old version after a crash",
+      file: "packages/replication/src/replicate/survey.ts",
+      original: "if (unreachable.length > 0 || stops.length < reports.size) return [];",
+      planted:
+        "if (stops) return [...reports.keys()].filter((member) => unreachable.length === 0 && reports.get(member)?.deferredCallers);",
     },
     {
       bug: "replicate() keeps the changes of an action that threw",
