@@ -34,8 +34,8 @@ import { messageOf, Validator } from "@quorate/runtime/options";
  * - `too-large`: the arguments exceed `log.maxCommandBytes`. The call was not applied.
  * - `overloaded`: 100,000 calls or about 64 MiB of arguments are pending on this node. The call was
  *   not applied.
- * - `out-of-sync`: this replica's state differs from that of the others, or no running replica has
- *   a trusted state.
+ * - `out-of-sync`: this replica's state differs from that of the others, no running replica has a
+ *   trusted state, or `repair()` was called on a replica with an older state than another's.
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.
  * - `not-empty`: a backup cannot be restored into a cluster that has been used.
  */
