@@ -9,6 +9,8 @@ import type { ClusterLink } from "./request-change.ts";
 import type { UnlistedMembers } from "./unlisted-members.ts";
 
 const POLL_INTERVAL_MS = 200;
+/** Time for a member outside `peers` to connect. TCP transports redial about every 200 ms. */
+const LISTEN_MS = 250;
 /** A wait of this length is reported once, as a process warning. */
 const WARN_AFTER_MS = 15_000;
 
@@ -102,6 +104,7 @@ export async function createOrJoin(
   const others = settings.peers.filter((peer) => peer !== settings.address);
   const views = new Map<string, ClusterView>();
   let warnAtMs = clock.now() + WARN_AFTER_MS;
+  const createAtMs = clock.now() + (others.length > 0 ? LISTEN_MS : 0);
   let newPeer = new AbortController();
   // Empty nodes announce themselves, so the last one to start need not be running at the next poll.
   const unsubscribe = announcements.add((peer, view) => {
@@ -114,6 +117,7 @@ export async function createOrJoin(
     contacts.dial(others);
     for (let isFirstPoll = true; ; isFirstPoll = false) {
       newPeer = new AbortController();
+      const earlyMs = createAtMs - clock.now();
       const survey = await contacts.survey(others);
       for (const [peer, view] of survey.views) views.set(peer, view);
       const outside = findData(views).size > 0 ? undefined : await followUnlisted(unlisted, views);
@@ -126,6 +130,10 @@ export async function createOrJoin(
       if (typeof decision !== "string")
         requireThat(!(decision.isMistake && isFirstPoll), decision.wait);
       sendView(survey.views.keys());
+      if (decision === "create" && earlyMs > 0) {
+        await pause(clock, Math.max(0, createAtMs - clock.now()), [signal]);
+        continue;
+      }
       if (typeof decision === "string") return decision;
       const reason = `${settings.address} has no data, and ${decision.wait}`;
       onWait(reason);
