@@ -1,4 +1,5 @@
-import { createEntry } from "@quorate/replication/driver";
+import { createEntry, nextEra } from "@quorate/replication/driver";
+import { seededRandom } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
 import { compareBallots } from "../src/index.ts";
 import { type LogMessage } from "../src/log/index.ts";
@@ -522,6 +523,23 @@ describe("a stable leader", () => {
     cluster.act("n1", (core) => core.receive("n2", { type: "chosen", decided }));
     expect(cluster.appliedBy("n1")).toEqual(["chosen"]);
     expect(cluster.disk("n1").accepted.get(slot)).toEqual({ slot, ballot: own, entry });
+  });
+
+  it("takes a recovered cluster's snapshot only once it has that era and its voters", () => {
+    const cluster = new LogCoreCluster(2, {}, "test", 1);
+    const ballot = { round: nextEra(1, seededRandom("era")), node: "n1", incarnation: 1 };
+    const configurations = [{ index: 3, voters: [{ node: "n1", birth: 1 }] }];
+    const deliver = (message: LogMessage): void =>
+      cluster.deliver({ from: "n1", to: "n2", message });
+    const wants = (): boolean =>
+      cluster.core("n2").wantsSnapshot(ballot.round, { index: 20, term: ballot.round });
+    deliver({ type: "configurations", upTo: 20, configurations });
+    expect(wants()).toBe(false);
+    deliver({ type: "heartbeat", ballot, decided: 20, readRound: 0 });
+    expect(wants()).toBe(false);
+    deliver({ type: "configurations", upTo: 20, configurations });
+    expect(wants()).toBe(true);
+    expect(configurationsOf(cluster, "n2")).toEqual([["n1"]]);
   });
 
   it("announces decided slots immediately, even with nothing else to send", () => {

@@ -263,6 +263,7 @@ export class LogAcceptor {
     if (isOfLaterEra(ballot.round, before.promised.round)) {
       const { window, voters } = this.#options;
       this.configurations = new Configurations(window, firstVoters(voters, ballot.round));
+      this.#configurationsKnownUpTo = this.#decided;
     }
     this.#match = this.#decided;
     this.#recount();

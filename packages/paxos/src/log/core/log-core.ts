@@ -247,10 +247,12 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   /**
-   * A snapshot holds only decided state, so any sender will do. The voters after it must be known.
+   * A snapshot holds only decided state, so any sender will do. The voters after it must be known,
+   * and this node must have entered the sender's era, which it can do only while it is empty.
    */
-  wantsSnapshot(_term: number, last: LogPosition): boolean {
+  wantsSnapshot(term: number, last: LogPosition): boolean {
     const { acceptor } = this.#member;
+    if (isOfLaterEra(term, acceptor.promised.round)) return false;
     return last.index > acceptor.decided && acceptor.knowsConfigurationsUpTo(last.index);
   }
 
