@@ -55,7 +55,7 @@ export class CheckedRegisterCluster extends RegisterCluster {
   readonly #attempts = new Map<Operation, Version[]>();
 
   override submit(id: string, operation: Operation): Operation {
-    const { decide } = operation;
+    const decide = operation.decide.bind(operation);
     const attempts: Version[] = [];
     this.#attempts.set(operation, attempts);
     const observed: Operation["decide"] = (current) => {
