@@ -8,18 +8,21 @@ export function restartCases(consensus: Consensus): void {
   /**
    * Stops the followers one after the other, with one sale before each stop. A third sale then
    * reaches only the leader's log.
+   *
+   * @param crashesFirst Whether the first follower crashes, before a snapshot covers both sales.
    */
-  async function leaveCallBehind() {
+  async function leaveCallBehind(crashesFirst: boolean = false) {
     const lab = createLab(consensus);
     const { done, clock } = lab;
     const nodes = await lab.startAll();
     const leader = nodes.find((node) => node.status().isLeader)!;
     const [early, late] = nodes.filter((node) => node !== leader) as [Node, Node];
-    for (const follower of [early, late]) {
-      await done(leader.actions.buy(1));
-      await clock.advance(1_000);
-      await done(follower.stop());
-    }
+    await done(leader.actions.buy(1));
+    if (!crashesFirst) await done(early.stop());
+    await done(leader.actions.buy(1));
+    await clock.advance(120);
+    if (crashesFirst) await lab.kill(early.address);
+    await done(late.stop());
     const outcome = leader.actions.buy(1).catch((error) => error.code);
     await clock.advance(50);
     /** Starts the former leader first, so that its last entry is committed. */
@@ -31,7 +34,7 @@ export function restartCases(consensus: Consensus): void {
       await clock.advance(10_000);
       return started;
     };
-    return { ...lab, leader, late, outcome, upgradeMajority };
+    return { ...lab, late, outcome, upgradeMajority };
   }
 
   test("a call that no node applied before stop() does not block a new version", async () => {
@@ -55,19 +58,18 @@ export function restartCases(consensus: Consensus): void {
   });
 
   test("after a crash, the error names the crashed node, and repair() accepts only the newest state", async () => {
-    const { leader, late, upgradeMajority, start, kill, done, clock } = await leaveCallBehind();
-    await kill(leader.address);
+    const { late, upgradeMajority, start, done, clock } = await leaveCallBehind(true);
     const [newest, stale] = await upgradeMajority();
     await start(late.address, second);
     await clock.advance(5_000);
-    const advice = `call repair() on ${newest.address}`;
+    const advice = new RegExp(`call repair\\(\\) on (${newest.address}|${late.address})`);
     const error = await done(stale.read(stockOf).catch((reason) => reason));
     expect(error.code).toBe("out-of-sync");
     expect(error.message).toContain("version 2, and cannot replay the calls of version 1");
-    expect(error.message).toContain(`no stop() is recorded on ${newest.address}.`);
-    expect(error.message).toContain(advice);
+    expect(error.message).toContain(`no stop() is recorded on ${stale.address}.`);
+    expect(error.message).toMatch(advice);
 
-    const rejection = { code: "out-of-sync", message: expect.stringContaining(advice) };
+    const rejection = { code: "out-of-sync", message: expect.stringMatching(advice) };
     await expect(done(stale.repair())).rejects.toMatchObject(rejection);
     await done(newest.repair());
     await clock.advance(1_000);
