@@ -23,7 +23,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   transactions: { count: 200 },
   "raft-core": { count: 750 },
   kv: { count: 20, regressions: [15] },
-  "raft-replicate": { count: 4, regressions: [9] }, // Seed 9 restores a backup.
+  "raft-replicate": { count: 3, regressions: [9, 12] }, // Seed 9 restores a backup, and 12 diverges.
   "raft-changes": { count: 15 },
   "file-system": { count: 15, regressions: [1798553939] },
   "message-queue": { count: 10 },
