@@ -1,4 +1,4 @@
-import type { LogPosition } from "@quorate/replication/driver";
+import type { Entry, LogPosition } from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 import {
   type ExploredAlgorithm,
@@ -48,7 +48,9 @@ class ExploredLogDisk extends LogDisk implements ExploredDisk {
     this.snapshot = last;
   }
 
-  termAt(slot: number): number | undefined {
-    return this.accepted.get(slot)?.entry.term;
+  contradicts(slot: number, { term, kind }: Entry): boolean {
+    const hasConfiguration = this.configurations.some(({ index }) => index === slot);
+    if (kind === "configuration" && !hasConfiguration) return true;
+    return (this.accepted.get(slot)?.entry.term ?? term) !== term;
   }
 }

@@ -22,7 +22,7 @@ const mutants: MutantsOfTarget = {
       planted: "this.#put(ballot, slot, [entry]);",
     },
     {
-      bug: "a durable machine applies slots before they are on its node's disk",
+      bug: "a durable machine applies a slot while its node's disk still has another entry there",
       file: `${LOG}/acceptor.ts`,
       original: "this.#hasDurableMachine = true;",
       planted: "",

@@ -471,28 +471,26 @@ describe("a stable leader", () => {
     expect(cluster.core("n1").role).not.toBe("leader");
   });
 
-  it("treats the slots that its state machine applied before a restart as decided", () => {
+  it("knows the voters of the slots that its state machine applied before a restart", () => {
     const cluster = led();
     for (const text of ["a", "b"]) cluster.propose("n1", text);
     cluster.run(50);
     const { decided } = cluster.acceptor("n1");
     cluster.boot("n1");
-    expect(cluster.acceptor("n1").decided).toBeLessThan(decided);
+    expect(cluster.acceptor("n1").knownConfigurations.upTo).toBeLessThan(decided);
     cluster.act("n1", (core) => core.appliedBefore(decided));
-    expect(cluster.acceptor("n1").decided).toBe(decided);
+    expect(cluster.acceptor("n1").knownConfigurations.upTo).toBe(decided);
   });
 
-  it("passes a slot to a durable state machine only once it is on its own disk", () => {
+  it("does not make a durable state machine wait for its own slow disk", () => {
     const cluster = led();
     cluster.act("n1", (core) => core.appliedBefore(0));
     cluster.disksAreFast = false;
-    const slot = cluster.propose("n1", "a");
+    cluster.propose("n1", "a");
     cluster.settle();
     for (const id of ["n2", "n3"]) cluster.completeWrites(id);
     cluster.settle();
-    expect(cluster.acceptor("n1").decided).toBe(slot);
-    expect(cluster.appliedBy("n1")).toEqual([]);
-    cluster.completeWrites("n1");
+    expect(cluster.disk("n1").pending).not.toEqual([]);
     expect(cluster.appliedBy("n1")).toEqual(["a"]);
   });
 

@@ -9,6 +9,7 @@ import {
 import { decodeMembers } from "../src/core/configuration.ts";
 import {
   type CoreOptions,
+  type Entry,
   type LogPosition,
   type Message,
   RaftCore,
@@ -60,7 +61,9 @@ class ExploredRaftDisk implements ExploredDisk {
     this.#snapshot = { snapshot, members: members && decodeMembers(members) };
   }
 
-  termAt(index: number): number | undefined {
-    return this.#records.log.termAt(index);
+  contradicts(index: number, { term, kind }: Entry): boolean {
+    const { log } = this.#records;
+    const stored = log.has(this.#snapshot.snapshot) ? log.termAt(index) : undefined;
+    return stored === undefined ? kind === "configuration" : stored !== term;
   }
 }

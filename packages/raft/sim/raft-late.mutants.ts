@@ -7,9 +7,15 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 40_000,
   mutants: [
     {
-      bug: "a durable machine applies entries before they are on its node's disk",
+      bug: "a durable machine applies an entry while its node's disk still has another one there",
+      file: `${CORE}/follower.ts`,
+      original: "persistence.guard(index);",
+      planted: "",
+    },
+    {
+      bug: "a durable machine passes a configuration that is not on its node's disk",
       file: `${CORE}/raft-core.ts`,
-      original: "this.#hasDurableMachine = true;",
+      original: "persistence.guard(log.configured?.index ?? 0);",
       planted: "",
     },
     {

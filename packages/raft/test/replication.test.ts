@@ -11,9 +11,9 @@ describe("log replication (§5.3)", () => {
     for (const id of cluster.voters) expect(cluster.appliedBy(id)).toEqual(["a", "b", "c"]);
   });
 
-  it("a durable state machine gets a committed entry only once it is on its node's disk", () => {
+  it("a durable state machine does not wait for the slow disk of its own node", () => {
     const cluster = new CoreCluster(3);
-    cluster.act("n1", (core) => core.appliedBefore());
+    cluster.act("n1", (core) => core.appliedBefore(0));
     cluster.elect("n1");
     cluster.disksAreFast = false;
     const index = cluster.propose("n1", "a");
@@ -21,8 +21,7 @@ describe("log replication (§5.3)", () => {
     for (const id of ["n2", "n3"]) cluster.completeWrites(id);
     cluster.settle();
     expect(cluster.core("n1").server.commitIndex).toBe(index);
-    expect(cluster.appliedBy("n1")).toEqual([]);
-    cluster.completeWrites("n1");
+    expect(cluster.disk("n1").pending).not.toEqual([]);
     expect(cluster.appliedBy("n1")).toEqual(["a"]);
   });
 

@@ -111,6 +111,7 @@ export class Follower implements Role {
     if (present !== undefined) {
       invariant(index > commitIndex, `committed entry ${index} conflicts with the leader's`);
       log.truncateAfter(index - 1);
+      persistence.guard(index);
     }
     persistence.logChangedFrom(index);
     log.append(entry);

@@ -1,4 +1,5 @@
 import {
+  aheadOfRecovery,
   baseBehind,
   type CatchUpBytes,
   type MembershipChange,
@@ -232,8 +233,14 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     this.#leading?.entriesRead(to, first, entries);
   }
 
-  /** Reports that the state machine is durable. It then gets only entries that are on this disk. */
-  appliedBefore(): void {
+  /**
+   * Reports that a durable state machine had applied up to the entry at `index` before this start.
+   *
+   * @throws {ReplicationError} `wrong-directory` if the log was recovered without that entry.
+   */
+  appliedBefore(index: number, term: number = Number.POSITIVE_INFINITY): void {
+    const { id, log } = this.#server;
+    if (isOfLaterEra(log.termAt(index) ?? log.last.term, term)) throw aheadOfRecovery(id, index);
     this.#hasDurableMachine = true;
   }
 
@@ -314,12 +321,12 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     this.#release();
     const restore = this.#takeRestore();
     const firstCommittedIndex = this.#lastDelivered + 1;
-    const evictable = Math.min(server.commitIndex, server.persistence.durableIndex);
-    const upTo = this.#hasDurableMachine ? evictable : server.commitIndex;
+    const upTo = this.#mayApplyUpTo();
     const committed =
       upTo >= firstCommittedIndex ? server.log.slice(firstCommittedIndex, upTo) : [];
     this.#lastDelivered = Math.max(this.#lastDelivered, upTo);
     const { maxLogBytesInMemory = Number.POSITIVE_INFINITY } = server.options;
+    const evictable = Math.min(server.commitIndex, server.persistence.durableIndex);
     server.log.keepInMemory(maxLogBytesInMemory, evictable);
     if (leader) this.#collect(leader);
     return {
@@ -333,6 +340,14 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
       snapshotsToSend: leader?.takeSnapshotsToSend() ?? [],
       entriesToRead: leader?.takeEntriesToRead() ?? [],
     };
+  }
+
+  #mayApplyUpTo(): number {
+    const { commitIndex, log, persistence } = this.#server;
+    if (!this.#hasDurableMachine) return commitIndex;
+    // A snapshot of the machine takes its members from the log.
+    persistence.guard(log.configured?.index ?? 0);
+    return Math.min(commitIndex, persistence.applicableIndex);
   }
 
   /** Collects the leader's finished reads and changes. */

@@ -61,6 +61,7 @@ export abstract class Durability<P> {
   readonly #inFlight: { readonly sequence: number; readonly from: number }[] = [];
   #withheld: Withheld<P>[] = [];
   #pendingMs = 0;
+  #guardedIndex = 0;
 
   /** Whether anything changed since the last write was taken. */
   protected abstract get hasChanged(): boolean;
@@ -80,6 +81,20 @@ export abstract class Durability<P> {
   /** The log on disk matches the log in memory up to this index. */
   get durableIndex(): number {
     return this.#inFlight.reduce((first, { from }) => Math.min(first, from), this.changedFrom) - 1;
+  }
+
+  /**
+   * The last index that a durable state machine may apply. It may run ahead of the disk, so that a
+   * slow disk does not delay it, but not while a guarded entry is being written.
+   */
+  get applicableIndex(): number {
+    const { durableIndex } = this;
+    return durableIndex < this.#guardedIndex ? durableIndex : Number.POSITIVE_INFINITY;
+  }
+
+  /** Marks an entry without which the log on disk would contradict a machine that has applied it. */
+  guard(index: number): void {
+    this.#guardedIndex = Math.max(this.#guardedIndex, index);
   }
 
   /** Time spent waiting for a write since one last completed. 0 if none is in flight. */

@@ -46,3 +46,17 @@ export function outlived(nodeId: string, witness: string): ReplicationError {
       `To rejoin, start it with an empty directory and add it to the cluster. ${KEEP_DIRECTORY}`,
   );
 }
+
+/**
+ * The error of a survivor whose durable state has entries that had not reached its log. It would
+ * skip the new entries at those indexes.
+ *
+ * @internal
+ */
+export function aheadOfRecovery(nodeId: string, index: number): ReplicationError {
+  return new ReplicationError(
+    "wrong-directory",
+    `the state of ${nodeId} includes entries up to index ${index}, but its log was recovered ` +
+      "without the last of them. Recover another survivor instead, or restore a backup",
+  );
+}

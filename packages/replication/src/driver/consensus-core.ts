@@ -98,8 +98,10 @@ export interface ConsensusCore<Message, Write, Proof> {
   readonly isTransferring?: boolean;
   /**
    * Reports at startup that the state machine is durable, and has applied up to the entry at
-   * `index`, possibly beyond the snapshot. The core then passes on a committed entry only once it
-   * is on this node's disk, so that no crash leaves the machine ahead of the log.
+   * `index`, possibly beyond the snapshot or the log. The core then holds back any committed entry
+   * that a crash could leave in conflict with the log on disk.
+   *
+   * @throws {ReplicationError} `wrong-directory` if the log was recovered without that entry.
    */
   appliedBefore?(index: number, term?: number): void;
   /** Reports whether a snapshot is being restored. The node does not campaign during a restore. */

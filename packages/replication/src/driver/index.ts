@@ -26,7 +26,7 @@ export {
   payloadOf,
   storedEntry,
 } from "../core/entry.ts";
-export { eraOf, isOfLaterEra, nextEra, outlived } from "../core/era.ts";
+export { aheadOfRecovery, eraOf, isOfLaterEra, nextEra, outlived } from "../core/era.ts";
 export { Handover, type Heir, type Successor } from "../core/handover.ts";
 export { baseBehind, type CatchUpBytes, type FlowLimits, Progress } from "../core/progress.ts";
 export { ReadRounds } from "../core/read-rounds.ts";

@@ -1,4 +1,9 @@
-import type { LogPosition, Persisted, ReconfigurableCore } from "@quorate/replication/driver";
+import type {
+  Entry,
+  LogPosition,
+  Persisted,
+  ReconfigurableCore,
+} from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 
 /** The cluster in which a schedule runs. */
@@ -34,8 +39,8 @@ export interface ExploredDisk {
   start(random: Random): ExploredCore;
   complete(write: ExploredWrite): void;
   storeSnapshot(last: LogPosition, members: Uint8Array | undefined): void;
-  /** The term of the stored entry at an index after the snapshot, or undefined if there is none. */
-  termAt(index: number): number | undefined;
+  /** Whether the disk has another entry at this index, or is missing a configuration. */
+  contradicts(index: number, applied: Entry): boolean;
 }
 
 /** Watches one node, and reports what it does as facts for a `Proof`. */

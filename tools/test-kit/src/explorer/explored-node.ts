@@ -174,7 +174,9 @@ export class ExploredNode {
     if (ready.restore && ready.restore.index > this.#applied.index) this.#applied = ready.restore;
     ready.committed.forEach((entry, at) => this.#apply(ready.firstCommittedIndex + at, entry));
     if (ready.snapshotsToSend.length === 0) return;
-    const { term, snapshot: last } = core.server;
+    const { term } = core.server;
+    // A durable machine has no snapshot file, and sends its current state.
+    const last = this.#isDurable ? this.#applied : core.server.snapshot;
     const members = core.membersAt?.(last.index);
     this.#witness.before(core);
     const snapshot: SnapshotMessage = { type: "snapshot", term, last, members };
@@ -189,15 +191,13 @@ export class ExploredNode {
     this.#output.sent.push({ from: this.#id, to, message });
   }
 
-  #apply(index: number, { term }: Entry): void {
+  #apply(index: number, entry: Entry): void {
     const last = this.#applied.index;
     if (index <= last) return;
     if (index > last + 1) throw new Error(`${this.#id} would apply entry ${index} after ${last}`);
-    if (this.#isDurable && this.#disk.termAt(index) !== term) {
-      throw new Error(
-        `the durable machine of ${this.#id} has entry ${index}, but its log does not`,
-      );
+    if (this.#isDurable && this.#disk.contradicts(index, entry)) {
+      throw new Error(`the durable machine of ${this.#id} contradicts its log at index ${index}`);
     }
-    this.#applied = { index, term };
+    this.#applied = { index, term: entry.term };
   }
 }

@@ -1,4 +1,5 @@
 import {
+  aheadOfRecovery,
   type Entry,
   invariant,
   isOfLaterEra,
@@ -12,7 +13,7 @@ import { decodeMembership, type Voter } from "./configuration.ts";
 import { Configurations, type DecidedConfiguration, firstVoters } from "./configurations.ts";
 import type { LogCoreOptions } from "./log-core-options.ts";
 import type { LogRecord } from "./log-record.ts";
-import type { Withheld } from "./message.ts";
+import type { KnownConfigurations, Withheld } from "./message.ts";
 import type { AcceptedSlot, SlotLog } from "./slot-log.ts";
 
 /** The state that a node loads from disk at startup. @internal */
@@ -61,6 +62,7 @@ export class LogAcceptor {
   /** Every configuration decided up to this slot is known. */
   #configurationsKnownUpTo: number;
   #hasDurableMachine = false;
+  readonly #isSurvivor: boolean;
 
   constructor(
     options: LogCoreOptions,
@@ -79,6 +81,7 @@ export class LogAcceptor {
     this.#contestedRound = recovered.contestedRound;
     this.#configurationsKnownUpTo = this.#decided;
     const { survivor, configurations } = recovered;
+    this.#isSurvivor = survivor !== undefined;
     const { window, voters } = options;
     const first = firstVoters(voters, recovered.promised.round, survivor);
     this.configurations = new Configurations(window, first, configurations);
@@ -111,12 +114,18 @@ export class LogAcceptor {
 
   /**
    * The last slot that may be applied. A configuration must be persisted before its slot is
-   * applied, because a snapshot may then replace its entry. A durable state machine waits for every
-   * entry to be persisted, because `appliedBefore` trusts the log up to the machine's position.
+   * applied, because a snapshot may then replace its entry. A durable state machine also waits for
+   * an entry that replaces another one.
    */
   get mayApplyUpTo(): number {
-    const durable = this.#hasDurableMachine ? this.#persistence.durableIndex : this.#decided;
+    const durable = this.#hasDurableMachine ? this.#persistence.applicableIndex : this.#decided;
     return Math.min(this.#decided, durable, (this.#unrecorded[0] ?? Number.POSITIVE_INFINITY) - 1);
+  }
+
+  /** The message that precedes a snapshot, which contains no configurations. */
+  get knownConfigurations(): KnownConfigurations {
+    const { decided: configurations } = this.configurations;
+    return { type: "configurations", upTo: this.#configurationsKnownUpTo, configurations };
   }
 
   /**
@@ -171,17 +180,14 @@ export class LogAcceptor {
   }
 
   /**
-   * Marks the slots up to `index` as decided, because a durable state machine applied them before a
-   * restart. A log without the last of those entries has lost its end, and may hold entries that
-   * were never chosen. Its slots are then learned again.
+   * Notes that a durable state machine applied the slots up to `index` before a restart, so their
+   * configurations are on disk. The log's entries in them may not be the decided ones.
    */
-  appliedBefore(index: number, term: number | undefined): void {
+  appliedBefore(index: number, term: number): void {
+    const isOfEarlierEra = this.#isSurvivor && isOfLaterEra(this.promised.round, term);
+    if (isOfEarlierEra && this.log.termAt(index) !== term) throw aheadOfRecovery(this.#id, index);
     this.#hasDurableMachine = true;
-    if (term !== undefined && this.log.termAt(index) !== term) return;
-    let upTo = this.#decided;
-    while (upTo < index && this.log.ballotAt(upTo + 1)) upTo++;
-    this.#decideUpTo(upTo);
-    this.#recount();
+    this.#configurationsKnownUpTo = Math.max(this.#configurationsKnownUpTo, index);
   }
 
   /**
@@ -279,7 +285,11 @@ export class LogAcceptor {
 
   #put(ballot: Ballot, first: number, entries: readonly Entry[]): void {
     invariant(first > this.#decided, "a decided slot would be overwritten");
-    for (let at = 0; at < entries.length; at++) this.log.put(first + at, ballot, entries[at]!);
+    for (let at = 0; at < entries.length; at++) {
+      const replacedTerm = this.log.termAt(first + at);
+      if (replacedTerm && replacedTerm !== entries[at]!.term) this.#persistence.guard(first + at);
+      this.log.put(first + at, ballot, entries[at]!);
+    }
     const decided = this.#decided;
     this.#persistence.record({ kind: "accepted", ballot, first, entries, decided }, 0, first);
   }

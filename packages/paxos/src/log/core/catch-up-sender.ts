@@ -35,8 +35,7 @@ export class CatchUpSender {
     if (this.#receivingSnapshot.has(to)) return;
     if (decided >= acceptor.log.base.index) return diskReads.ask(to, decided + 1, acceptor.log);
     this.#receivingSnapshot.add(to);
-    const { decided: configurations } = acceptor.configurations;
-    outbox.send(to, { type: "configurations", upTo: acceptor.decided, configurations });
+    outbox.send(to, acceptor.knownConfigurations);
     this.#snapshotsToSend.push(to);
   }
 

@@ -219,8 +219,10 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   /**
    * Reports that a durable state machine had applied everything up to `index` before this start.
    * Its snapshots cover those slots, so the core must know the configurations decided in them.
+   *
+   * @throws {ReplicationError} `wrong-directory` if the log was recovered without that entry.
    */
-  appliedBefore(index: number, term?: number): void {
+  appliedBefore(index: number, term: number = Number.POSITIVE_INFINITY): void {
     this.#member.acceptor.appliedBefore(index, term);
   }
 
@@ -283,7 +285,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   compact(position: LogPosition, keepEntries: number, keepBytes?: CatchUpBytes): LogPosition {
     const { acceptor } = this.#member;
-    // A durable state machine is ahead of a log that has lost its end.
+    // After a restart, a durable state machine can be ahead of the decided slots.
     if (position.index > acceptor.decided) this.#learn(() => acceptor.restore(position));
     acceptor.snapshot = position;
     const needed = this.#leading?.neededAfter ?? Number.POSITIVE_INFINITY;

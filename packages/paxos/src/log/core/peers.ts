@@ -146,7 +146,7 @@ export class Peers {
 
   #sendNext(to: string, proposedUpTo: number): boolean {
     const { acceptor, diskReads, options, outbox } = this.#member;
-    const { log, snapshot, decided, configurations } = acceptor;
+    const { log, snapshot } = acceptor;
     const { progress } = this.#peers.get(to)!;
     const { nextIndex } = progress;
     if (nextIndex >= log.firstInMemory) {
@@ -161,11 +161,7 @@ export class Peers {
     // A transfer to an unresponsive node would only delay snapshots for others.
     if (!progress.active) return false;
     progress.needSnapshot(snapshot.index);
-    outbox.send(to, {
-      type: "configurations",
-      upTo: decided,
-      configurations: configurations.decided,
-    });
+    outbox.send(to, acceptor.knownConfigurations);
     this.#snapshotsToSend.push(to);
     return true;
   }
