@@ -52,7 +52,6 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/acceptor-state.ts`,
       original: "if (order < 0) return undefined;",
       planted: "if (order < 0) return state;",
-      firstSeed: 822,
     },
     {
       bug: "a promise is not persisted",

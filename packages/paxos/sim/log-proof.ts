@@ -19,10 +19,15 @@ export interface Acceptor extends StorageIdentity {
 
 /** Something that a node has done. */
 export type LogFact = { readonly by: Acceptor } & (
-  | /** The promise is on its disk. */ { readonly kind: "promised"; readonly ballot: Ballot }
-  | /** It has sent the value in an accept. */ ({ readonly kind: "sent" } & Proposal)
-  | /** It has put the value into its log in memory. */ ({ readonly kind: "accepted" } & Proposal)
-  | /** The value is on its disk. */ ({ readonly kind: "stored" } & Proposal)
+  | {
+      /** The promise is on its disk, or it has reported the promise to a candidate. */
+      readonly kind: "promised" | "reported";
+      readonly ballot: Ballot;
+    }
+  | ({
+      /** It has sent the value in an accept, put it into its log in memory, or has it on disk. */
+      readonly kind: "sent" | "accepted" | "stored";
+    } & Proposal)
   | { readonly kind: "decided"; readonly slot: number; readonly term: number }
 );
 
@@ -50,6 +55,7 @@ export class LogProof implements Proof<LogFact> {
   readonly #configurations: { readonly from: number; readonly voters: readonly Voter[] }[];
   /** The promise on each disk, by storage ID. */
   readonly #promises = new Map<number, { readonly by: Acceptor; readonly ballot: Ballot }>();
+  readonly #everPromised = new Set<string>();
   /** The ballot of each stored entry, by storage ID and slot. */
   readonly #storedBallots = new Map<string, Ballot>();
   readonly #proposals = new Map<number, Votes[]>();
@@ -69,7 +75,13 @@ export class LogProof implements Proof<LogFact> {
     switch (fact.kind) {
       case "promised":
         this.#requireKeptPromise(by, fact.ballot, "promised");
+        this.#everPromised.add(promiseKey(by, fact.ballot));
         return void this.#promises.set(by.birth, fact);
+      case "reported":
+        if (this.#everPromised.has(promiseKey(by, fact.ballot))) return;
+        throw new Error(
+          `${by.node} reports a promise of ${formatBallot(fact.ballot)} that it never stored`,
+        );
       case "sent":
         return this.#proposed(by, fact);
       case "accepted":
@@ -173,6 +185,10 @@ export class LogProof implements Proof<LogFact> {
     );
     return 2 * present.length > voters.length;
   }
+}
+
+function promiseKey({ birth }: Acceptor, { round, node, incarnation }: Ballot): string {
+  return `${birth}/${round}/${node}/${incarnation}`;
 }
 
 function compare(a: Ballot, b: Ballot): number {

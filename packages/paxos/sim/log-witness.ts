@@ -32,6 +32,8 @@ export class LogWitness implements Witness {
     }
     for (const { message } of messages) {
       if (message.type === "accept") this.#reportEntries("sent", message);
+      if (message.type === "promise")
+        this.#report({ kind: "reported", by: this.#by, ballot: message.ballot });
     }
     const { log, decided } = core.server.acceptor;
     for (let slot = Math.max(this.#decided + 1, log.base.index); slot <= decided; slot++) {
