@@ -15,7 +15,7 @@ export const DEFAULT_SEEDS: TargetSeeds = { count: 20 };
 
 /** Targets start in this order. The slowest come first, so that the cores finish together. */
 export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
-  raft: { count: 40, regressions: [22, 119, 172, 92886498] },
+  raft: { count: 40, regressions: [22, 119, 172, 92886498, 1798575102] },
   paxos: { count: 15, regressions: [36, 30879] },
   "paxos-changes": { count: 15 },
   "raft-host": { count: 15 },

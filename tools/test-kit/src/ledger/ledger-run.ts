@@ -98,6 +98,7 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
   readonly #snapshotAfterBytes: number;
   readonly #maxSessions: number;
   readonly #booted = new Set<string>();
+  readonly #hadLeader = new Set<string>();
   /** Whether the state machines persist their own state. */
   readonly #isDurable: boolean;
   readonly #ledgers = new Map<string, DurableLedger>();
@@ -163,7 +164,10 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
     if (!isFirst) this.#cover("restarts");
     this.#booted.add(name);
     log.onFailure((error) => this.#failed(name, log, error));
-    log.onLeader((leader, term) => leader === name && this.#leads(name, term));
+    log.onLeader((leader, term) => {
+      if (leader !== undefined) this.#hadLeader.add(name);
+      if (leader === name) this.#leads(name, term);
+    });
     return { log, machine, stop: () => log.stop() };
   }
 
@@ -281,13 +285,17 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
   }
 
   /**
-   * Models an operator who either states at each start whether the disk was replaced, or never
-   * does.
+   * Models an operator who either states at each start whether the disk was replaced, or does so
+   * only in the one case that nodes cannot detect: together with the nodes that have never had a
+   * leader, the wiped node is a majority, which looks like a new cluster.
    */
   #bootstrap(name: string): boolean | undefined {
-    const { world, core } = this.#context;
-    const isGiven = this.#isBootstrapGiven || core !== undefined;
-    return isGiven ? !world.faultAtlas.damaged.has(name) : undefined;
+    const { world, core, swarm } = this.#context;
+    const { damaged } = world.faultAtlas;
+    const blank = swarm.names.filter((each) => damaged.has(each) || !this.#hadLeader.has(each));
+    const looksNew = damaged.has(name) && 2 * blank.length > swarm.names.length;
+    const isGiven = this.#isBootstrapGiven || looksNew || core !== undefined;
+    return isGiven ? !damaged.has(name) : undefined;
   }
 
   /**
