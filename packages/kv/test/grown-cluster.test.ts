@@ -60,6 +60,20 @@ describe.each([
     for (const address of peers) expect(await cluster.read(address)).toEqual(["first"]);
   });
 
+  it("a new cluster that reuses the address of one former member stays separate", async () => {
+    const { cluster, clock, wipe, idOf } = await grow([]);
+    await wipe([C]);
+    const others = [C, D, E];
+    for (const address of others) {
+      await cluster.start(address, { peers: others });
+      await clock.advance(1_500);
+    }
+    await cluster.write(D, "other");
+    expect(await cluster.read(D)).toEqual(["other"]);
+    expect(await cluster.read(A)).toEqual(["first"]);
+    expect(idOf(D)).not.toBe(idOf(A));
+  });
+
   it("all wiped peers wait if a member reaches only one of them", async () => {
     const { cluster, clock, wipe, start, cutOff, explain } = await grow();
     await wipe(peers);

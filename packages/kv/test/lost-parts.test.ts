@@ -1,7 +1,7 @@
 import { paxosConsensus, recoverPaxosLog } from "@quorate/paxos/log";
 import { raftConsensus, recoverRaft } from "@quorate/raft";
 import { type Member, type MemberOptions, startMember } from "@quorate/replication/member";
-import { seededRandom } from "@quorate/runtime";
+import { replaceFile, seededRandom } from "@quorate/runtime";
 import { BackgroundLedger, loseParts, type StateVolume } from "@quorate/test-kit/ledger";
 import { describe, expect, it } from "vitest";
 import { MemberCluster } from "./member-cluster.ts";
@@ -44,6 +44,32 @@ describe.each([
       await this.read(address);
       await this.clock.advance(1);
       await this.stop(address);
+    }
+
+    async recover(nodeId: string): Promise<void> {
+      const dependencies = { fileSystem: this.disk(nodeId), random: seededRandom("recovery") };
+      await recover({ directory: "/data", nodeId }, dependencies);
+    }
+
+    /** Reads the files of a stopped node's log and hard state. */
+    async copyOf(address: string): Promise<Map<string, Uint8Array>> {
+      const disk = this.disk(address);
+      const copy = new Map<string, Uint8Array>();
+      for (const part of (await disk.list("/data")).filter((name) => LOG_PARTS.includes(name))) {
+        for (const name of await disk.list(`/data/${part}`)) {
+          const file = await disk.open(`/data/${part}/${name}`, { readOnly: true });
+          const bytes = new Uint8Array(await file.size());
+          await file.read(bytes, 0);
+          await file.close();
+          copy.set(`/data/${part}/${name}`, bytes);
+        }
+      }
+      return copy;
+    }
+
+    async putBack(address: string, copy: Map<string, Uint8Array>): Promise<void> {
+      await loseParts(this.disk(address), "/data", LOG_PARTS);
+      for (const [path, bytes] of copy) await replaceFile(this.disk(address), path, [bytes]);
     }
   }
 
@@ -99,11 +125,38 @@ describe.each([
     await cluster.write("b:1", "unknown to the survivor");
     await cluster.stopCaughtUp("b:1");
     await cluster.stop("c:1");
-    const dependencies = { fileSystem: cluster.disk("a:1"), random: seededRandom("recovery") };
-    await recover({ directory: "/data", nodeId: "a:1" }, dependencies);
+    await cluster.recover("a:1");
     await cluster.start("a:1");
     cluster.wipe("b:1");
     await expect(cluster.start("b:1", { join: "a:1" })).rejects.toMatchObject(REFUSAL);
+  });
+
+  it("do not start with the state of a recovery that was undone only in their log", async () => {
+    const cluster = new DurableCluster(consensus);
+    await cluster.create(PEERS);
+    await cluster.stopCaughtUp("a:1");
+    for (const address of ["b:1", "c:1"]) await cluster.stop(address);
+    const copy = await cluster.copyOf("a:1");
+    await cluster.recover("a:1");
+    await cluster.start("a:1");
+    await cluster.write("a:1", "undone");
+    await cluster.stopCaughtUp("a:1");
+    await cluster.putBack("a:1", copy);
+    await expect(cluster.start("a:1", { peers: PEERS })).rejects.toMatchObject(REFUSAL);
+  });
+
+  it("do not start with a state that is ahead of their recovered log", async () => {
+    const cluster = new DurableCluster(consensus);
+    await cluster.create(PEERS);
+    await cluster.stopCaughtUp("a:1");
+    const shorter = await cluster.copyOf("a:1");
+    await cluster.start("a:1", { peers: PEERS });
+    for (const line of ["second", "third"]) await cluster.write("a:1", line);
+    await cluster.stopCaughtUp("a:1");
+    for (const address of ["b:1", "c:1"]) await cluster.stop(address);
+    await cluster.putBack("a:1", shorter); // As after a crash with a slow log.
+    await cluster.recover("a:1");
+    await expect(cluster.start("a:1")).rejects.toThrow("its log was recovered without");
   });
 
   it("wait for the last copy if a majority has only member.json left", async () => {

@@ -184,13 +184,13 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
     this.#sessions.load(reader.float(), sessions);
     if (!reader.isAtEnd) this.#clusterId = reader.number();
     const owner = durable.get(OWNER);
-    this.#owner = owner && new ByteReader(owner).number();
+    this.#owner = owner ? new ByteReader(owner).number() : undefined;
   }
 }
 
 /** Whether a machine has a durable state to which some log has applied entries. */
 export function hasAppliedEntries({ durable }: StateMachine): boolean {
-  return durable?.get(POSITION) !== undefined;
+  return Boolean(durable?.get(POSITION));
 }
 
 /**

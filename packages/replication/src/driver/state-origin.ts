@@ -2,7 +2,7 @@
  * Checks that a node's durable state and its snapshot belong to its log. A node skips the entries
  * that they include, so one from another history would silently replace the cluster's data.
  */
-import { eraOf } from "../core/era.ts";
+import { eraOf, isOfLaterEra } from "../core/era.ts";
 import { formatClusterId } from "../core/random-id.ts";
 import type { IdentityRecord } from "../identity/identity-record.ts";
 import { ReplicationError } from "../replication-error.ts";
@@ -34,6 +34,10 @@ export function originOfState(
   { identity, term, isAlone }: LogFacts,
 ): StateOrigin {
   const { position, owner, clusterId } = machine;
+  // A recovery was undone in the log, but not in the state.
+  if (position && term > 0 && isOfLaterEra(position.term, term)) {
+    requireSameHistory(machine, identity.clusterId, term);
+  }
   if (!position || (owner !== undefined && owner === identity.storageId)) return "own";
   if (term === 0) {
     if (isAlone || clusterId === undefined) throw stateWithoutLog(machine.machine);

@@ -16,12 +16,14 @@ const MAX_MEMBERS = 64;
  */
 export class UnlistedMembers {
   readonly #link: ClusterLink;
+  readonly #peers: readonly string[];
   readonly #connected = new Set<string>();
   readonly #found = new Map<string, ClusterKey>();
 
   /** Call it before the transport starts. */
   constructor(link: ClusterLink, peers: readonly string[]) {
     this.#link = link;
+    this.#peers = peers;
     if (peers.length === 0) return;
     link.transport.onPeer(({ peer, state }) => {
       if (state !== "up") this.#connected.delete(peer);
@@ -36,14 +38,14 @@ export class UnlistedMembers {
 
   /** Updates `addresses`, and returns the views of those that responded. */
   async poll(): Promise<ReadonlyMap<string, ClusterView>> {
-    const { contacts, transport } = this.#link;
+    const { contacts } = this.#link;
     const { views } = await contacts.survey([...new Set([...this.#connected, ...this.addresses])]);
     for (const [address, view] of views) {
       const { algorithm, initialVoters, term, isEmpty } = view;
       const known = this.#found.get(address);
       if (isEmpty || (known && describeMismatch(known, address, view))) {
         this.#found.delete(address);
-      } else if (term > 0 && allMembers(view).includes(transport.nodeId)) {
+      } else if (term > 0 && this.#isOwnCluster(view)) {
         // Without the cluster ID, which a recovery changes.
         if (this.#found.size < MAX_MEMBERS) this.#found.set(address, { algorithm, initialVoters });
       }
@@ -55,5 +57,13 @@ export class UnlistedMembers {
 
   clear(): void {
     this.#found.clear();
+  }
+
+  /** An unrelated cluster may list this node's address too, if one of its nodes once had it. */
+  #isOwnCluster(view: ClusterView): boolean {
+    const members = allMembers(view);
+    const isKnown = (peer: string): boolean =>
+      members.includes(peer) || view.initialVoters.includes(peer);
+    return members.includes(this.#link.transport.nodeId) && this.#peers.every(isKnown);
   }
 }
