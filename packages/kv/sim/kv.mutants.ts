@@ -184,8 +184,7 @@ const mutants: MutantsOfTarget = {
       bug: "duplicate apply after a restart: a snapshot's index is one too low",
       firstSeed: 8,
       file: `${REPLICATION}/driver/snapshot/snapshot-keeper.ts`,
-      original:
-        "return this.#machine.machine.durable ? this.#machine.position : this.#applier.last;",
+      original: "if (!this.#machine.machine.durable) return this.#applier.last;",
       planted: "return { ...this.#applier.last, index: this.#applier.last.index - 1 };",
     },
     {

@@ -21,8 +21,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "replicate() ignores a checkpoint that differs",
       file: REPLICA,
-      original: "if (!wrong) return;",
-      planted: "if (!wrong || wrong.index) return;",
+      original: "if (!first) return;",
+      planted: "if (!first || first.index) return;",
     },
     {
       bug: "replicate() reports an edit with the same effect as divergence",

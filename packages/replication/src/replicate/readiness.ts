@@ -207,10 +207,12 @@ export class Readiness {
       crashed.length > 0
         ? `. Clients may have seen those calls, because no stop() is recorded on ${crashed.join(" and ")}`
         : "";
-    return (
-      `${this.#distrust()}${risk}. No running replica has a state to copy. ${remedy}, ` +
-      `or call repair() on ${repaired}`
-    );
+    const problem = `${this.#distrust()}${risk}. No running replica has a state to copy. ${remedy}`;
+    if (!newer && this.#parts.replica.lostCall) return problem;
+    const effect = this.#isOlder
+      ? ". That runs those calls with this code on the unmigrated state, which can change their effect"
+      : "";
+    return `${problem}, or call repair() on ${repaired}${effect}`;
   }
 
   #obstacle(): string | undefined {

@@ -113,6 +113,9 @@ export class Replica implements StateMachine {
   #hasForeignCalls = false;
   /** Foreign batches that follow the unverified calls, and have not run. */
   #deferred: AcceptedBatch[] = [];
+  /** Unverified foreign calls whose action threw here, or does not exist. */
+  readonly #failedCalls = new WeakSet<object>();
+  #lostCall: { readonly action: string; readonly index: number } | undefined;
 
   constructor(program: Program, observer: ReplicaObserver) {
     this.#program = program;
@@ -160,6 +163,11 @@ export class Replica implements StateMachine {
       this.#deferred[0],
     ];
     return Math.min(this.index, ...doubted.flatMap((call) => (call ? call.index - 1 : [])));
+  }
+
+  /** The first foreign call that failed here, although it changed the state when it first ran. */
+  get lostCall(): { readonly action: string; readonly index: number } | undefined {
+    return this.#lostCall;
   }
 
   /** The callers of the deferred batches, if `state` is still the one at `intactIndex`. */
@@ -248,6 +256,7 @@ export class Replica implements StateMachine {
     this.#state = state;
     this.#progress = progress;
     this.#deferred = [];
+    this.#lostCall = undefined;
     this.#setVerification(verification);
     this.#observer.replaced();
     this.#observer.changed(progress.index, []);
@@ -284,7 +293,9 @@ export class Replica implements StateMachine {
       const context = createContext(timeMs, seed, position);
       const result = runAction(this.#state, (view) => action?.call(context, view, ...args), isOwn);
       const { digest, effect } = result;
-      this.#verification.calls.push({ action: name, index, digest, effect, isForeign });
+      const call = { action: name, index, digest, effect, isForeign };
+      this.#verification.calls.push(call);
+      if (isForeign && (result.threw || !action)) this.#failedCalls.add(call);
       if (result.digest !== UNCHANGED) changedBy.push(name);
       return result;
     });
@@ -299,11 +310,13 @@ export class Replica implements StateMachine {
     this.#progress.verified += digests.length;
     const calls = this.#verification.calls.splice(0, digests.length);
     this.#setVerification(this.#verification);
-    const wrong = calls.find(
+    const wrong = calls.filter(
       (call, at) => call.digest !== digests[at] && !isSameEffect(call.effect, effects?.[at]),
     );
-    if (!wrong) return;
-    this.#diverge({ kind: "different-result", action: wrong.action, index: wrong.index });
+    const [first] = wrong;
+    if (!first) return;
+    this.#lostCall ??= wrong.find((call) => this.#failedCalls.has(call));
+    this.#diverge({ kind: "different-result", action: first.action, index: first.index });
   }
 
   #setVerification(verification: Verification): void {
@@ -355,6 +368,7 @@ export class Replica implements StateMachine {
     // The extra 1 invalidates any checkpoint that was computed from the replaced state.
     this.#progress.verified += this.unverifiedCalls + 1;
     this.#deferred = [];
+    this.#lostCall = undefined;
     this.#setVerification({ calls: [], divergence: undefined });
     this.#observer.replaced(id);
     this.#observer.changed(this.index, changedBy);

@@ -88,8 +88,8 @@ export interface Replicated<State, A> extends AsyncDisposable {
    *
    * If another replica is in sync and this one is not, this one first receives that state.
    *
-   * @throws {ReplicationError} `out-of-sync` if another running member has a newer state. The
-   * message names that member, and nothing was changed. `outcome-unknown`.
+   * @throws {ReplicationError} `out-of-sync` if another running member has a newer state, which
+   * the message names, or if calls of an older version fail with this code. Nothing was changed. `outcome-unknown`.
    */
   repair(): Promise<void>;
   /** Uses new certificates for future connections. */

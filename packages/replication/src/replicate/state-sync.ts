@@ -97,7 +97,8 @@ export class StateSync {
    * Installs this replica's state on all replicas, whether or not it is trusted, and corrects a
    * time in the log that lies in the future.
    *
-   * @throws {ReplicationError} `out-of-sync` if another member has a newer state.
+   * @throws {ReplicationError} `out-of-sync` if another member has a newer state, or this one is
+   * missing calls of an older version.
    */
   async imposeOwnState(deadlineMs: number): Promise<boolean> {
     const { sender, peers, readiness } = this.#parts;
@@ -112,6 +113,15 @@ export class StateSync {
         "out-of-sync",
         `repair() would lose calls, because ${newer} has a newer state than this node, whose own ` +
           `is intact up to log index ${replica.intactIndex}; call repair() on ${newer} instead`,
+      );
+    }
+    if (survey && replica.lostCall) {
+      const { action, index } = replica.lostCall;
+      throw new ReplicationError(
+        "out-of-sync",
+        `repair() would lose calls, because the action ${JSON.stringify(action)} at log index ` +
+          `${index} fails with this code on the state of version ${replica.version}. Start the ` +
+          "code of that version and stop it with stop(), and then start this code again",
       );
     }
     const outcome = await sender.send(() => {

@@ -81,6 +81,8 @@ function callCases(consensus: Consensus): void {
   test("a timeout is outcome-unknown if the call may be in the log, and unavailable if not", async () => {
     const { startAll, done, isolate, heal } = createLab(consensus);
     const leader = (await startAll()).find((node) => node.status().isLeader)!;
+    // The other nodes may still be offering their initial state, which suspends calls.
+    await done(leader.actions.buy(0));
     isolate(leader.address);
     await expect(done(leader.actions.buy(1))).rejects.toMatchObject({ code: "outcome-unknown" });
     await expect(done(leader.actions.buy(4))).rejects.toMatchObject({ code: "unavailable" });

@@ -76,6 +76,19 @@ export function restartCases(consensus: Consensus): void {
     expect(await done(stale.read(stockOf))).toBe(8);
   });
 
+  test("repair() does not drop calls that the new version cannot run on the old state", async () => {
+    const { start, kill, done, clock } = createLab(consensus, { peers: [] });
+    expect(await done((await start(A)).actions.buy(1))).toBe(9);
+    await clock.advance(120); // Long enough for a checkpoint, but not for a snapshot.
+    await kill(A);
+    const upgraded = await start(A, second);
+    await clock.advance(5_000);
+    expect(upgraded.explain()[0]).toMatch(/stop it with stop\(\)$/);
+    await expect(done(upgraded.repair())).rejects.toThrow('the action "buy" at log index');
+    expect(await done((await start(A)).read(soupOf))).toBe(9);
+    expect(await done((await start(A, second)).read(stockOf))).toBe(9);
+  });
+
   test("an earlier stop() does not let a new version discard a call that preceded a crash", async () => {
     const { start, kill, done } = createLab(consensus, { peers: [] });
     await done((await start(A)).ready());
