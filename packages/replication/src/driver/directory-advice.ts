@@ -8,6 +8,8 @@ import type { StateMachine } from "../state-machine.ts";
 /** The codes with which a node rejects its data. */
 const REFUSALS: readonly ReplicationErrorCode[] = ["damaged", "data-lost", "wrong-directory"];
 const ADVICE = "To start this node without its data and add it to its cluster again, empty";
+const KEEP_PARTS =
+  "Keep the old files until you have checked the cluster's data, because they may be its only copy";
 
 /** Names the place where a durable machine stores its state. */
 export function describeStateOf({ durable }: StateMachine): string {
@@ -27,6 +29,8 @@ export function withDirectoryAdvice<E>(
   if (error.message.includes(ADVICE)) return error;
   const problem = error.message.replace(`. ${KEEP_DIRECTORY}`, "");
   const places = machine.durable ? `both ${directory} and ${describeStateOf(machine)}` : directory;
-  const message = `${problem}. ${ADVICE} ${places}. ${KEEP_DIRECTORY}`;
+  // A recovery needs all parts of a node, so it is mentioned only by errors that leave them intact.
+  const warning = problem === error.message ? KEEP_PARTS : KEEP_DIRECTORY;
+  const message = `${problem}. ${ADVICE} ${places}. ${warning}`;
   return new ReplicationError(error.code, message, "cause" in error ? { cause: error.cause } : {});
 }
