@@ -9,7 +9,7 @@ import {
 import { lockDataDirectory, lockDirectory } from "@quorate/runtime/directory-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
-import { reinstateMember } from "../member/reinstate-member.ts";
+import { reinstateMember } from "../member/member-record.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import { SnapshotStore } from "./snapshot/snapshot-store.ts";
 

@@ -59,6 +59,17 @@ export async function readRecord(
   }
 }
 
+/**
+ * Records that a recovered node is a member, because its former cluster no longer decides that.
+ * Does nothing in a directory of the low-level API, which has no record.
+ */
+export async function reinstateMember(fileSystem: FileSystem, directory: string): Promise<void> {
+  if (!(await fileSystem.list(directory)).includes(FILE)) return;
+  const record = await readRecord(fileSystem, directory);
+  if (record?.state !== "removed" && record?.state !== "joining") return;
+  await writeRecord(fileSystem, directory, { ...record, state: "member" });
+}
+
 /** Whether the directory has any segment of a log or a hard state, or any snapshot. */
 export async function hasLogFiles(fileSystem: FileSystem, directory: string): Promise<boolean> {
   for (const part of await fileSystem.list(directory)) {

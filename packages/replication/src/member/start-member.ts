@@ -82,7 +82,8 @@ const POLL_MS = 1_000;
  *
  * @throws {ReplicationError} `invalid-option`; `wrong-directory` if the data belongs to another
  * address or algorithm, to a removed node, or to a node of the low-level API, or if its parts do not
- * belong together; `unavailable` if a join times out; `outcome-unknown` if it may still take effect; `damaged`; `data-lost`.
+ * belong together; `unavailable` if a join times out; `outcome-unknown` if it may still take
+ * effect; `damaged`; `data-lost`.
  * `invalid-option` also means that the peers disagree about their list, or that the cluster runs
  * another algorithm.
  * @throws {TransportError} `address-in-use`; `refused` if the nodes in `join` reject the handshake.
