@@ -28,6 +28,12 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
+      bug: "a reported configuration is applied before it is on disk",
+      file: `${LOG}/acceptor.ts`,
+      original: "this.#recordConfigurations(firstNew);",
+      planted: "this.#recordConfigurations(upTo);",
+    },
+    {
       bug: "a deposed leader takes one follower's report as the decision of its own entry",
       file: `${LOG}/leader.ts`,
       original: "if (decided > this.#member.acceptor.decided) this.#decide();",

@@ -2,6 +2,7 @@ import { createEntry, nextEra } from "@quorate/replication/driver";
 import { seededRandom } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
 import { compareBallots } from "../src/index.ts";
+import { encodeMembership } from "../src/log/core/configuration.ts";
 import { type LogMessage } from "../src/log/index.ts";
 import { bytes, isolated, LogCoreCluster, textOf } from "./log-core-cluster.ts";
 
@@ -538,6 +539,22 @@ describe("a stable leader", () => {
     deliver({ type: "configurations", upTo: 20, configurations });
     expect(wants()).toBe(true);
     expect(configurationsOf(cluster, "n2")).toEqual([["n1"]]);
+  });
+
+  it("applies no reported configuration before it is on disk, although later slots are known", () => {
+    const cluster = new LogCoreCluster(2, {}, "test", 1);
+    cluster.disksAreFast = false;
+    const ballot = { round: 1, node: "n1", incarnation: 1 };
+    const membership = { voters: [{ node: "n1", birth: 1 }] };
+    const entries = [createEntry(1, "configuration", encodeMembership(membership))];
+    const messages: LogMessage[] = [
+      { type: "configurations", upTo: 20, configurations: [{ index: 1, ...membership }] },
+      { type: "accept", ballot, first: 1, entries, decided: 20 },
+    ];
+    for (const message of messages) cluster.deliver({ from: "n1", to: "n2", message });
+    expect(cluster.applied.get("n2")!.size).toBe(0);
+    cluster.completeWrites("n2");
+    expect(cluster.applied.get("n2")!.size).toBe(1);
   });
 
   it("announces decided slots immediately, even with nothing else to send", () => {

@@ -48,7 +48,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   encryption: { count: 50 },
   "log-members": { count: 75, regressions: [168, 575, 989, 3989] },
   "log-core": { count: 75 },
-  "log-late": { count: 3000 },
+  "log-late": { count: 3000, regressions: [271845] },
   "raft-late": { count: 3000 },
   synod: { count: 2000 },
   "leaderless-core": { count: 350 },

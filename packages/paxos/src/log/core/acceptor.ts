@@ -239,13 +239,13 @@ export class LogAcceptor {
   /** Stores the configurations that another node reports as decided up to slot `upTo`. */
   learnConfigurations(upTo: number, decided: readonly DecidedConfiguration[]): void {
     if (upTo <= this.#configurationsKnownUpTo) return;
-    let hasNew = false;
+    let firstNew: number | undefined;
     for (const each of decided) {
       if (each.index <= this.#configurationsKnownUpTo) continue;
-      if (this.configurations.decide(each.index, each)) hasNew = true;
+      if (this.configurations.decide(each.index, each)) firstNew ??= each.index;
     }
     this.#configurationsKnownUpTo = upTo;
-    if (hasNew) this.#recordConfigurations(upTo);
+    if (firstNew !== undefined) this.#recordConfigurations(firstNew);
   }
 
   /** Called when the configurations decided up to slot `upTo` are on disk. */
