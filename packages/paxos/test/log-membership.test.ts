@@ -1,4 +1,6 @@
+import { createEntry } from "@quorate/replication/driver";
 import { describe, expect, it } from "vitest";
+import { encodeMembership } from "../src/log/core/configuration.ts";
 import type { MembershipChange, ChangeEnd } from "../src/log/index.ts";
 import { isolated, LogCoreCluster, LogDisk } from "./log-core-cluster.ts";
 
@@ -88,6 +90,28 @@ describe("a committed change", () => {
     cluster.propose("n1", "a");
     cluster.run(20);
     expect(cluster.appliedBy("n2")).toEqual(["a"]);
+  });
+
+  it("takes effect although it removes the leader only until the next recovered change", () => {
+    const cluster = new LogCoreCluster(3);
+    // Two deposed leaders have each left a configuration on a majority.
+    const entries = [["n2"], ["n1", "n2", "n3"]].map((nodes, at) => {
+      const voters = nodes.map((node) => ({ node, birth: undefined }));
+      return createEntry(2 - at, "configuration", encodeMembership({ voters }));
+    });
+    const ballot = { round: 2, node: "n2", incarnation: 1 };
+    for (const id of cluster.voters) {
+      cluster.disk(id).promised = ballot;
+      entries.forEach((entry, at) =>
+        cluster.disk(id).accepted.set(at + 1, { slot: at + 1, ballot, entry }),
+      );
+      cluster.boot(id);
+    }
+    cluster.elect("n1");
+    cluster.run(500);
+    cluster.propose(cluster.leaders[0]!, "a");
+    cluster.run(20);
+    expect(cluster.appliedBy("n3")).toEqual(["a"]);
   });
 
   it("is not reported before a quorum has persisted that it is in effect", () => {

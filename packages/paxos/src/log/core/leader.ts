@@ -251,7 +251,8 @@ export class Leader implements Role {
   flush(): void {
     if (!this.#isEstablished) this.#establish();
     if (this.knowsDecided) this.#reconfiguration.advance();
-    if (!this.#member.isVoter && this.#reconfiguration.isInUse()) {
+    // Even if a later configuration has this node again, only a voter can lead until then.
+    if (!this.#member.isVoter && this.#reconfiguration.isInUse(this.#member.acceptor.decided + 1)) {
       this.handOver(undefined, true);
       return this.#stepDown();
     }

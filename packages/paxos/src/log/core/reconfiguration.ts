@@ -93,12 +93,14 @@ export class Reconfiguration {
     if (membership) this.#append(membership);
   }
 
-  /** Whether a quorum of the latest voters has persisted that all earlier slots are decided. */
-  isInUse(): boolean {
+  /** Whether a quorum of the voters of `slot` has persisted that all slots of earlier voters are decided. */
+  isInUse(slot: number = this.#member.acceptor.configurations.latestFrom): boolean {
     const { configurations, reportedDecided, promised } = this.#member.acceptor;
-    const { latest, latestFrom } = configurations;
     const known = this.#peers.reached(reportedDecided, (peer) => peer.decided);
-    return reachedByQuorum(latest, promised, known) >= latestFrom - 1;
+    return (
+      reachedByQuorum(configurations.at(slot), promised, known) >=
+      configurations.firstSlotOf(slot) - 1
+    );
   }
 
   get #isSettled(): boolean {
