@@ -44,6 +44,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() discards the last calls of an old version after a crash",
+      firstSeed: 80,
       file: "packages/replication/src/replicate/survey.ts",
       original: "if (unreachable.length > 0 || stops.length < reports.size) return [];",
       planted:
