@@ -1,7 +1,7 @@
 // Joins two CSV files. It writes the pairs to a transactional sink, and appends them to a log from
 // a `for await` loop. It kills itself in the loop, `killAfter` records after a checkpoint.
 import { appendFileSync } from "node:fs";
-import { createPipeline, fileCheckpoints } from "@quorate/stream";
+import { boundedDisorder, createPipeline, fileCheckpoints } from "@quorate/stream";
 import { csvRows, filesSink, filesSource } from "@quorate/stream/files";
 
 const [directory, killAfter] = process.argv.slice(2);
@@ -15,6 +15,7 @@ const table = (name) =>
         directory: `${directory}/${name}.csv`,
         format: csvRows({ fields: { id: "number", key: "number" } }),
       }),
+      { watermarks: boundedDisorder(({ id }) => id, 0) },
     )
     .named(name)
     .keyBy(({ key }) => key);
@@ -26,6 +27,14 @@ lefts
   .tableJoin(rights, toLine, { right: { keep: "last" } })
   .named("upserts")
   .to(filesSink({ directory: `${directory}/upserts`, encode: String }), "newest");
+/** @type {(left?: { id: number }, right?: { id: number }) => string} */
+const toOuterLine = (left, right) => `${left?.id ?? ""},${right?.id ?? ""}`;
+for (const outer of /** @type {const} */ (["left", "right", "full"])) {
+  lefts
+    .intervalJoin(rights, { fromMs: -200, toMs: 400, outer }, toOuterLine)
+    .named(`${outer} join`)
+    .to(filesSink({ directory: `${directory}/${outer}`, encode: String }), outer);
+}
 
 const checkpoints = fileCheckpoints({ directory: `${directory}/checkpoints` });
 const save = checkpoints.save.bind(checkpoints);

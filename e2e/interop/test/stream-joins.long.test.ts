@@ -53,6 +53,14 @@ describe("after three kills inside a for await loop", () => {
     expect(await rows(`SELECT l, max(r) FROM ${upserts} GROUP BY l`)).toEqual(expected);
   });
 
+  it.each(["left", "right", "full"])("a %s interval join equals DuckDB's", async (outer) => {
+    const on = "lefts.key = rights.key AND rights.id BETWEEN lefts.id - 200 AND lefts.id + 400";
+    const expected = await rows(
+      `SELECT lefts.id, rights.id FROM lefts ${outer} JOIN rights ON ${on}`,
+    );
+    expect(await rows(`FROM ${written(`${outer}/part-*`)}`)).toEqual(expected);
+  });
+
   it("the loop has finished every pair, and repeated only those after a checkpoint", async () => {
     const expected = await rows(`SELECT lefts.id, rights.id ${JOIN}`);
     expect(await rows(`SELECT DISTINCT * FROM ${written("loop.csv")}`)).toEqual(expected);
