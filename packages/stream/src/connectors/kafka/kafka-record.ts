@@ -24,8 +24,8 @@ const COMPRESSION = 0b0111;
 /** Batch attribute: all records have the broker's append time instead of the producer's time. */
 const LOG_APPEND_TIME = 0b1000;
 /** A batch's length counts from this byte on. */
-const LENGTH_END = 12;
-const HEADER_BYTES = 61;
+export const LENGTH_END = 12;
+export const HEADER_BYTES = 61;
 
 /** Splits a partition's bytes into batches. A fetch may end with an incomplete one. */
 export function batchesIn(bytes: Buffer): RecordBatch[] {

@@ -2,7 +2,7 @@ import { describeValue } from "@quorate/runtime/options";
 import { encodeAll } from "../encoding.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import { partitionOf } from "./partitioner.ts";
-import type { OutgoingRecord } from "./producer.ts";
+import type { OutgoingRecord } from "./produce-api.ts";
 
 /** A message to write to Kafka. Strings are encoded as UTF-8. */
 export interface KafkaMessage {
@@ -51,24 +51,17 @@ export class Outgoing<T> {
     });
   }
 
-  #record(
-    { topic = this.#topic, headers, ...message }: KafkaMessage,
-    partitions: number,
-  ): OutgoingRecord {
+  #record(message: KafkaMessage, partitions: number): OutgoingRecord {
+    const { topic = this.#topic, value, timestampMs, headers } = message;
     const key = message.key === undefined || message.key === null ? null : bytesOf(message.key);
-    const record = {
+    const pairs = headers ? Object.entries(headers) : undefined;
+    return {
       topic,
       partition: (message.partition ?? this.#choosePartition(key, partitions)) % partitions,
-      // The wire format allows a null value, although the library's type does not.
-      value: (message.value === null ? null : bytesOf(message.value)) as Buffer,
-      ...(key && { key }),
-      ...(message.timestampMs !== undefined && { timestamp: BigInt(message.timestampMs) }),
-    };
-    if (!headers) return record;
-    const pairs = Object.entries(headers);
-    return {
-      ...record,
-      headers: new Map(pairs.map(([name, value]) => [Buffer.from(name), bytesOf(value)])),
+      key: key ?? undefined,
+      value: value === null ? null : bytesOf(value),
+      timestamp: timestampMs === undefined ? undefined : BigInt(timestampMs),
+      headers: pairs && new Map(pairs.map(([name, one]) => [Buffer.from(name), bytesOf(one)])),
     };
   }
 

@@ -2,15 +2,14 @@ import {
   addOffsetsToTxnV3,
   addPartitionsToTxnV3,
   type CompressionAlgorithmValue,
-  type MessageRecord,
-  NumericMap,
-  produceV9,
+  type produceV9,
   ResponseError,
   txnOffsetCommitV3,
 } from "@platformatic/kafka";
 import { StreamError } from "../../stream-error.ts";
 import type { KafkaClient } from "./kafka-client.ts";
 import { offsetsByTopic, type TopicPartition } from "./offsets.ts";
+import { bytesOf, type OutgoingRecord, type PartitionBatch, produceApi } from "./produce-api.ts";
 import { endTransaction, startProducer, type TransactionName } from "./transactions.ts";
 
 export interface ProducerOptions {
@@ -23,30 +22,16 @@ export interface ProducerOptions {
   readonly maxRequestBytes: number;
 }
 
-/** A record with its partition. */
-export type OutgoingRecord = MessageRecord & { readonly partition: number };
-
-/** The records for one partition in one request. */
-interface PartitionBatch {
-  readonly topic: string;
-  readonly partition: number;
-  readonly records: readonly OutgoingRecord[];
-}
-
-type ProduceResponse = Exclude<Awaited<ReturnType<typeof produceV9.api.async>>, boolean>;
+type ProduceResponse = Exclude<produceV9.ProduceResponse, boolean>;
 
 /** Sequence numbers have 31 bits and wrap around to 0. */
 const SEQUENCE_MASK = 0x7fff_ffff;
-const ALL_REPLICAS = -1;
 const NO_ERROR = 0;
 /** Offsets are committed without group membership. The transactional ID does the fencing. */
 const NO_GENERATION = -1;
 const NO_MEMBER_ID = "";
 /** MESSAGE_TOO_LARGE and RECORD_LIST_TOO_LARGE. */
 const TOO_LARGE: readonly unknown[] = [10, 18];
-/** Upper bounds for the framing of a record and of a header. */
-const RECORD_OVERHEAD_BYTES = 32;
-const HEADER_OVERHEAD_BYTES = 10;
 const MAX_SHOWN_KEY = 100;
 
 /** The `cause` of the error for a record that a broker rejects because of its size. */
@@ -71,7 +56,7 @@ export class RecordTooLarge extends Error {
 export class Producer {
   readonly #client: KafkaClient;
   readonly #options: ProducerOptions;
-  readonly #sequences = new NumericMap();
+  readonly #sequences = new Map<string, number>();
   /** Partitions that were added to the open transaction. */
   readonly #partitions = new Set<string>();
   #id: Omit<TransactionName, "transactionalId"> | undefined;
@@ -203,11 +188,13 @@ export class Producer {
   }
 
   /** Advances the partition's sequence number past a batch that was written. */
-  #advanceSequence({ topic, partition, records }: PartitionBatch): void {
-    // The client library looks up sequence numbers by this key.
-    const split = `${topic}:${partition}`;
-    const sequence = this.#sequences.getWithDefault(split, 0);
-    this.#sequences.set(split, (sequence + records.length) & SEQUENCE_MASK);
+  #advanceSequence(batch: PartitionBatch): void {
+    const sequence = (this.#sequenceOf(batch) + batch.records.length) & SEQUENCE_MASK;
+    this.#sequences.set(`${batch.topic}/${batch.partition}`, sequence);
+  }
+
+  #sequenceOf({ topic, partition }: PartitionBatch): number {
+    return this.#sequences.get(`${topic}/${partition}`) ?? 0;
   }
 
   /** Returns the response even if some partitions failed, together with their error. */
@@ -218,22 +205,16 @@ export class Producer {
     const { transactionalId, compression, transactionTimeoutMs } = this.#options;
     const { producerId, epoch } = this.#started;
     const connection = await this.#client.connectionTo(node);
-    const records = batches.flatMap((batch) => batch.records);
-    const options = {
-      compression,
-      producerId: BigInt(producerId),
-      producerEpoch: epoch,
-      sequences: this.#sequences,
-      ...(transactionalId !== undefined && { transactionalId }),
-    };
     try {
-      const response = await produceV9.api.async(
-        connection,
-        ALL_REPLICAS,
-        transactionTimeoutMs,
-        records,
-        options,
-      );
+      const response = await produceApi.async(connection, batches, {
+        transactionalId,
+        producerId: BigInt(producerId),
+        producerEpoch: epoch,
+        compression,
+        timeoutMs: transactionTimeoutMs,
+        nowMs: BigInt(Date.now()),
+        firstSequenceOf: (batch) => this.#sequenceOf(batch),
+      });
       return { response: response as ProduceResponse };
     } catch (error) {
       if (!(error instanceof ResponseError)) throw error;
@@ -303,15 +284,4 @@ function* chunks(
     bytes += size;
   }
   if (from < records.length) yield records.slice(from);
-}
-
-/** Returns an upper bound for the encoded size of a record. */
-function bytesOf({ key, value, headers }: OutgoingRecord): number {
-  let bytes = (key?.length ?? 0) + (value?.length ?? 0) + RECORD_OVERHEAD_BYTES;
-  if (headers instanceof Map) {
-    for (const [name, content] of headers) {
-      bytes += name.length + content.length + HEADER_OVERHEAD_BYTES;
-    }
-  }
-  return bytes;
 }

@@ -5,7 +5,8 @@ import type { KafkaClient } from "../kafka-client.ts";
 import { recordsOf } from "../kafka-record.ts";
 import { EARLIEST, LATEST, offsetAt, type TopicPartition } from "../offsets.ts";
 import { PartitionReader } from "../partition-reader.ts";
-import { type OutgoingRecord, type Producer, RecordTooLarge } from "../producer.ts";
+import type { OutgoingRecord } from "../produce-api.ts";
+import { type Producer, RecordTooLarge } from "../producer.ts";
 
 /** Settings of the producers in `runOnKafka`. */
 export const PRODUCER_LIMITS = { maxRequestBytes: 900_000, compression: "none" } as const;
@@ -78,7 +79,6 @@ export function changelogRecord(
   partition: number,
   { key, value }: Change,
 ): OutgoingRecord {
-  // The wire format allows a null value, although the library's type does not.
-  const bytes = (value === null || Buffer.isBuffer(value) ? value : Buffer.from(value)) as Buffer;
+  const bytes = value === null || Buffer.isBuffer(value) ? value : Buffer.from(value);
   return { topic, partition, key: Buffer.from(key), value: bytes };
 }

@@ -9,7 +9,7 @@ import type { BrokerAddress, KafkaOptions } from "../kafka-options.ts";
 import type { KafkaRecord } from "../kafka-record.ts";
 import { KafkaSource } from "../kafka-source.ts";
 import { splitName } from "../own-partitions.ts";
-import type { OutgoingRecord } from "../producer.ts";
+import type { OutgoingRecord } from "../produce-api.ts";
 import type { Received, Sent } from "./repartition.ts";
 import { eventsOf, type MessagePosition, messagesOf } from "./repartition-messages.ts";
 import { operatorOf, type TaskLink } from "./repartitioned-graph.ts";

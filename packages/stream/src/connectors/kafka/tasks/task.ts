@@ -16,7 +16,8 @@ import type { KafkaSink } from "../kafka-sink.ts";
 import type { KafkaSource } from "../kafka-source.ts";
 import { LATEST, offsetAt, type TopicPartition } from "../offsets.ts";
 import { Outgoing } from "../outgoing.ts";
-import { type OutgoingRecord, Producer } from "../producer.ts";
+import type { OutgoingRecord } from "../produce-api.ts";
+import { Producer } from "../producer.ts";
 import {
   changelogRange,
   changelogRecord,
