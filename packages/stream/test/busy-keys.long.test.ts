@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { changesOf } from "../src/core/state/changelog.ts";
+import { changesOf, layersOf } from "../src/core/state/changelog.ts";
 import type { CheckpointLayer } from "../src/core/state/layer.ts";
+import { sliding } from "../src/index.ts";
 import { Job } from "../src/job.ts";
 import { v8Codec } from "../src/v8-codec.ts";
 import { KINDS, pipelineOf, push, type View, viewsFrom } from "./busy-keys.ts";
@@ -63,4 +64,44 @@ it("expiry in a join writes a short deletion per record, and none of those that 
   expect(changes.filter(({ value }) => value === null)).toHaveLength(1_500);
   const written = changes.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
   expect(written).toBeLessThan(3_000);
+});
+
+describe("a key with overlapping windows", () => {
+  const OVERLAP = 4;
+  const { graph } = pipelineOf((views) => {
+    return views.window(sliding(OVERLAP * 4_000, 4_000)).process((all, { startMs }, emit) => {
+      emit(`${startMs}: ${all.map(({ id }) => id).join()}`);
+    });
+  }, 20_000);
+  const options = { codec: v8Codec, keyGroups: 8, nowMs: 0, sinkRecords: Infinity };
+
+  it("never outgrows a message, and has the same results after each restore", () => {
+    const changes = [];
+    const results = [];
+    const expected = [];
+    const uninterrupted = new Job(graph, options);
+    const batches = [0, 1, 2, 3, 4, 5].map((at) => viewsFrom(at * 1_500, 1_500));
+    for (const views of [...batches, viewsFrom(100_000, 1)]) {
+      const restored = layersOf(changes, v8Codec);
+      const job = new Job(graph, { ...options, isLogged: true, restored });
+      results.push(...push(job, views));
+      expected.push(...push(uninterrupted, views));
+      const layer = job.checkpoint(1);
+      changes.push(...changesOf(layer, v8Codec));
+      expect(messageBytes(layer).filter((bytes) => bytes > 500_000)).toEqual([]);
+    }
+    expect(expected).toHaveLength(OVERLAP + 2);
+    expect(results).toEqual(expected);
+  });
+
+  it.each([
+    { target: "a checkpoint", isLogged: false, records: 4_000 },
+    { target: "a changelog, while they fit into a message", isLogged: true, records: 1_000 },
+  ])("writes each record once to $target", ({ isLogged, records }) => {
+    const job = new Job(graph, { ...options, isLogged });
+    const views = viewsFrom(0, records);
+    push(job, views);
+    const bytes = messageBytes(job.checkpoint(1)).reduce((sum, size) => sum + size);
+    expect(bytes).toBeLessThan(1.2 * JSON.stringify(views).length);
+  });
 });

@@ -65,6 +65,11 @@ export interface SplitLimits {
 
 export const SPLIT_LIMITS: SplitLimits = { wholeBytes: 16_384, partBytes: 192 };
 
+/** By default 384 KiB, which stays within Kafka's 1 MiB even for text of two bytes per character. */
+export function nearMessageSize(limits: SplitLimits): SplitLimits {
+  return { ...limits, wholeBytes: 24 * limits.wholeBytes };
+}
+
 /** Limits on the work of one encoding step, called a piece. */
 export interface PieceLimits {
   /** Maximum number of rows in a piece. */

@@ -61,12 +61,18 @@ export function takeParts<K>(row: Row<K>): readonly EncodedRow[] {
 function isLarge<K>({ slots, timers }: Row<K>, { collections, limits }: KeyedRows<K>): boolean {
   const leftBytes = limits.wholeBytes - timers.length * TIMER_BYTES;
   let size: Fingerprint | undefined;
-  for (const { value } of collectionsIn(slots, collections)) {
+  let counted: Set<object> | undefined;
+  const all = collectionsIn(slots, collections);
+  for (const { value, pane } of all) {
     // Splitting cannot help a single entry, and keys with one record should not pay for the scan.
     if (countOf(value) === 1) continue;
     size ??= new Fingerprint("size");
+    if (pane && all.length > 1) counted ??= new Set();
     for (const entry of value) {
-      size.add(entry);
+      // A whole row has only a reference to a record that an earlier window holds too.
+      const isRepeated = counted !== undefined && isObject(entry) && counted.has(entry);
+      size.add(isRepeated ? 0 : entry);
+      if (isObject(entry)) counted?.add(entry);
       if (size.isTangled) return false;
       if (size.bytes > leftBytes) return true;
     }

@@ -7,6 +7,7 @@ import { KeyedOperator } from "../keyed-operator.ts";
 import type { OperatorContext } from "../operator-context.ts";
 import type { OutputTag } from "../output-tag.ts";
 import type { Key } from "../state/key-groups.ts";
+import { nearMessageSize } from "../state/layer.ts";
 import { kindOf, type StateDefinition } from "../state/migrations.ts";
 import type { Row } from "../state/row.ts";
 import type { KeyTimer } from "../time/key-timer.ts";
@@ -69,8 +70,10 @@ export class WindowOperator<K extends Key, In, Acc, Agg, Out> extends KeyedOpera
     super(context, next, keyOf);
     this.#spec = spec;
     this.#mayFireAgain = spec.trigger !== eventTimeTrigger || spec.allowedLatenessMs > 0;
-    // Overlapping windows share their records, and parts would store each record once per window.
-    const maySplit = spec.elements !== undefined && spec.assigner.assign(0).length <= 1;
+    // Parts store a record once for each of its windows, so split only what must fit into a message.
+    const isOverlapping = spec.elements !== undefined && spec.assigner.assign(0).length > 1;
+    const maySplit = isOverlapping ? context.isLogged === true : spec.elements !== undefined;
+    if (isOverlapping && maySplit) this.rows.limits = nearMessageSize(this.rows.limits);
     this.#panes = new Panes(this.rows, spec.assigner.isMerging, maySplit);
     this.#triggerContext = new PaneContext(
       spec.assigner.domain,
