@@ -22,7 +22,7 @@ export interface ProducerOptions {
   readonly maxRequestBytes: number;
 }
 
-type ProduceResponse = Exclude<produceV9.ProduceResponse, boolean>;
+type ProduceResponse = produceV9.ProduceResponse;
 
 /** Sequence numbers have 31 bits and wrap around to 0. */
 const SEQUENCE_MASK = 0x7fff_ffff;
@@ -215,7 +215,7 @@ export class Producer {
         nowMs: BigInt(Date.now()),
         firstSequenceOf: (batch) => this.#sequenceOf(batch),
       });
-      return { response: response as ProduceResponse };
+      return { response };
     } catch (error) {
       if (!(error instanceof ResponseError)) throw error;
       return { response: error["response"] as ProduceResponse, error };

@@ -7,10 +7,10 @@ import type { KeyedRows } from "./keyed-rows.ts";
 import { LatestRows } from "./latest-rows.ts";
 import { type EncodedRow, type EncodingOptions, LayerEncoding, PIECES } from "./layer-encoding.ts";
 import {
+  type Change,
   encodeState,
   type LayerPieces,
   NO_GROUPS,
-  type OperatorLayer,
   type StateCodec,
   type StoredOperatorLayer,
 } from "./layer.ts";
@@ -67,19 +67,18 @@ export function keyedLayer<K extends Key>(
   };
   const whole = encodeState(options.codec, own, () => `${rows.id}: unkeyed state`);
   if (options.isLogged && !paged) {
-    const changes = loggedRows(rows, { names, versions }, options.codec);
-    return finished({ groups: NO_GROUPS, own: [whole], changes });
+    return pieces(undefined, whole, loggedRows(rows, { names, versions }, options.codec));
   }
   return pieces(paged ?? new LayerEncoding(rows, options), whole);
 }
 
-// oxlint-disable-next-line require-yield -- A finished layer has no further pieces.
-function* finished(layer: OperatorLayer): LayerPieces {
-  return layer;
-}
-
-function* pieces(encoding: Pick<PagedLayer, "groups">, own: Uint8Array): LayerPieces {
-  return { groups: yield* encoding.groups(), own: [own] };
+function* pieces(
+  encoding: Pick<PagedLayer, "groups"> | undefined,
+  own: Uint8Array,
+  changes?: readonly Change[],
+): LayerPieces {
+  const groups = encoding ? yield* encoding.groups() : NO_GROUPS;
+  return { groups, own: [own], ...(changes && { changes }) };
 }
 
 /**

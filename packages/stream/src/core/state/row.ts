@@ -22,6 +22,6 @@ export class Row<K> {
   constructor(key: K, slots: number) {
     this.key = key;
     // Allocate the exact length: V8 reserves 17 elements for an array that grows.
-    this.slots = slots === 1 ? [undefined] : Array.from({ length: slots });
+    this.slots = slots === 1 ? [undefined] : Array<unknown>(slots).fill(undefined);
   }
 }

@@ -63,7 +63,7 @@ it("encodes a batch to the same bytes as the client library", () => {
         firstSequenceOf: () => sequence,
       });
       const sequences = new NumericMap([["t:0", sequence]]);
-      const theirs = createRecordsBatch(batch.records as never, { ...options, sequences } as never);
+      const theirs = createRecordsBatch(batch.records as never, { ...options, sequences });
       expect(ours.equals(theirs.buffer)).toBe(true);
     }),
     { numRuns: 40 },

@@ -31,6 +31,7 @@ import { LoggedRows, positionText } from "./logged-rows.ts";
 import type { MessagePosition } from "./repartition-messages.ts";
 import { RepartitionTopic, writeOnly } from "./repartition-topic.ts";
 import { operatorOf, repartitioned } from "./repartitioned-graph.ts";
+import { rowCodec } from "./row-codec.ts";
 import type { TaskPlan } from "./task-plan.ts";
 
 export interface TaskOptions {
@@ -173,7 +174,7 @@ export class Task {
     return new Subtask(repartitioned(this.#graph(), plan.edges, this.#link, restored), {
       allowDropped,
       ...(plan.edges.size > 0 && { alignment: this.#link.alignment }),
-      codec: v8Codec,
+      codec: rowCodec,
       keyGroups: KEY_GROUPS,
       isLogged: true,
       clock,
@@ -304,7 +305,7 @@ export class Task {
     const { layer } = await this.#checkpoint(subtask, id, isFinal);
     if (plan.edges.size > 0) await this.#link.sendLimits();
     this.#isChanged = false;
-    await sendChanges(this.#producer, changelog, partition, changesOf(layer, v8Codec));
+    await sendChanges(this.#producer, changelog, partition, changesOf(layer, rowCodec));
     // A restart takes its positions from the changelog. These are for tools that monitor lag.
     await this.#producer.sendOffsets(application, offsetsOf(subtask, partition, plan));
     // Read the position while the transaction is open. After the commit, a new owner may already
