@@ -16,6 +16,7 @@ import { MessageQueue } from "../src/message-queue.ts";
 import { pack } from "../src/packing.ts";
 import { isTransient, hasCode } from "../src/queue-error.ts";
 import { recordsOf } from "../src/records.ts";
+import { checkAfterEachCommand } from "./invariants.ts";
 
 const ATTEMPTS = 3;
 /** Makes messages large enough that a lagging node soon needs a snapshot. */
@@ -86,6 +87,8 @@ class QueueRun implements SwarmRun<MessageQueue> {
       },
       environment,
     );
+    const { machine } = MessageQueue.partsOf(queue).broker.raft;
+    checkAfterEachCommand(machine, (error) => this.#context.world.fail(error));
     queue.onFailure(() => context.replace(name, (instance) => instance === queue));
     this.#use(queue, environment).catch(
       (error: unknown) => hasCode(error, "closed") || context.world.fail(error),

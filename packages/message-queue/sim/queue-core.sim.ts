@@ -20,6 +20,7 @@ import { pack, unpack } from "../src/packing.ts";
 import { QueueError } from "../src/queue-error.ts";
 import { isAborted } from "../src/records.ts";
 import type { Commands } from "../src/storage/queue-machine.ts";
+import { checkInvariants } from "./invariants.ts";
 
 const STEPS = 400;
 const KEY = keyOf("id", 0);
@@ -132,10 +133,12 @@ class CoreRun {
     const store: Step["store"] = (_, offset, batch) =>
       void this.#stored.push({ ...headerOf(batch), offset });
     try {
-      return { ...commands }[name](
+      const result = { ...commands }[name](
         { state: this.state, atMs: 0, version: COMMAND_VERSION, store },
         argument as never,
       ) as Result<Name>;
+      checkInvariants(this.state);
+      return result;
     } catch (error) {
       if (!(error instanceof QueueError)) throw error;
       if (error.code in this.coverage) this.coverage[error.code]!++;

@@ -7,19 +7,19 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the death of a worker is not counted for its jobs",
       file: "packages/message-queue/src/core/consumer-group.ts",
-      original: "if (leases) interruptJobs(group, leases);",
+      original: "if (member) interruptJobs(step, group, member);",
       planted: "",
     },
     {
       bug: "every job of a dead worker is blamed",
       file: "packages/message-queue/src/core/job-leases.ts",
-      original: "leases.held.size === 1 && isLastRun(job, leases)",
-      planted: "interruptions > 0",
+      original: "isAlone && isLastRun(job, leases)",
+      planted: "interruptionsOf(job) > 0",
     },
     {
       bug: "a job that kills its process never runs alone",
       file: "packages/message-queue/src/core/job-leases.ts",
-      original: "return interruptions >= Math.max(",
+      original: "return interruptionsOf(job) >= Math.max(",
       planted: "return -1 >= Math.max(",
     },
     {
@@ -73,7 +73,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a Kafka client's commit removes the waiting jobs",
       file: "packages/message-queue/src/core/positions.ts",
-      original: "if (jobOffset < next)",
+      original: "if (jobOffset < read)",
       planted: "if (jobOffset < 0)",
     },
     {
@@ -86,6 +86,60 @@ const mutants: MutantsOfTarget = {
       bug: "a dead letter is retried twice",
       file: "packages/message-queue/src/core/dead-letters.ts",
       original: " && nextUnresolved(before, offset) === offset",
+      planted: "",
+    },
+    {
+      bug: "ordered jobs of one key overlap",
+      file: "packages/message-queue/src/jobs/ordered-keys.ts",
+      original: "return !turns;",
+      planted: "return true;",
+    },
+    {
+      bug: "a new index gives a running job's turn to the next one",
+      file: "packages/message-queue/src/jobs/job-planner.ts",
+      original: "if (keyHash !== 0) this.#keys.hold(",
+      planted: "if (keyHash < 0) this.#keys.hold(",
+    },
+    {
+      bug: "a new index lets later jobs overtake one that waits for a retry",
+      file: "packages/message-queue/src/jobs/job-planner.ts",
+      original: "this.#keys && !this.#isStillDelayed(job)",
+      planted: "this.#keys && state.length === 1",
+    },
+    {
+      bug: "a dead letter keeps the turn of its key",
+      file: "packages/message-queue/src/storage/queue-machine.ts",
+      original: 'name === "buryJob" || name === "cancelJob"',
+      planted: 'name === "cancelJob"',
+    },
+    {
+      bug: "a worker that is cut off aborts its jobs only after a call has timed out",
+      file: "packages/message-queue/src/client/worker-session.ts",
+      original: "if (!wasBlocked && !broker?.leads) this.#loseConnection();",
+      planted: "",
+    },
+    {
+      bug: "a delay is ignored",
+      file: "packages/message-queue/src/jobs/job-planner.ts",
+      original: "if (this.#mustWait(job)) this.waiting.add(job);",
+      planted: "if (!job) this.waiting.add(job);",
+    },
+    {
+      bug: "reminders hold back the other jobs",
+      file: "packages/message-queue/src/jobs/job-planner.ts",
+      original: "agreedVersion >= 4 ? 2 : 1",
+      planted: "agreedVersion >= 4 ? 1 : 1",
+    },
+    {
+      bug: "a job is read again after its group has read ahead",
+      file: "packages/message-queue/src/jobs/job-planner.ts",
+      original: "if (!isDeferrable(job.state)) continue;",
+      planted: "",
+    },
+    {
+      bug: "a job that is cancelled before it is read still runs",
+      file: "packages/message-queue/src/core/cancellation.ts",
+      original: "(position.cancelled ??= new Map()).set(offset, isDeferrable(job));",
       planted: "",
     },
   ],

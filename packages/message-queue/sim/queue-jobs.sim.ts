@@ -1,7 +1,8 @@
-// Workers run in processes of their own, with jobs that fail, crash the process, block it or hang.
-// An application publishes the jobs, adds partitions and redeploys the workers, and Kafka clients
-// use the workers' group in between. Every acknowledged job must succeed, or be dead-lettered for a
-// failure of its own. No job is repeated without a cause, and retention removes none too early.
+// Workers run in processes of their own, with jobs that fail, crash the process, block it, cut it
+// off or hang. An application publishes and cancels the jobs, adds partitions and redeploys the
+// workers, and Kafka clients use the workers' group in between. Every acknowledged job must succeed,
+// or be dead-lettered for a failure of its own. No job is repeated without a cause, and retention
+// removes none too early. `JobRuns` checks overlap, order and delays.
 import { type Clock, integerBetween, pause, pick, type Random } from "@quorate/runtime";
 import {
   FAULT_KINDS,
@@ -12,9 +13,11 @@ import {
   type SwarmRun,
   swarmTarget,
 } from "@quorate/simulation";
+import { TransportError } from "@quorate/transport";
 import assert from "node:assert/strict";
 import type { Broker } from "../src/broker.ts";
-import { SUSPECT_INTERRUPTIONS } from "../src/core/job-leases.ts";
+import { isLastRun } from "../src/core/job-leases.ts";
+import { interruptedJob } from "../src/core/job-state.ts";
 import { sizeOf } from "../src/core/state.ts";
 import {
   connectMessageQueue,
@@ -25,6 +28,8 @@ import {
 import { MessageQueue } from "../src/message-queue.ts";
 import { hasCode, isTransient, QueueError } from "../src/queue-error.ts";
 import { RETRY_GROUP_HEADER } from "../src/records.ts";
+import { checkAfterEachCommand } from "./invariants.ts";
+import { JobRuns } from "./job-runs.ts";
 
 const GROUP = "workers";
 const ATTEMPTS = 3;
@@ -35,22 +40,39 @@ const JOB_TIMEOUT_MS = 6_000;
 const RESTART_MS = 500;
 /** One job in this many names its partition. */
 const PINNED_EVERY = 4;
+const DAY_MS = 86_400_000;
+/** In some runs, a group reaches this limit of unfinished jobs with reminders for tomorrow. */
+const SMALL_JOB_LIMIT = 5;
+const REMINDERS = 8;
 
 /** A `flaky` job fails on its first run, and a `failing` one on every run. */
-type Behavior = "healthy" | "flaky" | "failing" | "crashing" | "blocking" | "hanging";
+type Behavior =
+  | "healthy"
+  | "flaky"
+  | "failing"
+  | "crashing"
+  | "blocking"
+  | "cutting off"
+  | "hanging";
 const COMMON: readonly Behavior[] = ["healthy", "healthy", "healthy", "flaky", "failing"];
 /** These take many seconds, so a run has at most one of each. */
-const RARE: readonly Behavior[] = ["crashing", "blocking", "hanging"];
+const RARE: readonly Behavior[] = ["crashing", "blocking", "cutting off", "hanging"];
 const MAY_BE_DEAD_LETTERED: readonly Behavior[] = ["failing", "crashing", "hanging"];
 
 /** The history of a job. A message's value is the index of its history. */
 interface JobHistory {
   behavior: Behavior;
+  readonly publishedAtMs: number;
+  readonly delayMs: number;
+  /** Set from the time at which `cancel` has confirmed it. */
+  isCancelled: boolean;
+  /** Set if a call of `cancel` has had an unknown outcome. */
+  mayBeCancelled: boolean;
   runs: number;
   /** The runs in which the job has blocked its worker. */
   blocks: number;
   hasSucceeded: boolean;
-  /** The worker of its latest run as a suspect, and whether that worker then lost the queue. */
+  /** The worker of its latest run that was its last one, and whether that worker then lost the queue. */
   trial?: { readonly worker: SimulatedNode; wasCutOff: boolean };
   /** The attempts that have started, and whose signals have not aborted. */
   readonly attempts: Set<number>;
@@ -65,6 +87,9 @@ const target: SimulationTarget = swarmTarget<MessageQueue>({
     "added partitions",
     "Kafka commits",
     "retention",
+    "ordered workers",
+    "cancellations",
+    "deferred jobs",
   ],
   clusterSizes: [1, 3],
   durationMs: 15_000,
@@ -111,12 +136,21 @@ class JobsRun implements SwarmRun<MessageQueue> {
   /** The offsets of the jobs that name the first partition. */
   readonly #pinned = new Set<number>();
   readonly #hasRetention: boolean;
+  readonly #isOrdered: boolean;
+  readonly #hasReminders: boolean;
+  readonly #runs: JobRuns;
+  /** The time until which each worker cannot reach the queue. */
+  readonly #cutOffUntilMs = new Map<string, number>();
   #isRedeploying = false;
   #isVerified = false;
 
   constructor(context: SwarmContext<MessageQueue>) {
     this.#context = context;
     this.#hasRetention = context.random.next() < 0.3;
+    const random = context.random.fork("workload");
+    this.#isOrdered = random.next() < 0.5;
+    this.#hasReminders = random.next() < 0.25;
+    this.#runs = new JobRuns(context, this.#isOrdered);
   }
 
   async boot(environment: NodeEnvironment): Promise<MessageQueue> {
@@ -132,6 +166,10 @@ class JobsRun implements SwarmRun<MessageQueue> {
       },
       environment,
     );
+    const { broker } = MessageQueue.partsOf(queue);
+    if (this.#hasReminders) broker.maxUnfinishedJobs = SMALL_JOB_LIMIT;
+    checkAfterEachCommand(broker.raft.machine, (error) => context.world.fail(error));
+    this.#runs.clocks.set(environment.name, environment.clock);
     queue.onFailure(() => context.replace(environment.name, (instance) => instance === queue));
     return queue;
   }
@@ -147,7 +185,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
     const app = world.node("app", (environment) => {
       this.#runApp(environment).catch((error: unknown) => world.fail(error));
     });
-    void app.start();
+    app.start().catch(() => {});
   }
 
   onStartFailed(_: SimulatedNode, error: unknown): "retry" {
@@ -178,8 +216,11 @@ class JobsRun implements SwarmRun<MessageQueue> {
         }
       }
     }
+    const positions = this.#leaderBroker()?.state.groups.get(GROUP)?.positions.values() ?? [];
+    if ([...positions].some(({ ahead }) => ahead)) this.#context.cover("deferred jobs");
     if (this.#isRedeploying) return;
-    for (const node of this.#workers) if (node.state === "down") void node.start();
+    // A start rejects if a job kills the worker, or if the run ends first.
+    for (const node of this.#workers) if (node.state === "down") node.start().catch(() => {});
   }
 
   isSettled(core: readonly SimulatedNode<MessageQueue>[]): boolean {
@@ -197,17 +238,27 @@ class JobsRun implements SwarmRun<MessageQueue> {
   }
 
   async #connect(environment: NodeEnvironment): Promise<QueueClient> {
-    await environment.transport.start();
-    return connectMessageQueue({ nodes: this.#context.swarm.names, timeoutMs: 2_000 }, environment);
+    const { transport, name } = environment;
+    const { world, swarm } = this.#context;
+    await transport.start();
+    const request = transport.request.bind(transport);
+    transport.request = (...call) =>
+      world.clock.now() < (this.#cutOffUntilMs.get(name) ?? 0)
+        ? Promise.reject(new TransportError("unreachable", "cut off"))
+        : request(...call);
+    return connectMessageQueue({ nodes: swarm.names, timeoutMs: 2_000 }, environment);
   }
 
   async #startWorker(node: SimulatedNode, environment: NodeEnvironment): Promise<QueueClient> {
+    this.#runs.onEnded(node);
+    if (this.#isOrdered) this.#context.cover("ordered workers");
     const queue = await this.#connect(environment);
     const worker = queue.topic<number>("jobs").work(
       {
         group: GROUP,
         from: "latest",
         concurrency: 10,
+        ordered: this.#isOrdered,
         attempts: ATTEMPTS,
         backoffMs: pick(environment.random, [0, 200]),
         timeoutMs: JOB_TIMEOUT_MS,
@@ -218,7 +269,15 @@ class JobsRun implements SwarmRun<MessageQueue> {
           for (const { trial } of this.#jobs) if (trial?.worker === node) trial.wasCutOff = true;
         },
       },
-      (job) => this.#runJob(job, node, environment),
+      (job) => {
+        let end = (): void => {};
+        try {
+          end = this.#runs.start(job, node, this.#jobs[job.value]!);
+        } catch (error) {
+          this.#context.world.fail(error);
+        }
+        return this.#runJob(job, node, environment).finally(end);
+      },
     );
     worker.done.catch((error: unknown) => {
       // The topic does not exist yet, or a Kafka consumer is in the group.
@@ -240,7 +299,9 @@ class JobsRun implements SwarmRun<MessageQueue> {
     if (isRepeated && interruptions === 0 && job.behavior !== "failing")
       world.fail(new Error(`attempt ${attempt} of job ${value} is repeated without a cause`));
     job.attempts.add(attempt);
-    if (interruptions >= SUSPECT_INTERRUPTIONS) job.trial = { worker: node, wasCutOff: false };
+    if (job.isCancelled) world.fail(new Error(`job ${value} runs although it was cancelled`));
+    if (isLastRun(interruptedJob(attempt - 1, interruptions), { attempts: ATTEMPTS }))
+      job.trial = { worker: node, wasCutOff: false };
     signal.addEventListener("abort", () => job.attempts.delete(attempt));
     if (RARE.includes(job.behavior)) this.#context.cover(job.behavior);
     const run = ++job.runs;
@@ -252,9 +313,15 @@ class JobsRun implements SwarmRun<MessageQueue> {
     if (job.behavior === "crashing" || job.behavior === "hanging") await new Promise(() => {});
     if (job.behavior === "blocking") {
       job.blocks++;
+      this.#runs.onFrozen(node);
       node.pause();
       world.clock.setTimer(BLOCK_MS, () => node.resume());
       await pause(clock, 1, []);
+    }
+    if (job.behavior === "cutting off" && run === 1) {
+      this.#cutOffUntilMs.set(node.name, world.clock.now() + BLOCK_MS);
+      await pause(clock, BLOCK_MS + 1_000, [signal]);
+      signal.throwIfAborted();
     }
     job.hasSucceeded = true;
   }
@@ -276,6 +343,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
       this.#addPartitions(queue, clock, random),
       this.#redeploy(clock, random),
     ]);
+    if (this.#hasReminders) await this.#cancelReminders(queue, clock);
     await drained(queue, clock);
     await this.#verify(queue);
     await this.#retryDeadLetters(queue, clock);
@@ -285,25 +353,36 @@ class JobsRun implements SwarmRun<MessageQueue> {
   async #publishAll(queue: QueueClient, clock: Clock, random: Random): Promise<void> {
     const rare = RARE.filter(() => random.next() < 0.5);
     const published: Promise<void>[] = [];
+    let reminders = this.#hasReminders ? REMINDERS : 0;
     do {
       const burst = Array.from({ length: 4 }, () => pick(random, COMMON));
       for (const behavior of [...rare.splice(0, 1), ...burst])
         published.push(this.#publish(queue, behavior, random));
+      for (let count = 0; count < 2 && reminders > 0; count++, reminders--)
+        published.push(this.#publish(queue, "healthy", random, DAY_MS));
       await pause(clock, 2_000 * random.next(), []);
-    } while (!this.#context.core);
+    } while (!this.#context.core || reminders > 0);
     await Promise.all(published);
   }
 
   /** Publishes again after any other outcome, and sometimes after `committed` too. */
-  async #publish(queue: QueueClient, behavior: Behavior, random: Random): Promise<void> {
+  async #publish(
+    queue: QueueClient,
+    behavior: Behavior,
+    random: Random,
+    delayMs: number = pick(random, [0, 0, 0, 3_000]),
+  ): Promise<void> {
+    const publishedAtMs = this.#context.world.clock.now();
+    const progress = { runs: 0, blocks: 0, hasSucceeded: false, attempts: new Set<number>() };
+    const cancellation = { isCancelled: false, mayBeCancelled: false };
     const value =
-      this.#jobs.push({ behavior, runs: 0, blocks: 0, hasSucceeded: false, attempts: new Set() }) -
-      1;
+      this.#jobs.push({ behavior, publishedAtMs, delayMs, ...progress, ...cancellation }) - 1;
     const message = {
       value,
       jobId: `job ${value}`,
-      delayMs: pick(random, [0, 0, 0, 3_000]),
-      ...(random.next() < 0.3 && { key: pick(random, ["a", "b"]) }),
+      delayMs,
+      deduplicateForMs: 30 * DAY_MS,
+      ...(random.next() < (this.#isOrdered ? 0.6 : 0.3) && { key: pick(random, ["a", "b"]) }),
       ...(value % PINNED_EVERY === 0 && { partition: 0 }),
     };
     for (;;) {
@@ -312,14 +391,44 @@ class JobsRun implements SwarmRun<MessageQueue> {
       if ("partition" in message) this.#pinned.add(outcome.offset);
       this.#context.operations++;
       if (outcome.duplicate) this.#context.cover("duplicate IDs");
-      if (random.next() < 0.8) return;
+      if (random.next() < 0.8) break;
     }
+    if (delayMs < DAY_MS && random.next() < 0.1) await this.#cancel(queue, value);
+  }
+
+  async #cancel(queue: QueueClient, value: number): Promise<void> {
+    const job = this.#jobs[value]!;
+    const jobs = queue.topic<number>("jobs").jobs({ group: GROUP });
+    const result = await persistently(() =>
+      jobs.cancel(`job ${value}`).catch((error: unknown) => {
+        if (hasCode(error, "unknown")) job.mayBeCancelled = true;
+        throw error;
+      }),
+    );
+    job.isCancelled = result === "cancelled";
+    if (job.isCancelled) this.#context.cover("cancellations");
+  }
+
+  /** Waits until all other jobs have ended, which the reminders must not prevent. */
+  async #cancelReminders(queue: QueueClient, clock: Clock): Promise<void> {
+    const jobs = queue.topic("jobs").jobs({ group: GROUP });
+    for (;;) {
+      const { waiting, running, retrying, delayed } = await persistently(() => jobs.counts());
+      if (waiting + running + retrying === 0 && delayed === REMINDERS) break;
+      await pause(clock, 500, []);
+    }
+    for (const [value, { delayMs }] of this.#jobs.entries())
+      if (delayMs === DAY_MS) await this.#cancel(queue, value);
   }
 
   async #addPartitions(queue: QueueClient, clock: Clock, random: Random): Promise<void> {
     await pause(clock, 8_000 * random.next(), []);
-    await persistently(() => queue.changeTopic("jobs", { partitions: 4 }));
-    this.#context.cover("added partitions");
+    try {
+      await persistently(() => queue.changeTopic("jobs", { partitions: 4 }));
+      this.#context.cover("added partitions");
+    } catch (error) {
+      if (!this.#isOrdered || !hasCode(error, "group-in-use")) throw error;
+    }
   }
 
   /** Restarts the workers one by one. Then stops them all, and lets Kafka clients use their group until they restart. */
@@ -373,10 +482,11 @@ class JobsRun implements SwarmRun<MessageQueue> {
     const dead = await sortedValuesIn(queue, "jobs.dead");
     assert.equal(new Set(dead).size, dead.length, "a job has two dead letters");
     this.#context.cover("dead letters", dead.length);
-    for (const [value, { behavior, hasSucceeded, runs, blocks, trial }] of this.#jobs.entries()) {
+    for (const [value, history] of this.#jobs.entries()) {
+      const { behavior, hasSucceeded, runs, blocks, trial, isCancelled, mayBeCancelled } = history;
       const job = `${behavior} job ${value}, which ran ${runs} times,`;
       const isDead = dead.includes(value);
-      assert(hasSucceeded || isDead, `${job} is lost`);
+      assert(hasSucceeded || isDead || isCancelled || mayBeCancelled, `${job} is lost`);
       // After crashes that were not its fault, one lost session can be a job's last run.
       const isUnlucky = trial?.wasCutOff && blocks < runs;
       assert(
@@ -393,7 +503,11 @@ class JobsRun implements SwarmRun<MessageQueue> {
     const ids = before
       .filter(({ value }) => this.#jobs[value!]!.behavior === "failing")
       .map(({ id }) => id);
-    const failing = this.#jobs.filter(({ behavior }) => behavior === "failing");
+    const failing = this.#jobs.filter(
+      ({ behavior, isCancelled, mayBeCancelled }, value) =>
+        behavior === "failing" &&
+        (!(isCancelled || mayBeCancelled) || before.some((letter) => letter.value === value)),
+    );
     for (const job of failing) job.behavior = "healthy";
     const retry = (): Promise<unknown> => persistently(() => deadLetters.retry(ids));
     await Promise.all([retry(), retry()]);

@@ -8,6 +8,7 @@ import * as commands from "./core/commands.ts";
 import { type Assignment, type Heartbeat, unchangedBy } from "./core/consumer-group.ts";
 import { Deadlines } from "./core/deadlines.ts";
 import { readJobs } from "./core/job-pages.ts";
+import { MAX_UNFINISHED_JOBS } from "./core/job-reading.ts";
 import * as queries from "./core/queries.ts";
 import {
   type PartitionKey,
@@ -23,6 +24,7 @@ import {
   type ExchangeResponse,
   type WorkerIdentity,
 } from "./jobs/dispatcher.ts";
+import { countJobs, findJob, type JobLookupCalls } from "./jobs/job-lookup.ts";
 import { type CallResponse, unpack, valueOf } from "./packing.ts";
 import { hasCode, QueueError } from "./queue-error.ts";
 import { type Commands, packCommand, type QueueMachine } from "./storage/queue-machine.ts";
@@ -40,6 +42,7 @@ type FetchResponse = Fetched & { readonly changes?: TopicChanges };
 /** The calls that a client can send to the leader, by name. Each has one argument. */
 export type Calls = Commands &
   BackupCalls &
+  JobLookupCalls &
   typeof queries & {
     readJobs: typeof readJobs;
     exchangeJobs(_: unknown, exchange: Exchange): ExchangeResponse;
@@ -81,6 +84,8 @@ export class Broker {
   deadlines: Deadlines = new Deadlines();
   /** Describes corruption that was found in this node's files. */
   damage: string | undefined;
+  /** Tests and the simulation lower it. */
+  maxUnfinishedJobs: number = MAX_UNFINISHED_JOBS;
   readonly compactionHolds: CompactionHolds = new CompactionHolds();
   readonly dispatchers: Dispatchers = new Dispatchers(this);
   readonly #waiting = new Map<string, Set<() => void>>();
@@ -98,6 +103,7 @@ export class Broker {
     this.env = env;
     this.versions = versions;
     raft.machine.onChange = (subject) => this.#onChange(subject);
+    raft.machine.onJobEnd = (job) => this.dispatchers.onJobEnd(job);
     raft.machine.onUnreadable = (error) => void this.#unreadable(error);
     raft.onLeader((leader) => this.follow(leader));
     raft.onFailure(() => this.follow(undefined));
@@ -139,10 +145,14 @@ export class Broker {
     if (name === "reconcile") return this.heartbeat(argument);
     if (name === "exchangeJobs") {
       const { group, member } = argument;
+      if (this.deadlines.hasExpired(this.state.groups.get(group)?.consumers.get(member)?.leases))
+        throw new QueueError("unavailable", "the worker's session has expired");
       this.deadlines.heard(group, member);
       return this.dispatchers.of(argument).exchange(argument);
     }
     if (name === "waitForJobs") return this.dispatchers.of(argument).waitForJobs(argument, signal);
+    if (name === "countJobs") return countJobs(this, argument);
+    if (name === "findJob") return findJob(this, argument);
     if (name === "captureBackup") return captureBackup(this, timeoutMs);
     if (name === "readBackup") return readBackup(this, argument);
     if (name === "findTime") {

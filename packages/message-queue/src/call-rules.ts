@@ -4,6 +4,7 @@
 import { describeValue, is, type Rule } from "@quorate/runtime/options";
 import type { Calls } from "./broker.ts";
 import * as commands from "./core/commands.ts";
+import { DIGEST_BYTES } from "./core/job-ids.ts";
 import { headerOf, requireBatch } from "./core/record-batch.ts";
 import { QueueError, validate } from "./queue-error.ts";
 
@@ -41,7 +42,26 @@ const SETTINGS: Fields = {
   resetsConfigs: ABSENT,
 };
 const LEASE: Fields = { group: TEXT, member: TEXT, key: TEXT, lease: TEXT };
-const WORKER: Fields = { group: TEXT, topic: TEXT, member: TEXT };
+const JOBS: Fields = { group: TEXT, topic: TEXT };
+const WORKER: Fields = { ...JOBS, member: TEXT };
+const JOIN: Fields = {
+  ...WORKER,
+  host: TEXT,
+  life: TEXT,
+  sessionMs: COUNT,
+  attempts: COUNT,
+  skips: is.optional(TOPIC_ID),
+};
+const APPEND_JOBS: Fields = {
+  key: TEXT,
+  batch: is.bytes,
+  windowsMs: listOf(COUNT),
+  digests: is.bytes,
+};
+const DIGEST = is.optional({
+  expected: `${DIGEST_BYTES} bytes`,
+  accepts: (value) => value instanceof Uint8Array && value.length === DIGEST_BYTES,
+});
 const JOB_RESULT = is.either(is.oneOf(null, "returned"), tupleOf(COUNT, COUNT));
 
 /** A command without an entry is used only within a node, and is rejected from the network. */
@@ -53,7 +73,8 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
   advertise: { node: TEXT, host: TEXT, port: COUNT },
   newProducer: {},
   append: { key: TEXT, batch: is.bytes, transaction: ABSENT },
-  appendJobs: { key: TEXT, batch: is.bytes, windowsMs: listOf(COUNT), digests: is.bytes },
+  appendJobs: APPEND_JOBS,
+  appendLimitedJobs: { ...APPEND_JOBS, maxLags: listOf(COUNT) },
   resolveDeadLetters: {
     request: TEXT,
     key: TEXT,
@@ -87,14 +108,12 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     jobs: is.optional(mapOf(COUNT, orNull(JOB_STATE))),
   },
   bury: { ...LEASE, offset: COUNT, topic: TEXT, batch: is.bytes },
-  joinWorker: {
-    ...WORKER,
-    host: TEXT,
-    life: TEXT,
-    sessionMs: COUNT,
-    attempts: COUNT,
-    skips: is.optional(TOPIC_ID),
-  },
+  joinWorker: JOIN,
+  joinOrderedWorker: JOIN,
+  addWorkerGroup: JOBS,
+  countJobs: JOBS,
+  findJob: { ...JOBS, location: is.optional(tupleOf(COUNT, COUNT)), digest: DIGEST },
+  cancelJob: { group: TEXT, key: TEXT, offset: COUNT, job: JOB_STATE, digest: DIGEST },
   exchangeJobs: {
     ...WORKER,
     received: COUNT,
@@ -112,6 +131,9 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     offset: is.number(),
     metadata: TEXT,
     jobs: mapOf(COUNT, JOB_STATE),
+    ahead: is.optional(objectWith({ offset: COUNT, deferred: COUNT })),
+    cancelled: is.optional(listOf(tupleOf(COUNT, is.boolean))),
+    jobsOf: is.optional(TEXT),
   },
   finishRestore: {
     topics: listOf(

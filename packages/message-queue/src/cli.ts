@@ -17,6 +17,7 @@ import {
   parseNonEmpty,
   parsePort,
 } from "./commands/flags.ts";
+import { addJobCommands } from "./commands/jobs.ts";
 import { consume, type ConsumeFlags, produce } from "./commands/lines.ts";
 import { connect, type NetworkFlags } from "./commands/network.ts";
 import { addBackupCommands, addNodeCommands } from "./commands/operations.ts";
@@ -35,6 +36,7 @@ Examples:
   quorate-queue topics create orders --partitions 4
   echo '{"dish":"Ramen"}' | quorate-queue produce orders
   quorate-queue consume orders --group kitchen
+  quorate-queue jobs count orders --group mail
   quorate-queue dead-letters list orders
   quorate-queue backup orders.backup
   quorate-queue serve --listen 127.0.0.1:7001 --peers 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003`;
@@ -54,6 +56,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
   addTopicCommands(program, withQueue);
   addMessageCommands(program, withQueue);
   addGroupCommands(program, withQueue);
+  addJobCommands(program, withQueue);
   addDeadLetterCommands(program, withQueue);
   addBackupCommands(program, withQueue);
   addNodeCommands(program, withQueue);

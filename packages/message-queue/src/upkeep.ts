@@ -1,7 +1,7 @@
 import { startTicking } from "@quorate/replication/driver";
 import { emitWarning, pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "./broker.ts";
-import { oldestJob } from "./core/positions.ts";
+import { oldestJob, unreadOf } from "./core/positions.ts";
 import {
   keysOf,
   type PartitionKey,
@@ -124,7 +124,7 @@ export class Upkeep {
     const idle = this.#idle;
     const isUnchanged = idle.revision === revision && idle.wasLeader === leads;
     if (isUnchanged && env.clock.wallTime() < idle.untilMs) return;
-    const problems = new Set<string>();
+    const problems = new Set(leads ? this.#reportJobLimits() : []);
     let untilMs = Infinity;
     for (const topic of Array.from(state.topics.values())) {
       const { ageMs, bytes, byKey } = topic.retention;
@@ -195,7 +195,7 @@ export class Upkeep {
    * @returns The problem, or undefined if the group has such workers.
    */
   #warnIfAbandoned({ name }: TopicState, group: string): string | undefined {
-    const { state, env } = this.#broker;
+    const { state } = this.#broker;
     const members = [...(state.groups.get(group)?.consumers.values() ?? [])];
     if (members.some(({ topics }) => topics.includes(name))) return undefined;
     const quoted = JSON.stringify(group);
@@ -204,12 +204,30 @@ export class Upkeep {
         ? "has no workers; start one, or delete the group"
         : "has workers only for other topics; start one for this topic, or stop them and delete the group";
     const problem = `the retention of "${name}" waits for unfinished jobs of the group ${quoted}, which ${advice} and its jobs with deleteGroup(${quoted})`;
-    const nowMs = env.clock.wallTime();
+    return this.#warn("QUORATE_QUEUE_RETENTION", problem);
+  }
+
+  /** Reports the groups that have too many unfinished jobs to read all messages of a partition. */
+  *#reportJobLimits(): Generator<string> {
+    const { state, maxUnfinishedJobs } = this.#broker;
+    for (const [group, { positions }] of state.groups) {
+      for (const [key, position] of positions) {
+        if ((position.jobs?.size ?? 0) < maxUnfinishedJobs) continue;
+        const partition = partitionOf(state, key);
+        if (unreadOf(partition, position) === 0) continue;
+        const problem = `the group ${JSON.stringify(group)} has ${maxUnfinishedJobs} unfinished jobs in partition ${partition.index} of "${partition.topic}", so further ones may start late; add partitions, or publish with maxLag`;
+        yield this.#warn("QUORATE_QUEUE_JOB_LIMIT", problem);
+      }
+    }
+  }
+
+  #warn(code: Parameters<typeof emitWarning>[0], problem: string): string {
+    const nowMs = this.#broker.env.clock.wallTime();
     for (const [each, atMs] of this.#warnedAtMs)
       if (Math.abs(nowMs - atMs) >= WARNING_INTERVAL_MS) this.#warnedAtMs.delete(each);
     if (!this.#warnedAtMs.has(problem)) {
       this.#warnedAtMs.set(problem, nowMs);
-      emitWarning("QUORATE_QUEUE_RETENTION", problem);
+      emitWarning(code, problem);
     }
     return problem;
   }

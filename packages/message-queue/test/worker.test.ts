@@ -66,7 +66,71 @@ describe("a job that kills its process", () => {
     expect(await world.deadLetters()).toMatchObject([{ value: "fatal" }]);
     expect(await world.lag()).toBe(1);
   });
+
+  it("is identified among many slow jobs, which all finish", async () => {
+    const world = await virtualQueue();
+    await world.publish(upTo(60));
+    const handle = async ({ value }, app) => {
+      await world.sleep(value === 30 ? 100 : 500);
+      if (value === 30) await crash(app);
+    };
+    await restartAfterCrashes(world, { concurrency: 60, attempts: 1 }, handle, 60);
+    expect([await world.deadLetters(), await world.lag()]).toMatchObject([[{ value: 30 }], 0]);
+  });
+
+  it.each([100, 1_500])(
+    "takes no job of %i ms from another worker of its process along",
+    async (ms) => {
+      const world = await virtualQueue();
+      const { clock, connect, run, queue, sleep } = world;
+      await run(queue.createTopic("reports"));
+      await run(queue.topic("reports").publish({ value: "healthy" }));
+      await world.publish(["fatal"]);
+      let app;
+      for (const _ of upTo(60)) {
+        if (!app || app.isCutOff) {
+          if (app) QueueClient.linkOf(app.client).close();
+          // Starting after the sessions have expired makes both jobs run together.
+          await clock.advance(3_000);
+          app = await connect();
+          const options = { ...app.defaults, attempts: 2 };
+          app.work(options, (_job, own) => sleep(50).then(() => crash(own))).done.catch(() => {});
+          app.client
+            .topic("reports")
+            .work(options, () => sleep(ms))
+            .done.catch(() => {});
+        }
+        await clock.advance(1_000);
+      }
+      expect([await world.deadLetters(), await world.lag()]).toMatchObject([
+        [{ value: "fatal" }],
+        0,
+      ]);
+      expect((await run(queue.topics())).map(({ name }) => name)).not.toContain("reports.dead");
+    },
+  );
 });
+
+it.each([2, 5])(
+  "after two crashes that no job caused, a worker with %i attempts soon fills its slots",
+  async (attempts) => {
+    const world = await virtualQueue();
+    const { clock, connect, publish, sleep, lag } = world;
+    await publish(upTo(100));
+    const options = { concurrency: 100, attempts };
+    for (const _ of upTo(2)) {
+      const app = await connect();
+      app.work(options, () => crash(app)).done.catch(() => {});
+      await clock.advance(100);
+      QueueClient.linkOf(app.client).close();
+      await clock.advance(3_000);
+    }
+    await publish(["new"]);
+    (await connect()).work(options, () => sleep(1_000));
+    await clock.advance(10_000);
+    expect(await lag()).toBe(0);
+  },
+);
 
 describe("a backlog with many jobs that kill their process", () => {
   it("loses no other job to the dead letters, even with one attempt", async () => {
@@ -87,6 +151,24 @@ describe("a backlog with many jobs that kill their process", () => {
 });
 
 describe("a worker that cannot reach the queue", () => {
+  it("aborts its job before another worker starts it, although its calls hang", async () => {
+    const { clock, connect, publish } = await virtualQueue();
+    await publish([1]);
+    const events = [];
+    const handle = ({ signal }) => {
+      events.push("start");
+      signal.addEventListener("abort", () => events.push("abort"));
+      return never();
+    };
+    const app = await connect();
+    app.work({}, handle);
+    await clock.advance(100);
+    (await connect()).work({}, handle);
+    app.transport.request = never;
+    await clock.advance(5_000);
+    expect(events).toEqual(["start", "abort", "start"]);
+  });
+
   it("warns that it cannot join, and joins when it can", async () => {
     const { clock, connect, publish, lag } = await virtualQueue();
     await publish([1]);

@@ -10,6 +10,7 @@ import {
   partitionOf,
   type Position,
   type QueueState,
+  type ReadAhead,
   type Retention,
   type TopicState,
 } from "../core/state.ts";
@@ -52,6 +53,8 @@ interface OpenTransaction {
 export interface CapturedGroup {
   readonly name: string;
   readonly protocolType: string;
+  /** The topics whose messages are its jobs, if the protocol type does not show that. */
+  readonly jobTopics?: readonly string[];
   readonly positions: readonly CapturedPosition[];
 }
 
@@ -60,6 +63,8 @@ export interface CapturedPosition {
   readonly offset: number;
   readonly metadata: string;
   readonly jobs: readonly (readonly [offset: number, ...state: JobState])[];
+  readonly ahead?: ReadAhead;
+  readonly cancelled?: readonly (readonly [offset: number, hasLongDelay: boolean])[];
 }
 
 const VERSION = 1;
@@ -76,9 +81,10 @@ export function captureState(state: QueueState): (clock: Clock) => Promise<Buffe
   const topics = [...state.topics.values()].map((topic) => captureTopic(state, topic));
   const groups = [...state.groups]
     .filter(([, { positions }]) => positions.size > 0)
-    .map(([name, { protocolType, positions }]) => ({
+    .map(([name, { protocolType, positions, dispatches }]) => ({
       name,
       protocolType,
+      ...(protocolType !== "worker" && dispatches && { jobTopics: [...dispatches.keys()] }),
       positions: [...positions].map(([key, position]) => captureLater(key, position)),
     }));
   return writer.capture({ version: VERSION, topics, groups });
@@ -122,7 +128,15 @@ function captureOffset(
   position: Position,
 ): Omit<CapturedPosition, "jobs"> {
   const offset = nextOffsetOf(partitionOf(state, key), position);
-  return { key, offset, metadata: position.metadata };
+  const { metadata, ahead, cancelled } = position;
+  const unread = [...(cancelled ?? [])].filter(([at]) => at >= offset);
+  return {
+    key,
+    offset,
+    metadata,
+    ...(ahead && { ahead }),
+    ...(unread.length > 0 && { cancelled: unread }),
+  };
 }
 
 /** Same as `isDeepStrictEqual`, which would take most of a second for 250,000 jobs. */
@@ -191,10 +205,17 @@ const POSITION = is.options<CapturedPosition>({
   offset: required(is.number()),
   metadata: STRING,
   jobs: required(JOBS),
+  ahead: is.options<ReadAhead>({ offset: COUNT, deferred: COUNT }),
+  cancelled: is.arrayOf({
+    expected: "an offset and a boolean",
+    accepts: (entry) =>
+      Array.isArray(entry) && COUNT.accepts(entry[0]) && is.boolean.accepts(entry[1]),
+  }),
 });
 const GROUP = is.options<CapturedGroup>({
   name: STRING,
   protocolType: STRING,
+  jobTopics: is.arrayOf(is.string),
   positions: required(is.arrayOf(POSITION)),
 });
 const STATE = is.options<CapturedState>({

@@ -217,14 +217,17 @@ class PartitionWriter {
 
 async function importPositions(
   link: LeaderLink,
-  { groups }: CapturedState,
+  { topics, groups }: CapturedState,
   targetOf: (key: PartitionKey) => PartitionKey,
 ): Promise<void> {
   const calls: (() => Promise<void>)[] = [];
   const send = (): Promise<unknown> => Promise.all(calls.splice(0).map((call) => call()));
-  for (const { name: group, protocolType, positions } of groups) {
-    for (const { key, offset, metadata, jobs } of positions) {
-      const position = { group, protocolType, key: targetOf(key), offset, metadata };
+  const names = new Map(topics.map(({ id, name }) => [id, name]));
+  for (const { name: group, protocolType, jobTopics, positions } of groups) {
+    for (const { key, jobs, ...progress } of positions) {
+      const topic = names.get(splitKey(key)[0]) ?? "";
+      const jobsOf = protocolType === "worker" || jobTopics?.includes(topic) ? topic : undefined;
+      const position = { ...progress, group, protocolType, key: targetOf(key), jobsOf };
       calls.push(async () => {
         for (let at = 0; at === 0 || at < jobs.length; at += JOBS_PER_COMMAND) {
           const some = jobs.slice(at, at + JOBS_PER_COMMAND);

@@ -13,6 +13,21 @@ const MAX_ERROR_LENGTH = 4_096;
 const MAX_STACK_LENGTH = 8_192;
 const MAX_CAUSES = 5;
 const STACK_HEADER = "quorate-error-stack";
+const PERMANENT = Symbol.for("quorate.error.PermanentJobError");
+
+/** A handler throws this to dead-letter its job without further attempts. */
+export class PermanentJobError extends Error {
+  static {
+    Object.defineProperty(this.prototype, PERMANENT, { value: true });
+  }
+
+  override readonly name: string = "PermanentJobError";
+}
+
+/** Also recognizes the class of another copy of this package. Never throws. */
+export function isPermanent(thrown: unknown): boolean {
+  return propertyOf(thrown, PERMANENT) === true;
+}
 
 /** Describes any thrown value, followed by its causes. Never throws. */
 export function describeFailure(thrown: unknown): string {
@@ -49,7 +64,7 @@ function describeOne(thrown: unknown): string {
   }
 }
 
-function propertyOf(value: unknown, name: string): unknown {
+function propertyOf(value: unknown, name: PropertyKey): unknown {
   try {
     return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
   } catch {

@@ -1,10 +1,22 @@
 import { backoffBoundMs, pause } from "@quorate/runtime";
 import type { JobLocation, JobResult } from "../core/job-leases.ts";
-import { type JobState, splitKey } from "../core/state.ts";
+import {
+  attemptsOf,
+  interruptedJob,
+  interruptionsOf,
+  isFirstVersionRun,
+} from "../core/job-state.ts";
+import { type JobState, type PartitionKey, splitKey } from "../core/state.ts";
 import type { GrantedJob } from "../jobs/dispatcher.ts";
 import { hasCode, isTransient } from "../queue-error.ts";
 import { missedWarning } from "./claim.ts";
-import { deadLetter, describeFailure, type FailedJob, type ReceivedJob } from "./job-failure.ts";
+import {
+  deadLetter,
+  describeFailure,
+  type FailedJob,
+  isPermanent,
+  type ReceivedJob,
+} from "./job-failure.ts";
 import { JobRun } from "./job-run.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { WorkSettings } from "./worker.ts";
@@ -38,9 +50,9 @@ export class JobRunner {
   readonly results: PendingResult[] = [];
   /** The number of handlers that are still running although their jobs have been abandoned. */
   abandoned = 0;
-  /** The number of jobs that have no result yet. */
-  active = 0;
   readonly #context: RunnerContext;
+  /** The jobs that have no result yet. */
+  readonly #active = new Set<GrantedJob>();
   readonly #runs = new Set<JobRun>();
   /** Leased jobs in the order in which they start. */
   readonly #unstarted: (readonly [job: GrantedJob, member: string])[] = [];
@@ -50,15 +62,24 @@ export class JobRunner {
     this.#context = context;
   }
 
+  get active(): number {
+    return this.#active.size;
+  }
+
   get freeSlots(): number {
     const occupied = this.active + Math.max(0, this.abandoned - MAX_ABANDONED_HANDLERS);
     return Math.max(0, this.#context.settings.concurrency - occupied);
   }
 
+  isActive(key: PartitionKey, offset: number): boolean {
+    return [...this.#active].some(([ownKey, ownOffset]) => ownKey === key && ownOffset === offset);
+  }
+
   /** Takes over a leased job. It is given back if the worker has no slot for it. */
   add(job: GrantedJob, member: string): void {
-    if (this.freeSlots === 0) return void this.results.push([job[0], job[1], "returned", member]);
-    this.active++;
+    const [key, offset] = job;
+    if (this.freeSlots === 0) return void this.results.push([key, offset, "returned", member]);
+    this.#active.add(job);
     this.#unstarted.push([job, member]);
   }
 
@@ -95,9 +116,10 @@ export class JobRunner {
     this.#end(job, member, result);
   }
 
-  #end([key, offset]: GrantedJob, member: string, result: JobResult | undefined): void {
+  #end(job: GrantedJob, member: string, result: JobResult | undefined): void {
+    const [key, offset] = job;
     if (result !== undefined) this.results.push([key, offset, result, member]);
-    this.active--;
+    this.#active.delete(job);
     this.#context.onChange();
   }
 
@@ -125,9 +147,9 @@ export class JobRunner {
     const [keyBytes, value, headers, timestampMs, isPinned] = message;
     const record = { key: keyBytes, value, headers, timestampMs, isPinned, offset };
     const job = { key, record, state: this.#stateOf(state) };
-    const [attempts, , , interruptions = 0] = job.state;
+    const attempts = attemptsOf(job.state);
     if (attempts >= settings.attempts) {
-      const error = interruptions
+      const error = interruptionsOf(job.state)
         ? "its worker died or lost its session while the job was running alone"
         : "the job had already used all the attempts that this worker allows";
       return this.#deadLetter({ job, member, attempts, error });
@@ -148,7 +170,7 @@ export class JobRunner {
     }
     if (outcome.kind !== "failed") return "returned";
     const { error } = outcome;
-    if (attempt >= settings.attempts)
+    if (attempt >= settings.attempts || isPermanent(error))
       return this.#deadLetter({ job, member, attempts: attempt, error });
     const boundMs = backoffBoundMs(settings.backoffMs, attempt - 1, settings.maxBackoffMs);
     const delayMs = Math.ceil(boundMs * (1 - random.next() / 4));
@@ -158,10 +180,9 @@ export class JobRunner {
     return [attempt, delayMs];
   }
 
-  /** The first version stored a running job as `[attempt]`. */
   #stateOf(state: JobState): JobState {
-    if (state.length > 1 || state[0] === 0) return state;
-    return [Math.min(state[0], this.#context.settings.attempts - 1), 0, 0, 1];
+    if (!isFirstVersionRun(state)) return state;
+    return interruptedJob(Math.min(attemptsOf(state), this.#context.settings.attempts - 1), 1);
   }
 
   #trackAbandoned(returned: Promise<void>): void {

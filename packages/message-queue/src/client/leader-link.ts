@@ -62,6 +62,10 @@ const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
   "exchangeJobs",
   "waitForJobs",
   "buryJob",
+  "joinOrderedWorker",
+  "addWorkerGroup",
+  "appendLimitedJobs",
+  "cancelJob",
 ] as const);
 
 export function protocolOf(name: string, isNewer: boolean): string {

@@ -7,6 +7,7 @@ import {
   type OptionRules,
   type Rule,
 } from "@quorate/runtime/options";
+import { NEW_JOB, timedJob } from "../core/job-state.ts";
 import type { NewRecord } from "../core/record-batch.ts";
 import type { JobState } from "../core/state.ts";
 import { asBuffer } from "../packing.ts";
@@ -44,6 +45,13 @@ export interface NewMessage<T> {
   readonly jobId?: string;
   /** How long `jobId` stays in use, counted from when the message is stored. @default a day */
   readonly deduplicateForMs?: number;
+  /**
+   * Rejects the message if a group of workers has this many unfinished jobs in its partition. With
+   * 250,000 or less, a long delay is always kept.
+   *
+   * @default no limit
+   */
+  readonly maxLag?: number;
 }
 
 /** A message that was read from a topic. */
@@ -96,6 +104,7 @@ const MESSAGE_RULES: OptionRules<Partial<NewMessage<unknown> & Message<unknown>>
       !LONE_SURROGATE.test(value),
   }),
   deduplicateForMs: critical(is.integer({ min: 1 })),
+  maxLag: critical(is.integer({ min: 1 })),
   // A received message or job may be published as it is.
   keyBytes: is.anything,
   offset: is.anything,
@@ -226,11 +235,11 @@ export function messageOf<T>(
 
 /** Returns the state of a job that no worker has attempted yet. */
 export function newJobOf(record: NewRecord): JobState {
-  if (record.headers.length === 0) return [0];
+  if (record.headers.length === 0) return NEW_JOB;
   const headers = headersOf(record);
   const dueAtMs = Number(headers[DUE_AT_HEADER]);
   const delayMs = Number(headers[DELAY_HEADER]);
-  return Number.isFinite(dueAtMs + delayMs) ? [0, dueAtMs, delayMs] : [0];
+  return Number.isFinite(dueAtMs + delayMs) ? timedJob(0, dueAtMs, delayMs) : NEW_JOB;
 }
 
 /** Decodes a record's headers as UTF-8. If a name occurs twice, the last value is used. */

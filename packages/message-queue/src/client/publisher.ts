@@ -37,6 +37,8 @@ interface Pending {
   readonly jobId: string | undefined;
   /** The deduplication window, or 0 without a job ID. */
   readonly windowMs: number;
+  /** 0 for no limit. */
+  readonly maxLag: number;
   readonly bytes: number;
   readonly deadlineMs: number;
   readonly resolve: (outcome: PublishOutcome) => void;
@@ -84,7 +86,7 @@ export class Publisher {
   /** Queues `record`, which is the encoded form of the already validated `message`. */
   publish(record: NewRecord, message: NewMessage<unknown>): Promise<PublishOutcome> {
     const { clock, timeoutMs } = this.#link.options;
-    const { partition, jobId, deduplicateForMs = DEFAULT_DEDUPLICATION_MS } = message;
+    const { partition, jobId, maxLag = 0, deduplicateForMs = DEFAULT_DEDUPLICATION_MS } = message;
     const bytes = boundOf(record);
     if (this.#pendingBytes > MAX_PENDING_BYTES) {
       return Promise.resolve({
@@ -100,6 +102,7 @@ export class Publisher {
         partition,
         jobId,
         windowMs: jobId === undefined ? 0 : deduplicateForMs,
+        maxLag,
         bytes,
         deadlineMs: clock.now() + timeoutMs,
         resolve,
@@ -206,20 +209,28 @@ export class Publisher {
     }
   }
 
-  /** Uses `appendJobs` only for a batch with job IDs, because older nodes do not have it. */
+  /** Uses `appendJobs` and `appendLimitedJobs` only where needed, because older nodes lack them. */
   async #append(
     key: PartitionKey,
     batch: Buffer,
     messages: readonly Pending[],
   ): Promise<AppendedJobs> {
     const options = this.#timeLeftFor(messages);
-    if (messages.every(({ jobId }) => jobId === undefined)) {
+    const isLimited = messages.some(({ maxLag }) => maxLag > 0);
+    if (!isLimited && messages.every(({ jobId }) => jobId === undefined)) {
       const offset = await this.#link.call("append", { key, batch }, options);
       return { offset, skipped: NOTHING_SKIPPED };
     }
     const windowsMs = messages.map(({ windowMs }) => windowMs);
-    const digests = Buffer.from(messages.map(({ jobId }) => hexDigestOf(jobId)).join(""), "hex");
-    return this.#link.call("appendJobs", { key, batch, windowsMs, digests }, options);
+    const request = {
+      key,
+      batch,
+      windowsMs,
+      digests: digestsOf(messages.flatMap(({ jobId }) => jobId ?? [])),
+    };
+    if (!isLimited) return this.#link.call("appendJobs", request, options);
+    const maxLags = messages.map(({ maxLag }) => maxLag);
+    return this.#link.call("appendLimitedJobs", { ...request, maxLags }, options);
   }
 
   #acknowledge(messages: readonly Pending[], partition: number, appended: AppendedJobs): void {
@@ -230,6 +241,9 @@ export class Publisher {
         this.#resolve(pending, { kind: "committed", partition, offset: offset++ });
       } else if (skipped === "full") {
         const message = `topic "${this.#name}" has ${MAX_JOB_IDS} unexpired job IDs; wait until some expire, and use a shorter deduplicateForMs`;
+        this.#resolve(pending, { kind: "rejected", reason: "too-many", message });
+      } else if (skipped === "lagging") {
+        const message = `a group of workers has at least ${pending.maxLag} unfinished jobs (maxLag) in partition ${partition} of "${this.#name}"`;
         this.#resolve(pending, { kind: "rejected", reason: "too-many", message });
       } else {
         const earlier = { partition: skipped[0], offset: skipped[1] };
@@ -270,9 +284,10 @@ function unknownPartition({ name, partitions }: TopicState, partition: number): 
   return new QueueError("unknown-topic", message);
 }
 
-/** Returns an empty string for a message without a job ID. */
-function hexDigestOf(jobId: string | undefined): string {
-  return jobId === undefined ? "" : hash("sha256", jobId, "hex").slice(0, 2 * DIGEST_BYTES);
+/** Returns the concatenated digests of job IDs. */
+export function digestsOf(jobIds: readonly string[]): Buffer {
+  const digests = jobIds.map((jobId) => hash("sha256", jobId, "hex").slice(0, 2 * DIGEST_BYTES));
+  return Buffer.from(digests.join(""), "hex");
 }
 
 /** Splits messages into batches of at most `maxBytes`. A larger message gets a batch of its own. */

@@ -34,6 +34,17 @@ export interface ClientDependencies {
   readonly random?: Random;
 }
 
+/** Options for `createTopic`. */
+export interface CreateTopicOptions extends TopicSettings {
+  /**
+   * Groups of workers whose jobs retention spares even before their first worker has joined. They
+   * are added to an existing topic too.
+   *
+   * @default none
+   */
+  readonly groups?: readonly string[] | undefined;
+}
+
 /** `requireSettings` checks the ranges. */
 const SETTINGS_RULES: OptionRules<TopicSettings> = {
   partitions: is.anything,
@@ -88,32 +99,41 @@ export class QueueClient implements AsyncDisposable {
   /**
    * Creates a topic. If it already exists, resolves with `false` and leaves its settings unchanged.
    *
-   * @throws {QueueError} `invalid-name`, `invalid-option`, `invalid-partitions`, `too-many`.
+   * @throws {QueueError} `invalid-name`, `invalid-option`, `invalid-partitions`, `too-many`;
+   * `other-protocol` if one of the `groups` has subscribers.
    */
-  async createTopic(name: string, settings: TopicSettings = {}): Promise<boolean> {
+  async createTopic(name: string, settings: CreateTopicOptions = {}): Promise<boolean> {
     requireName(name);
-    const checked = validatedSettings("createTopic", settings);
+    const rules = { ...SETTINGS_RULES, groups: is.arrayOf(is.string) };
+    const { groups = [], ...checked } = validatedSettings("createTopic", settings, rules);
+    for (const group of groups) requireGroupName(group);
     const id = randomId(this.#link.options.random);
+    let isNew = true;
     try {
       await this.#link.call("createTopic", { ...checked, name, id });
       this.#publishers.get(name)?.invalidateTopic();
-      return true;
     } catch (error) {
-      if (hasCode(error, "topic-exists")) return false;
-      throw error;
+      if (!hasCode(error, "topic-exists")) throw error;
+      isNew = false;
     }
+    for (const group of groups) await this.#link.call("addWorkerGroup", { group, topic: name });
+    return isNew;
   }
 
   /**
    * Replaces the given settings; `retention` is replaced as a whole. Partitions can only be added,
    * and keys then map to different partitions.
    *
-   * @throws {QueueError} `unknown-topic`, `invalid-option`, `invalid-partitions`, `too-many`.
+   * @throws {QueueError} `unknown-topic`, `invalid-option`, `invalid-partitions`, `too-many`;
+   * `group-in-use` for more partitions while the topic has ordered workers.
    */
   async changeTopic(name: string, settings: TopicSettings): Promise<void> {
     validate.argument("the topic's name", name, is.string);
     validate.argument("settings", settings, is.object());
-    await this.#link.call("changeTopic", { ...validatedSettings("changeTopic", settings), name });
+    await this.#link.call("changeTopic", {
+      ...validatedSettings("changeTopic", settings, SETTINGS_RULES),
+      name,
+    });
     this.#publishers.get(name)?.invalidateTopic();
   }
 
@@ -210,8 +230,12 @@ export class QueueClient implements AsyncDisposable {
 }
 
 /** Returns only the public settings, so that a caller cannot set a command's internal fields. */
-function validatedSettings(owner: string, settings: TopicSettings): TopicSettings {
-  const checked = validate.options(owner, settings, SETTINGS_RULES);
+function validatedSettings<Settings extends TopicSettings>(
+  owner: string,
+  settings: Settings,
+  rules: OptionRules<Settings>,
+): Settings {
+  const checked = validate.options(owner, settings, rules);
   const byKey = checked.retention?.byKey;
   if (byKey !== undefined) validate.argument("retention.byKey", byKey, is.boolean);
   requireSettings(checked);

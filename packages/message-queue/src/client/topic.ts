@@ -5,6 +5,7 @@ import { outOfRange } from "../fetch.ts";
 import { hasCode, QueueError, validate } from "../queue-error.ts";
 import { readPage } from "./claim.ts";
 import { type DeadLetterOptions, DeadLetters } from "./dead-letters.ts";
+import { Jobs, type JobsOptions } from "./jobs.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { type Codec, type Message, messageOf, type NewMessage, recordOf } from "./messages.ts";
 import type { Publisher, PublishOutcome } from "./publisher.ts";
@@ -83,11 +84,21 @@ export class Topic<T> {
 
   /**
    * Runs each message as a job until an attempt succeeds, or dead-letters it after the last attempt.
-   * Jobs with the same `key` or the same explicit `partition` go to one worker at a time. Others run
-   * in no fixed order, and a delayed job does not block any.
+   * With `ordered`, the jobs of one `key` run one at a time and in order. Otherwise, jobs with the
+   * same `key` or the same explicit `partition` go to one worker at a time, where they may overlap.
+   * Others run in no fixed order, and a delayed job does not block any.
    */
   work(options: WorkOptions, handle: (job: Job<T>) => unknown): Worker {
     return startWorker(this.#link, this.name, this.#codec, options, handle);
+  }
+
+  /**
+   * Returns an object that counts, finds and cancels a group's jobs. Sends no request.
+   *
+   * @throws {QueueError} `invalid-option`, `invalid-name`.
+   */
+  jobs(options: JobsOptions): Jobs<T> {
+    return new Jobs(this.#link, this.name, this.#codec, options);
   }
 
   /**

@@ -1,15 +1,18 @@
-import { pause } from "@quorate/runtime";
+import { pause, type Timer } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { randomId } from "../broker.ts";
+import { interruptionsOf } from "../core/job-state.ts";
 import { type ExchangeResponse, MAX_RESULTS, type WorkerIdentity } from "../jobs/dispatcher.ts";
 import { hasCode, isTransient, QueueError } from "../queue-error.ts";
 import { missedWarning } from "./claim.ts";
-import type { JobRunner } from "./job-runner.ts";
+import type { JobRunner, PendingResult } from "./job-runner.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { findTopic, LEAVE_TIMEOUT_MS } from "./membership.ts";
 import type { WorkSettings } from "./worker.ts";
 
 const HEARTBEAT_MS = 1_000;
+/** A worker that is cut off gives up its jobs this long before the queue may reassign them. */
+const MAX_ABORT_MARGIN_MS = 250;
 /** A join that takes longer causes a warning. */
 const JOIN_WARNING_MS = 5_000;
 
@@ -32,6 +35,9 @@ export class WorkerSession {
   readonly #context: SessionContext;
   #identity: WorkerIdentity;
   #received = 0;
+  /** When the worker gives up its jobs, unless the session is renewed. Infinity once it has. */
+  #deadlineMs = Infinity;
+  #deadlineTimer: Timer | undefined;
   /** Whether an exchange is due before the next heartbeat. */
   #isDue = false;
   #resume: () => void = () => {};
@@ -56,7 +62,7 @@ export class WorkerSession {
     const skips = settings.from === "latest" ? id : undefined;
     do {
       if (!stopping.aborted) await this.#join(skips);
-      await this.#exchangeWhileMember();
+      await this.#exchangeWhileMember().finally(() => this.#setDeadline(Infinity));
     } while (!this.#isFinished());
   }
 
@@ -88,9 +94,10 @@ export class WorkerSession {
     const { attempts, sessionTimeoutMs: sessionMs } = settings;
     const process = { host: transport.nodeId, life: link.life };
     const join = { ...this.#identity, ...process, sessionMs, attempts, skips };
+    const command = settings.ordered ? "joinOrderedWorker" : "joinWorker";
     for (let hasWarned = false; ; hasWarned = true) {
       try {
-        return await link.call("joinWorker", join, { timeoutMs: JOIN_WARNING_MS, signal });
+        return await link.call(command, join, { timeoutMs: JOIN_WARNING_MS, signal });
       } catch (cause) {
         if (signal.aborted) return;
         const isOld = hasCode(cause, "invalid-option") && messageOf(cause).includes("unknown call");
@@ -107,32 +114,46 @@ export class WorkerSession {
     const { link, settings, runner } = this.#context;
     const { clock } = link.options;
     const sessionMs = settings.sessionTimeoutMs;
-    /** When the last acknowledged exchange was sent. Infinity once the session may have expired. */
-    let renewedAtMs = clock.now();
+    const leaseMs = sessionMs - this.#marginMs;
+    this.#setDeadline(clock.now() + leaseMs);
     while (!this.#isFinished()) {
       const sentAtMs = clock.now();
       this.#isDue = false;
       const response = await this.#exchange();
       // The process was frozen, and the granted jobs may be running elsewhere by now.
-      if (response && clock.now() - sentAtMs >= sessionMs) continue;
+      if (response && clock.now() - sentAtMs >= leaseMs) continue;
       if (response?.grant !== undefined) {
-        renewedAtMs = sentAtMs;
+        this.#setDeadline(sentAtMs + leaseMs);
         this.#received = response.grant;
         this.#accept(response);
       } else if (response) {
-        const cause = "it missed sessionTimeoutMs, for example because the event loop was blocked";
-        if (renewedAtMs !== Infinity) this.#loseJobs(cause);
-        renewedAtMs = Infinity;
+        this.#loseJobs(
+          "it missed sessionTimeoutMs, for example because the event loop was blocked",
+        );
         // A stopping worker stays only to report successes.
         if (!this.#context.stopping.aborted) return;
-      } else if (clock.now() - renewedAtMs >= sessionMs) {
-        this.#loseJobs(`no heartbeat was acknowledged for ${sessionMs} ms`);
-        renewedAtMs = Infinity;
-      }
+      } else if (clock.now() >= this.#deadlineMs) this.#loseConnection();
       if (!response || this.#isDue || runner.results.length > 0 || this.#isFinished()) continue;
       const woken = new Promise<void>((resolve) => (this.#resume = resolve));
-      await pause(clock, Math.min(HEARTBEAT_MS, sessionMs / 4), [link.closed], woken);
+      const nextMs = sentAtMs + Math.min(HEARTBEAT_MS, sessionMs / 4);
+      await pause(clock, Math.max(0, nextMs - clock.now()), [link.closed], woken);
     }
+  }
+
+  get #marginMs(): number {
+    return Math.min(MAX_ABORT_MARGIN_MS, this.#context.settings.sessionTimeoutMs / 20);
+  }
+
+  #setDeadline(deadlineMs: number): void {
+    const { clock, broker } = this.#context.link.options;
+    this.#deadlineMs = deadlineMs;
+    this.#deadlineTimer?.cancel();
+    if (deadlineMs === Infinity) return;
+    this.#deadlineTimer = clock.setTimer(Math.max(0, deadlineMs - clock.now()), () => {
+      // A blocked event loop may have held up the leader too. The next exchange shows that.
+      const wasBlocked = clock.now() > deadlineMs + this.#marginMs;
+      if (!wasBlocked && !broker?.leads) this.#loseConnection();
+    });
   }
 
   /** Resolves with undefined if the queue did not respond in time. */
@@ -140,7 +161,7 @@ export class WorkerSession {
     const { link, settings, runner, stopping, disconnected: signal } = this.#context;
     const sent = runner.results.slice(0, MAX_RESULTS);
     const results = sent
-      .filter(([, , result, member]) => result === null || member === this.#identity.member)
+      .filter((pending) => this.#isReported(pending))
       .map(([key, offset, result]) => [key, offset, result] as const);
     const slots = stopping.aborted ? 0 : runner.freeSlots;
     const exchange = { ...this.#identity, received: this.#received, results, slots };
@@ -155,12 +176,21 @@ export class WorkerSession {
     }
   }
 
+  /** Of an earlier session, only successes count. They must not end the turn of an ordered rerun. */
+  #isReported([key, offset, result, member]: PendingResult): boolean {
+    if (member === this.#identity.member) return true;
+    const { settings, runner } = this.#context;
+    return result === null && !(settings.ordered && runner.isActive(key, offset));
+  }
+
   #accept({ jobs, missed = [] }: ExchangeResponse): void {
     const { runner, stopping, warn } = this.#context;
     const { group, topic, member } = this.#identity;
     for (const range of missed) warn(missedWarning(group, ...range));
     for (const job of jobs) runner.add(job, member);
-    const interrupted = stopping.aborted ? 0 : jobs.filter(([, , state]) => state[3]).length;
+    const interrupted = stopping.aborted
+      ? 0
+      : jobs.filter(([, , state]) => interruptionsOf(state) > 0).length;
     if (interrupted > 0) {
       const taken = `${this.#describe()} has taken over ${interrupted} of the jobs of "${topic}"`;
       warn(new Error(`${taken}, because their worker died or lost its session`));
@@ -184,7 +214,15 @@ export class WorkerSession {
     if (isWoken) this.wake();
   }
 
+  #loseConnection(): void {
+    this.#loseJobs(
+      `no heartbeat was acknowledged for ${this.#context.settings.sessionTimeoutMs} ms`,
+    );
+  }
+
   #loseJobs(cause: string): void {
+    if (this.#deadlineMs === Infinity) return;
+    this.#setDeadline(Infinity);
     const { runner, stopping, warn } = this.#context;
     runner.abortAll();
     const next = stopping.aborted ? "" : " and will rejoin";

@@ -1,5 +1,6 @@
 import { pause } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import { interruptionsOf } from "../core/job-state.ts";
 import { splitKey } from "../core/state.ts";
 import { requireName } from "../core/topics.ts";
 import { QueueError, validate } from "../queue-error.ts";
@@ -20,8 +21,15 @@ export interface WorkOptions extends GroupOptions {
   /** Maximum number of jobs that this worker runs concurrently, up to 10,000. @default 1 */
   readonly concurrency?: number;
   /**
+   * Runs the jobs of one `key` one at a time and in the order in which they were published. A job
+   * that fails or is interrupted holds back the later ones until it succeeds or is dead-lettered.
+   *
+   * @default false
+   */
+  readonly ordered?: boolean;
+  /**
    * Number of failed attempts after which a job is dead-lettered. A job that kills its process is
-   * dead-lettered after one crash more than this, and after three at the earliest.
+   * dead-lettered after at least one crash more than this, and after three at the earliest.
    *
    * @default 5
    */
@@ -89,6 +97,7 @@ const DURATION = is.number({ min: 0, max: Infinity });
 const WORK_RULES: OptionRules<WorkOptions> = {
   ...GROUP_RULES,
   concurrency: is.integer({ min: 1, max: MAX_CONCURRENCY }),
+  ordered: is.boolean,
   attempts: is.integer({ min: 1 }),
   backoffMs: is.integer({ min: 0 }),
   maxBackoffMs: is.integer({ min: 0 }),
@@ -104,6 +113,7 @@ function settingsOf(topic: string, options: WorkOptions): WorkSettings {
   const settings = {
     ...GROUP_DEFAULTS,
     concurrency: 1,
+    ordered: false,
     attempts: 5,
     backoffMs: 1_000,
     maxBackoffMs: 3_600_000,
@@ -154,7 +164,7 @@ export function startWorker<T>(
     handle: ({ key, record, state }, attempt, run) => {
       const message = messageOf(record, splitKey(key)[1], codec);
       // Spreading the message instead would be the largest cost of an empty job.
-      const job = Object.assign(message, { attempt, interruptions: state[3] ?? 0 });
+      const job = Object.assign(message, { attempt, interruptions: interruptionsOf(state) });
       const signal = { get: () => run.signal, enumerable: true, configurable: true };
       return handle(Object.defineProperty(job, "signal", signal) as Job<T>);
     },

@@ -38,9 +38,11 @@ export function addTopicCommands(program: Command, withQueue: WithQueue): void {
     );
   withSettingFlags(topics.command("create <topic>"))
     .description("Create a topic. By default it has one partition and retains all messages.")
-    .action((name: string, flags: SettingFlags) =>
+    .option("--groups <list>", "groups of workers whose jobs retention spares from the start")
+    .action((name: string, { groups, ...flags }: SettingFlags & { readonly groups?: string }) =>
       withQueue(async (queue) => {
-        const isNew = await queue.createTopic(name, settingsOf(flags, {}));
+        const options = { ...settingsOf(flags, {}), groups: groups?.split(",") };
+        const isNew = await queue.createTopic(name, options);
         await printLine(isNew ? `${name} was created` : `${name} already exists and is unchanged`);
       }),
     );

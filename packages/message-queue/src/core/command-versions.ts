@@ -14,6 +14,10 @@ export const COMMAND_VERSIONS: CommandVersions = {
     ["joinWorker", 3],
     ["dispatchJobs", 3],
     ["buryJob", 3],
+    ["joinOrderedWorker", 4],
+    ["addWorkerGroup", 4],
+    ["cancelJob", 4],
+    ["appendLimitedJobs", 4],
   ]),
 };
 

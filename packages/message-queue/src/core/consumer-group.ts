@@ -2,7 +2,7 @@ import { QueueError } from "../queue-error.ts";
 import { rebalance } from "./classic-group.ts";
 import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
 import { interruptJobs } from "./job-leases.ts";
-import { startAtEnd } from "./positions.ts";
+import { markAsJobs, startAtEnd } from "./positions.ts";
 import {
   type Consumer,
   type Group,
@@ -12,9 +12,11 @@ import {
   type Member,
   memberAs,
   type PartitionKey,
+  partitionOf,
   type QueueState,
   requireMemberCapacity,
   type Step,
+  topicOf,
 } from "./state.ts";
 
 // Kafka's consumer group protocol (KIP-848), which Quorate's subscribers use too. The queue computes
@@ -113,7 +115,11 @@ function finishJobs({ version }: Step, { positions }: Group, { finished = [] }: 
 }
 
 /** @throws {QueueError} `other-protocol` if the group has members or jobs of another kind. */
-function requireProtocol(group: Group, beat: Admission, version: number): void {
+function requireProtocol(
+  group: Group,
+  beat: Pick<Admission, "group" | "protocolType">,
+  version: number,
+): void {
   const hasJobs = [...group.positions.values()].some(({ jobs }) => jobs?.size);
   // In version 1, a Kafka consumer could overwrite the protocol type of a group that had jobs.
   const jobsType = version < 2 ? group.protocolType : "worker";
@@ -128,7 +134,8 @@ function requireProtocol(group: Group, beat: Admission, version: number): void {
 }
 
 /** Adds a member. It starts without partitions, even if the group already knows its ID. */
-function admit({ state, version }: Step, group: Group, beat: Admission, leases?: Leases): Consumer {
+function admit(step: Step, group: Group, beat: Admission, leases?: Leases): Consumer {
+  const { state, version } = step;
   const { consumers } = group;
   const { member: id, instance, client, host, life, sessionMs, rebalanceMs, protocolType } = beat;
   requireProtocol(group, beat, version);
@@ -143,7 +150,8 @@ function admit({ state, version }: Step, group: Group, beat: Admission, leases?:
   consumers.delete(formerId);
   // Remove the members of earlier runs of the same process without waiting for their sessions.
   for (const [otherId, other] of consumers) {
-    if (life && other.life && other.host === host && other.life !== life) remove(group, otherId);
+    if (life && other.life && other.host === host && other.life !== life)
+      remove(step, group, otherId);
   }
   const member: Consumer = {
     instance,
@@ -176,6 +184,15 @@ interface Join extends Pick<Heartbeat, "group" | "member" | "host" | "life" | "s
 
 /** Adds a worker to its group, unless it is a member already. */
 export function joinWorker(step: Step, join: Join): void {
+  addWorker(step, join, { attempts: join.attempts, grants: 0, held: new Map() });
+}
+
+/** Has its own name, so that a node that cannot keep the order rejects it. */
+export function joinOrderedWorker(step: Step, join: Join): void {
+  addWorker(step, join, { attempts: join.attempts, grants: 0, held: new Map(), isOrdered: true });
+}
+
+function addWorker(step: Step, join: Join, leases: Leases): void {
   const { state } = step;
   const group = groupOf(state, join.group);
   if (group.consumers.has(join.member)) return;
@@ -184,16 +201,34 @@ export function joinWorker(step: Step, join: Join): void {
     step,
     group,
     { ...join, ...identity, protocolType: "worker", assignor: null, topics: [join.topic] },
-    { attempts: join.attempts, grants: 0, held: new Map() },
+    leases,
   );
   const topic = state.topics.get(join.topic);
   if (!topic) return;
   const keys = keysOf(topic);
   if (topic.id === join.skips) startAtEnd(state, group.positions, keys);
+  if (step.version >= 4) markAsJobs(group, topic.name);
   // From now on, retention spares the topic's unread messages. Those that it has already removed
   // are reported to a worker.
   for (const key of keys) {
     if (!group.positions.has(key)) group.positions.set(key, { offset: 0, metadata: "" });
+  }
+}
+
+/** Makes a topic's messages the jobs of a group before its first worker has joined. */
+export function addWorkerGroup(
+  { state, version }: Step,
+  { group: name, topic }: Pick<Join, "group" | "topic">,
+): void {
+  const keys = keysOf(topicOf(state, topic));
+  const group = groupOf(state, name);
+  if (group.dispatches?.has(topic) && keys.some((key) => group.positions.has(key))) return;
+  requireProtocol(group, { group: name, protocolType: "worker" }, version);
+  group.protocolType = "worker";
+  markAsJobs(group, topic);
+  for (const key of keys) {
+    const offset = partitionOf(state, key).start;
+    if (!group.positions.has(key)) group.positions.set(key, { offset, metadata: "" });
   }
 }
 
@@ -212,18 +247,19 @@ function requireEpoch({ version }: Step, group: Group, beat: Heartbeat): Consume
 
 /** Removes members of either group protocol, and rebalances the group. */
 export function removeMembers(
-  { state }: Step,
+  step: Step,
   { group: name, members }: { readonly group: string; readonly members: readonly string[] },
 ): void {
+  const { state } = step;
   const group = state.groups.get(name);
   if (!group) return;
   if (members.filter((id) => group.classic.delete(id)).length > 0) rebalance(group);
-  if (members.filter((id) => remove(group, id)).length > 0) reassign(state, group);
+  if (members.filter((id) => remove(step, group, id)).length > 0) reassign(state, group);
 }
 
-function remove(group: Group, id: string): boolean {
-  const leases = group.consumers.get(id)?.leases;
-  if (leases) interruptJobs(group, leases);
+function remove(step: Step, group: Group, id: string): boolean {
+  const member = group.consumers.get(id);
+  if (member) interruptJobs(step, group, member);
   return group.consumers.delete(id);
 }
 

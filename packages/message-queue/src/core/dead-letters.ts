@@ -3,6 +3,7 @@
 // them and deleting the topic removes them. Each entry of such a position's `jobs` is one range:
 // its key is the first offset, and its value holds the length.
 import { QueueError } from "../queue-error.ts";
+import { lengthOfRange, storedRange } from "./job-state.ts";
 import { headerOf, requireBatch } from "./record-batch.ts";
 import {
   firstWhere,
@@ -50,7 +51,7 @@ export function resolvedDeadLetters(
   const stored = state.groups.get(DEAD_LETTER_GROUP)?.positions.get(key)?.jobs ?? [];
   // Sorted here because a restore may add the ranges in any order.
   return [...stored]
-    .map(([first, [length]]): OffsetRange => [first, first + length])
+    .map(([first, range]): OffsetRange => [first, first + lengthOfRange(range)])
     .filter(([, end]) => end > start)
     .toSorted((a, b) => a[0] - b[0]);
 }
@@ -130,7 +131,7 @@ function mergeRanges(ranges: readonly OffsetRange[]): Map<number, JobState> {
   for (const [first, end] of ranges.toSorted((a, b) => a[0] - b[0])) {
     if (first !== mergedEnd) mergedFirst = first;
     mergedEnd = end;
-    merged.set(mergedFirst, [end - mergedFirst]);
+    merged.set(mergedFirst, storedRange(end - mergedFirst));
   }
   return merged;
 }

@@ -1,4 +1,4 @@
-import type { Group, QueueState } from "./state.ts";
+import type { Group, Leases, QueueState } from "./state.ts";
 
 /** The members and transactions whose timeouts have expired. */
 export interface Overdue {
@@ -12,10 +12,17 @@ export interface Overdue {
  */
 export class Deadlines {
   #waitedMs = new Map<string, number>();
+  /** The workers whose removal has been proposed. */
+  readonly #expired = new WeakSet<Leases>();
 
   /** Restarts a member's session timeout. */
   heard(group: string, member: string): void {
     this.#waitedMs.delete(`session ${member} ${group}`);
+  }
+
+  /** Whether a worker's removal has been proposed, so that its session must not be confirmed. */
+  hasExpired(leases: Leases | undefined): boolean {
+    return leases !== undefined && this.#expired.has(leases);
   }
 
   /** Advances all timeouts. An expired one is reported once, and then starts again. */
@@ -32,6 +39,10 @@ export class Deadlines {
       if (group.phase === "Empty") continue;
       const members = overdueIn(group, (timer, limitMs) => hasExpired(`${timer} ${name}`, limitMs));
       if (members.length > 0) overdue.members.push({ group: name, members });
+      for (const member of members) {
+        const leases = group.consumers.get(member)?.leases;
+        if (leases) this.#expired.add(leases);
+      }
     }
     for (const [id, { phase, begun, timeoutMs }] of state.transactions) {
       if (phase === "Ongoing" && hasExpired(`transaction ${begun} ${id}`, timeoutMs))

@@ -1,7 +1,14 @@
 // Deduplication by job ID. Each topic has one table, so an ID is found whichever partition its job
 // went to. The table holds fixed-size binary entries instead of a map of strings, because every
 // checkpoint serializes the whole state: copying bytes keeps that fast with a million IDs.
-import { keyOf, type Partition, partitionOf, type QueueState } from "./state.ts";
+import {
+  keyOf,
+  type Partition,
+  type PartitionKey,
+  partitionOf,
+  type QueueState,
+  splitKey,
+} from "./state.ts";
 
 /** Unexpired IDs per topic. A job with a further ID is rejected. */
 export const MAX_JOB_IDS = 1_000_000;
@@ -63,9 +70,8 @@ export function registerJobId(
   const bucket = table.buckets.get(index) ?? { entries: Buffer.alloc(0), usedBytes: 0 };
   let at = positionOf(bucket, digest);
   if (at < bucket.usedBytes) {
-    const { entries } = bucket;
-    if (entries.readUIntBE(at + AT.expiresAtMs, 6) > nowMs)
-      return [entries.readUInt32BE(at + AT.partition), entries.readUIntBE(at + AT.offset, 6)];
+    const entry = bucket.entries.subarray(at);
+    if (entry.readUIntBE(AT.expiresAtMs, 6) > nowMs) return locationIn(entry);
   } else {
     if (table.count >= MAX_JOB_IDS) return "full";
     at = allocate(bucket);
@@ -78,6 +84,42 @@ export function registerJobId(
   bucket.entries.writeUIntBE(offset, at + AT.offset, 6);
   bucket.entries.writeUIntBE(expiresAtMs, at + AT.expiresAtMs, 6);
   return "registered";
+}
+
+/** Returns the location of the job with this digest, unless its ID has expired. */
+export function locateJobId(
+  state: QueueState,
+  topicId: string,
+  digest: Buffer,
+  nowMs: number,
+): JobLocation | undefined {
+  const entry = entryOf(state, topicId, digest);
+  return entry && entry.readUIntBE(AT.expiresAtMs, 6) > nowMs ? locationIn(entry) : undefined;
+}
+
+/** Lets an ID expire now, unless it belongs to a later job. */
+export function releaseJobId(
+  state: QueueState,
+  key: PartitionKey,
+  offset: number,
+  digest: Buffer,
+): void {
+  const [topicId, index] = splitKey(key);
+  const entry = entryOf(state, topicId, digest);
+  if (entry && String(locationIn(entry)) === String([index, offset]))
+    entry.writeUIntBE(0, AT.expiresAtMs, 6);
+}
+
+function entryOf(state: QueueState, topicId: string, digest: Buffer): Buffer | undefined {
+  const { jobIdTable } = partitionOf(state, keyOf(topicId, 0));
+  const bucket = jobIdTable?.buckets.get(digest.readUInt16BE() % BUCKETS);
+  if (!bucket) return undefined;
+  const at = positionOf(bucket, digest);
+  return at < bucket.usedBytes ? bucket.entries.subarray(at) : undefined;
+}
+
+function locationIn(entry: Buffer): JobLocation {
+  return [entry.readUInt32BE(AT.partition), entry.readUIntBE(AT.offset, 6)];
 }
 
 /** Frees the expired IDs of a topic to which no more jobs are published. */

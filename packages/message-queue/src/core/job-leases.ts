@@ -2,17 +2,33 @@
 // The leader decides who gets which job (`src/jobs`), because that depends on the messages, which a
 // command cannot read. These commands record its decisions.
 import { QueueError } from "../queue-error.ts";
+import {
+  attemptsOf,
+  grantOf,
+  interruptedJob,
+  interruptionsOf,
+  SUSPECT_INTERRUPTIONS,
+  timedJob,
+} from "./job-state.ts";
 import { type DeadLetterBatch, storeDeadLetter } from "./positions.ts";
 import {
+  type Consumer,
   type Group,
   type JobState,
   type Leases,
   type PartitionKey,
   type QueueState,
+  type ReadAhead,
   type Step,
 } from "./state.ts";
 
 export type JobLocation = readonly [key: PartitionKey, offset: number];
+
+export interface GroupJob {
+  readonly group: string;
+  readonly key: PartitionKey;
+  readonly offset: number;
+}
 
 /** `null` finishes a job, and `returned` gives it back unchanged. A pair records a failed attempt. */
 export type JobResult = null | "returned" | readonly [attempts: number, delayMs: number];
@@ -29,6 +45,7 @@ export interface Report {
 export interface Intake {
   readonly key: PartitionKey;
   next: number;
+  ahead?: ReadAhead | undefined;
   readonly jobs: (readonly [offset: number, state: JobState])[];
 }
 
@@ -49,9 +66,6 @@ export interface Dispatch extends Revision {
   }[];
 }
 
-/** From this many interruptions on, a job is suspected of killing its workers. */
-export const SUSPECT_INTERRUPTIONS = 2;
-
 export function leaseId(key: PartitionKey, offset: number): string {
   return `${key}/${offset}`;
 }
@@ -65,9 +79,9 @@ export function isRevision(group: Group | undefined, topic: string, expected: Re
   return epoch === expected.epoch && dispatches === expected.dispatches;
 }
 
-/** Whether the job is dead-lettered if its worker dies while it has no other job. */
-export function isLastRun([attempts, , , interruptions = 0]: JobState, leases: Leases): boolean {
-  return interruptions >= Math.max(SUSPECT_INTERRUPTIONS, leases.attempts - attempts);
+/** Whether the job is dead-lettered if its process dies while it has no other job. */
+export function isLastRun(job: JobState, { attempts }: Pick<Leases, "attempts">): boolean {
+  return interruptionsOf(job) >= Math.max(SUSPECT_INTERRUPTIONS, attempts - attemptsOf(job));
 }
 
 /**
@@ -83,17 +97,21 @@ export function dispatchJobs(step: Step, dispatch: Dispatch): JobLocation[] | un
   (group.dispatches ??= new Map()).set(topic, revisionOf(group, topic).dispatches + 1);
   const waiting = dispatch.reports.flatMap((report) => applyReport(step, group, report));
   if (!isCurrent) return undefined;
-  for (const { key, next, jobs } of dispatch.intakes) {
+  for (const { key, next, ahead, jobs } of dispatch.intakes) {
     const position = group.positions.get(key) ?? { offset: next, metadata: "" };
     group.positions.set(key, position);
     position.offset = next;
     delete position.resetOffset;
-    for (const [offset, job] of jobs) (position.jobs ??= new Map()).set(offset, job);
+    if (ahead) position.ahead = ahead;
+    else delete position.ahead;
+    for (const [offset, job] of jobs)
+      if (!position.cancelled?.has(offset)) (position.jobs ??= new Map()).set(offset, job);
   }
   for (const { member, jobs } of dispatch.grants) {
     const leases = group.consumers.get(member)?.leases;
     if (!leases) continue;
     const grant = ++leases.grants;
+    delete leases.wasNotAlone;
     for (const [key, offset, keyHash] of jobs) {
       // One of the reports may have finished the job.
       if (group.positions.get(key)?.jobs?.has(offset))
@@ -103,7 +121,7 @@ export function dispatchJobs(step: Step, dispatch: Dispatch): JobLocation[] | un
   return waiting;
 }
 
-function applyReport({ atMs }: Step, group: Group, report: Report): JobLocation[] {
+function applyReport({ atMs, version }: Step, group: Group, report: Report): JobLocation[] {
   const held = group.consumers.get(report.member)?.leases?.held;
   const waiting: JobLocation[] = [];
   for (const [key, offset, result] of report.results) {
@@ -112,14 +130,21 @@ function applyReport({ atMs }: Step, group: Group, report: Report): JobLocation[
     // would never finish.
     const isFinished = result === null && jobs?.delete(offset);
     const id = leaseId(key, offset);
-    // Its next worker may not have received the job yet, and then need not run it.
-    if (isFinished && !held?.has(id))
-      for (const { leases } of group.consumers.values()) leases?.held.delete(id);
+    const lease = held?.get(id);
     // A delayed report must not end a later lease of the same job.
-    if (!held || (held.get(id)?.[3] ?? Infinity) > report.received) continue;
+    const isHolder = lease !== undefined && grantOf(lease) <= report.received;
+    // Its next worker may not have received the job yet, and then need not run it. An ordered one
+    // may be running it, and the key's next job must wait for that.
+    if (isFinished && (version >= 4 ? !isHolder : !lease))
+      for (const { leases } of group.consumers.values())
+        if (!leases?.isOrdered) leases?.held.delete(id);
+    if (!held || !isHolder) continue;
     held.delete(id);
     if (result === null || !jobs?.has(offset)) continue;
-    if (result !== "returned") jobs.set(offset, [result[0], atMs + result[1], result[1]]);
+    if (result !== "returned") {
+      const [attempts, delayMs] = result;
+      jobs.set(offset, timedJob(attempts, atMs + delayMs, delayMs));
+    }
     waiting.push([key, offset]);
   }
   return waiting;
@@ -141,16 +166,30 @@ export function buryJob(
 }
 
 /** Ends the leases of a member that is being removed. Its jobs count an interruption. */
-export function interruptJobs({ positions }: Group, leases: Leases): void {
+export function interruptJobs(step: Step, { positions }: Group, { leases, life }: Consumer): void {
+  if (!leases || leases.held.size === 0) return;
+  const inProcess = step.version >= 4 ? leasesOfProcess(step.state, life) : [];
+  const others = inProcess.filter((other) => other !== leases && other.held.size > 0);
+  for (const other of others) other.wasNotAlone = true;
+  const isAlone = leases.held.size === 1 && others.length === 0 && !leases.wasNotAlone;
   for (const [key, offset] of leases.held.values()) {
     const jobs = positions.get(key)?.jobs;
     const job = jobs?.get(offset);
     if (!jobs || !job) continue;
-    const [attempts, , , interruptions = 0] = job;
     // Only a job that ran alone is known to be the cause. The next worker dead-letters it.
-    const isCause = leases.held.size === 1 && isLastRun(job, leases);
-    jobs.set(offset, isCause ? [leases.attempts, 0, 0, 1] : [attempts, 0, 0, interruptions + 1]);
+    if (isAlone && isLastRun(job, leases)) jobs.set(offset, interruptedJob(leases.attempts, 1));
+    else jobs.set(offset, interruptedJob(attemptsOf(job), interruptionsOf(job) + 1));
   }
+}
+
+/** Returns the leases of all workers that share a connection to the queue, in any group. */
+export function leasesOfProcess({ groups }: QueueState, life: Consumer["life"]): Leases[] {
+  const found: Leases[] = [];
+  for (const { consumers } of groups.values()) {
+    for (const other of consumers.values())
+      if (other.leases && other.life === life) found.push(other.leases);
+  }
+  return found;
 }
 
 /** Returns the leases of a group's workers on a topic. */

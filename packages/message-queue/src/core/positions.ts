@@ -78,8 +78,11 @@ function afterCommit(
   if (offset < 0)
     position.resetOffset = offset === RESET_TO_LATEST ? stableOf(partition) : partition.start;
   const next = nextOffsetOf(partition, position);
+  if (previous?.cancelled) position.cancelled = previous.cancelled;
+  if (previous?.ahead && previous.offset === offset) position.ahead = previous.ahead;
+  const read = position.ahead?.offset ?? next;
   for (const [jobOffset, job] of previous?.jobs ?? [])
-    if (jobOffset < next) (position.jobs ??= new Map()).set(jobOffset, job);
+    if (jobOffset < read) (position.jobs ??= new Map()).set(jobOffset, job);
   return position;
 }
 
@@ -211,26 +214,62 @@ export function storeDeadLetter(step: Step, jobs: Position["jobs"], letter: Dead
   if (jobs?.delete(letter.offset)) step.store(key, partitionOf(state, key).end++, letter.batch);
 }
 
+/** Returns the number of unread offsets, from the group's position or the partition's start on. */
+export function unreadOf(partition: Partition, position: Position | undefined): number {
+  const ahead = position?.ahead;
+  const next = Math.max(partition.start, ahead?.offset ?? nextOffsetOf(partition, position));
+  return Math.max(0, stableOf(partition) - next) + (ahead?.deferred ?? 0);
+}
+
+/** Records that a topic's messages are jobs of the group, whoever joins it later. */
+export function markAsJobs(group: Group, topic: string): void {
+  if (!group.dispatches?.has(topic)) (group.dispatches ??= new Map()).set(topic, 0);
+}
+
+/** Whether the messages of a partition's topic are jobs of the group. */
+function hasJobsIn(state: QueueState, group: Group, key: PartitionKey): boolean {
+  const { topic } = partitionOf(state, key);
+  const { protocolType, positions, consumers, dispatches } = group;
+  // A Kafka tool that joins an idle group of workers changes its protocol type.
+  if (protocolType !== "worker" && !dispatches?.has(topic)) return false;
+  // Workers position their group in every partition, so the first stands for those added later.
+  if (positions.has(key) || positions.has(keyOf(splitKey(key)[0], 0))) return true;
+  return [...consumers.values()].some(({ topics }) => topics.includes(topic));
+}
+
+/** @throws {QueueError} `unknown-group` unless the topic's messages are jobs of the group. */
+export function workersOf(state: QueueState, name: string, topic: string): Group {
+  const group = state.groups.get(name);
+  if (group && hasJobsIn(state, group, keyOf(topicOf(state, topic).id, 0))) return group;
+  const problem = `the group ${JSON.stringify(name)} has never had a worker for "${topic}"`;
+  throw new QueueError("unknown-group", `${problem}; start one, or pass groups to createTopic`);
+}
+
+/** Returns the largest number of unfinished jobs that a group has in a partition. */
+export function largestJobLag(state: QueueState, key: PartitionKey): number {
+  let largest = 0;
+  for (const group of state.groups.values()) {
+    if (!hasJobsIn(state, group, key)) continue;
+    const position = group.positions.get(key);
+    const lag = (position?.jobs?.size ?? 0) + unreadOf(partitionOf(state, key), position);
+    largest = Math.max(largest, lag);
+  }
+  return largest;
+}
+
 /** Returns the oldest job of a partition that a group has not finished. It may still be unread. */
 export function oldestJob(
   state: QueueState,
   key: PartitionKey,
 ): { readonly group: string; readonly offset: number } | undefined {
   const partition = partitionOf(state, key);
-  // Workers position their group in every partition, so this one stands for those added later.
-  const firstKey = keyOf(splitKey(key)[0], 0);
   let oldest;
-  for (const [group, { protocolType, positions, consumers, dispatches }] of state.groups) {
-    // A Kafka tool that joins an idle group of workers changes its protocol type.
-    if (protocolType !== "worker" && !dispatches?.has(partition.topic)) continue;
-    const position = positions.get(key);
-    const isReading = [...consumers.values()].some(({ topics }) =>
-      topics.includes(partition.topic),
-    );
-    if (!position && !positions.has(firstKey) && !isReading) continue;
+  for (const [name, group] of state.groups) {
+    if (!hasJobsIn(state, group, key)) continue;
+    const position = group.positions.get(key);
     let offset = nextOffsetOf(partition, position);
     for (const each of position?.jobs?.keys() ?? []) if (each < offset) offset = each;
-    if (offset < (oldest?.offset ?? Infinity)) oldest = { group, offset };
+    if (offset < (oldest?.offset ?? Infinity)) oldest = { group: name, offset };
   }
   return oldest;
 }

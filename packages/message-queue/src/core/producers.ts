@@ -1,7 +1,15 @@
 // Idempotent producers, as in Kafka. A producer numbers its records per partition, and the
 // partition remembers its last batches, so a retried batch is stored once and none overtakes another.
 import { QueueError } from "../queue-error.ts";
-import { DIGEST_BYTES, jobIdsOf, type JobLocation, pruneJobIds, registerJobId } from "./job-ids.ts";
+import {
+  DIGEST_BYTES,
+  jobIdsOf,
+  type JobLocation,
+  locateJobId,
+  pruneJobIds,
+  registerJobId,
+} from "./job-ids.ts";
+import { largestJobLag } from "./positions.ts";
 import {
   type BatchHeader,
   decodeRecords,
@@ -50,9 +58,12 @@ interface AppendJobs {
 export interface AppendedJobs {
   /** Offset of the first stored record. The other stored records follow without gaps. */
   readonly offset: number;
-  /** The records that were not stored, by index: the earlier job with that ID, or `"full"`. */
-  readonly skipped: ReadonlyMap<number, JobLocation | "full">;
+  /** The records that were not stored, by index. */
+  readonly skipped: ReadonlyMap<number, Skipped>;
 }
+
+/** The earlier job with the same ID, a full table of IDs, or a group that has reached `maxLag`. */
+type Skipped = JobLocation | "full" | "lagging";
 
 /** Returns an unused producer ID. */
 export function newProducer({ state }: Step, _none: object): number {
@@ -87,8 +98,16 @@ export function append(step: Step, { key, batch, transaction }: Append): number 
 
 /** Same as `append`, but leaves out each record whose job ID is in use in the topic. */
 export function appendJobs(step: Step, request: AppendJobs): AppendedJobs {
+  return appendLimitedJobs(step, { ...request, maxLags: [] });
+}
+
+/** Also leaves out each record whose `maxLag` a group has reached. 0 stands for no limit. */
+export function appendLimitedJobs(
+  step: Step,
+  request: AppendJobs & { readonly maxLags: readonly number[] },
+): AppendedJobs {
   const { state, atMs } = step;
-  const { key, batch, windowsMs, digests } = request;
+  const { key, batch, windowsMs, digests, maxLags } = request;
   const partition = partitionOf(state, key);
   const header = requireJobBatch(request);
   const originalOffset = originalOffsetOf(partition, header);
@@ -100,13 +119,20 @@ export function appendJobs(step: Step, request: AppendJobs): AppendedJobs {
   requireSize(state, partition, batch);
   requireNextSequence(state, partition, header);
 
-  const table = jobIdsOf(state, splitKey(key)[0], atMs, digests.length / DIGEST_BYTES);
+  const [topicId] = splitKey(key);
+  const table = jobIdsOf(state, topicId, atMs, digests.length / DIGEST_BYTES);
   const offset = partition.end;
-  const skipped = new Map<number, JobLocation | "full">();
+  const skipped = new Map<number, Skipped>();
+  const lag = maxLags.length > 0 ? largestJobLag(state, key) : 0;
   let digestAt = 0;
   for (const [index, windowMs] of windowsMs.entries()) {
-    if (windowMs === 0) continue;
-    const digest = digests.subarray(digestAt, (digestAt += DIGEST_BYTES));
+    const digest =
+      windowMs > 0 ? digests.subarray(digestAt, (digestAt += DIGEST_BYTES)) : undefined;
+    if (lag + index - skipped.size >= (maxLags[index] || Infinity)) {
+      skipped.set(index, (digest && locateJobId(state, topicId, digest, atMs)) ?? "lagging");
+      continue;
+    }
+    if (!digest) continue;
     const location = [partition.index, offset + index - skipped.size] as const;
     const result = registerJobId(table, digest, location, atMs, windowMs);
     if (result !== "registered") skipped.set(index, result);

@@ -1,6 +1,6 @@
 import { QueueError } from "../queue-error.ts";
 import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
-import { nextOffsetOf } from "./positions.ts";
+import { nextOffsetOf, unreadOf } from "./positions.ts";
 import {
   keysOf,
   partitionOf,
@@ -36,7 +36,7 @@ export interface PartitionLag {
   readonly partition: number;
   /** The next offset that the group reads. */
   readonly offset: number;
-  /** Number of running, delayed and retrying jobs before that offset. */
+  /** Number of running, delayed and retrying jobs that the group has read. */
   readonly jobs: number;
   /** Those jobs plus the unread offsets. */
   readonly lag: number;
@@ -76,7 +76,7 @@ export function lag(state: QueueState, { name }: { readonly name: string }): Par
     const position = group.positions.get(key);
     const offset = Math.max(partition.start, nextOffsetOf(partition, position));
     const jobs = position?.jobs?.size ?? 0;
-    const unread = Math.max(0, stableOf(partition) - offset);
+    const unread = unreadOf(partition, position);
     return { topic: partition.topic, partition: partition.index, offset, jobs, lag: jobs + unread };
   });
 }

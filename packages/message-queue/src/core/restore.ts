@@ -2,6 +2,7 @@
 // batch at a time, and a backup has gaps where messages were compacted or aborted.
 // Topics are restored under temporary names, so no group reads one that is incomplete.
 import { QueueError } from "../queue-error.ts";
+import { markAsJobs } from "./positions.ts";
 import { headerOf, splitBatches } from "./record-batch.ts";
 import {
   groupOf,
@@ -10,6 +11,7 @@ import {
   type PartitionKey,
   partitionOf,
   type QueueState,
+  type ReadAhead,
   type Retention,
   sizeOf,
   splitKey,
@@ -64,10 +66,14 @@ interface RestoredPosition {
   readonly metadata: string;
   /** Added to the jobs that earlier commands restored. */
   readonly jobs: ReadonlyMap<number, JobState>;
+  readonly ahead?: ReadAhead | undefined;
+  readonly cancelled?: readonly (readonly [offset: number, hasLongDelay: boolean])[] | undefined;
+  /** The topic's final name, if its messages are jobs of the group. */
+  readonly jobsOf?: string | undefined;
 }
 
 /** Sets a group's position. It has no effect after `finishRestore`. */
-export function restorePosition({ state }: Step, restored: RestoredPosition): void {
+export function restorePosition({ state, version }: Step, restored: RestoredPosition): void {
   const { key, offset, metadata } = restored;
   partitionOf(state, key);
   if (!isBeingRestored(state, splitKey(key)[0])) return;
@@ -76,6 +82,11 @@ export function restorePosition({ state }: Step, restored: RestoredPosition): vo
   const position = group.positions.get(key) ?? { offset, metadata };
   for (const [jobOffset, job] of restored.jobs) (position.jobs ??= new Map()).set(jobOffset, job);
   group.positions.set(key, position);
+  if (version < 4) return;
+  const { ahead, cancelled, jobsOf } = restored;
+  if (ahead) position.ahead = { offset: ahead.offset, deferred: ahead.deferred };
+  if (cancelled) position.cancelled = new Map(cancelled);
+  if (jobsOf !== undefined) markAsJobs(group, jobsOf);
 }
 
 interface RestoredTopic {

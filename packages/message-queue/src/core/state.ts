@@ -149,7 +149,7 @@ export interface Group {
   /** Members that use KIP-848, which include Quorate's subscribers and workers. */
   readonly consumers: Map<string, Consumer>;
   readonly positions: Map<PartitionKey, Position>;
-  /** The number of `dispatchJobs` commands so far, by topic. */
+  /** The number of `dispatchJobs` commands so far, for each topic whose messages are its jobs. */
   dispatches?: Map<string, number>;
 }
 
@@ -191,11 +191,14 @@ export interface Leases {
   readonly attempts: number;
   /** The number of the last grant of jobs. */
   grants: number;
-  readonly held: Map<
-    string,
-    readonly [key: PartitionKey, offset: number, keyHash: number, grant: number]
-  >;
+  /** By lease ID. An ordered worker keeps the lease of a job that another has finished meanwhile. */
+  readonly held: Map<string, HeldJob>;
+  readonly isOrdered?: true;
+  /** Another worker of the same process has died with jobs since the last grant. */
+  wasNotAlone?: true;
 }
+
+export type HeldJob = readonly [key: PartitionKey, offset: number, keyHash: number, grant: number];
 
 /** A group's progress in a partition. */
 export interface Position {
@@ -208,13 +211,24 @@ export interface Position {
   lease?: string;
   /** The number of the last `advance` within that lease. */
   change?: number;
-  /** The unfinished jobs before `offset`, by their offsets. */
+  /** The unfinished jobs that the group has read, by their offsets. */
   jobs?: Map<number, JobState>;
+  ahead?: ReadAhead;
+  /** Whether each cancelled job had a long delay, by offset, in the order of cancellation. */
+  cancelled?: Map<number, boolean>;
+}
+
+/** How far a group that is at its limit has read beyond its position, without the long delays. */
+export interface ReadAhead {
+  readonly offset: number;
+  /** The number of messages that it has left out. */
+  readonly deferred: number;
 }
 
 /**
  * An unfinished job. It waits until `dueAtMs` but at most `delayMs`, because the clock that set the
  * time may be ahead. `interruptions` counts the workers that died since its last failed attempt.
+ * Use it through `job-state.ts`.
  */
 export type JobState = readonly [
   attempts: number,
@@ -229,7 +243,7 @@ export interface BrokerAddress {
 }
 
 /** The highest version that this node can apply. Log entries without a version have version 1. */
-export const COMMAND_VERSION = 3;
+export const COMMAND_VERSION = 4;
 
 const MAX_GROUPS = 100_000;
 const MAX_MEMBERS = 1_000;

@@ -107,6 +107,12 @@ function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicSt
       `"${name}" has ${before.partitions} partitions, and partitions cannot be removed`,
     );
   }
+  if (before.partitions > 0 && partitions > before.partitions && hasOrderedWorkers(state, name)) {
+    throw new QueueError(
+      "group-in-use",
+      `"${name}" has ordered workers, and more partitions would change the order of a key's jobs; stop its publishers, and then its workers once they have finished`,
+    );
+  }
   if (state.partitions.size + partitions - before.partitions > MAX_PARTITIONS) {
     throw new QueueError(
       "too-many",
@@ -138,6 +144,14 @@ function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicSt
   }
   if (partitions > before.partitions) reassignGroups(state, name);
   return topic;
+}
+
+function hasOrderedWorkers({ groups }: QueueState, topic: string): boolean {
+  return [...groups.values()].some(({ consumers }) =>
+    [...consumers.values()].some(
+      ({ leases, topics }) => leases?.isOrdered && topics.includes(topic),
+    ),
+  );
 }
 
 function settingsAfter(

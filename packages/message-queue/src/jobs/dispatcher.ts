@@ -1,10 +1,18 @@
 import { pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "../broker.ts";
-import { isRevision, type JobLocation, leasesOn, type Report } from "../core/job-leases.ts";
+import {
+  type GroupJob,
+  isRevision,
+  type JobLocation,
+  leaseId,
+  leasesOn,
+  type Report,
+} from "../core/job-leases.ts";
 import type { NewRecord } from "../core/record-batch.ts";
 import type { JobState, PartitionKey } from "../core/state.ts";
 import { hasCode, QueueError } from "../queue-error.ts";
-import { type Grant, JobPlanner, type LeasedJob, type Trial } from "./job-planner.ts";
+import { type Grant, JobPlanner, type LeasedJob } from "./job-planner.ts";
+import { Trials } from "./trials.ts";
 
 export interface WorkerIdentity {
   readonly group: string;
@@ -58,7 +66,7 @@ export class Dispatcher {
   readonly #broker: Broker;
   readonly #group: string;
   readonly #topic: string;
-  readonly #trials = new Map<string, Trial>();
+  readonly #trials: Trials;
   readonly #requests: Request[] = [];
   /** The workers with free slots, longest waiting first. */
   readonly #idle = new Set<{ readonly member: string; wake: () => void }>();
@@ -66,8 +74,9 @@ export class Dispatcher {
   #dueTimer: Timer | undefined;
   #isBusy = false;
 
-  constructor(broker: Broker, group: string, topic: string) {
+  constructor(broker: Broker, group: string, topic: string, trials: Trials) {
     this.#broker = broker;
+    this.#trials = trials;
     this.#group = group;
     this.#topic = topic;
   }
@@ -100,6 +109,10 @@ export class Dispatcher {
     if (key) this.#planner?.unread.add(key);
     // The command has not finished yet, and a round wakes the workers when it ends.
     if (!this.#isBusy && this.#idle.size > 0) queueMicrotask(() => this.#wakeOne());
+  }
+
+  onJobEnd({ key, offset }: GroupJob): void {
+    this.#planner?.endTurn(key, offset);
   }
 
   stop(): void {
@@ -168,12 +181,14 @@ export class Dispatcher {
       if (waiting) {
         planner.revision = { ...revision, dispatches: revision.dispatches + 1 };
         planner.nextRound(waiting);
+        for (const { results } of reports)
+          for (const [key, offset] of results) planner.endTurn(key, offset);
       } else {
         this.#planner = undefined;
         grants.clear();
       }
     }
-    const { consumers, positions } = broker.state.groups.get(group) ?? {};
+    const consumers = broker.state.groups.get(group)?.consumers;
     const responses: ExchangeResponse[] = [];
     for (const { member, received } of exchanges) {
       const leases = consumers?.get(member)?.leases;
@@ -182,10 +197,8 @@ export class Dispatcher {
       else {
         const number = leases.grants;
         const jobs = number === received ? [] : (grant?.jobs ?? (await planner.lastGrant(leases)));
-        // A late success may have finished a job since it was chosen.
-        const open = jobs.filter(
-          ({ key, offset }) => positions?.get(key)?.jobs?.has(offset) ?? true,
-        );
+        // A late success or a cancellation may have ended a job since it was chosen.
+        const open = jobs.filter(({ key, offset }) => leases.held.has(leaseId(key, offset)));
         responses.push({ grant: number, jobs: open.map(toTuple), missed: grant?.missed });
       }
     }
@@ -240,6 +253,7 @@ export class Dispatchers {
   readonly #broker: Broker;
   /** By topic, then by group. */
   readonly #all = new Map<string, Map<string, Dispatcher>>();
+  readonly #trials = new Trials();
 
   constructor(broker: Broker) {
     this.#broker = broker;
@@ -247,7 +261,8 @@ export class Dispatchers {
 
   of({ group, topic }: WorkerIdentity): Dispatcher {
     const groups = this.#all.get(topic) ?? new Map<string, Dispatcher>();
-    const dispatcher = groups.get(group) ?? new Dispatcher(this.#broker, group, topic);
+    const dispatcher =
+      groups.get(group) ?? new Dispatcher(this.#broker, group, topic, this.#trials);
     this.#all.set(topic, groups.set(group, dispatcher));
     return dispatcher;
   }
@@ -260,8 +275,14 @@ export class Dispatchers {
     else for (const each of this.#all.get(partition.topic)?.values() ?? []) each.onChange(subject);
   }
 
+  onJobEnd(job: GroupJob): void {
+    const topic = this.#broker.state.partitions.get(job.key)?.topic ?? "";
+    this.#all.get(topic)?.get(job.group)?.onJobEnd(job);
+  }
+
   /** Stops the dispatchers that have no workers, or all of them. */
   prune(isAll: boolean = false): void {
+    this.#trials.prune(isAll);
     for (const [topic, groups] of this.#all) {
       for (const [group, dispatcher] of groups) {
         if (!isAll && !dispatcher.isUnused) continue;

@@ -4,15 +4,15 @@ import type { Broker } from "../broker.ts";
 import { newJobOf, partitionFor } from "../client/messages.ts";
 import {
   type Intake,
-  isLastRun,
   type JobLocation,
   leaseId,
   leasesOn,
   type Report,
   type Revision,
   revisionOf,
-  SUSPECT_INTERRUPTIONS,
 } from "../core/job-leases.ts";
+import { isDeferrable, isUnfinished } from "../core/job-reading.ts";
+import { grantOf, interruptedJob, isDelayed, NEW_JOB, remainingWaitMs } from "../core/job-state.ts";
 import { nextOffsetOf } from "../core/positions.ts";
 import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
 import {
@@ -26,7 +26,9 @@ import {
 import { pacer } from "../stepwise-json.ts";
 import { JobReader } from "./job-reader.ts";
 import { type Lane, type LaneJob, Lanes } from "./lanes.ts";
-import { remainingWaitMs, type WaitingJob, WaitingJobs } from "./waiting-jobs.ts";
+import { OrderedKeys } from "./ordered-keys.ts";
+import type { Trials } from "./trials.ts";
+import { type WaitingJob, WaitingJobs } from "./waiting-jobs.ts";
 
 export interface LeasedJob extends LaneJob {
   /** Absent if the message has been deleted. */
@@ -45,18 +47,6 @@ export interface Grant {
   bytes: number;
 }
 
-/** A suspect that has been set aside for a worker, or that the worker is running. */
-export interface Trial {
-  readonly job: WaitingJob;
-  /** The worker gets no other jobs, so that a crash identifies this one. */
-  readonly isExclusive: boolean;
-  readonly isStarted: boolean;
-  /** The trial ends at this time, so that a hung job cannot block the worker. */
-  readonly untilMs: number;
-}
-
-/** Per partition. At this limit, no new message is read until a job has finished. */
-const MAX_UNFINISHED_JOBS = 250_000;
 /** A grant ends with the job that reaches this size. */
 const MAX_GRANT_BYTES = 1_024 * 1_024;
 /** Messages and pages that one round examines. This bounds its command and its duration. */
@@ -71,17 +61,18 @@ export class JobPlanner {
   readonly group: Group;
   readonly workers: ReadonlyMap<string, Leases>;
   readonly #broker: Broker;
-  readonly #trials: Map<string, Trial>;
+  readonly #trials: Trials;
   readonly #reader: JobReader;
   readonly #lanes: Lanes;
+  /** Present if any of the workers is ordered. */
+  readonly #keys: OrderedKeys | undefined;
   /** A worker of an earlier version owns whole partitions, so nothing is leased beside it. */
   readonly #isOwned: boolean;
   #intakes = new Map<PartitionKey, Intake>();
   #steps = 0;
   #isDueFirst = false;
 
-  /** @param trials By member. Those that have started outlive the planner. */
-  constructor(broker: Broker, group: string, topic: string, trials: Map<string, Trial>) {
+  constructor(broker: Broker, group: string, topic: string, trials: Trials) {
     const { state, env } = broker;
     this.#broker = broker;
     this.group = state.groups.get(group)!;
@@ -96,8 +87,14 @@ export class JobPlanner {
     this.waiting = new WaitingJobs(env);
     const found = state.topics.get(topic);
     if (found && !this.#isOwned) this.unread = new Set(keysOf(found));
-    for (const [member, { isStarted }] of trials)
-      if (!isStarted || !this.workers.has(member)) trials.delete(member);
+    trials.reset(this.workers.keys());
+    const workers = [...this.workers.values()];
+    if (!workers.some(({ isOrdered }) => isOrdered)) return;
+    this.#keys = new OrderedKeys();
+    for (const { held } of workers) {
+      for (const [key, offset, keyHash] of held.values())
+        if (keyHash !== 0) this.#keys.hold({ key, offset, state: NEW_JOB }, keyHash);
+    }
   }
 
   /** Indexes the jobs that no worker holds. */
@@ -107,7 +104,11 @@ export class JobPlanner {
     for (const key of this.unread) {
       let count = 0;
       for (const [offset, state] of this.group.positions.get(key)?.jobs ?? []) {
-        if (!leased.has(leaseId(key, offset))) this.waiting.add({ key, offset, state });
+        if (!leased.has(leaseId(key, offset))) {
+          const job = { key, offset, state };
+          if (this.#keys && !this.#isStillDelayed(job)) this.#keys.unsorted.push(job);
+          else this.waiting.add(job);
+        }
         if (++count % 1_000 === 0) await pace(1_000);
       }
     }
@@ -115,7 +116,8 @@ export class JobPlanner {
 
   /** Whether the worker would probably get or claim a job. Suspects wait for its next heartbeat. */
   hasJobsFor(member: string): boolean {
-    if (this.#isOwned || this.#trials.get(member)?.isExclusive) return false;
+    if (this.#isOwned || this.#isIsolated(member)) return false;
+    if (this.#keys?.unsorted.size) return true;
     const { ready, nextDueInMs } = this.waiting;
     if (ready.size > 0 || nextDueInMs <= 0 || this.#nextUnread() !== undefined) return true;
     for (const lane of this.#lanes.blocked.keys()) if (this.#lanes.peek(member, lane)) return true;
@@ -140,13 +142,50 @@ export class JobPlanner {
     }
   }
 
+  /** Gives the turn of an ordered job to the next job of its key, if the job has ended. */
+  endTurn(key: PartitionKey, offset: number): void {
+    if (!this.#keys) return;
+    const id = leaseId(key, offset);
+    const job = this.#keys.get(id);
+    if (!job || this.#exists(job)) return;
+    for (const { held } of this.workers.values()) if (held.has(id)) return;
+    this.#passTurn(this.#keys, id);
+  }
+
+  /** Precedes all offers of a plan, so that no job overtakes an earlier one of its key. */
+  async #assignTurns(keys: OrderedKeys, grant: Grant, { results }: Report): Promise<void> {
+    const { held } = this.workers.get(grant.member) ?? {};
+    // The round's command applies a success before its grants, so the next job need not wait.
+    for (const [key, offset, result] of results) {
+      const id = leaseId(key, offset);
+      if (result === null && held?.has(id) && keys.get(id)) this.#passTurn(keys, id);
+    }
+    for (let next; this.#hasRoom(grant) && (next = keys.unsorted.pop()); this.#steps++) {
+      const job = await this.#withRecord(next);
+      if (job && this.#hasTurn(keys, job)) this.#enqueue(next);
+    }
+    for (let job; (job = this.waiting.takeDue());) this.waiting.ready.push(job);
+  }
+
+  #passTurn(keys: OrderedKeys, id: string): void {
+    const next = keys.release(id, (job) => this.#exists(job));
+    if (next) this.#enqueue(next);
+  }
+
+  /** Takes a job that has got its turn. If it was delayed, it has waited already. */
+  #enqueue(job: WaitingJob): void {
+    if (isDelayed(job.state)) this.waiting.ready.push(job);
+    else this.waiting.add(job);
+  }
+
   /** Chooses up to `slots` jobs for a worker. */
   async plan(report: Report, slots: number): Promise<Grant> {
     const grant: Grant = { member: report.member, jobs: [], missed: [], slots, bytes: 0 };
     if (this.#isOwned) return grant;
-    await this.#runTrial(grant, report);
-    grant.slots = this.#fairShare(grant.slots);
     const { waiting } = this;
+    if (this.#keys) await this.#assignTurns(this.#keys, grant, report);
+    await this.#runTrials(grant, report);
+    grant.slots = this.#isIsolated(grant.member) ? 0 : this.#fairShare(grant.slots);
     await this.#offerAll(grant, () => waiting.ready.pop());
     // Retries and new jobs take turns, so that neither can starve the other.
     if (grant.slots > 0) this.#isDueFirst = !this.#isDueFirst;
@@ -167,50 +206,34 @@ export class JobPlanner {
     let backlog = ready.size;
     for (const key of this.unread) {
       const partition = this.#broker.state.partitions.get(key);
-      if (partition) backlog += stableOf(partition) - this.#offsetIn(key);
+      if (partition) backlog += stableOf(partition) - this.#offsetToRead(key);
       if (backlog >= slots * workers) return slots;
     }
     return Math.max(1, Math.ceil(backlog / workers));
   }
 
-  /**
-   * A worker runs one suspect at a time, so that a job that kills it takes no other suspect along.
-   * Other jobs continue beside it, except in its last run.
-   */
-  async #runTrial(grant: Grant, { member, results }: Report): Promise<void> {
-    const leases = this.workers.get(member)!;
-    const nowMs = this.#broker.env.clock.now();
-    const held = new Set(
-      this.#trials.has(member) || this.waiting.suspects.size ? leases.held.keys() : [],
-    );
-    if (held.size > 0) for (const [key, offset] of results) held.delete(leaseId(key, offset));
-    let trial = this.#trials.get(member);
-    this.#trials.delete(member);
-    if (trial?.isStarted) {
-      const isOver = nowMs >= trial.untilMs || !held.has(leaseId(trial.job.key, trial.job.offset));
-      if (isOver) trial = undefined;
-    } else if (trial && grant.slots === 0) return this.waiting.add(trial.job); // It is stopping.
-    if (!trial) {
-      const job = grant.slots > 0 ? this.waiting.suspects.pop() : undefined;
-      if (!job) return;
-      const untilMs = nowMs + this.#trialMs(member, job);
-      trial = { job, isExclusive: isLastRun(job.state, leases), isStarted: false, untilMs };
-    }
-    if (!trial.isStarted && (!trial.isExclusive || held.size === 0 || nowMs >= trial.untilMs)) {
-      const job = await this.#withRecord(trial.job);
-      if (!job) return;
-      if (!this.#lanes.mayHold(member, job)) return this.waiting.add(trial.job);
-      this.#give(grant, job);
-      trial = { ...trial, isStarted: true, untilMs: nowMs + this.#trialMs(member, job) };
-    }
-    this.#trials.set(member, trial);
-    if (trial.isExclusive) grant.slots = 0;
+  #runTrials(grant: Grant, report: Report): Promise<void> {
+    const { state, env } = this.#broker;
+    return this.#trials.run(report, {
+      state,
+      group: this.group,
+      waiting: this.waiting,
+      nowMs: env.clock.now(),
+      hasSlot: () => grant.slots > 0 && grant.bytes < MAX_GRANT_BYTES,
+      start: async (suspect) => {
+        const job = await this.#withRecord(suspect);
+        if (!job) return false;
+        const mayHold = this.#lanes.mayHold(grant.member, job);
+        if (mayHold) this.#give(grant, job);
+        else this.waiting.add(suspect);
+        return mayHold;
+      },
+    });
   }
 
-  /** The time doubles, so that a job that crashes only after a long time is eventually identified. */
-  #trialMs(member: string, { state: [, , , interruptions = 0] }: WaitingJob): number {
-    const sessionMs = this.group.consumers.get(member)?.sessionMs ?? 0;
-    return sessionMs * 2 ** Math.min(interruptions - SUSPECT_INTERRUPTIONS, 20);
+  #isIsolated(member: string): boolean {
+    const life = this.group.consumers.get(member)?.life;
+    return this.#trials.isIsolated(life, this.#broker.env.clock.now());
   }
 
   async #offerAll(grant: Grant, take: () => WaitingJob | undefined): Promise<void> {
@@ -234,58 +257,114 @@ export class JobPlanner {
   }
 
   async #readNew(grant: Grant): Promise<void> {
-    const { env, state } = this.#broker;
     for (let key; this.#hasRoom(grant) && (key = this.#nextUnread()); this.#steps++) {
-      const intake = this.#intakes.get(key) ?? { key, next: this.#offsetIn(key), jobs: [] };
-      this.#intakes.set(key, intake);
-      const { start } = partitionOf(state, key);
-      if (start > intake.next) grant.missed.push([key, intake.next, start - 1]);
-      let [page, index] = await this.#reader.pageAt(key, Math.max(start, intake.next));
-      for (let record; this.#hasRoom(grant) && (record = page.records[index]); index++) {
-        const job = { key, offset: record.offset, state: newJobOf(record) };
-        intake.jobs.push([job.offset, job.state]);
-        if (record.isPinned) await this.#lanes.load(key);
-        if (remainingWaitMs(job.state, env.clock) > 0) this.waiting.add(job);
-        else this.#offer(grant, withMessage(job, record));
-        this.#steps++;
-      }
-      intake.next = page.records[index]?.offset ?? page.next;
+      await this.#readPage(grant, key);
       this.unread.delete(key);
       this.unread.add(key);
     }
   }
 
+  /** Reads on from the group's position, or at the limit from where it has read ahead. */
+  async #readPage(grant: Grant, key: PartitionKey): Promise<void> {
+    const isFull = this.#unfinishedIn(key) >= this.#broker.maxUnfinishedJobs;
+    const from = this.#offsetToRead(key);
+    const intake = this.#intakeOf(key);
+    this.#intakes.set(key, intake);
+    let { offset: aheadOffset, deferred } = intake.ahead ?? { offset: 0, deferred: 0 };
+    const { start } = partitionOf(this.#broker.state, key);
+    if (start > from) grant.missed.push([key, from, start - 1]);
+    let [page, index] = await this.#reader.pageAt(key, Math.max(start, from));
+    for (let record; this.#hasRoom(grant) && (record = page.records[index]); index++) {
+      const job = { key, offset: record.offset, state: newJobOf(record) };
+      this.#steps++;
+      if (isFull && isDeferrable(job.state)) {
+        deferred++;
+        continue;
+      }
+      if (job.offset < aheadOffset) {
+        if (!isDeferrable(job.state)) continue;
+        deferred--;
+      }
+      if (this.group.positions.get(key)?.cancelled?.has(job.offset)) continue;
+      intake.jobs.push([job.offset, job.state]);
+      if (record.isPinned) await this.#lanes.load(key);
+      if (this.#mustWait(job)) this.waiting.add(job);
+      else this.#offer(grant, withMessage(job, record));
+    }
+    const next = page.records[index]?.offset ?? page.next;
+    aheadOffset = Math.max(aheadOffset, next);
+    if (deferred === 0) intake.next = aheadOffset;
+    else if (!isFull) intake.next = next;
+    intake.ahead = intake.next < aheadOffset ? { offset: aheadOffset, deferred } : undefined;
+  }
+
+  /** An ordered job that is due does not overtake one that has become due during this round. */
+  #mustWait(job: WaitingJob): boolean {
+    if (this.#keys && isDelayed(job.state) && this.waiting.nextDueInMs <= 0) return true;
+    return this.#isStillDelayed(job);
+  }
+
+  #isStillDelayed({ state }: WaitingJob): boolean {
+    return isDelayed(state) && remainingWaitMs(state, this.#broker.env.clock.wallTime()) > 0;
+  }
+
   #nextUnread(): PartitionKey | undefined {
+    const { state, maxUnfinishedJobs, raft } = this.#broker;
+    // Nodes of earlier versions do not record how far a group has read ahead.
+    const limit = (raft.machine.agreedVersion >= 4 ? 2 : 1) * maxUnfinishedJobs;
     for (const key of this.unread) {
-      const partition = this.#broker.state.partitions.get(key);
-      const unfinished = this.group.positions.get(key)?.jobs?.size ?? 0;
-      const offset = partition ? this.#offsetIn(key) : 0;
+      const partition = state.partitions.get(key);
       // An offset after the end, which a Kafka client can commit, makes the read fail.
-      if (!partition || (offset >= stableOf(partition) && offset <= partition.end))
-        this.unread.delete(key);
-      else if (unfinished < MAX_UNFINISHED_JOBS) return key;
+      const isAtEnd = (offset: number): boolean =>
+        offset >= stableOf(partition!) && offset <= partition!.end;
+      if (!partition || isAtEnd(this.#intakeOf(key).next)) this.unread.delete(key);
+      else if (this.#unfinishedIn(key) < limit && !isAtEnd(this.#offsetToRead(key))) return key;
     }
     return undefined;
   }
 
-  #offsetIn(key: PartitionKey): number {
-    const partition = partitionOf(this.#broker.state, key);
-    return this.#intakes.get(key)?.next ?? nextOffsetOf(partition, this.group.positions.get(key));
+  #unfinishedIn(key: PartitionKey): number {
+    return this.group.positions.get(key)?.jobs?.size ?? 0;
   }
 
-  /** Resolves with undefined if a worker that had lost the job has finished it since. */
+  #offsetToRead(key: PartitionKey): number {
+    const { next, ahead } = this.#intakeOf(key);
+    return ahead && this.#unfinishedIn(key) >= this.#broker.maxUnfinishedJobs ? ahead.offset : next;
+  }
+
+  /** Returns this round's intake of a partition, or an empty one that is not part of the round. */
+  #intakeOf(key: PartitionKey): Intake {
+    const intake = this.#intakes.get(key);
+    if (intake) return intake;
+    const position = this.group.positions.get(key);
+    const next = nextOffsetOf(partitionOf(this.#broker.state, key), position);
+    return { key, next, ahead: position?.ahead, jobs: [] };
+  }
+
+  /** False if the job has been cancelled, or if a worker that had lost it has finished it since. */
+  #exists({ key, offset, state }: WaitingJob): boolean {
+    return isUnfinished(this.group.positions.get(key), offset, state);
+  }
+
   async #withRecord(job: WaitingJob): Promise<LeasedJob | undefined> {
     const { key, offset } = job;
-    const isNew = offset >= (this.group.positions.get(key)?.offset ?? 0) && this.#intakes.has(key);
-    if (!isNew && !this.group.positions.get(key)?.jobs?.has(offset)) return undefined;
+    if (!this.#exists(job)) return undefined;
     const record = await this.#reader.recordAt(key, offset);
     if (record?.isPinned) await this.#lanes.load(key);
     return withMessage(job, record);
   }
 
   #offer(grant: Grant, job: LeasedJob): void {
+    if (this.#keys && !this.#hasTurn(this.#keys, job)) return;
     if (this.#lanes.isFree(grant.member, job)) this.#give(grant, job);
     else this.#lanes.block(job);
+  }
+
+  /** Whether a job of ordered workers may start now. If not, it is offered again when it may. */
+  #hasTurn(keys: OrderedKeys, job: LeasedJob): boolean {
+    if (!this.#exists(job)) return false;
+    if (job.keyHash === 0 || keys.get(leaseId(job.key, job.offset))) return true;
+    return keys.admit(job, job.keyHash);
   }
 
   #give(grant: Grant, job: LeasedJob): void {
@@ -305,9 +384,11 @@ export class JobPlanner {
   /** Reads the jobs of a worker's last grant again, because the response may have been lost. */
   async lastGrant({ held, grants }: Leases): Promise<LeasedJob[]> {
     const jobs: LeasedJob[] = [];
-    for (const [key, offset, , grant] of Array.from(held.values())) {
-      if (grant !== grants) continue;
-      const state = this.group.positions.get(key)?.jobs?.get(offset) ?? [0];
+    for (const lease of Array.from(held.values())) {
+      if (grantOf(lease) !== grants) continue;
+      const [key, offset] = lease;
+      // A job that has no state was finished by the worker that had lost it.
+      const state = this.group.positions.get(key)?.jobs?.get(offset) ?? interruptedJob(0, 1);
       jobs.push(withMessage({ key, offset, state }, await this.#reader.recordAt(key, offset)));
     }
     return jobs;

@@ -1,6 +1,6 @@
 import type { Clock, Random } from "@quorate/runtime";
 import { MinHeap } from "@quorate/runtime/min-heap";
-import { SUSPECT_INTERRUPTIONS } from "../core/job-leases.ts";
+import { delayMsOf, dueAtMsOf, interruptionsOf, isSuspect } from "../core/job-state.ts";
 import type { JobState, PartitionKey } from "../core/state.ts";
 
 export interface WaitingJob {
@@ -14,16 +14,17 @@ type Ranked = WaitingJob & { readonly rank: number };
 /** Due jobs that are sorted at a time. */
 const MAX_COLLECTED = 20_000;
 
-const byOffset = (a: WaitingJob, b: WaitingJob): boolean => a.offset < b.offset;
-const byRank = (a: Ranked, b: Ranked): boolean => a.rank < b.rank;
+/** The wall clock has whole milliseconds, so a smaller change of its distance is rounding. */
+const CLOCK_ROUNDING_MS = 2;
 
-/**
- * Returns how long a job still has to wait, in ms. The wait is at most the job's delay, because the
- * clock that set its due time may be ahead.
- */
-export function remainingWaitMs([, dueAtMs = 0, delayMs = 0]: JobState, clock: Clock): number {
-  return Math.max(0, Math.min(delayMs, dueAtMs - clock.wallTime()));
+/** All lanes and keys share this total order, so no two jobs can wait for each other. */
+export function isBefore(a: WaitingJob, b: WaitingJob): boolean {
+  return a.offset === b.offset ? a.key < b.key : a.offset < b.offset;
 }
+
+const byOffset = (a: WaitingJob, b: WaitingJob): boolean => a.offset < b.offset;
+const byRank = (a: Ranked, b: Ranked): boolean =>
+  a.rank === b.rank ? a.offset < b.offset : a.rank < b.rank;
 
 /** The leader's index of the jobs that a group has read from a topic, and that no worker or lane holds. */
 export class WaitingJobs {
@@ -35,6 +36,8 @@ export class WaitingJobs {
   readonly #timed = new MinHeap(byRank);
   /** Due jobs in descending order of offsets, so that taking them reads no batch twice. */
   #due: WaitingJob[] = [];
+  /** The wall clock minus the monotonic clock. A steady value keeps the order of due times. */
+  #wallOffsetMs = Infinity;
   readonly #env: { readonly clock: Clock; readonly random: Random };
 
   constructor(env: { readonly clock: Clock; readonly random: Random }) {
@@ -48,13 +51,21 @@ export class WaitingJobs {
   }
 
   add(job: WaitingJob): void {
-    const { clock, random } = this.#env;
-    const [, dueAtMs = 0, , interruptions = 0] = job.state;
-    if (interruptions >= SUSPECT_INTERRUPTIONS) {
+    const { state } = job;
+    if (isSuspect(state)) {
       // In a fixed order, a job that hangs could always come first and share the blame.
-      this.suspects.push({ ...job, rank: interruptions + random.next() });
-    } else if (dueAtMs === 0) this.ready.push(job);
-    else this.#timed.push({ ...job, rank: clock.now() + remainingWaitMs(job.state, clock) });
+      this.suspects.push({ ...job, rank: interruptionsOf(state) + this.#env.random.next() });
+    } else if (dueAtMsOf(state) === 0) this.ready.push(job);
+    else this.#timed.push({ ...job, rank: this.#dueTimeOf(state) });
+  }
+
+  /** The wait is at most the job's delay, because the clock that set its due time may be ahead. */
+  #dueTimeOf(state: JobState): number {
+    const { clock } = this.#env;
+    const nowMs = clock.now();
+    const offsetMs = clock.wallTime() - nowMs;
+    if (Math.abs(offsetMs - this.#wallOffsetMs) > CLOCK_ROUNDING_MS) this.#wallOffsetMs = offsetMs;
+    return Math.min(nowMs + delayMsOf(state), dueAtMsOf(state) - this.#wallOffsetMs);
   }
 
   takeDue(): WaitingJob | undefined {

@@ -8,7 +8,12 @@ const ALARM_MS = 3_000;
 /** A report is one byte: the index of its level. */
 const LEVELS: readonly DiskLevel[] = ["normal", "full", "exhausted"];
 /** The commands with which clients add messages. */
-export const PUBLISHING: ReadonlySet<string> = new Set(["append", "appendJobs", "restoreBatches"]);
+export const PUBLISHING: ReadonlySet<string> = new Set([
+  "append",
+  "appendJobs",
+  "appendLimitedJobs",
+  "restoreBatches",
+]);
 /** Commands that free space, that unblock retention, or that a starting node needs. */
 const ALWAYS_ACCEPTED: ReadonlySet<string> = new Set([
   "deleteTopic",

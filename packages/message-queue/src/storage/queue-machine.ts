@@ -3,6 +3,7 @@ import { newerVersionError } from "@quorate/replication/driver";
 import { type Clock, type FileSystem, makeDurableDirectory } from "@quorate/runtime";
 import { COMMAND_VERSIONS, LAST_UNAGREED_VERSION } from "../core/command-versions.ts";
 import * as commands from "../core/commands.ts";
+import type { GroupJob } from "../core/job-leases.ts";
 import {
   COMMAND_VERSION,
   emptyState,
@@ -80,6 +81,8 @@ export class QueueMachine implements StateMachine {
   revision = 0;
   /** Called with the key of each partition and the name of each group that a command changes. */
   onChange: (subject: string) => void = () => {};
+  /** Called when `buryJob` or `cancelJob` may have ended a job, before `onChange`. */
+  onJobEnd: (job: GroupJob) => void = () => {};
   /** Called when the segments cannot be read for a snapshot. */
   onUnreadable: (error: unknown) => void = () => {};
   readonly options: MachineOptions;
@@ -165,6 +168,7 @@ export class QueueMachine implements StateMachine {
           argument as never,
         );
         if (name === "deleteTopic" || name === "dropBefore") this.#hasDeleted = true;
+        if (name === "buryJob" || name === "cancelJob") this.onJobEnd(argument as GroupJob);
         if (argument.group !== undefined) this.onChange(argument.group);
         return pack({ value });
       } catch (error) {
