@@ -11,6 +11,8 @@ import { RecordsError } from "./records-error.ts";
 const DELIMITERS = [",", ";", "\t", "|"];
 /** The most rows that detection inspects, not counting blank and skipped ones. */
 const MAX_ROWS = 20;
+/** With fewer delimiters in all, the rows of a single column may be equally wide by chance. */
+const MIN_EVEN_DELIMITERS = 4;
 const SHOWN_CHARACTERS = 40;
 
 /** Facts that the caller knows about the file. */
@@ -186,7 +188,17 @@ function isTable(rows: HeadRows, index: number): boolean {
     if (cells.some(isValue)) lead++;
     else if (!cells.every((cell) => MISSING.test(cell))) lead--;
   }
-  return lead > 0;
+  return lead > 0 || (!header.isSpaced && hasEvenRows(rows, index));
+}
+
+/** Whether enough rows are as wide as the header to rule out a column of lists, whose lengths vary. */
+function hasEvenRows(rows: HeadRows, index: number): boolean {
+  const width = rows.width(index);
+  let count = 1;
+  for (; index + count < MAX_ROWS && rows.at(index + count); count++) {
+    if (rows.width(index + count) !== width) return false;
+  }
+  return count * (width - 1) >= MIN_EVEN_DELIMITERS;
 }
 
 /** Rejects a first row that could be a comment, a preamble or the top of a taller header. */

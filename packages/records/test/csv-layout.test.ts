@@ -192,6 +192,9 @@ describe("the layout of a CSV file", () => {
     "title\nAbout us | Acme\nError | 404\n",
     "Page title\nAbout us | Acme\nError | 404\nHome | Acme\nPricing | Acme\n",
     "tags\nred;blue\nsize;42\nnew;sale\n",
+    "tags\nred;blue\nsize;42\nnew;sale\nold\nbig;red\n",
+    "tags\nred;blue;new\nsize;42;old\nnew;sale\n",
+    "title\nAbout | Acme\nError | 404\nHome | Acme\nJobs | Acme\nBlog | Acme\n",
   ])("does not take the header of one column for a title: %j", async (text) => {
     for (const options of [{}, { header: true }]) {
       expect(await table(text, options)).toMatch(
@@ -212,6 +215,13 @@ describe("the layout of a CSV file", () => {
   it("skips a title of several words above a table that has mostly text", async () => {
     const rows = await table("Open tickets\ntitle;due\nfix;2026-01-03\nship;tbd\ncall;asap\n");
     expect(rows[0]).toBe("title/due");
+  });
+
+  it.each([
+    ["Tickets\ntitle;due\nfix;2026-01-03\nship;tbd\ncall;asap\n", "title/due"],
+    ["Rooms\nname|room|wing\nAda|101|east\nBob|lobby|west\n", "name/room/wing"],
+  ])("skips a title of one word above rows of text with equal widths: %j", async (text, header) => {
+    expect((await table(text))[0]).toBe(header);
   });
 
   it("a custom format keeps a header of one word, because it has no skipRows", async () => {
