@@ -38,13 +38,21 @@ interface Accumulator<V> {
   /** The entry's value words from before the value was decoded. */
   readonly start: number;
   readonly length: number;
+  /** What the codec would deliver. `combine` only receives copies of it. */
   value: V;
+  draft: Draft<V> | undefined;
   /** Whether the value is known to be one array or object that contains no others. */
   isFlat: boolean;
-  /** The estimated size of the value. */
+  /** The estimated size of the value, and of the value together with its draft. */
+  valueBytes: number;
   bytes: number;
-  /** The size of the value when it was last copied, and of the values combined with it since. */
-  copiedBytes: number;
+}
+
+/** The result of further pairs, which has not been copied or checked yet. */
+interface Draft<V> {
+  value: V;
+  /** The values of those pairs, from which the result can be computed again. */
+  readonly added: V[];
   addedBytes: number;
 }
 
@@ -55,7 +63,8 @@ interface Accumulator<V> {
  * `combine` must see what it would see if every value and result were encoded and decoded, so they
  * are copied. Copying a large accumulator for each pair would take quadratic time. It is therefore
  * copied only when it may have doubled, provided that `combine` is trusted: it has never thrown,
- * returned something that the codec changes, or returned the same object twice.
+ * returned something that the codec changes, or returned the same object twice. If it throws in
+ * between, or that copy finds such a value, the pairs since the last copy are combined again.
  */
 export class ObjectPairs<V> implements TablePairs<V> {
   readonly keys: KeyTable;
@@ -79,7 +88,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   #probation = PROBATION_RESULTS;
   /** The arrays and objects of the inspected results. */
   readonly #returned = new WeakSet<object>();
-  /** Set if `combine` threw while it had the only copy of an accumulator. */
+  /** Set if a pair failed after its `emit` had returned. */
   #failure: MapReduceError | undefined;
 
   constructor(codec: Codec<V>, copy: Copy, combine: Combine<V>, memory: TableMemory) {
@@ -99,13 +108,10 @@ export class ObjectPairs<V> implements TablePairs<V> {
     const right = this.#copyEmitted(value);
     const rightBytes = this.#report.bytes;
     const accumulator = this.#accumulatorOf(ref);
-    const isOnlyCopy = this.#probation === 0 && accumulator.copiedBytes > SMALL_BYTES;
-    try {
-      this.#combineInto(accumulator, right, rightBytes, isOnlyCopy);
-    } catch (error) {
-      this.#probation = Infinity;
-      if (isOnlyCopy) this.#failure ??= hiddenFailure(error);
-      throw error;
+    const isTrusted = this.#probation === 0 && accumulator.valueBytes > SMALL_BYTES;
+    if (!isTrusted || !this.#addToDraft(accumulator, right, rightBytes)) {
+      this.#checkDraft(accumulator);
+      this.#combineInto(accumulator, right, rightBytes);
     }
     return this.#heapBytes <= this.#maxHeapBytes;
   }
@@ -125,7 +131,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 
   readonly writeHeapValue = (index: number, into: ByteSink): void => {
-    writeCombined(this.#codec, this.#accumulators[index]!.value, into);
+    writeCombined(this.#codec, this.#valueOf(this.#accumulators[index]!), into);
   };
 
   clear(): void {
@@ -151,10 +157,10 @@ export class ObjectPairs<V> implements TablePairs<V> {
       start,
       length,
       value,
+      draft: undefined,
       isFlat: false,
+      valueBytes: 0,
       bytes: 0,
-      copiedBytes: 0,
-      addedBytes: 0,
     };
     words[2 * ref + VALUE_START_WORD] = this.#accumulators.push(accumulator) - 1;
     words[2 * ref + VALUE_LENGTH_WORD] = VALUE_ON_HEAP;
@@ -162,33 +168,82 @@ export class ObjectPairs<V> implements TablePairs<V> {
     return accumulator;
   }
 
-  #combineInto(into: Accumulator<V>, right: V, rightBytes: number, isOnlyCopy: boolean): void {
-    // With a copy as its argument, a `combine` that throws leaves the accumulator unchanged.
-    const left = isOnlyCopy ? into.value : this.#copyOf(into);
-    const result = this.#combine(left, right);
-    into.addedBytes += rightBytes;
-    let bytes = into.copiedBytes + this.#growth * into.addedBytes;
-    if (isOnlyCopy && bytes < 2 * into.copiedBytes) {
-      into.value = result;
-      into.isFlat = false;
-    } else {
-      into.value =
-        into.copiedBytes > SMALL_BYTES ? this.#inspect(result) : this.#copyResult(result);
-      into.isFlat = this.#report.containers === 1;
-      bytes = this.#report.bytes;
-      this.#growth = Math.max(this.#growth, (bytes - into.copiedBytes) / into.addedBytes);
-      into.copiedBytes = bytes;
-      into.addedBytes = 0;
+  /** Leaves the accumulator unchanged if `combine` throws. */
+  #combineInto(into: Accumulator<V>, right: V, rightBytes: number): void {
+    try {
+      const result = this.#combine(this.#copyOf(into), right);
+      const isLarge = into.valueBytes > SMALL_BYTES;
+      this.#setValue(into, isLarge ? this.#inspect(result) : this.#copyResult(result), rightBytes);
+    } catch (error) {
+      this.#probation = Infinity;
+      throw error;
     }
-    this.#heapBytes += bytes - into.bytes;
-    into.bytes = bytes;
+  }
+
+  /** Combines without copying the accumulator. Returns false, without the pair, if that throws. */
+  #addToDraft(into: Accumulator<V>, right: V, rightBytes: number): boolean {
+    const draft = (into.draft ??= { value: this.#copyOf(into), added: [], addedBytes: 0 });
+    try {
+      draft.value = this.#combine(draft.value, this.#copyEmitted(right));
+    } catch {
+      this.#redoDraft(into, draft);
+      return false;
+    }
+    draft.added.push(right);
+    draft.addedBytes += rightBytes;
+    const grownBytes = this.#growth * draft.addedBytes;
+    if (grownBytes >= into.valueBytes) this.#checkDraft(into);
+    else this.#setBytes(into, 2 * into.valueBytes + grownBytes + draft.addedBytes);
+    return true;
+  }
+
+  /** Makes the draft, if there is one, the accumulator's value. */
+  #checkDraft(accumulator: Accumulator<V>): void {
+    const { draft } = accumulator;
+    if (!draft) return;
+    const copy = this.#tryCopy(draft.value);
+    if (copy === NOT_COPIED) this.#redoDraft(accumulator, draft);
+    else this.#setValue(accumulator, copy as V, draft.addedBytes);
+  }
+
+  /** Discards the draft, and combines its pairs again with a copy of every result. */
+  #redoDraft(into: Accumulator<V>, { added, addedBytes }: Draft<V>): void {
+    this.#probation = Infinity;
+    into.draft = undefined;
+    try {
+      for (const right of added) this.#combineInto(into, right, addedBytes / added.length);
+    } catch (error) {
+      this.#failure ??= lateFailure(error);
+      throw this.#failure;
+    }
+  }
+
+  #valueOf(accumulator: Accumulator<V>): V {
+    this.#checkDraft(accumulator);
+    return accumulator.value;
+  }
+
+  /** Stores the copy that `#report` describes. */
+  #setValue(into: Accumulator<V>, copy: V, addedBytes: number): void {
+    const { bytes, containers } = this.#report;
+    this.#growth = Math.max(this.#growth, (bytes - into.valueBytes) / addedBytes);
+    into.value = copy;
+    into.draft = undefined;
+    into.isFlat = containers === 1;
+    into.valueBytes = bytes;
+    this.#setBytes(into, bytes);
+  }
+
+  #setBytes(accumulator: Accumulator<V>, bytes: number): void {
+    this.#heapBytes += bytes - accumulator.bytes;
+    accumulator.bytes = bytes;
   }
 
   #copyOf(accumulator: Accumulator<V>): V {
     const { value, isFlat } = accumulator;
     if (isFlat) return Array.isArray(value) ? (value.slice() as V) : { ...value };
     const copy = this.#copyResult(value);
-    accumulator.copiedBytes = this.#report.bytes;
+    accumulator.valueBytes = this.#report.bytes;
     return copy;
   }
 
@@ -243,8 +298,9 @@ export class ObjectPairs<V> implements TablePairs<V> {
     }
     const sink = this.#sink;
     for (let last = this.#accumulators.at(-1); last; last = this.#accumulators.at(-1)) {
+      const value = this.#valueOf(last);
       sink.length = 0;
-      writeCombined(this.#codec, last.value, sink);
+      writeCombined(this.#codec, value, sink);
       if (!this.#encoded.replace(last.ref, last.start, last.length, sink)) return false;
       this.#accumulators.pop();
     }
@@ -253,9 +309,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 }
 
-function hiddenFailure(cause: unknown): MapReduceError {
-  const message =
-    "map caught an error from combine, which may have left a large value half changed; " +
-    `check each value before emitting it: ${messageOf(cause)}`;
+function lateFailure(cause: unknown): MapReduceError {
+  const message = `combine failed for the pair of an earlier record: ${messageOf(cause)}`;
   return new MapReduceError("bad-record", message, { cause });
 }

@@ -182,6 +182,31 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
   },
 };
 
+const LATE_PAIRS = 1_000;
+/** These behave well until the engine has stopped copying their long lists for every pair. */
+const LATE_PROGRAMS: Readonly<Record<string, Program>> = {
+  "changes both arguments and throws to a map that catches": {
+    value: (n) => [n],
+    combine: (a, b) => (a.push(b.pop()), a.at(-1) > 700 && a.at(-1) % 50 < 2 ? fail() : a),
+    catches: true,
+  },
+  "returns a Date, and calls a method of its text": {
+    value: (n) => [n],
+    combine(a, b) {
+      if (typeof a.at(-1) !== "number") a.push(a.at(-1).slice(0, 4));
+      return append(a, b[0] === 700 ? [new Date(0)] : b);
+    },
+  },
+  "returns an undefined field just before the end": {
+    value: (n) => ({ ids: [n] }),
+    combine(a, b) {
+      a.ids.push("mark" in a ? -1 : b.ids[0]);
+      if (b.ids[0] === LATE_PAIRS - 3) a.mark = undefined;
+      return a;
+    },
+  },
+};
+
 const KEYS = fc.array(fc.nat(2), { maxLength: 400, size: "max" });
 const ONE_KEY = (count: number): string[] => Array.from({ length: count }, () => "the");
 
@@ -265,9 +290,20 @@ describe("combine on objects", () => {
     for (const { bytes } of maps[0]!.segments) expect(bytes).toBeLessThan(memoryBytes / 8);
   });
 
-  it("fails if map hides an error that may have left a long list half changed", async () => {
-    const combine: Program["combine"] = (a, b) => (append(a, b), b[0] === 300 ? fail() : a);
+  it.each(Object.entries(LATE_PROGRAMS))(
+    "has the results of encoded values for a combine that, after many pairs, %s",
+    async (_, program) => {
+      const keys = Array.from({ length: LATE_PAIRS }, (_key, index) => index % 2);
+      const options = { memoryBytes: 2 ** 23 };
+      expect((await run(program, keys, options)).parts).toEqual(
+        (await run(encoded(program), keys, options)).parts,
+      );
+    },
+  );
+
+  it("fails if combine returned an invalid long value, even if map hides the error", async () => {
+    const combine: Program["combine"] = (a, b) => append(a, b[0] === 300 ? [1n] : b);
     const outcome = run({ value: (n) => [n], combine, catches: true }, ONE_KEY(400));
-    await expect(outcome).rejects.toThrow(/map caught an error from combine.*: no/);
+    await expect(outcome).rejects.toThrow(/combine.*BigInt/);
   });
 });
