@@ -1,9 +1,7 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
-import { DuckDBInstance } from "@duckdb/node-api";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import {
   defineMapJob,
   type Input,
@@ -14,16 +12,9 @@ import {
   textFiles,
 } from "@quorate/mapreduce";
 import { parquetFiles } from "@quorate/mapreduce/parquet";
+import { setUpDuckDb } from "./duckdb.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "parquet-columns-"));
-const duckdb = await (await DuckDBInstance.create()).connect();
-afterAll(() => {
-  duckdb.closeSync();
-  rmSync(directory, { recursive: true });
-});
-
-let paths = 0;
-const newPath = (): string => join(directory, String(paths++));
+const { duckdb, newPath } = await setUpDuckDb();
 
 async function fileOf(query: string, options = ""): Promise<string> {
   const path = newPath();

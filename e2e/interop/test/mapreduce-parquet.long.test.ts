@@ -1,8 +1,6 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DuckDBInstance } from "@duckdb/node-api";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import {
   defineJob,
   defineMapJob,
@@ -14,16 +12,9 @@ import {
   utf8,
 } from "@quorate/mapreduce";
 import { parquetFiles, parquetOutput, type ParquetOutputOptions } from "@quorate/mapreduce/parquet";
+import { setUpDuckDb } from "./duckdb.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "parquet-"));
-const duckdb = await (await DuckDBInstance.create()).connect();
-afterAll(() => {
-  duckdb.closeSync();
-  rmSync(directory, { recursive: true });
-});
-
-let paths = 0;
-const newPath = (): string => join(directory, String(paths++));
+const { duckdb, newPath } = await setUpDuckDb();
 const query = async (sql: string) => (await duckdb.runAndReadAll(sql)).getRowsJson();
 
 const orders = newPath();

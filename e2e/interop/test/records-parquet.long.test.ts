@@ -1,23 +1,14 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import { DuckDBInstance } from "@duckdb/node-api";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { ParquetFile, readParquet } from "@quorate/records/parquet";
+import { setUpDuckDb } from "./duckdb.ts";
 
-const directory = mkdtempSync(join(tmpdir(), "parquet-"));
-const duckdb = await (await DuckDBInstance.create()).connect();
-afterAll(() => {
-  duckdb.closeSync();
-  rmSync(directory, { recursive: true });
-});
-
-let files = 0;
+const { duckdb, newPath } = await setUpDuckDb();
 
 /** Has DuckDB write the result of a query, and returns the file's path. */
 async function written(query: string, settings = ""): Promise<string> {
-  const path = join(directory, `${files++}.parquet`);
+  const path = newPath();
   await duckdb.run(`COPY (${query}) TO '${path}' (FORMAT parquet ${settings})`);
   return path;
 }
