@@ -51,12 +51,14 @@ export class RecordView implements InputRecord {
   }
 
   useBatch(batch: RecordBatch): void {
+    const { csv } = batch;
+    if (csv !== this.#batch.csv) {
+      const syntax = csv && plainSyntaxOf(csv);
+      this.#plainRow = syntax && csv.columns && new PlainRow(syntax, csv.columns.length);
+    }
     this.#batch = batch;
     this.#isTextReady = false;
     this.bytes = batch.bytes;
-    const { csv } = batch;
-    const syntax = csv && plainSyntaxOf(csv);
-    this.#plainRow = syntax && csv.columns && new PlainRow(syntax, csv.columns.length);
   }
 
   moveTo(index: number): void {

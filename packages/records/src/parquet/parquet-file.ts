@@ -13,9 +13,9 @@ import {
 import { columnIndex } from "../csv-head.ts";
 import type { RandomAccess } from "../record-start.ts";
 import { RecordsError } from "../records-error.ts";
-import { type Column, constantColumn, storedColumn } from "./decoded-column.ts";
+import { constantColumn, storedColumn } from "./decoded-column.ts";
 import { PARSERS, withoutLossyAnnotation } from "./json-encoder.ts";
-import { DecodedRows, ParquetRows } from "./parquet-rows.ts";
+import { DecodedRows, layoutOf, ParquetRows, type RowLayout } from "./parquet-rows.ts";
 
 /** Options for reading Parquet. */
 export interface ParquetOptions {
@@ -92,7 +92,7 @@ export class ParquetFile {
   readonly rowGroups: readonly ParquetRowGroup[];
   readonly #bytes: AsyncBuffer;
   readonly #metadata: FileMetaData;
-  readonly #columns: readonly Column[];
+  readonly #layout: RowLayout;
 
   private constructor(
     bytes: AsyncBuffer,
@@ -104,7 +104,7 @@ export class ParquetFile {
     const { children } = parquetSchema(metadata);
     const names = children.map(({ element }) => element.name);
     names.push(...constants.map(([name]) => name));
-    this.#columns = [...new Set(options.columns ?? names)].map((name) => {
+    const columns = [...new Set(options.columns ?? names)].map((name) => {
       const at = columnIndex(names, name);
       const column = children[at];
       if (!column) return constantColumn(name, constants[at - children.length]![1]);
@@ -113,9 +113,10 @@ export class ParquetFile {
       }
       return storedColumn(name, column, binaryAsString);
     });
+    this.#layout = layoutOf(columns);
     this.#bytes = bytes;
     this.#metadata = { ...metadata, schema: metadata.schema.map(withoutLossyAnnotation) };
-    const selected = new Set(this.#columns.map(({ name }) => name));
+    const selected = new Set(columns.map(({ name }) => name));
     const groups = metadata.row_groups.filter((group) => group.num_rows > 0n);
     let firstRow = 0;
     this.rowGroups = groups.map((group) => {
@@ -199,7 +200,7 @@ export class ParquetFile {
       useOffsetIndex: false,
     });
     const decoded: ArrayLike<unknown>[] = [];
-    for (const { name } of this.#columns) {
+    for (const { name } of this.#layout.columns) {
       if (name === undefined) {
         decoded.push([]);
         continue;
@@ -212,7 +213,7 @@ export class ParquetFile {
       }
       decoded.push(values);
     }
-    return new DecodedRows(this.#columns, decoded, rows);
+    return new DecodedRows(this.#layout, decoded, rows);
   }
 }
 

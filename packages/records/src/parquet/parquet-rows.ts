@@ -14,36 +14,64 @@ const MAX_UTF8_BYTES = 3;
 const LINE_FEED = 0x0a;
 const toNumber = numberReader();
 
+/** What all rows of a file have in common. */
+export interface RowLayout {
+  readonly columns: readonly Column[];
+  /** The position of each column, by its key. */
+  readonly indexes: ReadonlyMap<string, number>;
+  /** The JSON text before each column's value: `{"name":` or `,"name":`. */
+  readonly prefixes: readonly string[];
+  /** Has all properties, so that assigning `__proto__` does not set the prototype. */
+  readonly template: object;
+  /** The positions of the columns whose values have no small limit. */
+  readonly unbounded: readonly number[];
+  /** A limit for the rest of a line. */
+  readonly fixedBytes: number;
+}
+
+export function layoutOf(columns: readonly Column[]): RowLayout {
+  const prefixes = columns.map(({ key }, at) => `${at === 0 ? "{" : ","}${JSON.stringify(key)}:`);
+  const scalarBytes = columns.map(({ scale }) => MAX_SCALAR_BYTES + Math.abs(scale));
+  return {
+    columns,
+    indexes: new Map(columns.map(({ key }, at) => [key, at])),
+    prefixes,
+    template: Object.fromEntries(columns.map(({ key }) => [key, null])),
+    unbounded: [...columns.keys()].filter((at) => columns[at]!.isUnbounded),
+    fixedBytes: scalarBytes.reduce(
+      (total, bytes) => total + bytes,
+      Buffer.byteLength(prefixes.join("")),
+    ),
+  };
+}
+
 /** The decoded columns of consecutive rows, and their representation as JSON lines. */
 export class DecodedRows {
-  readonly columns: readonly Column[];
+  readonly layout: RowLayout;
   /** The values of each column. Those of a constant are empty. */
   readonly values: readonly ArrayLike<unknown>[];
   readonly count: number;
-  /** The JSON text before each column's value: `{"name":` or `,"name":`. */
-  readonly prefixes: readonly string[];
   /** The size of the lines before the row `#measuredRows`. */
   #measuredBytes = 0;
   #measuredRows = 0;
 
-  constructor(columns: readonly Column[], values: readonly ArrayLike<unknown>[], count: number) {
-    this.columns = columns;
+  constructor(layout: RowLayout, values: readonly ArrayLike<unknown>[], count: number) {
+    this.layout = layout;
     this.values = values;
     this.count = count;
-    this.prefixes = columns.map(({ key }, at) => `${at === 0 ? "{" : ","}${JSON.stringify(key)}:`);
   }
 
   /** Returns a value as it was decoded. Nulls may be undefined. */
   value(at: number, row: number): unknown {
-    return this.columns[at]!.constant ?? this.values[at]![row];
+    return this.layout.columns[at]!.constant ?? this.values[at]![row];
   }
 
   /** Returns a row as JSON, with a line end. */
   line(row: number): string {
-    const { columns, prefixes, values } = this;
+    const { columns, prefixes } = this.layout;
     let line = "";
     for (let at = 0; at < columns.length; at++) {
-      line += prefixes[at]! + columns[at]!.encode(values[at]![row]);
+      line += prefixes[at]! + columns[at]!.encode(this.values[at]![row]);
     }
     return `${line}}\n`;
   }
@@ -83,27 +111,18 @@ export class ParquetRows {
   readonly #rows: DecodedRows;
   readonly #origin: RowsOrigin;
   readonly #first: number;
-  readonly #indexes: ReadonlyMap<string, number>;
+  readonly #layout: RowLayout;
   /** The JSON texts of each column of the kind "other". */
   readonly #texts: readonly string[][];
-  /** Has all properties, so that assigning `__proto__` does not set the prototype. */
-  readonly #template: object;
 
   /** Takes as many rows from `first` as fit into a batch. Throws if one cannot be encoded. */
   constructor(rows: DecodedRows, origin: RowsOrigin, first: number) {
-    const { columns, prefixes } = rows;
+    const { columns, unbounded, fixedBytes } = rows.layout;
     this.#rows = rows;
     this.#origin = origin;
     this.#first = first;
-    this.#indexes = new Map(columns.map(({ key }, at) => [key, at]));
+    this.#layout = rows.layout;
     this.#texts = columns.map(() => []);
-    this.#template = Object.fromEntries(columns.map(({ key }) => [key, null]));
-    const fixedBytes = columns.reduce(
-      (total, { scale }, at) =>
-        total + Buffer.byteLength(prefixes[at]!) + MAX_SCALAR_BYTES + Math.abs(scale),
-      0,
-    );
-    const unbounded = [...columns.keys()].filter((at) => columns[at]!.isUnbounded);
     const end = Math.min(rows.count, first + MAX_BATCH_ROWS);
     let row = first;
     let maxLineBytes = 0;
@@ -119,11 +138,11 @@ export class ParquetRows {
 
   /** Same as `JsonRecord.text`. */
   text(name: string, index: number): string | undefined {
-    const at = this.#indexes.get(name);
+    const at = this.#layout.indexes.get(name);
     if (at === undefined) return undefined;
     const value = this.#rows.value(at, this.#first + index);
     if (value === null || value === undefined) return undefined;
-    if (this.#rows.columns[at]!.kind === "scalar") {
+    if (this.#layout.columns[at]!.kind === "scalar") {
       if (typeof value === "string") return value;
       const isSafe = typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER;
       if (isSafe || typeof value === "bigint" || typeof value === "boolean") return String(value);
@@ -133,17 +152,19 @@ export class ParquetRows {
 
   /** Same as `JsonRecord.number`, except that "round" accepts any integer. */
   number(name: string, index: number, largeIntegers?: LargeIntegers): number | undefined {
-    const at = this.#indexes.get(name);
+    const at = this.#layout.indexes.get(name);
     if (at === undefined) return undefined;
     const value = this.#rows.value(at, this.#first + index);
     if (value === null || value === undefined) return undefined;
-    return numberOf(this.#rows.columns[at]!, value) ?? this.#parseNumber(at, index, largeIntegers);
+    return (
+      numberOf(this.#layout.columns[at]!, value) ?? this.#parseNumber(at, index, largeIntegers)
+    );
   }
 
   /** Same as `parseJson` for the row's line. */
   object(index: number, largeIntegers?: LargeIntegers): object | undefined {
-    const { columns } = this.#rows;
-    const object: Record<string, unknown> = { ...this.#template };
+    const { columns, template } = this.#layout;
+    const object: Record<string, unknown> = { ...template };
     for (let at = 0; at < columns.length; at++) {
       const column = columns[at]!;
       const value = this.#rows.value(at, this.#first + index);
@@ -161,7 +182,7 @@ export class ParquetRows {
   /** Encodes the rows as JSON lines. Their offset requires encoding the earlier rows too. */
   lines(): RecordBatch {
     const { count } = this;
-    const { prefixes } = this.#rows;
+    const { prefixes } = this.#layout;
     let text = "";
     for (let index = 0; index < count; index++) {
       for (let at = 0; at < prefixes.length; at++) text += prefixes[at]! + this.#json(at, index);
@@ -188,7 +209,7 @@ export class ParquetRows {
 
   /** Encodes a value if that can fail. Returns a limit for the part of its size that varies. */
   #prepare(at: number, row: number): number {
-    const column = this.#rows.columns[at]!;
+    const column = this.#layout.columns[at]!;
     const value = this.#rows.value(at, row);
     if (column.kind === "other") {
       const json = column.encode(value);
@@ -200,7 +221,7 @@ export class ParquetRows {
   }
 
   #json(at: number, index: number): string {
-    const { kind, encode } = this.#rows.columns[at]!;
+    const { kind, encode } = this.#layout.columns[at]!;
     return kind === "other"
       ? this.#texts[at]![index]!
       : encode(this.#rows.value(at, this.#first + index));
