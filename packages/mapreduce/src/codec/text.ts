@@ -2,6 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { warnOnce } from "../warn-once.ts";
 import type { ByteSink } from "./bytes.ts";
 import { type Codec, type OrderedCodec, refuse } from "./codec.ts";
+import { readIdList, wroteIdList } from "./id-lists.ts";
 import { JsonWriter } from "./json-writer.ts";
 import { copyJson, copyString, NOT_COPIED, withCopy } from "./value-copy.ts";
 
@@ -117,12 +118,14 @@ export function json<T>(): Codec<T> {
   const codec: Codec<T> = {
     name: "json",
     write(value: T, into: ByteSink): void {
+      if (wroteIdList(value, into)) return;
       const text = writer.text(value);
       if (text === undefined)
         throw new TypeError(`JSON cannot represent a value of type ${typeof value}`);
       utf8.write(text, into);
     },
-    read: (bytes, start, end) => JSON.parse(utf8.read(bytes, start, end)) as T,
+    read: (bytes, start, end) =>
+      (readIdList(bytes, start, end) ?? JSON.parse(utf8.read(bytes, start, end))) as T,
   };
   return withCopy(codec, copyJson);
 }

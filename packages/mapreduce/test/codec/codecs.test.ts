@@ -145,6 +145,24 @@ describe("codecs", () => {
     expect(() => descending(json() as never)).toThrow("must be an ordered codec");
   });
 
+  it("json writes a list of numbers as JSON.stringify does", () => {
+    const near = fc.constantFrom(0, -0, 9, 10, 999_999_999, 1e9, 2 ** 31, -1, 0.5, "1", [1]);
+    const lists = fc.array(fc.oneof(fc.nat(200), fc.nat(), near), { maxLength: 4 });
+    const property = fc.property(lists, (list) => {
+      expect(Buffer.from(encoded(json(), list)).toString()).toBe(JSON.stringify(list));
+    });
+    fc.assert(property, { numRuns: 500, examples: [[Object.assign([1], { toJSON: () => 2 })]] });
+  });
+
+  it.each(["[0,10,999999999]", "[]", "[1, 2]", "[1.5]", "[1e3]", "[-1]", "[12345678901234567890]"])(
+    "json reads %s as JSON.parse does",
+    (text) => expect(decoded(json(), Buffer.from(text))).toEqual(JSON.parse(text)),
+  );
+
+  it.each(["", "[", "[1", "[1,]", "[,1]", "[01]", "[1]2]", "[1 2]"])("json rejects %j", (text) => {
+    expect(() => decoded(json(), Buffer.from(text))).toThrow(SyntaxError);
+  });
+
   it("a tuple with an unordered element is unordered, and round-trips its values", () => {
     const codec: Codec<[number, { a: string }]> = tuple(float64, json<{ a: string }>());
     expect("isOrdered" in codec).toBe(false);
