@@ -173,7 +173,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "combined objects are dropped instead of encoded when they outgrow their memory",
       file: `${SRC}/table/object-pairs.ts`,
-      original: "writeCombined(this.#codec, value, sink);",
+      original: "writeCombined(this.#codec, last.value, sink);",
       planted: "sink.append(this.keys.bytes, last.start, last.start + last.length);",
     },
     {

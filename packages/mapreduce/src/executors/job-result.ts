@@ -16,6 +16,7 @@ export interface JobResult {
   /** The number of attempts that failed and were retried. */
   readonly failedAttempts: number;
   readonly recordsIn: number;
+  /** The size of the records, or for Parquet of their row groups in the file. */
   readonly bytesIn: number;
   /** The number of pairs that `map` emitted, before combining. */
   readonly pairs: number;

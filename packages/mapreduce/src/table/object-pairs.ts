@@ -8,6 +8,7 @@ import { EncodedPairs } from "./encoded-pairs.ts";
 import { writeCombined } from "./folds.ts";
 import type { KeyTable } from "./key-table.ts";
 import type { Combine, TableMemory, TablePairs } from "./table-pairs.ts";
+import { ValueLog } from "./value-log.ts";
 
 /** The objects may use this fraction of the table's size, which is an eighth of a task's memory. */
 const HEAP_SHARE = 1 / 6;
@@ -38,33 +39,27 @@ interface Accumulator<V> {
   /** The entry's value words from before the value was decoded. */
   readonly start: number;
   readonly length: number;
-  /** What the codec would deliver. `combine` only receives copies of it. */
   value: V;
-  draft: Draft<V> | undefined;
   /** Whether the value is known to be one array or object that contains no others. */
   isFlat: boolean;
-  /** The estimated size of the value, and of the value together with its draft. */
-  valueBytes: number;
+  /** The estimated size of the value and its log. */
   bytes: number;
-}
-
-/** The result of further pairs, which has not been copied or checked yet. */
-interface Draft<V> {
-  value: V;
-  /** The values of those pairs, from which the result can be computed again. */
-  readonly added: V[];
+  /** The size of the value when it was last copied, and of the values combined with it since. */
+  copiedBytes: number;
   addedBytes: number;
+  /** Present once `combine` gets the value itself: the value before, and all that were added. */
+  log: ValueLog<V> | undefined;
 }
 
 /**
  * Holds the values of the first keys that repeat, and all long values, as objects. When they outgrow
- * their share of the heap, they are encoded into the table.
+ * their share of the heap, they are encoded into the table, or spilled with it.
  *
  * `combine` must see what it would see if every value and result were encoded and decoded, so they
  * are copied. Copying a large accumulator for each pair would take quadratic time. It is therefore
  * copied only when it may have doubled, provided that `combine` is trusted: it has never thrown,
- * returned something that the codec changes, or returned the same object twice. If it throws in
- * between, or that copy finds such a value, the pairs since the last copy are combined again.
+ * returned something that the codec changes, or returned the same object twice. If it then throws,
+ * or a copy finds what the codec changes, the accumulator is computed again from its log.
  */
 export class ObjectPairs<V> implements TablePairs<V> {
   readonly keys: KeyTable;
@@ -108,10 +103,11 @@ export class ObjectPairs<V> implements TablePairs<V> {
     const right = this.#copyEmitted(value);
     const rightBytes = this.#report.bytes;
     const accumulator = this.#accumulatorOf(ref);
-    const isTrusted = this.#probation === 0 && accumulator.valueBytes > SMALL_BYTES;
-    if (!isTrusted || !this.#addToDraft(accumulator, right, rightBytes)) {
-      this.#checkDraft(accumulator);
-      this.#combineInto(accumulator, right, rightBytes);
+    if (this.#probation === 0 && accumulator.copiedBytes > SMALL_BYTES) {
+      this.#combineInPlace(accumulator, right, rightBytes);
+    } else {
+      this.#check(accumulator);
+      this.#combineWithCopy(accumulator, right, rightBytes);
     }
     return this.#heapBytes <= this.#maxHeapBytes;
   }
@@ -121,7 +117,11 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 
   settle(): boolean {
-    if (this.#heapBytes > this.#maxHeapBytes && !this.#encodeAll()) return false;
+    if (this.#heapBytes > this.#maxHeapBytes) {
+      // Large values would be decoded again by their next pair, and fill the heap at once.
+      const areLarge = this.#largeBytes() > this.#heapBytes / 2;
+      if (areLarge || !this.#encodeAll()) return false;
+    }
     return this.#encoded.settle();
   }
 
@@ -131,7 +131,9 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 
   readonly writeHeapValue = (index: number, into: ByteSink): void => {
-    writeCombined(this.#codec, this.#valueOf(this.#accumulators[index]!), into);
+    const accumulator = this.#accumulators[index]!;
+    this.#check(accumulator);
+    writeCombined(this.#codec, accumulator.value, into);
   };
 
   clear(): void {
@@ -157,10 +159,11 @@ export class ObjectPairs<V> implements TablePairs<V> {
       start,
       length,
       value,
-      draft: undefined,
       isFlat: false,
-      valueBytes: 0,
       bytes: 0,
+      copiedBytes: 0,
+      addedBytes: 0,
+      log: undefined,
     };
     words[2 * ref + VALUE_START_WORD] = this.#accumulators.push(accumulator) - 1;
     words[2 * ref + VALUE_LENGTH_WORD] = VALUE_ON_HEAP;
@@ -169,72 +172,77 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 
   /** Leaves the accumulator unchanged if `combine` throws. */
-  #combineInto(into: Accumulator<V>, right: V, rightBytes: number): void {
+  #combineWithCopy(into: Accumulator<V>, right: V, rightBytes: number): void {
+    into.log = undefined;
     try {
       const result = this.#combine(this.#copyOf(into), right);
-      const isLarge = into.valueBytes > SMALL_BYTES;
-      this.#setValue(into, isLarge ? this.#inspect(result) : this.#copyResult(result), rightBytes);
+      const copy =
+        into.copiedBytes > SMALL_BYTES ? this.#inspect(result) : this.#copyResult(result);
+      into.addedBytes = rightBytes;
+      this.#setCopy(into, copy);
     } catch (error) {
       this.#probation = Infinity;
       throw error;
     }
   }
 
-  /** Combines without copying the accumulator. Returns false, without the pair, if that throws. */
-  #addToDraft(into: Accumulator<V>, right: V, rightBytes: number): boolean {
-    const draft = (into.draft ??= { value: this.#copyOf(into), added: [], addedBytes: 0 });
-    try {
-      draft.value = this.#combine(draft.value, this.#copyEmitted(right));
-    } catch {
-      this.#redoDraft(into, draft);
-      return false;
+  #combineInPlace(into: Accumulator<V>, right: V, rightBytes: number): void {
+    if (!into.log) {
+      into.log = new ValueLog(this.#codec);
+      into.log.push(into.value);
     }
-    draft.added.push(right);
-    draft.addedBytes += rightBytes;
-    const grownBytes = this.#growth * draft.addedBytes;
-    if (grownBytes >= into.valueBytes) this.#checkDraft(into);
-    else this.#setBytes(into, 2 * into.valueBytes + grownBytes + draft.addedBytes);
-    return true;
-  }
-
-  /** Makes the draft, if there is one, the accumulator's value. */
-  #checkDraft(accumulator: Accumulator<V>): void {
-    const { draft } = accumulator;
-    if (!draft) return;
-    const copy = this.#tryCopy(draft.value);
-    if (copy === NOT_COPIED) this.#redoDraft(accumulator, draft);
-    else this.#setValue(accumulator, copy as V, draft.addedBytes);
-  }
-
-  /** Discards the draft, and combines its pairs again with a copy of every result. */
-  #redoDraft(into: Accumulator<V>, { added, addedBytes }: Draft<V>): void {
-    this.#probation = Infinity;
-    into.draft = undefined;
+    into.log.push(right);
     try {
-      for (const right of added) this.#combineInto(into, right, addedBytes / added.length);
+      into.value = this.#combine(into.value, right);
+    } catch {
+      const values = into.log.values();
+      this.#recompute(into, values.slice(0, -1));
+      return this.#combineWithCopy(into, values.at(-1)!, rightBytes);
+    }
+    into.isFlat = false;
+    into.addedBytes += rightBytes;
+    const bytes = into.copiedBytes + this.#growth * into.addedBytes;
+    if (bytes < 2 * into.copiedBytes) this.#setBytes(into, bytes);
+    else this.#check(into);
+  }
+
+  /** Makes the value what the codec would deliver, if it has changed since it was last copied. */
+  #check(accumulator: Accumulator<V>): void {
+    if (accumulator.addedBytes === 0) return;
+    const copy = this.#tryCopy(accumulator.value);
+    if (copy === NOT_COPIED) this.#recompute(accumulator, accumulator.log!.values());
+    else this.#setCopy(accumulator, copy as V);
+  }
+
+  /** Replaces the value with the combination of `values`, and copies every result on the way. */
+  #recompute(accumulator: Accumulator<V>, values: readonly V[]): void {
+    this.#probation = Infinity;
+    accumulator.log = undefined;
+    accumulator.addedBytes = 0;
+    try {
+      const value = values.reduce((left, right) => this.#copyResult(this.#combine(left, right)));
+      this.#setCopy(accumulator, this.#copyResult(value));
     } catch (error) {
       this.#failure ??= lateFailure(error);
       throw this.#failure;
     }
   }
 
-  #valueOf(accumulator: Accumulator<V>): V {
-    this.#checkDraft(accumulator);
-    return accumulator.value;
-  }
-
   /** Stores the copy that `#report` describes. */
-  #setValue(into: Accumulator<V>, copy: V, addedBytes: number): void {
+  #setCopy(into: Accumulator<V>, copy: V): void {
     const { bytes, containers } = this.#report;
-    this.#growth = Math.max(this.#growth, (bytes - into.valueBytes) / addedBytes);
+    if (into.addedBytes > 0) {
+      this.#growth = Math.max(this.#growth, (bytes - into.copiedBytes) / into.addedBytes);
+    }
     into.value = copy;
-    into.draft = undefined;
     into.isFlat = containers === 1;
-    into.valueBytes = bytes;
+    into.copiedBytes = bytes;
+    into.addedBytes = 0;
     this.#setBytes(into, bytes);
   }
 
-  #setBytes(accumulator: Accumulator<V>, bytes: number): void {
+  #setBytes(accumulator: Accumulator<V>, valueBytes: number): void {
+    const bytes = valueBytes + (accumulator.log?.bytes ?? 0);
     this.#heapBytes += bytes - accumulator.bytes;
     accumulator.bytes = bytes;
   }
@@ -243,7 +251,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
     const { value, isFlat } = accumulator;
     if (isFlat) return Array.isArray(value) ? (value.slice() as V) : { ...value };
     const copy = this.#copyResult(value);
-    accumulator.valueBytes = this.#report.bytes;
+    accumulator.copiedBytes = this.#report.bytes;
     return copy;
   }
 
@@ -291,6 +299,11 @@ export class ObjectPairs<V> implements TablePairs<V> {
     return this.#codec.read(bytes, 0, length);
   }
 
+  #largeBytes(): number {
+    const large = this.#accumulators.filter(({ log }) => log !== undefined);
+    return large.reduce((total, { bytes }) => total + bytes, 0);
+  }
+
   /** Moves the accumulators into the table. Returns false if it is full and some remain. */
   #encodeAll(): boolean {
     if (this.#pairsOnHeap < MIN_PAIRS_PER_ACCUMULATOR * this.#accumulators.length) {
@@ -298,9 +311,9 @@ export class ObjectPairs<V> implements TablePairs<V> {
     }
     const sink = this.#sink;
     for (let last = this.#accumulators.at(-1); last; last = this.#accumulators.at(-1)) {
-      const value = this.#valueOf(last);
+      this.#check(last);
       sink.length = 0;
-      writeCombined(this.#codec, value, sink);
+      writeCombined(this.#codec, last.value, sink);
       if (!this.#encoded.replace(last.ref, last.start, last.length, sink)) return false;
       this.#accumulators.pop();
     }

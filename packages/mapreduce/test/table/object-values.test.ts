@@ -290,6 +290,17 @@ describe("combine on objects", () => {
     for (const { bytes } of maps[0]!.segments) expect(bytes).toBeLessThan(memoryBytes / 8);
   });
 
+  it("spills long lists that fill the heap, instead of decoding them again", async () => {
+    const keys = Array.from({ length: 40_000 }, (_key, index) => index % 20);
+    let longest = 0;
+    const combine: Program["combine"] = (a, b) => {
+      longest = Math.max(longest, a.length);
+      return append(a, b);
+    };
+    await run({ value: (n) => [n], combine }, keys, { memoryBytes: 2 ** 21 });
+    expect(longest).toBeLessThan(1_000);
+  });
+
   it.each(Object.entries(LATE_PROGRAMS))(
     "has the results of encoded values for a combine that, after many pairs, %s",
     async (_, program) => {
