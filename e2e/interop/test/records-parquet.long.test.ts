@@ -8,7 +8,7 @@ const { duckdb, newPath } = await setUpDuckDb();
 
 /** Has DuckDB write the result of a query, and returns the file's path. */
 async function written(query: string, settings = ""): Promise<string> {
-  const path = newPath();
+  const path = `${newPath()}.parquet`;
   await duckdb.run(`COPY (${query}) TO '${path}' (FORMAT parquet ${settings})`);
   return path;
 }

@@ -292,13 +292,13 @@ describe("combine on objects", () => {
 
   it("spills long lists that fill the heap, instead of decoding them again", async () => {
     const keys = Array.from({ length: 40_000 }, (_key, index) => index % 20);
-    let longest = 0;
-    const combine: Program["combine"] = (a, b) => {
-      longest = Math.max(longest, a.length);
-      return append(a, b);
-    };
-    await run({ value: (n) => [n], combine }, keys, { memoryBytes: 2 ** 21 });
-    expect(longest).toBeLessThan(1_000);
+    const parse = vi.spyOn(JSON, "parse");
+    const { maps } = await run({ value: (n) => [`${n}`], combine: append }, keys, {
+      memoryBytes: 2 ** 21,
+    });
+    const lists = parse.mock.calls.filter(([text]) => text.startsWith('["') && text.includes(","));
+    // The reduce task reads each list once.
+    expect(lists.length).toBeLessThanOrEqual(20 * maps[0]!.spills);
   });
 
   it.each(Object.entries(LATE_PROGRAMS))(
