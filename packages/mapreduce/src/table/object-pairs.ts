@@ -8,6 +8,7 @@ import { EncodedPairs } from "./encoded-pairs.ts";
 import { writeCombined } from "./folds.ts";
 import type { KeyTable } from "./key-table.ts";
 import type { Combine, TableMemory, TablePairs } from "./table-pairs.ts";
+import { ValueLog } from "./value-log.ts";
 
 /** The objects may use this fraction of the table's size, which is an eighth of a task's memory. */
 const HEAP_SHARE = 1 / 6;
@@ -41,21 +42,24 @@ interface Accumulator<V> {
   value: V;
   /** Whether the value is known to be one array or object that contains no others. */
   isFlat: boolean;
-  /** The estimated size of the value. */
+  /** The estimated size of the value and its log. */
   bytes: number;
   /** The size of the value when it was last copied, and of the values combined with it since. */
   copiedBytes: number;
   addedBytes: number;
+  /** Present once `combine` gets the value itself: the value before, and all that were added. */
+  log: ValueLog<V> | undefined;
 }
 
 /**
  * Holds the values of the first keys that repeat, and all long values, as objects. When they outgrow
- * their share of the heap, they are encoded into the table.
+ * their share of the heap, they are encoded into the table, or spilled with it.
  *
  * `combine` must see what it would see if every value and result were encoded and decoded, so they
  * are copied. Copying a large accumulator for each pair would take quadratic time. It is therefore
  * copied only when it may have doubled, provided that `combine` is trusted: it has never thrown,
- * returned something that the codec changes, or returned the same object twice.
+ * returned something that the codec changes, or returned the same object twice. If it then throws,
+ * or a copy finds what the codec changes, the accumulator is computed again from its log.
  */
 export class ObjectPairs<V> implements TablePairs<V> {
   readonly keys: KeyTable;
@@ -79,7 +83,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   #probation = PROBATION_RESULTS;
   /** The arrays and objects of the inspected results. */
   readonly #returned = new WeakSet<object>();
-  /** Set if `combine` threw while it had the only copy of an accumulator. */
+  /** Set if a pair failed after its `emit` had returned. */
   #failure: MapReduceError | undefined;
 
   constructor(codec: Codec<V>, copy: Copy, combine: Combine<V>, memory: TableMemory) {
@@ -99,13 +103,11 @@ export class ObjectPairs<V> implements TablePairs<V> {
     const right = this.#copyEmitted(value);
     const rightBytes = this.#report.bytes;
     const accumulator = this.#accumulatorOf(ref);
-    const isOnlyCopy = this.#probation === 0 && accumulator.copiedBytes > SMALL_BYTES;
-    try {
-      this.#combineInto(accumulator, right, rightBytes, isOnlyCopy);
-    } catch (error) {
-      this.#probation = Infinity;
-      if (isOnlyCopy) this.#failure ??= hiddenFailure(error);
-      throw error;
+    if (this.#probation === 0 && accumulator.copiedBytes > SMALL_BYTES) {
+      this.#combineInPlace(accumulator, right, rightBytes);
+    } else {
+      this.#check(accumulator);
+      this.#combineWithCopy(accumulator, right, rightBytes);
     }
     return this.#heapBytes <= this.#maxHeapBytes;
   }
@@ -115,7 +117,11 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 
   settle(): boolean {
-    if (this.#heapBytes > this.#maxHeapBytes && !this.#encodeAll()) return false;
+    if (this.#heapBytes > this.#maxHeapBytes) {
+      // Large values would be decoded again by their next pair, and fill the heap at once.
+      const areLarge = this.#largeBytes() > this.#heapBytes / 2;
+      if (areLarge || !this.#encodeAll()) return false;
+    }
     return this.#encoded.settle();
   }
 
@@ -125,7 +131,9 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 
   readonly writeHeapValue = (index: number, into: ByteSink): void => {
-    writeCombined(this.#codec, this.#accumulators[index]!.value, into);
+    const accumulator = this.#accumulators[index]!;
+    this.#check(accumulator);
+    writeCombined(this.#codec, accumulator.value, into);
   };
 
   clear(): void {
@@ -155,6 +163,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
       bytes: 0,
       copiedBytes: 0,
       addedBytes: 0,
+      log: undefined,
     };
     words[2 * ref + VALUE_START_WORD] = this.#accumulators.push(accumulator) - 1;
     words[2 * ref + VALUE_LENGTH_WORD] = VALUE_ON_HEAP;
@@ -162,26 +171,80 @@ export class ObjectPairs<V> implements TablePairs<V> {
     return accumulator;
   }
 
-  #combineInto(into: Accumulator<V>, right: V, rightBytes: number, isOnlyCopy: boolean): void {
-    // With a copy as its argument, a `combine` that throws leaves the accumulator unchanged.
-    const left = isOnlyCopy ? into.value : this.#copyOf(into);
-    const result = this.#combine(left, right);
-    into.addedBytes += rightBytes;
-    let bytes = into.copiedBytes + this.#growth * into.addedBytes;
-    if (isOnlyCopy && bytes < 2 * into.copiedBytes) {
-      into.value = result;
-      into.isFlat = false;
-    } else {
-      into.value =
+  /** Leaves the accumulator unchanged if `combine` throws. */
+  #combineWithCopy(into: Accumulator<V>, right: V, rightBytes: number): void {
+    into.log = undefined;
+    try {
+      const result = this.#combine(this.#copyOf(into), right);
+      const copy =
         into.copiedBytes > SMALL_BYTES ? this.#inspect(result) : this.#copyResult(result);
-      into.isFlat = this.#report.containers === 1;
-      bytes = this.#report.bytes;
-      this.#growth = Math.max(this.#growth, (bytes - into.copiedBytes) / into.addedBytes);
-      into.copiedBytes = bytes;
-      into.addedBytes = 0;
+      into.addedBytes = rightBytes;
+      this.#setCopy(into, copy);
+    } catch (error) {
+      this.#probation = Infinity;
+      throw error;
     }
-    this.#heapBytes += bytes - into.bytes;
-    into.bytes = bytes;
+  }
+
+  #combineInPlace(into: Accumulator<V>, right: V, rightBytes: number): void {
+    if (!into.log) {
+      into.log = new ValueLog(this.#codec);
+      into.log.push(into.value);
+    }
+    into.log.push(right);
+    try {
+      into.value = this.#combine(into.value, right);
+    } catch {
+      const values = into.log.values();
+      this.#recompute(into, values.slice(0, -1));
+      return this.#combineWithCopy(into, values.at(-1)!, rightBytes);
+    }
+    into.isFlat = false;
+    into.addedBytes += rightBytes;
+    const bytes = into.copiedBytes + this.#growth * into.addedBytes;
+    if (bytes < 2 * into.copiedBytes) this.#setBytes(into, bytes);
+    else this.#check(into);
+  }
+
+  /** Makes the value what the codec would deliver, if it has changed since it was last copied. */
+  #check(accumulator: Accumulator<V>): void {
+    if (accumulator.addedBytes === 0) return;
+    const copy = this.#tryCopy(accumulator.value);
+    if (copy === NOT_COPIED) this.#recompute(accumulator, accumulator.log!.values());
+    else this.#setCopy(accumulator, copy as V);
+  }
+
+  /** Replaces the value with the combination of `values`, and copies every result on the way. */
+  #recompute(accumulator: Accumulator<V>, values: readonly V[]): void {
+    this.#probation = Infinity;
+    accumulator.log = undefined;
+    accumulator.addedBytes = 0;
+    try {
+      const value = values.reduce((left, right) => this.#copyResult(this.#combine(left, right)));
+      this.#setCopy(accumulator, this.#copyResult(value));
+    } catch (error) {
+      this.#failure ??= lateFailure(error);
+      throw this.#failure;
+    }
+  }
+
+  /** Stores the copy that `#report` describes. */
+  #setCopy(into: Accumulator<V>, copy: V): void {
+    const { bytes, containers } = this.#report;
+    if (into.addedBytes > 0) {
+      this.#growth = Math.max(this.#growth, (bytes - into.copiedBytes) / into.addedBytes);
+    }
+    into.value = copy;
+    into.isFlat = containers === 1;
+    into.copiedBytes = bytes;
+    into.addedBytes = 0;
+    this.#setBytes(into, bytes);
+  }
+
+  #setBytes(accumulator: Accumulator<V>, valueBytes: number): void {
+    const bytes = valueBytes + (accumulator.log?.bytes ?? 0);
+    this.#heapBytes += bytes - accumulator.bytes;
+    accumulator.bytes = bytes;
   }
 
   #copyOf(accumulator: Accumulator<V>): V {
@@ -236,6 +299,11 @@ export class ObjectPairs<V> implements TablePairs<V> {
     return this.#codec.read(bytes, 0, length);
   }
 
+  #largeBytes(): number {
+    const large = this.#accumulators.filter(({ log }) => log !== undefined);
+    return large.reduce((total, { bytes }) => total + bytes, 0);
+  }
+
   /** Moves the accumulators into the table. Returns false if it is full and some remain. */
   #encodeAll(): boolean {
     if (this.#pairsOnHeap < MIN_PAIRS_PER_ACCUMULATOR * this.#accumulators.length) {
@@ -243,6 +311,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
     }
     const sink = this.#sink;
     for (let last = this.#accumulators.at(-1); last; last = this.#accumulators.at(-1)) {
+      this.#check(last);
       sink.length = 0;
       writeCombined(this.#codec, last.value, sink);
       if (!this.#encoded.replace(last.ref, last.start, last.length, sink)) return false;
@@ -253,9 +322,7 @@ export class ObjectPairs<V> implements TablePairs<V> {
   }
 }
 
-function hiddenFailure(cause: unknown): MapReduceError {
-  const message =
-    "map caught an error from combine, which may have left a large value half changed; " +
-    `check each value before emitting it: ${messageOf(cause)}`;
+function lateFailure(cause: unknown): MapReduceError {
+  const message = `combine failed for the pair of an earlier record: ${messageOf(cause)}`;
   return new MapReduceError("bad-record", message, { cause });
 }
