@@ -107,6 +107,21 @@ it("lists, retries and discards dead letters, and escapes their contents", async
   expect(await valuesOf(topic.read())).toEqual([...values, values[1]]);
 });
 
+it("counts, shows and cancels jobs", async () => {
+  const { run } = await startQueue();
+  run("topics create t --groups g");
+  run("produce t", "first\nsecond\n");
+  expect(run("jobs cancel t --at 0/1 --group g")).toMatchObject({
+    status: 0,
+    stdout: "cancelled\n",
+  });
+  const job = JSON.parse(run("jobs get t --at 0/0 --group g").stdout);
+  expect(job).toMatchObject({ state: "waiting", value: "first", attempts: 0 });
+  expect(JSON.parse(run("jobs count t --group g --json").stdout)).toMatchObject({ waiting: 1 });
+  for (const wrong of ["cancel t no-such-id --group g", "get t --group g", "count t --group h"])
+    expect(run(`jobs ${wrong}`).status).toBe(2);
+});
+
 it("escapes the characters that control a terminal or reorder text", () => {
   expect(printable("a\x1b[2J\x9b\tb\u202e")).toBe("a\\u001b[2J\\u009b\tb\\u202e");
 });

@@ -91,12 +91,11 @@ describe("a group's jobs", () => {
     expect(await get("reminder")).toMatchObject({ value: "tuesday", state: "delayed" });
   });
 
-  it("are spared by retention before the first worker, even if a Kafka client joins", async () => {
+  it("are spared by retention before the first worker if createTopic has named the group", async () => {
     const world = await withJobs({ retention: { ageMs: 100 } }, { cleanEveryMs: 100 });
-    const { clock, connect, publish, broker } = world;
+    const { clock, connect, publish } = world;
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
-    broker.state.groups.get("g").protocolType = "consumer";
     await publish(upTo(3));
     await clock.advance(1_000);
     const started = [];
@@ -104,6 +103,22 @@ describe("a group's jobs", () => {
     await clock.advance(100);
     expect(started).toEqual(upTo(3));
   });
+});
+
+it("retention spares the jobs of a group that a Kafka client joins before its first job", async () => {
+  const { clock, connect, publish, run, broker, lag } = await virtualQueue(
+    { retention: { ageMs: 100 } },
+    { cleanEveryMs: 100 },
+  );
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const worker = (await connect()).work({}, never);
+  await clock.advance(100);
+  await run(worker.stop());
+  broker.state.groups.get("g").protocolType = "consumer";
+  await publish(upTo(3));
+  await clock.advance(1_000);
+  expect(await lag()).toBe(3);
 });
 
 it("a PermanentJobError dead-letters its job in the first attempt", async () => {

@@ -80,3 +80,17 @@ describe.each(releases("leased-jobs"))(
     });
   },
 );
+
+describe.each(releases("controlled-jobs"))(
+  "a queue with ordered, cancelled and deferred jobs, written by $release",
+  (recording) => {
+    it.each(["logged", "checkpointed", "backup"])("has its complete state: %s", async (name) => {
+      const path = join(await storedData(recording), name);
+      await using queue = await createMessageQueue(name === "backup" ? {} : { directory: path });
+      if (name === "backup") await queue.restore(path);
+      expect(await runJobs(queue, 4)).toEqual(["next", "running"]);
+      const counts = await queue.topic("mail").jobs({ group: "senders" }).counts();
+      expect(counts).toMatchObject({ delayed: 4, waiting: 0 });
+    });
+  },
+);
