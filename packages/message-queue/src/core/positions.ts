@@ -269,6 +269,11 @@ export function oldestJob(
     const position = group.positions.get(key);
     let offset = nextOffsetOf(partition, position);
     for (const each of position?.jobs?.keys() ?? []) if (each < offset) offset = each;
+    // An ordered worker may still run a job that another has finished. Its message shows its lanes.
+    for (const { leases } of group.consumers.values()) {
+      for (const [leasedKey, each] of leases?.held.values() ?? [])
+        if (leasedKey === key && each < offset) offset = each;
+    }
     if (offset < (oldest?.offset ?? Infinity)) oldest = { group: name, offset };
   }
   return oldest;
