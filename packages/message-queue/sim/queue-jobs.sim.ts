@@ -40,6 +40,7 @@ const JOB_TIMEOUT_MS = 6_000;
 const RESTART_MS = 500;
 /** One job in this many names its partition. */
 const PINNED_EVERY = 4;
+const LOST_RESPONSES = 0.03;
 const DAY_MS = 86_400_000;
 /** In some runs, a group reaches this limit of unfinished jobs with reminders for tomorrow. */
 const SMALL_JOB_LIMIT = 5;
@@ -242,10 +243,15 @@ class JobsRun implements SwarmRun<MessageQueue> {
     const { world, swarm } = this.#context;
     await transport.start();
     const request = transport.request.bind(transport);
-    transport.request = (...call) =>
-      world.clock.now() < (this.#cutOffUntilMs.get(name) ?? 0)
-        ? Promise.reject(new TransportError("unreachable", "cut off"))
-        : request(...call);
+    const random = environment.random.fork("responses");
+    transport.request = async (...call) => {
+      if (world.clock.now() < (this.#cutOffUntilMs.get(name) ?? 0))
+        throw new TransportError("unreachable", "cut off");
+      const response = await request(...call);
+      if (random.next() < LOST_RESPONSES)
+        throw new TransportError("timeout", "the response was lost");
+      return response;
+    };
     return connectMessageQueue({ nodes: swarm.names, timeoutMs: 2_000 }, environment);
   }
 
@@ -319,8 +325,10 @@ class JobsRun implements SwarmRun<MessageQueue> {
       await pause(clock, 1, []);
     }
     if (job.behavior === "cutting off" && run === 1) {
+      // The other jobs have ended by then, so the first call that fails is a late heartbeat.
+      await pause(clock, 500, []);
       this.#cutOffUntilMs.set(node.name, world.clock.now() + BLOCK_MS);
-      await pause(clock, BLOCK_MS + 1_000, [signal]);
+      await pause(clock, BLOCK_MS + 500, [signal]);
       signal.throwIfAborted();
     }
     job.hasSucceeded = true;
