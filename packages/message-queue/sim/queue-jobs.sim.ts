@@ -351,6 +351,8 @@ class JobsRun implements SwarmRun<MessageQueue> {
       this.#addPartitions(queue, clock, random),
       this.#redeploy(clock, random),
     ]);
+    // During the deployment, a stop usually aborts such a job before its session expires.
+    if (random.next() < 0.5) await this.#publish(queue, "cutting off", random, 0);
     if (this.#hasReminders) await this.#cancelReminders(queue, clock);
     await drained(queue, clock);
     await this.#verify(queue);
