@@ -839,6 +839,9 @@ importers:
       '@quorate/kv':
         specifier: workspace:^
         version: link:../kv
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../replication
       '@quorate/runtime':
         specifier: workspace:^
         version: link:../runtime
@@ -858,9 +861,6 @@ importers:
       '@quorate/raft':
         specifier: workspace:^
         version: link:../raft
-      '@quorate/replication':
-        specifier: workspace:^
-        version: link:../replication
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers
@@ -1069,6 +1069,9 @@ importers:
       '@quorate/bench':
         specifier: workspace:^
         version: link:../../tools/bench
+      '@quorate/servers':
+        specifier: workspace:^
+        version: link:../../tools/servers
       '@quorate/sim':
         specifier: workspace:^
         version: link:../../tools/sim
