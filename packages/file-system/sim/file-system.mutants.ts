@@ -96,6 +96,24 @@ const mutants: MutantsOfTarget = {
       planted: "store.commit([], ",
     },
     {
+      bug: "health counts the recorded replicas of a replaced disk",
+      file: "packages/file-system/src/node/block-files.ts",
+      original: "return isIndexed && !this.#vanished",
+      planted: "return !this.#vanished",
+    },
+    {
+      bug: "health trusts the records",
+      file: "packages/file-system/src/health.ts",
+      original: "holdersOf(present, nodes)",
+      planted: "holdersOf(recorded, nodes)",
+    },
+    {
+      bug: "health counts a replica that was deleted under a running node",
+      file: "packages/file-system/src/node/storage-node.ts",
+      original: "if (request.relist) await files.relist();",
+      planted: "",
+    },
+    {
       bug: "drain unregisters a node that still has replicas",
       firstSeed: 3,
       file: "packages/file-system/src/health.ts",

@@ -18,6 +18,7 @@ import { createFileSystem, createStorageNode, type DistributedFileSystem } from 
 import { fileAt, Names } from "../src/names.ts";
 import { type Dependencies, Store } from "../src/store.ts";
 import { encryptedDisk } from "./encrypted-disk.ts";
+import { checkHealth } from "./health-oracle.ts";
 import { type Machine, OPTIONS, pendingMaintenance, replicasOn } from "./machine.ts";
 import { type Backup, restoreAndCheck, takeBackup } from "./restore.ts";
 
@@ -45,6 +46,8 @@ const target: SimulationTarget = swarmTarget<Machine>({
     "drained",
     "data corrupted",
     "key slots corrupted",
+    "replica deleted",
+    "absent replicas reported",
     "re-registered",
     "orphan retained",
   ],
@@ -122,6 +125,9 @@ class FilesRun implements SwarmRun<Machine> {
     const client = createFileSystem(OPTIONS, { ...dependencies, kv: this.#stalling(dependencies) });
     const store = new Store(OPTIONS, dependencies);
     this.#runClient(client, environment).catch((error: unknown) => this.#context.world.fail(error));
+    this.#checkHealth(client, environment).catch((error: unknown) =>
+      this.#context.world.fail(error),
+    );
     return {
       name: environment.name,
       node,
@@ -200,6 +206,11 @@ class FilesRun implements SwarmRun<Machine> {
       // All clients act at the same instants, so that their changes conflict.
       await pause(clock, 400 - (context.world.clock.now() % 400), []);
     }
+  }
+
+  async #checkHealth(fs: DistributedFileSystem, environment: NodeEnvironment): Promise<void> {
+    if (await checkHealth(fs, this.#store, environment))
+      this.#context.cover("absent replicas reported");
   }
 
   /** Occasionally delays a client's transactions, at any step, until its upload is aborted. */
@@ -300,8 +311,8 @@ class FilesRun implements SwarmRun<Machine> {
   }
 
   /**
-   * Corrupts a local replica of the file at `path`, and reads the file. On an encrypted disk, this
-   * hits the key slots. `bit-rot` alone rarely hits a replica that is then read.
+   * Corrupts or deletes a local replica of the file at `path`, and reads the file. On an encrypted
+   * disk, this hits the key slots. `bit-rot` alone rarely hits a replica that is then read.
    */
   async #corruptAndRead(
     fs: DistributedFileSystem,
@@ -316,7 +327,13 @@ class FilesRun implements SwarmRun<Machine> {
       );
       if (replicas.length === 0 || !this.#context.world.faultAtlas.mayDamage(name)) return;
       const { block, token } = pick(random, replicas);
-      const file = await fileSystem.open(`${OPTIONS.directory}/${block}.${token}`);
+      const replicaPath = `${OPTIONS.directory}/${block}.${token}`;
+      if (random.next() < 0.3) {
+        await fileSystem.remove(replicaPath);
+        this.#context.cover("replica deleted");
+        return await this.#checkHealth(fs, environment);
+      }
+      const file = await fileSystem.open(replicaPath);
       try {
         await file.writeDurably(Buffer.from("x"), CHECKSUM_BYTES);
       } finally {

@@ -330,7 +330,10 @@ export class DistributedFileSystem {
     return locations;
   }
 
-  /** Reports the state of blocks and nodes. Probes every node and scans all block records. */
+  /**
+   * Reports the state of blocks and nodes. It scans all block records, and counts a replica only if
+   * its node finds the file in its directory during the call. It does not read the files.
+   */
   health(): Promise<Health> {
     return healthOf(this.#store, this.#calls);
   }

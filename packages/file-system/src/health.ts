@@ -1,14 +1,15 @@
 import { pause } from "@quorate/runtime";
 import { type Block, holdersOf, type Member } from "./core/placement.ts";
 import { DfsError } from "./dfs-error.ts";
+import { DiskCheck } from "./disk-check.ts";
 import type { NodeCalls } from "./node-calls.ts";
 import { type Store, tombstonePrefix } from "./store.ts";
 
 /** The state of one storage node. */
 export interface NodeHealth extends Member {
-  /** Whether the node failed to respond to this call's probe. */
+  /** Whether the node failed to respond during this call. */
   readonly isDead: boolean;
-  /** Total size of the replicas that the metadata lists on this node. */
+  /** Total size of the replicas that the metadata lists on this node, unless found absent. */
   readonly bytes: number;
   /**
    * Number of blocks that the node retains although the metadata does not list them, typically
@@ -17,14 +18,19 @@ export interface NodeHealth extends Member {
   readonly orphans?: number;
   /** Why the node cannot store replicas, such as a full disk or a deleted directory. */
   readonly problem?: string;
+  /**
+   * Set if the node runs a version that cannot check its disk. Its replicas are then counted from
+   * the metadata, and may not exist.
+   */
+  readonly isUnchecked?: true;
 }
 
 /** Block counts, which include removed files until their blocks are freed, and the nodes. */
 export interface Health {
   readonly blocks: number;
-  /** Blocks with no intact replica on a responding node. */
+  /** Blocks with no intact replica on the disk of a responding node. */
   readonly missing: number;
-  /** Blocks with at least one intact replica, but fewer than their file specifies. */
+  /** Blocks with at least one such replica, but fewer than their file specifies. */
   readonly underReplicated: number;
   /** @deprecated Use `underReplicated`. */
   readonly tooFew: number;
@@ -36,28 +42,43 @@ export interface Health {
 const POLL_INTERVAL_MS = 250;
 
 export async function healthOf(store: Store, calls: NodeCalls): Promise<Health> {
-  const probes = (await store.members()).map(async (member) => {
-    const status = await calls.statusOf(member.name);
-    const node = { ...member, isDead: !status, isFull: status?.isFull ?? false, bytes: 0 };
-    const { orphans = 0, problem } = status ?? {};
-    return { ...node, ...(orphans > 0 && { orphans }), ...(problem !== undefined && { problem }) };
-  });
-  const health = {
-    blocks: 0,
-    missing: 0,
-    underReplicated: 0,
-    corrupt: 0,
-    nodes: await Promise.all(probes),
-  };
-  for await (const { value: block } of store.blocks.all()) {
-    const intact = holdersOf(block, health.nodes).length;
+  const nodes = await Promise.all((await store.members()).map((member) => probe(calls, member)));
+  const checkable = nodes.filter(({ isDead, isUnchecked }) => !isDead && !isUnchecked);
+  const check = new DiskCheck(
+    store,
+    calls,
+    checkable.map(({ name }) => name),
+  );
+  const health = { blocks: 0, missing: 0, underReplicated: 0, corrupt: 0, nodes };
+  for await (const { recorded, present } of check.blocks()) {
+    for (const node of nodes) {
+      node.isDead ||= check.failed.has(node.name);
+      if (isOn(present, node.name)) node.bytes += present.length;
+    }
+    const intact = holdersOf(present, nodes).length;
     health.blocks++;
     if (intact === 0) health.missing++;
-    else if (intact < block.wanted) health.underReplicated++;
-    if (block.copies.some(({ isDamaged }) => isDamaged)) health.corrupt++;
-    for (const node of health.nodes) if (isOn(block, node.name)) node.bytes += block.length;
+    else if (intact < recorded.wanted) health.underReplicated++;
+    if (recorded.copies.some(({ isDamaged }) => isDamaged)) health.corrupt++;
   }
   return { ...health, tooFew: health.underReplicated };
+}
+
+async function probe(
+  calls: NodeCalls,
+  member: Member,
+): Promise<NodeHealth & { isDead: boolean; bytes: number }> {
+  const status = await calls.statusOf(member.name);
+  const { isFull = false, orphans = 0, problem } = status ?? {};
+  return {
+    ...member,
+    isDead: !status,
+    isFull,
+    bytes: 0,
+    ...(orphans > 0 && { orphans }),
+    ...(problem !== undefined && { problem }),
+    ...(status && !status.checksDisk && { isUnchecked: true }),
+  };
 }
 
 /** Marks a node as draining and waits. The other nodes move the replicas, even if this call fails. */

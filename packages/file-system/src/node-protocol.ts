@@ -13,6 +13,11 @@ export type Request =
   | { readonly kind: "status" }
   /** A hint to check these blocks. The node decides what to do from the metadata. */
   | { readonly kind: "look"; readonly blocks: readonly string[]; readonly isSuspect?: boolean }
+  /**
+   * Responds with the blocks of those replicas that have no file. With `relist`, the node first
+   * lists its directory. Only for a node that reports `checksDisk`.
+   */
+  | { readonly kind: "absent"; readonly replicas: readonly ReplicaId[]; readonly relist: boolean }
   /** Deletes a batch of orphaned replicas, and responds with the number of blocks. */
   | { readonly kind: "purge" }
   | (ReplicaId & { readonly kind: "write"; readonly chunk: number; readonly isLast: boolean })
@@ -27,6 +32,8 @@ export interface NodeStatus {
   readonly orphans: number;
   /** The reason for `isFull`. */
   readonly problem?: string | undefined;
+  /** Whether the node handles `absent` requests. */
+  readonly checksDisk: boolean;
 }
 
 /** Consecutive frames of a block, starting with chunk number `chunk`. */
@@ -69,14 +76,15 @@ export function decodeRequest(message: Uint8Array): readonly [Request, frames: B
 
 /** @throws {SyntaxError} If the response is not JSON. */
 export function decodeStatus(response: Uint8Array): NodeStatus {
-  // Nodes of earlier versions report neither orphans nor a problem.
-  const { isFull, orphans, problem } = JSON.parse(
+  // Nodes of earlier versions report only some of these fields.
+  const { isFull, orphans, problem, checksDisk } = JSON.parse(
     asBuffer(response).toString(),
   ) as Partial<NodeStatus>;
   return {
     isFull: isFull === true,
     orphans: isCount(orphans) ? orphans : 0,
     problem: typeof problem === "string" ? problem : undefined,
+    checksDisk: checksDisk === true,
   };
 }
 
@@ -88,6 +96,10 @@ function isValid(request: Request): boolean {
       return true;
     case "look":
       return request.blocks.every((block) => typeof block === "string");
+    case "absent":
+      return request.replicas.every(
+        ({ block, token }) => typeof block === "string" && typeof token === "string",
+      );
     case "write":
       return isCount(request.chunk) && typeof request.isLast === "boolean";
     case "read":

@@ -44,6 +44,10 @@ export class BlockFiles {
   readonly #byUpload = new Map<string, Map<string, Set<string>>>();
   /** By path. Not persisted: a restart may lose unsynced data, so its writers must not resume. */
   readonly #receiving = new Map<string, Receiving>();
+  /** The names of indexed files that the latest listing of the directory did not contain. */
+  #vanished: ReadonlySet<string> = new Set();
+  #startedListings = 0;
+  #appliedListing = 0;
   #lastFailure: { readonly atMs: number; readonly message: string } | undefined;
   /** Set once a file turns out to be encrypted. Writing would then store plaintext next to it. */
   #missingEncryption: FileSystemError | undefined;
@@ -92,6 +96,31 @@ export class BlockFiles {
     }
     this.#missingMarker = undefined;
     return false;
+  }
+
+  /** Lists the directory, so that `has` reflects files that another program has deleted. */
+  async relist(): Promise<void> {
+    const listing = ++this.#startedListings;
+    // Taken first, because the listing may miss a file that is created meanwhile.
+    const vanished = new Set(
+      this.blocks().flatMap((block) =>
+        this.tokensOf(block).map((token) => nameOf({ block, token })),
+      ),
+    );
+    try {
+      for (const name of await this.#fileSystem.list(this.#directory)) vanished.delete(name);
+    } catch (error) {
+      if (!hasFileCode(error, "not-found")) throw error;
+    }
+    if (listing < this.#appliedListing) return;
+    this.#appliedListing = listing;
+    this.#vanished = vanished;
+  }
+
+  /** Whether a replica has a file, as of the latest listing and this node's changes since. */
+  has(replica: ReplicaId): boolean {
+    const isIndexed = this.tokensOf(replica.block).includes(replica.token);
+    return isIndexed && !this.#vanished.has(nameOf(replica));
   }
 
   /** Lists the blocks that have a file here. */
@@ -255,11 +284,15 @@ export class BlockFiles {
     this.#byUpload.set(upload, blocks);
   }
 
-  #pathOf({ block, token }: ReplicaId): string {
-    const name = `${block}.${token}`;
+  #pathOf(replica: ReplicaId): string {
+    const name = nameOf(replica);
     if (!FILE_NAME.test(name)) throw new Error("the request has an invalid block ID or token");
     return `${this.#directory}/${name}`;
   }
+}
+
+function nameOf({ block, token }: ReplicaId): string {
+  return `${block}.${token}`;
 }
 
 /**

@@ -36,6 +36,10 @@ export interface RepairerDependencies {
 export class Repairer {
   /** The storage nodes as this node last saw them. */
   members: readonly Member[] = [];
+  /** The blocks whose recorded replica here has no file, and that a live node can restore. */
+  lacking: Set<string> = new Set();
+  /** Whether `lacking` covers all blocks. */
+  hasScanned = false;
   readonly #dependencies: RepairerDependencies;
   readonly #name: string;
 
@@ -48,15 +52,19 @@ export class Repairer {
   async scan(): Promise<string[]> {
     const { store, files } = this.#dependencies;
     const withoutRecord = new Set(files.blocks());
+    const lacking = new Set<string>();
     const due: { readonly id: string; readonly holders: number }[] = [];
     for await (const { name: id, value: block } of store.blocks.all()) {
       withoutRecord.delete(id);
       this.#dependencies.reclaimer.orphans.delete(id);
       const own = this.#ownReplica(block);
-      const matchesRecord = files.tokensOf(id).join() === (own?.token ?? "");
+      if (this.#lacks(id, block)) lacking.add(id);
+      const matchesRecord = files.tokensOf(id).join() === (own?.token ?? "") && !lacking.has(id);
       if (matchesRecord && !own?.isDamaged && !this.#plannedChange(id, block)) continue;
       due.push({ id, holders: holdersOf(block, this.members).length });
     }
+    this.lacking = lacking;
+    this.hasScanned = true;
     const urgentFirst = due.toSorted((a, b) => a.holders - b.holders);
     return [...urgentFirst.map(({ id }) => id), ...withoutRecord];
   }
@@ -69,6 +77,8 @@ export class Repairer {
   async step(id: string, isSuspect: boolean): Promise<boolean> {
     const { store, calls, files, reclaimer, isSameFileSystem } = this.#dependencies;
     const { value: block, isSame } = await store.blocks.get(id);
+    if (block && this.#lacks(id, block)) this.lacking.add(id);
+    else this.lacking.delete(id);
     if (!block) {
       await reclaimer.inspect(id);
       return false;
@@ -120,7 +130,7 @@ export class Repairer {
     const own = this.#ownReplica(block);
     if (!own) return undefined;
     const { node, token, isDamaged = false } = own;
-    if (!isSuspect && !isDamaged && files.tokensOf(id).includes(token)) return undefined;
+    if (!isSuspect && !isDamaged && files.has({ block: id, token })) return undefined;
     // An unreadable replica is marked too. The mark deletes nothing, and a later check can clear it.
     const isIntact = (await files.verify({ block: id, token }, block.length)) === "intact";
     if (isIntact !== isDamaged) return undefined;
@@ -209,6 +219,14 @@ export class Repairer {
   /** False until this node has seen every node in the record, such as one that has just joined. */
   #knowsAllHolders({ copies }: Block): boolean {
     return copies.every(({ node }) => this.members.some(({ name }) => name === node));
+  }
+
+  #lacks(id: string, block: Block): boolean {
+    const own = this.#ownReplica(block);
+    if (!own || this.#dependencies.files.has({ block: id, token: own.token })) return false;
+    const isDead = (node: string): boolean =>
+      this.members.some((member) => member.name === node && member.isDead);
+    return block.copies.some((each) => each !== own && !each.isDamaged && !isDead(each.node));
   }
 
   #ownReplica({ copies }: Block): Replica | undefined {

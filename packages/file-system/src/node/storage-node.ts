@@ -49,6 +49,19 @@ export interface StorageNodeDependencies extends Dependencies {
   readonly fileSystem?: FileSystem;
 }
 
+/** The state of a storage node, for probes and metrics. */
+export interface StorageGauges {
+  /** Whether the node has compared its directory with all block records. */
+  readonly hasScanned: boolean;
+  readonly isFull: boolean;
+  readonly lackingReplicas: number;
+  readonly orphans: number;
+  readonly queuedBlocks: number;
+}
+
+/** Reads a node's gauges. It is no method, because `StorageNode` is exported. */
+export let gaugesOf: (node: StorageNode) => StorageGauges;
+
 /** The parts of a node that exist once it has claimed its directory. */
 interface Parts {
   readonly files: BlockFiles;
@@ -60,7 +73,7 @@ interface Parts {
 }
 
 /** The client's options are ignored without a warning, so that one object can configure both. */
-const RULES: OptionRules<StorageNodeOptions & Layout> = {
+export const STORAGE_RULES: OptionRules<StorageNodeOptions & Layout> = {
   ...SHARED_RULES,
   directory: required(critical(is.nonEmptyString, ["dir", "folder", "path"])),
   host: is.string,
@@ -102,6 +115,10 @@ export function createStorageNode(
 
 /** Stores and serves replicas of blocks, and repairs them together with the other nodes. */
 export class StorageNode implements AsyncDisposable {
+  static {
+    gaugesOf = (node) => node.#gauges();
+  }
+
   readonly #options: Required<Omit<StorageNodeOptions, keyof SharedOptions>>;
   readonly #name: string;
   readonly #store: Store;
@@ -119,15 +136,14 @@ export class StorageNode implements AsyncDisposable {
   #nextScanAtMs = -Infinity;
   /** Aborted to wake the repair loop. */
   #wake = new AbortController();
-  #orphans: ReadonlySet<string> = new Set();
-  #files: BlockFiles | undefined;
+  #parts: Parts | undefined;
   #starting: Promise<void> | undefined;
 
   constructor(options: StorageNodeOptions, dependencies: StorageNodeDependencies) {
     const [checked] = validate.withDependencies<
       StorageNodeOptions & Layout,
       StorageNodeDependencies
-    >("createStorageNode", options, RULES, dependencies, NODE_DEPENDENCY_RULES);
+    >("createStorageNode", options, STORAGE_RULES, dependencies, NODE_DEPENDENCY_RULES);
     this.#store = new Store(checked, dependencies);
     const { transport, fileSystem = systemFileSystem } = dependencies;
     this.#name = transport.nodeId;
@@ -163,13 +179,19 @@ export class StorageNode implements AsyncDisposable {
     const problems = [...this.#failures].map(
       ([task, reason]) => `${this.#name} cannot ${task}: ${reason}`,
     );
-    const problem = this.#files?.problem;
+    const problem = this.#parts?.files.problem;
     if (problem) problems.push(`${this.#name} cannot store replicas: ${problem}`);
     for (const [name, missed] of this.#missedProbes)
       if (missed > 0) problems.push(`${name} does not respond`);
-    if (this.#orphans.size > 0) {
+    const { lackingReplicas, orphans } = this.#gauges();
+    if (lackingReplicas > 0) {
       problems.push(
-        `${this.#name} retains ${this.#orphans.size} block(s) that the metadata does not list; restore newer metadata, or delete them with purgeOrphans()`,
+        `${this.#name} lacks ${lackingReplicas} replica(s) that the metadata lists; wait until they are re-created before you replace another disk`,
+      );
+    }
+    if (orphans > 0) {
+      problems.push(
+        `${this.#name} retains ${orphans} block(s) that the metadata does not list; restore newer metadata, or delete them with purgeOrphans()`,
       );
     }
     return problems;
@@ -186,11 +208,21 @@ export class StorageNode implements AsyncDisposable {
     return this.stop();
   }
 
+  #gauges(): StorageGauges {
+    const parts = this.#parts;
+    return {
+      hasScanned: parts?.repairer.hasScanned ?? false,
+      isFull: !!parts?.files.problem,
+      lackingReplicas: parts?.repairer.lacking.size ?? 0,
+      orphans: parts?.reclaimer.orphans.size ?? 0,
+      queuedBlocks: this.#queue.size,
+    };
+  }
+
   async #start(): Promise<void> {
     const { signal } = this.#stopping;
     const parts = await this.#openDirectory();
-    this.#orphans = parts.reclaimer.orphans;
-    this.#files = parts.files;
+    this.#parts = parts;
     this.#serve(parts);
     await this.#retryJoin(() => this.#register(parts));
     const collector = new Collector(this.#store, this.#calls);
@@ -266,7 +298,12 @@ export class StorageNode implements AsyncDisposable {
     switch (request.kind) {
       case "status": {
         const { problem } = files;
-        const status: NodeStatus = { isFull: !!problem, orphans: reclaimer.orphans.size, problem };
+        const status: NodeStatus = {
+          isFull: !!problem,
+          orphans: reclaimer.orphans.size,
+          problem,
+          checksDisk: true,
+        };
         return Buffer.from(JSON.stringify(status));
       }
       case "read":
@@ -286,13 +323,25 @@ export class StorageNode implements AsyncDisposable {
         this.#enqueue([request.block], true);
         throw new Error(`the replica of block ${request.block} is ${condition}`);
       }
+      case "absent": {
+        if (request.relist) await files.relist();
+        const blocks = request.replicas
+          .filter((each) => !files.has(each))
+          .map(({ block }) => block);
+        if (blocks.length > 0) this.#hint(blocks);
+        return Buffer.from(JSON.stringify(blocks));
+      }
       case "purge":
         return Buffer.from(String(await reclaimer.purgeOrphans()));
       case "look":
-        if (this.#queue.size < MAX_QUEUED_BLOCKS) this.#enqueue(request.blocks, request.isSuspect);
-        this.#wake.abort();
+        this.#hint(request.blocks, request.isSuspect);
         return EMPTY;
     }
+  }
+
+  #hint(blocks: readonly string[], isSuspect = false): void {
+    if (this.#queue.size < MAX_QUEUED_BLOCKS) this.#enqueue(blocks, isSuspect);
+    this.#wake.abort();
   }
 
   #enqueue(blocks: Iterable<string>, isSuspect = false): void {
@@ -304,6 +353,7 @@ export class StorageNode implements AsyncDisposable {
   async #checkDirectory({ files, marker }: Parts): Promise<void> {
     if (!(await files.detectDeletion(marker))) return;
     this.#enqueue(files.blocks(), true);
+    this.#nextScanAtMs = -Infinity;
     this.#wake.abort();
   }
 
@@ -341,6 +391,7 @@ export class StorageNode implements AsyncDisposable {
     const { clock, random } = this.#store.dependencies;
     const { graceMs } = this.#store.options;
     const { members } = repairer;
+    await this.#attempt("list its directory", () => files.relist());
     const urgent = (await repairer.scan()).map((block) => [block, false] as const);
     this.#queue = new Map([...urgent, ...this.#queue]);
     const sample = files
