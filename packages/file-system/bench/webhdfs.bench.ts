@@ -86,9 +86,9 @@ async function repair(content: Buffer): Promise<Sample> {
     const holders = async (): Promise<string[][]> => {
       const url = `http://127.0.0.1:${entry.port}/webhdfs/v1/large?op=GETFILEBLOCKLOCATIONS`;
       const { BlockLocations } = (await (await fetch(url)).json()) as {
-        BlockLocations: { BlockLocation: { names: string[] }[] };
+        BlockLocations: { BlockLocation: { hosts: string[] }[] };
       };
-      return BlockLocations.BlockLocation.map(({ names }) => names);
+      return BlockLocations.BlockLocation.map(({ hosts }) => hosts);
     };
     await create(entry, "/large", content);
     const before = (await holders()).flat();

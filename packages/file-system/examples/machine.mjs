@@ -1,35 +1,38 @@
-// One machine of a file system: a metadata replica, a storage node and a WebHDFS server.
+// One machine of a file system: a node, a WebHDFS server, and optionally probes and metrics.
+//   node machine.mjs NAME MACHINES WEBHDFS_PORT [DEAD_AFTER_MS] [PROBES_PORT]
 //   node machine.mjs n1 n1=127.0.0.1:7001,n2=127.0.0.1:7002,n3=127.0.0.1:7003 9870
-// Across real machines, set the transport's `tls` option.
-import { createFileSystem, createStorageNode } from "quorate/file-system";
+// The data is in the directory NAME. Across real machines, set the node's `tls` option.
+import { createServer } from "node:http";
+import { startFileSystemNode } from "quorate/file-system";
 import { serveWebHdfs } from "quorate/file-system/webhdfs";
-import { createKvClient, KvStateMachine, serveKv } from "quorate/kv";
-import { createRaftNode } from "quorate/raft";
 import { leaveRoomForBuffers } from "quorate/runtime/heap";
-import { createTcpTransport } from "quorate/transport/tcp";
 
 leaveRoomForBuffers();
 
-const [nodeId, list, port, deadAfterMs = 60_000] = process.argv.slice(2);
-const peers = {};
-for (const [name, host, at] of list.split(",").map((each) => each.split(/[=:]/)))
-  peers[name] = { host, port: Number(at) };
-const nodes = Object.keys(peers);
-const transport = createTcpTransport({ nodeId, clusterId: "files", listen: peers[nodeId], peers });
-await transport.start();
+const [name, list, port, deadAfterMs = 60_000, probesPort] = process.argv.slice(2);
+const addresses = Object.fromEntries(list.split(",").map((each) => each.split("=")));
+const node = await startFileSystemNode({
+  directory: name,
+  listen: addresses[name],
+  peers: Object.values(addresses),
+  host: name,
+  deadAfterMs: Number(deadAfterMs),
+});
 
-const machine = new KvStateMachine({ keepRevisions: 1_000 });
-const raft = createRaftNode(
-  { voters: nodes, directory: `${nodeId}/names` },
-  { transport, machine },
-);
-serveKv(raft, transport);
-await raft.start();
+const probe = (isPassing) => (isPassing ? [200, ["ok"]] : [503, node.explain()]);
+const line = ([metric, value]) => `quorate{metric="${metric}"} ${value}`;
+const routes = {
+  "/alive": () => probe(node.health().isAlive),
+  "/caught-up": () => probe(node.health().isCaughtUp),
+  "/metrics": () => [200, Object.entries(node.metrics()).map(line)],
+};
+if (probesPort) {
+  createServer((request, response) => {
+    const [status, lines] = routes[request.url]?.() ?? [404, Object.keys(routes)];
+    response.writeHead(status, { "content-type": "text/plain" }).end(`${lines.join("\n")}\n`);
+  }).listen(Number(probesPort), "127.0.0.1");
+}
 
-const dependencies = { kv: createKvClient({ nodes }, { transport }), transport };
-await createStorageNode(
-  { directory: `${nodeId}/blocks`, deadAfterMs: Number(deadAfterMs) },
-  dependencies,
-).start();
-const { url } = await serveWebHdfs(createFileSystem({}, dependencies), { port: Number(port) });
+await node.ready();
+const { url } = await serveWebHdfs(node.files, { port: Number(port) });
 console.log(`files are at ${url}`);

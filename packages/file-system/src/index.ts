@@ -21,5 +21,10 @@ export {
   type StorageNodeDependencies,
   type StorageNodeOptions,
 } from "./node/storage-node.ts";
+export {
+  type FileSystemNode,
+  type FileSystemNodeOptions,
+  startFileSystemNode,
+} from "./node/start-file-system-node.ts";
 export type { FileStatus, OpenFile } from "./open-file.ts";
 export type { Dependencies, SharedOptions } from "./store.ts";

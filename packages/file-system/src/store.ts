@@ -250,6 +250,13 @@ export class Store {
     throw new DfsError("unavailable", message);
   }
 
+  /** Returns the current revision of the metadata store. */
+  async revision(): Promise<number> {
+    const keys = withPrefix(`${this.options.prefix}identity/`);
+    const read = this.dependencies.kv.range(keys, { countOnly: true });
+    return (await read.catch(throwUnavailable)).revision;
+  }
+
   /** Lists the registered storage nodes, by name. */
   async members(): Promise<Member[]> {
     const draining = new Set<string>();

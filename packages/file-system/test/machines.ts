@@ -34,6 +34,13 @@ export async function install(folder: string): Promise<void> {
   }
 }
 
+/** Copies the example to a directory, as `machine.mjs`. */
+export async function installExample(folder: string): Promise<void> {
+  await install(folder);
+  const example = await readFile(join(PACKAGE, "examples/machine.mjs"), "utf8");
+  await writeFile(join(folder, "machine.mjs"), example.replaceAll('"quorate/', '"@quorate/'));
+}
+
 /** Starts the example as the processes n0, n1, ..., each serving WebHDFS on its port. */
 export async function startMachines(
   count: number,
@@ -44,9 +51,7 @@ export async function startMachines(
   );
   const start = (_node: string, at: number): Promise<StartedServer> =>
     startServer("files", async (folder, port) => {
-      await install(folder);
-      const example = await readFile(join(PACKAGE, "examples/machine.mjs"), "utf8");
-      await writeFile(join(folder, "machine.mjs"), example.replaceAll('"quorate/', '"@quorate/'));
+      await installExample(folder);
       return {
         command: [
           process.execPath,
