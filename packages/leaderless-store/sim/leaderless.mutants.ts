@@ -55,6 +55,18 @@ const mutants: MutantsOfTarget = {
       original: "if (isLast) break;",
       planted: "if (changes) break;",
     },
+    {
+      bug: "a listing ends after its first page",
+      file: `${SOURCE}/list-keys.ts`,
+      original: "return { keys, end };",
+      planted: "return { keys, end: undefined };",
+    },
+    {
+      bug: "a listing includes a key that only a stale node holds",
+      file: `${SOURCE}/list-keys.ts`,
+      original: "{ siblings: [], context: clock }",
+      planted: "{ siblings: [], context: {} }",
+    },
   ],
 };
 

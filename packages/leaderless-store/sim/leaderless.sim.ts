@@ -29,6 +29,7 @@ const COVERAGE = [
   "read while a node recovers",
   "key larger than a message",
   "backup",
+  "listing",
 ] as const;
 
 /**
@@ -44,6 +45,8 @@ class NodesRun {
   /** The key of each value that must be present. */
   readonly #required = new Map<string, string>();
   readonly #forbidden = new Set<string>();
+  /** The key of each value that may have been written. */
+  readonly #written = new Map<string, string>();
   #step = 0;
 
   constructor(seed: string | number) {
@@ -88,7 +91,7 @@ class NodesRun {
     else if (dice < 0.89) await this.#crash([node]);
     else if (dice < 0.9) await this.#crash(NODES);
     else if (dice < 0.95) await this.#replaceDisk(node);
-    else await this.#backUp(node);
+    else await this.#backUp(node).then(() => this.#list(node));
   }
 
   async #write(node: string): Promise<void> {
@@ -103,6 +106,7 @@ class NodesRun {
     );
     this.#trace.record(node, `${value ?? "delete"} ${written.kind}`, key);
     if (written.kind === "rejected") return;
+    if (value) this.#written.set(value, key);
     const replaced = found?.values.map(textOf) ?? [];
     for (const each of replaced) this.#required.delete(each);
     if (written.copies < 2) return;
@@ -186,6 +190,29 @@ class NodesRun {
       const values = records.flatMap((record) => (record.key === key ? [record.value] : []));
       this.#check("a backup", key, values);
     }
+  }
+
+  /** A listing has every key with a required value, and none whose values are all forbidden. */
+  async #list(node: string): Promise<void> {
+    const client = this.#store.clientAt(node, { timeoutMs: TIMEOUT_MS });
+    const listed: string[] = [];
+    const read = async (): Promise<void> => {
+      for await (const key of client.keys()) listed.push(key);
+    };
+    try {
+      await this.#store.run(read());
+    } catch (error) {
+      if (error instanceof UnavailableError) return;
+      throw error;
+    }
+    this.#cover("listing");
+    if (new Set(listed).size < listed.length) throw new Error("a listing repeats a key");
+    for (const key of this.#required.values()) {
+      if (!listed.includes(key)) throw new Error(`a listing at ${node} is missing "${key}"`);
+    }
+    const possible = [...this.#written].filter(([value]) => !this.#forbidden.has(value));
+    const deleted = listed.find((key) => !possible.some(([, itsKey]) => itsKey === key));
+    if (deleted !== undefined) throw new Error(`a listing has the deleted key "${deleted}"`);
   }
 
   async #checkConvergence(): Promise<void> {

@@ -51,7 +51,8 @@ export class VirtualStore {
     };
     const transport = await this.connect(name);
     const starting = startLeaderlessNode(
-      { directory: "/store", nodes: NODES, ...options },
+      // A crash fails the writes in flight, which needs no warning.
+      { directory: "/store", nodes: NODES, onFailure: () => {}, ...options },
       {
         transport,
         clock: this.clock,

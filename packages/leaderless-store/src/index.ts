@@ -15,11 +15,10 @@ export {
   type WriteOutcome,
 } from "./leaderless-client.ts";
 export { LeaderlessError, type LeaderlessErrorCode, UnavailableError } from "./leaderless-error.ts";
-export {
-  type LeaderlessNode,
-  type LeaderlessNodeDependencies,
-  type LeaderlessNodeOptions,
-  startLeaderlessNode,
+export type {
+  LeaderlessNode,
+  LeaderlessNodeDependencies,
+  LeaderlessNodeOptions,
 } from "./leaderless-node.ts";
 export {
   type Elements,
@@ -27,4 +26,6 @@ export {
   type SetChange,
   type UpdatedSet,
 } from "./leaderless-sets.ts";
+export type { ListeningLeaderlessNode, ListeningLeaderlessNodeOptions } from "./listening-node.ts";
+export { startLeaderlessNode } from "./start-leaderless-node.ts";
 export type { Found, Written } from "./deprecated.ts";

@@ -12,6 +12,7 @@ import { isReadQuorum, majorityOf } from "./core/recovery.ts";
 import { type Context, contextOf, find, merge, NO_VERSIONS } from "./core/versions.ts";
 import { CONTEXT } from "./encoded-changes.ts";
 import { LeaderlessError, UnavailableError, validate } from "./leaderless-error.ts";
+import { mergeKeyPages, readKeyPage } from "./list-keys.ts";
 import type { WriteRequest } from "./protocol.ts";
 import { NODES, RemoteNodes } from "./remote-nodes.ts";
 
@@ -187,6 +188,27 @@ export class LeaderlessClient {
     const values = siblings.map(({ value }) => value);
     const { resolve } = this.#options;
     return { values: resolve && values.length > 1 ? [resolve(values)] : values, context };
+  }
+
+  /**
+   * Lists the keys that have a value, each once and in no useful order. It reads them in pages of
+   * about 1,000, each from `copies` nodes, and sees what a `get` would see at that time. Keys may
+   * be written and deleted during the iteration, which may or may not list them.
+   *
+   * @throws {UnavailableError} Too few nodes responded in time for a page.
+   */
+  async *keys(options?: CallOptions): AsyncGenerator<string, void, undefined> {
+    const { copies } = validate.options("keys", options, CALL_RULES);
+    let after: string | undefined;
+    do {
+      const start = after;
+      const pages = await this.readQuorum(copies ?? this.#defaultCopies, (node) =>
+        readKeyPage(this.remote, node, start),
+      );
+      const { keys, end } = mergeKeyPages(pages);
+      yield* keys;
+      after = end;
+    } while (after !== undefined);
   }
 
   /**

@@ -2,6 +2,7 @@ import { setMaxListeners } from "node:events";
 import {
   CleanupStack,
   type Clock,
+  emitWarning,
   type FileSystem,
   Listeners,
   makeDurableDirectory,
@@ -21,7 +22,7 @@ import { NODES, RemoteNodes } from "./remote-nodes.ts";
 import { RequestHandler } from "./request-handler.ts";
 import { DEFAULT_SIZES, type Sizes, StoredReplica } from "./stored-replica.ts";
 
-/** Options for `startLeaderlessNode`. */
+/** Options for a node on the caller's transport. */
 export interface LeaderlessNodeOptions {
   /** Data directory. Each node needs its own; it is created if missing and locked while in use. */
   readonly directory: string;
@@ -56,7 +57,11 @@ export interface LeaderlessNodeOptions {
    * @default 1_000
    */
   readonly syncEveryMs?: number;
-  /** Called once if a disk write fails. The node then stops serving requests and stops syncing. */
+  /**
+   * Called once if a disk write fails. The node then stops serving requests and stops syncing.
+   *
+   * @default emits a process warning with the code `QUORATE_NODE_FAILED`
+   */
   readonly onFailure?: (error: Error) => void;
 }
 
@@ -88,7 +93,7 @@ const SYNC_TIMEOUT_MS = 5_000;
 const DRAIN_TIMEOUT_MS = 5_000;
 
 const LIMIT = is.number({ min: 0, max: Infinity });
-const OPTION_RULES: OptionRules<LeaderlessNodeOptions> = {
+export const OPTION_RULES: OptionRules<LeaderlessNodeOptions> = {
   directory: required(critical(is.nonEmptyString, ["dir", "path", "folder"])),
   nodes: required(critical(NODES, ["peers"])),
   name: critical(is.string, ["store"]),
@@ -97,7 +102,7 @@ const OPTION_RULES: OptionRules<LeaderlessNodeOptions> = {
   syncEveryMs: LIMIT,
   onFailure: is.function,
 };
-const DEPENDENCY_RULES: OptionRules<LeaderlessNodeDependencies> = {
+export const DEPENDENCY_RULES: OptionRules<LeaderlessNodeDependencies> = {
   transport: required(is.transport("request")),
   clock: is.clock("setTimer"),
   random: is.random(),
@@ -105,14 +110,15 @@ const DEPENDENCY_RULES: OptionRules<LeaderlessNodeDependencies> = {
   sizes: is.object(),
 };
 
-/**
- * Starts a node. Resolves when it has loaded its log and serves requests.
- *
- * @throws {LeaderlessError} `invalid-option`, or `invalid-data` if a log record cannot be parsed.
- * @throws {FileSystemError} `in-use` if another node uses the directory.
- * @throws {WalError} `damaged` if the log is corrupt.
- */
-export async function startLeaderlessNode(
+/** A node with the state that its probes report. */
+export interface RunningReplica {
+  readonly node: LeaderlessNode;
+  readonly stored: StoredReplica;
+  /** Why the node no longer serves requests, if it does not. */
+  readonly stopReason: () => string | undefined;
+}
+
+export async function startOnTransport(
   options: LeaderlessNodeOptions,
   dependencies: LeaderlessNodeDependencies,
 ): Promise<LeaderlessNode> {
@@ -123,38 +129,55 @@ export async function startLeaderlessNode(
     dependencies,
     DEPENDENCY_RULES,
   );
+  const cleanup = new CleanupStack();
+  try {
+    return (await startReplica(checked, injected, cleanup)).node;
+  } catch (error) {
+    await cleanup.run();
+    throw error;
+  }
+}
+
+/** Takes validated arguments. The node's `stop` runs `cleanup`, as the caller must on a failure. */
+export async function startReplica(
+  options: LeaderlessNodeOptions,
+  dependencies: LeaderlessNodeDependencies,
+  cleanup: CleanupStack,
+): Promise<RunningReplica> {
+  const stopped = `the leaderless node ${dependencies.transport.nodeId} has stopped`;
+  let stopReason: string | undefined;
   const settings = {
     name: "store",
     maxBytes: 2 ** 30,
     maxValues: 2_000_000,
     syncEveryMs: 1_000,
-    onFailure: () => {},
-    ...checked,
+    ...options,
+    onFailure(error: Error) {
+      stopReason = `${stopped}, because it cannot write to ${options.directory}: ${error.message}; free space or replace the disk, then restart it`;
+      if (!options.onFailure) emitWarning("QUORATE_NODE_FAILED", stopReason);
+      return options.onFailure?.(error);
+    },
   };
   const environment = {
     clock: systemClock,
     random: systemRandom,
     fileSystem: systemFileSystem,
     sizes: DEFAULT_SIZES,
-    ...injected,
+    ...dependencies,
   };
-  const cleanup = new CleanupStack();
-  try {
-    const stored = await start(settings, environment, cleanup);
-    return {
-      get size() {
-        return stored.replica.size;
-      },
-      get isRecovering() {
-        return stored.isRecovering;
-      },
-      stop: () => cleanup.run(),
-      [Symbol.asyncDispose]: () => cleanup.run(),
-    };
-  } catch (error) {
-    await cleanup.run();
-    throw error;
-  }
+  const stored = await start(settings, environment, cleanup);
+  cleanup.add(() => (stopReason ??= stopped));
+  const node: LeaderlessNode = {
+    get size() {
+      return stored.replica.size;
+    },
+    get isRecovering() {
+      return stored.isRecovering;
+    },
+    stop: () => cleanup.run(),
+    [Symbol.asyncDispose]: () => cleanup.run(),
+  };
+  return { node, stored, stopReason: () => stopReason };
 }
 
 /** Starts the parts of a node and adds their shutdown to `cleanup`. */

@@ -51,6 +51,8 @@ export interface CopyRequest extends Accepts {
   readonly after: string;
   /** Version 2: continues after `after` even if that is the empty key. */
   readonly resume?: boolean;
+  /** Asks for empty values, to list keys. A node that ignores it sends the same keys. */
+  readonly keysOnly?: boolean | undefined;
 }
 
 export type Request =
@@ -132,6 +134,7 @@ export function parseRequest(message: unknown): Request {
         kind,
         after: parseKey(fields["after"]),
         resume: fields["resume"] === true,
+        keysOnly: fields["keysOnly"] === true,
         ...accepts,
       };
     case "value":

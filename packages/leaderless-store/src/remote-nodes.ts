@@ -88,11 +88,12 @@ export class RemoteNodes {
   }
 
   /** Requests the page of keys that follows `after`, or the first page. */
-  async copy(node: string, after: string | undefined): Promise<CopyResponse> {
+  async copy(node: string, after: string | undefined, keysOnly?: true): Promise<CopyResponse> {
     const request: Request = {
       kind: "copy",
       after: after ?? "",
       resume: after !== undefined,
+      keysOnly,
       deflate: true,
       maxBytes: this.maxMessageBytes,
     };

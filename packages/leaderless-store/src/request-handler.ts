@@ -21,6 +21,7 @@ import type { StoredReplica } from "./stored-replica.ts";
 
 /** A key with this many siblings accepts only writes that replace some of them. */
 const MAX_SIBLINGS = 1_000;
+const EMPTY = new Uint8Array(0);
 
 interface Limits {
   readonly maxBytes: number;
@@ -71,7 +72,7 @@ export class RequestHandler {
       case "missing":
         return this.#missing(from, request.seen, request);
       case "copy":
-        return this.#copy(from, request);
+        return request.keysOnly ? this.#keys(request) : this.#copy(from, request);
       case "value":
         return { value: find(stored.replica.get(request.key), request.dot)?.value };
       case "status":
@@ -173,6 +174,14 @@ export class RequestHandler {
     return response;
   }
 
+  #keys(request: CopyRequest): object {
+    const { replica } = this.#stored;
+    const keys = withEmptyValues(replica.scan(request.resume ? request.after : undefined));
+    const { changes, isLast } = fillPage(keys, this.#pageLimit(request));
+    const { actor: incarnation, clock } = replica;
+    return { changes: packChanges(changes, false), isLast, incarnation, clock };
+  }
+
   /**
    * A peer on an earlier version cannot detect that this node restarted mid-copy, so check here.
    */
@@ -212,5 +221,12 @@ export class RequestHandler {
 
   #messageLimit({ maxBytes = Infinity }: Accepts): number {
     return Math.min(maxBytes, this.#remote.maxMessageBytes);
+  }
+}
+
+function* withEmptyValues(changes: Iterable<Change>): Generator<Change> {
+  for (const { key, dots, versions } of changes) {
+    const siblings = versions.siblings.map(({ dot }) => ({ dot, value: EMPTY }));
+    yield { key, dots, versions: { siblings, context: versions.context } };
   }
 }

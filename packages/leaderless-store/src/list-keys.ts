@@ -1,0 +1,53 @@
+import { precedes } from "./core/key-table.ts";
+import { merge, type Versions } from "./core/versions.ts";
+import { LeaderlessError } from "./leaderless-error.ts";
+import type { CopyResponse } from "./protocol.ts";
+import type { RemoteNodes } from "./remote-nodes.ts";
+
+/** One node's page of keys. */
+export interface KeyPage extends CopyResponse {
+  readonly recovering: boolean;
+}
+
+/**
+ * Reads the keys that follow `after`, as many as `PAGE_BYTES` allows. A node of an earlier version
+ * adds the values.
+ */
+export async function readKeyPage(
+  remote: RemoteNodes,
+  node: string,
+  after: string | undefined,
+): Promise<KeyPage> {
+  // A page does not say whether its node is recovering, and a run never returns to that state.
+  const { incarnation, recovering } = await remote.status(node);
+  const page = await remote.copy(node, after, true);
+  if (page.incarnation === incarnation) return { ...page, recovering };
+  throw new LeaderlessError("interrupted", `node ${node} restarted while it listed its keys`);
+}
+
+/**
+ * Merges pages that start at the same key, as far as all of them reach.
+ *
+ * @returns The keys that have a value, and the key to continue after, unless these are the last.
+ */
+export function mergeKeyPages(pages: readonly CopyResponse[]): {
+  readonly keys: readonly string[];
+  readonly end: string | undefined;
+} {
+  let end: string | undefined;
+  for (const { changes, isLast } of pages) {
+    const last = isLast ? undefined : changes.at(-1)?.key;
+    if (last !== undefined && (end === undefined || precedes(last, end))) end = last;
+  }
+  const states = pages.map(({ changes, clock }) => {
+    const byKey = new Map(changes.map(({ key, versions }) => [key, versions]));
+    // For a key that a page skips, the node's clock shows what was deleted.
+    return (key: string): Versions => byKey.get(key) ?? { siblings: [], context: clock };
+  });
+  const listed = new Set(pages.flatMap(({ changes }) => changes.map(({ key }) => key)));
+  const keys = [...listed].filter((key) => {
+    if (end !== undefined && precedes(end, key)) return false;
+    return states.map((stateOf) => stateOf(key)).reduce(merge).siblings.length > 0;
+  });
+  return { keys, end };
+}
