@@ -4,13 +4,14 @@ import { freePort, startServer } from "@quorate/servers";
 import { createClientId, createTcpTransport } from "@quorate/transport/tcp";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { createFileSystem } from "../src/index.ts";
-import { bytesOf, until } from "./fixtures.ts";
+import { bytesOf } from "./fixtures.ts";
 import { installExample } from "./machines.ts";
 
 const FILES = 300;
 const CONCURRENCY = 20;
+const POLLING = { timeout: 120_000, interval: 250 };
 const contentOf = (number) => bytesOf(8_192 + number);
 
 async function startMachine(name, list) {
@@ -55,12 +56,12 @@ it.each([
   const machines = await Promise.all(addresses.map((_address, at) => startMachine(`n${at}`, list)));
   const fs = await connect(addresses);
   const untilSafe = () =>
-    until(async () => {
+    vi.waitFor(async () => {
       for (const { isCaughtUp } of machines) expect(await isCaughtUp()).toBe(true);
       const { missing, underReplicated, nodes } = await fs.health();
       expect(missing + underReplicated).toBe(0);
       expect(nodes.filter(({ isDead, isUnchecked }) => isDead || isUnchecked)).toEqual([]);
-    });
+    }, POLLING);
   await fs.makeDirectory("/photos");
   await forEachFile((number) => fs.writeFile(`/photos/${number}`, contentOf(number)));
   await untilSafe();

@@ -63,6 +63,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a listing includes a key that only a stale node holds",
+      firstSeed: 68,
       file: `${SOURCE}/list-keys.ts`,
       original: "{ siblings: [], context: clock }",
       planted: "{ siblings: [], context: {} }",
