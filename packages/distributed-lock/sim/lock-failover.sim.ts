@@ -53,6 +53,7 @@ class FailoverRun implements SwarmRun<object> {
       state: this.#lossy.rollBack(0),
       done: new Set(),
       observe: this.#oracle,
+      fail: (error) => context.world.fail(error),
       worldMs,
       isReadOnly: (call) => this.#received(call),
     };

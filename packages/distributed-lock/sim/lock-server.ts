@@ -3,6 +3,7 @@ import type { NodeEnvironment } from "@quorate/simulation";
 import type { Transport } from "@quorate/transport";
 import type { StoreState } from "../src/core/store-state.ts";
 import type { Blockers, JoinRequest, ContenderKey } from "../src/index.ts";
+import { checkStoreInvariants } from "./store-invariants.ts";
 import type { StoreObserver } from "./store-observer.ts";
 import { type Call, decode, encode, PROTOCOL, READ_ONLY } from "./wire.ts";
 
@@ -16,6 +17,8 @@ export interface Durable {
   /** The calls that have been executed, so that a duplicated message is ignored. */
   readonly done: Set<string>;
   readonly observe: StoreObserver;
+  /** Fails the run. */
+  readonly fail: (error: unknown) => void;
   /** The simulator's clock, which has no skew. */
   readonly worldMs: () => number;
   /** Whether to reply `READ_ONLY` to this call instead of executing it. */
@@ -111,7 +114,12 @@ export class LockServer {
   }
 
   #changed(): void {
-    const { state, observe } = this.#durable;
+    const { state, observe, fail } = this.#durable;
+    try {
+      checkStoreInvariants(state);
+    } catch (error) {
+      fail(error);
+    }
     for (const change of state.takeChanges()) {
       const key = change.kind === "joined" ? change.queue : `${change.queue}\0${change.ref}`;
       const waiting = this.#waiting.get(key);

@@ -152,6 +152,12 @@ const mutants: MutantsOfTarget = {
       planted:
         "if (token < largestSeen - 1n) return ref !== undefined && this.#alongsideNewest.has(ref);",
     },
+    {
+      bug: "invariant: a session retains a contender that has left its queue",
+      file: `${SRC}/core/store-state.ts`,
+      original: "session.contenders.delete(key);",
+      planted: "",
+    },
   ],
 };
 

@@ -26,7 +26,8 @@ export class ModelledBacking implements LockBacking {
   async boot(environment: NodeEnvironment, observe: StoreObserver): Promise<object> {
     this.#context.cover("failovers");
     const worldMs = (): number => this.#context.world.clock.now();
-    const durable = { state: this.#state, done: this.#done, observe, worldMs };
+    const fail = (error: unknown): void => this.#context.world.fail(error);
+    const durable = { state: this.#state, done: this.#done, observe, fail, worldMs };
     return new LockServer(environment, durable);
   }
 

@@ -258,6 +258,12 @@ const mutants: MutantsOfTarget = {
       original: "for await (const _ of this.read());",
       planted: "",
     },
+    {
+      bug: "invariant: a write does not count toward the quota",
+      file: `${STORE}/store.ts`,
+      original: "this.#written.push(entry);",
+      planted: "this.#written.push(entry); this.#bytes -= sizeOf(entry);",
+    },
   ],
 };
 

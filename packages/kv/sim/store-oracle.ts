@@ -2,6 +2,7 @@ import type { Committed } from "@quorate/replication";
 import { ALL_KEYS, KvStateMachine, WatchHub, type WatchStream } from "../src/index.ts";
 import type { StoreCoverage } from "./kv-coverage.ts";
 import type { LeaseOracle } from "./lease-oracle.ts";
+import { checkStoreInvariants } from "./store-invariants.ts";
 import type { WatchOracle } from "./watch-oracle.ts";
 
 /** Small, so that snapshots have compacted histories and returning nodes miss revisions. */
@@ -11,6 +12,11 @@ const KEPT_REVISIONS = 20;
 export class StoreOracle {
   readonly #hashes = new Map<number, { readonly hash: string; readonly node: string }>();
   readonly #events = new Map<number, string>();
+
+  /** Whether any node has applied this entry. */
+  knows(index: number): boolean {
+    return this.#hashes.has(index);
+  }
 
   /** Records a node's state hash after an entry. @throws If another node had a different hash. */
   show(node: string, index: number, hash: string): void {
@@ -72,6 +78,8 @@ export class WatchedStore extends KvStateMachine {
   override apply(entries: readonly Committed[]): Uint8Array[] {
     return entries.flatMap((entry) => {
       const results = super.apply([entry]);
+      // The other nodes reach the same state, which the oracle checks.
+      if (!this.#oracle.knows(entry.index)) checkStoreInvariants(this);
       this.#oracle.show(this.#node, entry.index, this.hash());
       // Only sometimes, so that a batch has several revisions, and some come from history.
       if (entry.index % 7 === 0) this.#takeEvents();
@@ -82,6 +90,7 @@ export class WatchedStore extends KvStateMachine {
   override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     await this.#delayRestore();
     await super.restore(chunks);
+    checkStoreInvariants(this);
   }
 
   #checkKeysDeleted(lease: number): void {

@@ -188,6 +188,12 @@ const mutants: MutantsOfTarget = {
       original: "        this.#ledger.idleIfNotRunning({ kind, task: number });\n",
       planted: "",
     },
+    {
+      bug: "invariant: a backup attempt takes no slot",
+      file: `${SRC}/tracker/task-ledger.ts`,
+      original: "worker.busy++;",
+      planted: "if (task.running.length === 0) worker.busy++;",
+    },
   ],
 };
 

@@ -13,6 +13,7 @@ import type { JobQueue } from "./job-queue.ts";
 import type { MapReduceCoverage } from "./mapreduce-coverage.ts";
 import type { SharedOutput } from "./shared-output.ts";
 import { planOf, wordsIn } from "./simulated-job.ts";
+import { checkTrackerInvariants } from "./tracker-invariants.ts";
 
 const POLL_INTERVAL_MS = 100;
 
@@ -88,7 +89,7 @@ export class MasterHost {
 
   async #start(number: number): Promise<void> {
     const { transport, clock } = this.#environment;
-    const { output, journal, cover } = this.#dependencies;
+    const { output, cover } = this.#dependencies;
     const outputs = (step: number, steps: number): JobOutput =>
       output.of(number, step, steps, clock);
     this.#job = number;
@@ -102,7 +103,7 @@ export class MasterHost {
           withoutWorkersMs: 8_000,
           tracker: { stalledMs: 8_000, speculation: { minMs: 300 } },
         },
-        { transport, clock, journal: journal(number), output: outputs },
+        { transport, clock, journal: this.#checkedJournal(number), output: outputs },
       );
     } catch (error) {
       return this.#failed(number, error);
@@ -117,6 +118,23 @@ export class MasterHost {
         this.#failed(number, error);
       },
     );
+  }
+
+  /** A master appends each input right after its tracker has applied it. */
+  #checkedJournal(number: number): JobJournal {
+    const journal = this.#dependencies.journal(number);
+    return {
+      open: () => journal.open(),
+      append: (record) => {
+        try {
+          if (this.#master) checkTrackerInvariants(this.#master.state);
+        } catch (error) {
+          this.#dependencies.output.violation((error as Error).message);
+        }
+        return journal.append(record);
+      },
+      close: () => journal.close(),
+    };
   }
 
   async #plan(number: number, step: number): Promise<JobPlan> {

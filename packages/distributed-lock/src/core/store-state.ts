@@ -46,6 +46,11 @@ export class StoreState {
     return this.#queues.size > 0;
   }
 
+  /** The open sessions by ID, for the simulator's invariants. */
+  get sessions(): ReadonlyMap<string, Readonly<Session>> {
+    return this.#sessions;
+  }
+
   openSession(ttlMs: number, nowMs: number): StoreSession {
     const id = `s${(++this.#sessionsOpened).toString(36)}`;
     const deadlineMs = nowMs + ttlMs;
