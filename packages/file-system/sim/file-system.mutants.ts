@@ -19,7 +19,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an encrypted replica with corrupt key slots is never repaired",
-      firstSeed: 16,
+      firstSeed: 26,
       file: "packages/file-system/src/node/block-files.ts",
       original: '"not-found", "damaged"',
       planted: '"not-found"',
@@ -90,7 +90,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair does not compare the block record",
-      firstSeed: 27,
+      firstSeed: 30,
       file: "packages/file-system/src/node/repairer.ts",
       original: "store.commit(compares, ",
       planted: "store.commit([], ",
