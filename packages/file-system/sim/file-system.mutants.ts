@@ -19,7 +19,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an encrypted replica with corrupt key slots is never repaired",
-      firstSeed: 16,
+      firstSeed: 26,
       file: "packages/file-system/src/node/block-files.ts",
       original: '"not-found", "damaged"',
       planted: '"not-found"',
@@ -90,10 +90,28 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair does not compare the block record",
-      firstSeed: 27,
+      firstSeed: 30,
       file: "packages/file-system/src/node/repairer.ts",
       original: "store.commit(compares, ",
       planted: "store.commit([], ",
+    },
+    {
+      bug: "health counts the recorded replicas of a replaced disk",
+      file: "packages/file-system/src/node/block-files.ts",
+      original: "return isIndexed && !this.#vanished",
+      planted: "return !this.#vanished",
+    },
+    {
+      bug: "health trusts the records",
+      file: "packages/file-system/src/health.ts",
+      original: "holdersOf(present, nodes)",
+      planted: "holdersOf(recorded, nodes)",
+    },
+    {
+      bug: "health counts a replica that was deleted under a running node",
+      file: "packages/file-system/src/node/storage-node.ts",
+      original: "if (request.relist) await files.relist();",
+      planted: "",
     },
     {
       bug: "drain unregisters a node that still has replicas",
