@@ -964,6 +964,9 @@ importers:
       commander:
         specifier: ^14.0.3
         version: 14.0.3
+      snappyjs:
+        specifier: ^0.7.0
+        version: 0.7.0
     devDependencies:
       '@quorate/bench':
         specifier: workspace:^
@@ -983,6 +986,9 @@ importers:
       '@types/node-zookeeper-client':
         specifier: ^1.1.0
         version: 1.1.0
+      '@types/snappyjs':
+        specifier: ^0.7.1
+        version: 0.7.1
       node-zookeeper-client:
         specifier: ^1.1.3
         version: 1.1.3

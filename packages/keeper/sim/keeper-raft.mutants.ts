@@ -31,17 +31,23 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
+      bug: "a deleted znode still counts towards the tree's size",
+      file: `${SRC}/core/tree.ts`,
+      original: "sizeOf(path, node) - sizeOf(path, previous)",
+      planted: "node ? sizeOf(path, node) - sizeOf(path, previous) : 0",
+    },
+    {
       bug: "a read overtakes an earlier write",
       file: `${SRC}/server/connection.ts`,
-      original: 'if (read) this.#push({ kind: "read", xid, bytes, read, identities });',
-      planted: 'if (read) this.#serve({ kind: "read", xid, bytes, read, identities });',
+      original: 'if (read) this.#push({ kind: "read", xid, bytes, readAtMs, read, identities });',
+      planted: 'if (read) this.#serve({ kind: "read", xid, bytes, readAtMs, read, identities });',
     },
     {
       bug: "an event follows the response that reveals its change",
       file: `${SRC}/server/keeper-server.ts`,
-      original: "events.forEach((event) => this.watches.fire(event))",
+      original: "events.forEach((event) => this.watches.fire(event, zxid))",
       planted:
-        "void env.clock.setTimer(50, () => events.forEach((event) => this.watches.fire(event)))",
+        "void env.clock.setTimer(50, () => events.forEach((event) => this.watches.fire(event, zxid)))",
     },
     {
       bug: "a change during a reconnection fires no watch",

@@ -14,6 +14,7 @@ import { addressOf, withAddresses } from "@quorate/test-kit/address-transport";
 import assert from "node:assert/strict";
 import { KeeperMachine } from "../src/core/keeper-machine.ts";
 import { KeeperServer } from "../src/server/keeper-server.ts";
+import { checkInvariants } from "./invariants.ts";
 import { type Link, type LinkListener, SimulatedClient, TIMEOUT_MS } from "./simulated-client.ts";
 
 interface Pod {
@@ -76,9 +77,7 @@ class KeeperRun implements SwarmRun<Pod> {
   check(): void {
     for (const { name, instance } of this.#context.running()) {
       if (instance?.member?.health().isCaughtUp) this.#admitted.add(name);
-      const state = instance?.server?.state;
-      for (const [path, { owner }] of state?.tree.nodes ?? [])
-        assert(owner === 0 || state?.sessions.has(owner), `${path} has outlived its session`);
+      if (instance?.server) checkInvariants(instance.server.state);
     }
   }
 
@@ -123,7 +122,9 @@ class KeeperRun implements SwarmRun<Pod> {
       minSessionTimeoutMs: TIMEOUT_MS,
       maxSessionTimeoutMs: TIMEOUT_MS,
       containerIntervalMs: 1_000,
+      maxRequestBytes: 1_024 * 1_024,
       onClientError: () => {},
+      onSessionExpired: () => {},
     };
     const secret = (length: number): Buffer =>
       Buffer.from(Array.from({ length }, () => 256 * random.next()));
@@ -151,7 +152,7 @@ class KeeperRun implements SwarmRun<Pod> {
     pod.server = server!;
   }
 
-  /** Checks each session's end when the first node applies it. */
+  /** Checks the state after each entry, and each session's end when the first node applies it. */
   #checkedMachine(): KeeperMachine {
     const { world } = this.#context;
     const machine = new KeeperMachine();
@@ -159,7 +160,14 @@ class KeeperRun implements SwarmRun<Pod> {
     machine.apply = (entries) =>
       entries.flatMap((entry) => {
         const before = [...machine.state.sessions.keys()];
+        const { zxid } = machine.state;
         const results = apply([entry]);
+        try {
+          checkInvariants(machine.state);
+          assert(machine.state.zxid >= zxid, "the state's zxid went backwards");
+        } catch (error) {
+          world.fail(error);
+        }
         for (const id of before) {
           if (machine.state.sessions.has(id) || this.#ended.has(id)) continue;
           this.#ended.add(id);

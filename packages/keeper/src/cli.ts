@@ -6,41 +6,48 @@
  */
 import { paxosConsensus } from "@quorate/paxos/log";
 import { raftConsensus } from "@quorate/raft";
-import { serveProbes } from "@quorate/replication/member";
-import { CleanupStack } from "@quorate/runtime";
+import {
+  addMemberFlags,
+  type MemberFlags,
+  memberOptionsOf,
+  serveProbes,
+} from "@quorate/replication/member";
+import { CleanupStack, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { formatAddress, isLoopback, parseAddress, type TlsOptions } from "@quorate/transport/tcp";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Keeper, startKeeper } from "./start-keeper.ts";
+import { requestBackup, serveBackups } from "./backup-endpoint.ts";
+import { backUp } from "./backups.ts";
+import type { KeeperClient, SessionExpiry } from "./server/clients.ts";
+import { type Keeper, type LaunchedKeeper, launchKeeper } from "./start-keeper.ts";
 
-interface ServeFlags {
+interface ServeFlags extends MemberFlags<string> {
   readonly data: string;
   readonly port: number;
   readonly host: string;
-  readonly listen?: string;
   readonly advertise?: string;
-  readonly peers?: string[];
-  readonly join?: string[];
-  readonly learner?: true;
   readonly clusterName?: string;
   readonly consensus: "raft" | "paxos";
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
   readonly clientTls?: "server" | "mutual";
+  readonly clientCa?: string;
   readonly insecure?: true;
   readonly minSessionTimeoutMs?: number;
   readonly maxSessionTimeoutMs?: number;
-  readonly probes?: string;
+  readonly maxRequestBytes?: number;
   readonly backups?: string;
   readonly restore?: string;
   readonly remove?: string;
 }
 
 const EXIT_FAILED = 2;
+const DEFAULT_DATA = "keeper-data";
+const MAX_LOGGED_PATHS = 5;
 const POLL_MS = 100;
 const PROBLEM_CHECK_MS = 2_000;
 
@@ -49,18 +56,19 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
   const program = new Command("quorate-keeper")
     .description("A coordination service for ZooKeeper's clients.")
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_FAILED));
-  const list = (text: string): string[] => text.split(",").map((each) => each.trim());
-  program
+  const serveCommand = program
     .command("serve")
     .description("Run a node until Ctrl-C.")
-    .option("--data <directory>", "data directory", "keeper-data")
+    .option("--data <directory>", "data directory", DEFAULT_DATA)
     .option("--port <port>", "port for ZooKeeper's clients", parseInteger, 2_181)
-    .option("--host <host>", "address to listen on for clients", "127.0.0.1")
-    .option("--listen <host:port>", "address for the other nodes of an ensemble")
-    .option("--advertise <host:port>", "address at which they reach --listen")
-    .option("--peers <list>", "addresses of all nodes, the same on each", list)
-    .option("--join <list>", "addresses of members of an existing ensemble", list)
-    .option("--learner", "join as a non-voting replica")
+    .option("--host <host>", "address to listen on for clients", "127.0.0.1");
+  addMemberFlags(serveCommand, (text) => text, parseInteger);
+  serveCommand
+    .addOption(
+      new Option("--advertise <host:port>", "the same as --advertise-node").conflicts(
+        "advertiseNode",
+      ),
+    )
     .option("--cluster-name <name>", "nodes connect only if this matches")
     .addOption(
       new Option("--consensus <name>", "algorithm").choices(["raft", "paxos"]).default("raft"),
@@ -71,6 +79,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
     .addOption(
       new Option("--client-tls <mode>", "use TLS for clients too").choices(["server", "mutual"]),
     )
+    .option("--client-ca <file>", "TLS: the certificate authority of the clients (default: --ca)")
     .option("--insecure", "allow addresses other than loopback without TLS")
     .option(
       "--min-session-timeout-ms <ms>",
@@ -82,9 +91,9 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
       "longest session timeout (default: 60000)",
       parseInteger,
     )
-    .option("--probes <host:port>", "serve /alive, /caught-up and /metrics over HTTP")
+    .option("--max-request-bytes <bytes>", "largest request (default: 1048575)", parseInteger)
     .option("--backups <directory>", "write a backup there on each SIGUSR2")
-    .option("--restore <file>", "load a backup into an ensemble without znodes")
+    .option("--restore <path>", "load a backup or ZooKeeper's data into a new ensemble, once")
     .option("--remove <host:port>", "remove this member from the ensemble")
     .action(async (flags: ServeFlags) => {
       const cleanup = new CleanupStack();
@@ -93,6 +102,15 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
       } finally {
         await cleanup.run();
       }
+    });
+  program
+    .command("backup <file>")
+    .description("Back up the ensemble, through a node that runs on this machine.")
+    .option("--data <directory>", "that node's data directory", DEFAULT_DATA)
+    .action(async (file: string, { data }: { readonly data: string }) => {
+      const env = { fileSystem: systemFileSystem, random: systemRandom };
+      await backUp(() => requestBackup(data), file, env);
+      console.log(`backed up to ${file}`);
     });
   try {
     await program.parseAsync(argv);
@@ -104,64 +122,95 @@ export async function runCommandLine(argv: readonly string[]): Promise<void> {
 
 /** Runs a node until a signal arrives, its disk fails or it is removed. */
 async function serve(flags: ServeFlags, cleanup: CleanupStack): Promise<void> {
-  const keeper = await start(flags);
+  const { keeper, ready, takeBackup } = await start(flags);
   cleanup.add(() => keeper.stop());
-  const ended = new Promise((resolve, reject) => {
+  const ended = new Promise<"ended">((resolve, reject) => {
     keeper.onError(reject);
-    process.once("SIGINT", resolve).once("SIGTERM", resolve);
+    for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => resolve("ended"));
   });
-  const { probes, backups } = flags;
+  const { data, probes, backups, restore, remove } = flags;
+  const prepared = Promise.race([ended, prepare(keeper, ready, restore, remove)]);
+  prepared.catch(() => {}); // Awaited below.
   if (probes) cleanup.add(await serveProbes(keeper, parseAddress(probes)));
-  process.on("SIGUSR2", () => void backUp(keeper, backups));
+  process.on("SIGUSR2", () => void backUpTo(keeper, backups));
+  try {
+    cleanup.add(await serveBackups(data, takeBackup));
+  } catch (error) {
+    console.error(`\`quorate-keeper backup\` cannot reach this node: ${messageOf(error)}`);
+  }
   cleanup.add(reportProblems(keeper));
-  const { restore, remove } = flags;
-  if (restore || remove) await Promise.race([ended, prepare(keeper, restore, remove)]);
-  console.log(
-    `ZooKeeper's clients connect to ${keeper.clientAddress}; data is stored in ${flags.data}`,
-  );
+  if ((await prepared) === "ended") return;
+  console.log(`ZooKeeper's clients connect to ${keeper.clientAddress}; data is stored in ${data}`);
   await ended;
 }
 
-/** Carries out `--restore` and `--remove`, once the other nodes are running. */
+/** Waits for `--restore`, and carries out `--remove`. Both flags may still be set at later starts. */
 async function prepare(
   keeper: Keeper,
-  backup: string | undefined,
+  ready: Promise<boolean>,
+  source: string | undefined,
   member: string | undefined,
 ): Promise<void> {
-  const removed = member && formatAddress(parseAddress(member));
+  if (await ready) console.log(`restored ${source}`);
+  else if (source) console.log(`${source} is not read, because the ensemble has been restored`);
+  if (!member) return;
+  const removed = formatAddress(parseAddress(member));
   while (!keeper.health().isCaughtUp) await sleep(POLL_MS, undefined, { ref: false });
-  if (backup) await keeper.restore(backup);
-  // The flag may still be set at later starts.
   const { voters, learners } = keeper.members();
-  if (removed && [...voters, ...learners].includes(removed)) await keeper.remove(removed);
+  if ([...voters, ...learners].includes(removed)) await keeper.remove(removed);
 }
 
-function start(flags: ServeFlags): Promise<Keeper> {
-  const { port, host, listen, advertise, peers, clusterName, insecure } = flags;
-  const { ca, cert, key } = readCertificates(flags);
+function start(flags: ServeFlags): Promise<LaunchedKeeper> {
+  const { port, host, listen, clusterName, insecure } = flags;
+  const { ca, cert, key, clientCa = ca } = readCertificates(flags);
   const tls: TlsOptions | undefined = listen && ca && cert && key ? { ca, cert, key } : undefined;
   if (listen && !isLoopback(parseAddress(listen).host) && !tls && !insecure)
     throw new Error(`listening on ${listen} requires --ca, --cert and --key, or --insecure`);
   if (!isLoopback(host) && !flags.clientTls && !insecure)
     throw new Error(`serving clients on ${host} requires --client-tls or --insecure`);
-  return startKeeper({
+  if (tls && flags.clientTls === "mutual" && !flags.clientCa)
+    console.error(
+      "every client's certificate is also valid on --listen; set --client-ca to another authority than --ca",
+    );
+  return launchKeeper({
+    ...memberOptionsOf(flags),
+    advertise: flags.advertiseNode ?? flags.advertise,
     directory: flags.data,
     port,
     host,
-    listen,
-    advertise,
-    peers,
-    join: flags.join,
-    voting: flags.learner && false,
     clusterName,
     consensus: flags.consensus === "paxos" ? paxosConsensus : raftConsensus,
     tls,
-    clientTls: flags.clientTls && { ca, cert, key, requestCert: flags.clientTls === "mutual" },
+    clientTls: flags.clientTls && {
+      ca: clientCa,
+      cert,
+      key,
+      requestCert: flags.clientTls === "mutual",
+    },
     insecure,
     minSessionTimeoutMs: flags.minSessionTimeoutMs,
     maxSessionTimeoutMs: flags.maxSessionTimeoutMs,
-    onClientError: ({ message }) => console.error(`closed a client's connection: ${message}`),
+    maxRequestBytes: flags.maxRequestBytes,
+    // An empty value comes from an unset variable in a service definition.
+    restore: flags.restore || undefined,
+    onClientError: ({ message }, client) =>
+      console.error(`closed a client's connection: ${message}${describeClient(client)}`),
+    onSessionExpired: (expiry) => console.error(describeExpiry(expiry)),
   });
+}
+
+function describeClient({ session, address }: Partial<KeeperClient> = {}): string {
+  const known = [session && `session ${session}`, address && `client ${address}`].filter(Boolean);
+  return known.length > 0 ? ` (${known.join(", ")})` : "";
+}
+
+function describeExpiry(expiry: SessionExpiry): string {
+  const { timeoutMs, ephemerals } = expiry;
+  const more = ephemerals.length - MAX_LOGGED_PATHS;
+  const paths =
+    ephemerals.slice(0, MAX_LOGGED_PATHS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const deleted = paths && `; deleted ${paths}`;
+  return `a session expired after ${timeoutMs} ms of silence${describeClient(expiry)}${deleted}`;
 }
 
 function readCertificates({
@@ -170,19 +219,23 @@ function readCertificates({
   key,
   listen,
   clientTls,
+  clientCa,
 }: ServeFlags): Record<string, Buffer | undefined> {
+  if (clientCa && clientTls !== "mutual") throw new Error("--client-ca needs --client-tls mutual");
   if (!ca && !cert && !key && !clientTls) return {};
   if (!listen && !clientTls) throw new Error("certificates need --listen or --client-tls");
   if (!cert || !key) throw new Error("TLS needs --cert and --key");
-  if (!ca && (listen || clientTls === "mutual")) throw new Error("mutual TLS needs --ca");
+  if (!ca && (listen || (clientTls === "mutual" && !clientCa)))
+    throw new Error("mutual TLS needs --ca");
   return {
     ca: ca ? readFileSync(ca) : undefined,
+    clientCa: clientCa ? readFileSync(clientCa) : undefined,
     cert: readFileSync(cert),
     key: readFileSync(key),
   };
 }
 
-async function backUp(keeper: Keeper, directory: string | undefined): Promise<void> {
+async function backUpTo(keeper: Keeper, directory: string | undefined): Promise<void> {
   if (!directory) return console.error("no backup was made, because --backups is not set");
   const path = join(directory, `keeper-${new Date().toISOString().replaceAll(":", "-")}.backup`);
   try {

@@ -9,6 +9,7 @@
  * @packageDocumentation
  */
 export { KeeperError, type KeeperErrorCode } from "./keeper-error.ts";
+export type { KeeperClient, SessionExpiry } from "./server/clients.ts";
 export {
   type Keeper,
   type KeeperMetrics,

@@ -4,9 +4,11 @@ import { Validator } from "@quorate/runtime/options";
 /**
  * The codes of {@link KeeperError}:
  * - `invalid-option`: an argument is invalid.
- * - `corrupt`: a backup, a snapshot or a client's request is malformed.
+ * - `corrupt`: a backup, a snapshot or a client's request is malformed, or ZooKeeper's data is
+ *   incomplete or has ACLs that a keeper cannot enforce.
  * - `not-empty`: the target of a restore already has znodes, or another restore has started.
- * - `too-many`: a client has exceeded a limit. Passed to `onClientError`.
+ * - `too-many`: a client has exceeded a limit. Passed to `onClientError`. Also a znode that is too
+ *   large to restore.
  * - `unavailable`: a majority of the nodes did not respond in time, or a restore has not finished.
  */
 export type KeeperErrorCode =

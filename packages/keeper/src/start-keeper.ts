@@ -14,9 +14,10 @@ import { critical, is, type OptionRules, secret } from "@quorate/runtime/options
 import { formatAddress, isLoopback, type NetworkAddress } from "@quorate/transport/tcp";
 import { randomBytes } from "node:crypto";
 import type { TlsOptions } from "node:tls";
-import { backUp, restore } from "./backups.ts";
+import { backUp, restore, restoreOnce, takeBackup } from "./backups.ts";
 import { KeeperMachine } from "./core/keeper-machine.ts";
 import { KeeperError, validate } from "./keeper-error.ts";
+import type { KeeperClient, SessionExpiry } from "./server/clients.ts";
 import { KeeperServer, type ServerMetrics } from "./server/keeper-server.ts";
 import { listen, type Listener } from "./server/listen.ts";
 
@@ -41,8 +42,24 @@ export interface KeeperOptions extends MemberOptions<NetworkAddress> {
   readonly maxSessionTimeoutMs?: number | undefined;
   /** Interval at which empty containers are deleted, in ms. @default 1_000 */
   readonly containerIntervalMs?: number | undefined;
+  /**
+   * A larger request closes its connection, as with ZooKeeper's `jute.maxbuffer`. At most 7 MiB.
+   *
+   * @default 1_048_575
+   */
+  readonly maxRequestBytes?: number | undefined;
+  /**
+   * A backup file, or ZooKeeper's data directory or snapshot, to load into a new ensemble before this
+   * node serves a client. Give it to every node. Once the ensemble has finished any restore, the path
+   * is not read.
+   *
+   * @default none
+   */
+  readonly restore?: string | undefined;
   /** Called with the reason when the node closes a client's connection, which the client never learns. */
-  readonly onClientError?: ((error: Error) => void) | undefined;
+  readonly onClientError?: ((error: Error, client?: KeeperClient) => void) | undefined;
+  /** Called on the leader, and on the node of the session's last connection, which knows its address. */
+  readonly onSessionExpired?: ((expiry: SessionExpiry) => void) | undefined;
 }
 
 /** The metrics of every node with an address, and those of the clients and the tree. */
@@ -63,18 +80,32 @@ export interface Keeper extends Omit<Member, "log" | "transport"> {
    */
   backup(path: string): Promise<void>;
   /**
-   * Verifies a file that `backup` wrote, and loads it into an ensemble without znodes. All sessions
-   * end, and ephemeral znodes are left out. After an interruption, no client can connect until a
-   * restore has finished.
+   * Verifies a file that `backup` wrote, or ZooKeeper's data, and loads it into an ensemble without
+   * znodes. All sessions end, and ephemeral znodes are left out. After an interruption, no client can
+   * connect until a restore has finished. Clients see an empty tree until this starts; the option
+   * `restore` prevents that.
    *
-   * @throws {KeeperError} `corrupt` or `not-empty`, before anything is written; `unavailable`.
+   * @throws {KeeperError} `corrupt`, `too-many` or `not-empty`, before anything is written; `unavailable`.
    * @throws {FileSystemError} `not-found`.
    */
   restore(path: string): Promise<void>;
 }
 
-/** A log entry must hold a full batch and the largest request. */
-const MIN_COMMAND_BYTES = 4 * 1_024 * 1_024;
+/** A node whose option `restore` may still be in progress. */
+export interface LaunchedKeeper {
+  readonly keeper: Keeper;
+  /** Resolves once the node accepts sessions, with whether its start had to wait for a restore. */
+  readonly ready: Promise<boolean>;
+  /** Returns the contents of a backup file. */
+  readonly takeBackup: () => Promise<AsyncIterable<Uint8Array>>;
+}
+
+const MIB = 1_024 * 1_024;
+const MIN_COMMAND_BYTES = 4 * MIB;
+/** The default of `log.maxCommandBytes`. */
+const DEFAULT_COMMAND_BYTES = 8 * MIB;
+/** A log entry must hold this much for a full batch, and the largest request. */
+const BATCH_ROOM_BYTES = MIB;
 const SESSION_TIMEOUT = is.integer({ min: 100, max: 2 ** 31 - 1 });
 const OPTION_RULES: OptionRules<KeeperOptions> = {
   ...MEMBER_OPTION_RULES,
@@ -86,14 +117,19 @@ const OPTION_RULES: OptionRules<KeeperOptions> = {
   minSessionTimeoutMs: SESSION_TIMEOUT,
   maxSessionTimeoutMs: SESSION_TIMEOUT,
   containerIntervalMs: is.integer({ min: 1 }),
+  maxRequestBytes: is.integer({ min: 1_024, max: DEFAULT_COMMAND_BYTES - BATCH_ROOM_BYTES }),
+  restore: critical(is.nonEmptyString),
   onClientError: is.function,
+  onSessionExpired: is.function,
 };
 
 /**
  * Starts a node that stores its data in `directory` and serves ZooKeeper's clients. Without `listen`,
  * it runs alone. With `peers` or with existing data, it resolves without waiting for a quorum.
+ * With `restore`, it resolves once the ensemble holds a finished restore, so start the nodes of an
+ * ensemble concurrently.
  *
- * @throws {KeeperError} `invalid-option`.
+ * @throws {KeeperError} `invalid-option`. With `restore`, the errors of {@link Keeper.restore}.
  * @throws The errors of `startMember` from `@quorate/replication/member`, and those of listening on
  * `port`, such as `EADDRINUSE`.
  */
@@ -101,6 +137,21 @@ export async function startKeeper(
   options: KeeperOptions,
   dependencies?: MemberDependencies,
 ): Promise<Keeper> {
+  const { keeper, ready } = await launchKeeper(options, dependencies);
+  try {
+    await ready;
+  } catch (error) {
+    await keeper.stop();
+    throw error;
+  }
+  return keeper;
+}
+
+/** Lets the command serve probes and handle signals during a restore. The caller must await `ready`. */
+export async function launchKeeper(
+  options: KeeperOptions,
+  dependencies?: MemberDependencies,
+): Promise<LaunchedKeeper> {
   const [checked, given] = validate.withDependencies(
     "startKeeper",
     options,
@@ -117,20 +168,31 @@ export async function startKeeper(
     minSessionTimeoutMs = 1_000,
     maxSessionTimeoutMs = 60_000,
     containerIntervalMs = 1_000,
+    maxRequestBytes = MIB - 1,
+    restore: source,
     onClientError = () => {},
+    onSessionExpired = () => {},
     ...memberOptions
   } = checked;
   if (minSessionTimeoutMs > maxSessionTimeoutMs)
     reject(`minSessionTimeoutMs must not exceed maxSessionTimeoutMs (${maxSessionTimeoutMs})`);
-  if ((memberOptions.log?.maxCommandBytes ?? Infinity) < MIN_COMMAND_BYTES)
-    reject(`log.maxCommandBytes must be at least ${MIN_COMMAND_BYTES}`);
+  const maxCommandBytes = memberOptions.log?.maxCommandBytes ?? DEFAULT_COMMAND_BYTES;
+  const neededBytes = Math.max(MIN_COMMAND_BYTES, maxRequestBytes + BATCH_ROOM_BYTES);
+  if (maxCommandBytes < neededBytes) reject(`log.maxCommandBytes must be at least ${neededBytes}`);
   if (clientTls && !(clientTls.cert && clientTls.key) && !clientTls.pfx && !clientTls.SNICallback)
     reject("clientTls needs cert and key");
   if (!isLoopback(host) && !clientTls && !insecure)
     reject(`serving clients on ${host} requires clientTls, or insecure: true on a trusted network`);
   const { clock = systemClock, random = systemRandom, fileSystem = systemFileSystem } = given;
-  const env = { clock, random, fileSystem, secret: randomBytes };
-  const settings = { minSessionTimeoutMs, maxSessionTimeoutMs, containerIntervalMs, onClientError };
+  const env = { clock, random, fileSystem, maxCommandBytes, secret: randomBytes };
+  const settings = {
+    minSessionTimeoutMs,
+    maxSessionTimeoutMs,
+    containerIntervalMs,
+    maxRequestBytes,
+    onClientError,
+    onSessionExpired,
+  };
 
   let server!: KeeperServer;
   let listener: Listener | undefined;
@@ -144,6 +206,7 @@ export async function startKeeper(
     machine: new KeeperMachine(),
     beforeStart(log, transport) {
       server = new KeeperServer(log, transport, settings, env);
+      server.acceptsSessions = source === undefined;
     },
     beforeStop: stopServing,
   });
@@ -155,14 +218,38 @@ export async function startKeeper(
   }
   // The node may have been removed in the meantime.
   if (!member.health().isAlive) stopServing();
+  const takeOwnBackup = (): Promise<AsyncIterable<Uint8Array>> =>
+    takeBackup(member.log, server.acceptsSessions);
   const memberMetrics = member.metrics.bind(member);
-  return Object.assign(member, {
+  const memberHealth = member.health.bind(member);
+  const memberProblems = member.explain.bind(member);
+  const keeper = Object.assign(member, {
     clientAddress: formatAddress({ host, port: listener.port }),
     port: listener.port,
     metrics: () => ({ ...memberMetrics(), ...server.metrics() }),
-    backup: (path: string) => backUp(member.log, path, env),
+    health() {
+      const health = memberHealth();
+      return { ...health, isCaughtUp: health.isCaughtUp && server.acceptsSessions };
+    },
+    explain: () => [
+      ...memberProblems(),
+      ...(server.acceptsSessions
+        ? []
+        : [`clients wait until the ensemble holds a restore of ${source}`]),
+    ],
+    backup: (path: string) => backUp(takeOwnBackup, path, env),
     restore: (path: string) => restore(member.log, path, env),
   });
+  const prepare = async (): Promise<boolean> => {
+    const wasNeeded = source !== undefined && (await restoreOnce(member.log, source, env));
+    server.acceptsSessions = true;
+    return wasNeeded;
+  };
+  return {
+    keeper,
+    ready: prepare(),
+    takeBackup: takeOwnBackup,
+  };
 }
 
 function reject(message: string): never {

@@ -1,8 +1,6 @@
 import { type FileSystem, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createAuthority } from "@quorate/servers/certificates";
-import { connect } from "node:net";
-import { text } from "node:stream/consumers";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { OPEN_ACL } from "../src/core/acl.ts";
@@ -19,7 +17,7 @@ import {
   type Request,
   request,
 } from "./raw-client.ts";
-import { startTestKeeper } from "./test-keeper.ts";
+import { sendText, settledRequests, stallableDisk, startTestKeeper } from "./test-keeper.ts";
 
 const MIB = 1_024 * 1_024;
 const CLOSED = "the connection is closed";
@@ -39,21 +37,6 @@ async function start(
     { clock, fileSystem },
   );
   return { keeper, clock, errors, client: await RawClient.open(keeper.port) };
-}
-
-function sendText({ port }: Keeper, command: string): Promise<string> {
-  const socket = connect(port, "127.0.0.1");
-  socket.write(command);
-  return text(socket);
-}
-
-/** Resolves with the number of requests that a keeper has taken, once it takes no more. */
-async function settledRequests(keeper: Keeper, atLeast: number): Promise<number> {
-  for (;;) {
-    const before = keeper.metrics().requests;
-    await sendText(keeper, "ruok");
-    if (before >= atLeast && keeper.metrics().requests === before) return before;
-  }
 }
 
 function framed(contents: Buffer, length = contents.length): Buffer {
@@ -166,7 +149,26 @@ it("reveals no change of an unreadable znode through setWatches", async () => {
   expect(stranger.events).toEqual([]);
 });
 
+it("sends an event with the zxid of its change", async () => {
+  const { client } = await start();
+  await client.call(exists("/a", true));
+  const { zxid } = await client.call(create("/a"));
+  expect(client.eventZxids).toEqual([zxid]);
+});
+
+it("tells a client of replaced data that its session has expired", async () => {
+  const { keeper } = await start();
+  expect((await RawClient.open(keeper.port, { id: 7n, zxid: 99 })).session.timeoutMs).toBe(0);
+  await expect(RawClient.open(keeper.port, { zxid: 99 })).rejects.toThrow(CLOSED);
+});
+
 describe("limits", () => {
+  it("accepts requests up to maxRequestBytes", async () => {
+    const { client } = await start({ maxRequestBytes: 5 * MIB });
+    expect((await client.call(create("/a", "x".repeat(5 * MIB - 99)))).status).toBe(STATUS.ok);
+    await expect(client.call(create("/b", "x".repeat(5 * MIB)))).rejects.toThrow(CLOSED);
+  });
+
   it.each([
     { what: "2,000 requests", count: 5_000, bytes: 0, taken: 2_000 },
     { what: "4 MiB of requests", count: 12, bytes: MIB / 2, taken: 8 },
@@ -356,24 +358,3 @@ describe("lifetimes", () => {
     expect((await RawClient.open(keeper.port, absent.session)).session.timeoutMs).toBe(0);
   });
 });
-
-/** A file system in which `stall` delays every durable write until the function that it returns is called. */
-function stallableDisk(): { fileSystem: FileSystem; stall(): () => void } {
-  const fileSystem = new MemoryFileSystem();
-  const open = fileSystem.open.bind(fileSystem);
-  let resumed = Promise.resolve();
-  fileSystem.open = async (...parameters) => {
-    const file = await open(...parameters);
-    const write = file.writeDurably.bind(file);
-    file.writeDurably = (...written) => resumed.then(() => write(...written));
-    return file;
-  };
-  return {
-    fileSystem,
-    stall() {
-      let resume!: () => void;
-      resumed = new Promise((resolve) => (resume = resolve));
-      return resume;
-    },
-  };
-}

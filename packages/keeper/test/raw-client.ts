@@ -43,11 +43,14 @@ export interface Session {
   readonly id: bigint;
   readonly password: string;
   readonly timeoutMs: number;
+  /** The last zxid that the client has seen. */
+  readonly zxid?: number;
 }
 
 export const FLAG = { ephemeral: 1, sequential: 2, container: 4 } as const;
 const NEW_SESSION: Session = { id: 0n, password: "\0".repeat(16), timeoutMs: 60_000 };
 const EVENT_XID = -1;
+const PING_XID = -2;
 const EVENT_NAMES = ["none", "created", "deleted", "changed", "children"];
 
 export function request(type: number, ...fields: Field[]): Request {
@@ -78,21 +81,30 @@ export function encodeRequest({ type, fields }: Request, xid = 1): Buffer {
 }
 
 export function encodeHandshake(session: Partial<Session> = {}): Buffer {
-  const { id, password, timeoutMs } = { ...NEW_SESSION, ...session };
+  const { id, password, timeoutMs, zxid = 0 } = { ...NEW_SESSION, ...session };
   const output = new Writer();
   return output
-    .frame(() => writeLong(output.int(0).long(0).int(timeoutMs), id).data(password).boolean(false))
+    .frame(() =>
+      writeLong(output.int(0).long(zxid).int(timeoutMs), id).data(password).boolean(false),
+    )
     .take();
 }
 
 export class RawClient {
   /** Each as `TYPE PATH`. */
   readonly events: string[] = [];
+  readonly eventZxids: number[] = [];
+  /** Responses with the fixed xid of a ping that no call was waiting for. */
+  heartbeats = 0;
   readonly socket: Socket;
   readonly closed: Promise<void>;
   session: Session = NEW_SESSION;
   /** Responses are matched by their order. */
-  readonly #waiting: { resolve(input: Reader): void; reject(error: Error): void }[] = [];
+  readonly #waiting: {
+    isPing: boolean;
+    resolve(input: Reader): void;
+    reject(error: Error): void;
+  }[] = [];
   #xid = 0;
 
   /** Takes a socket, or a port on loopback. */
@@ -138,7 +150,8 @@ export class RawClient {
   /** Sends bytes, and resolves with the next frame that is not an event. */
   exchange(bytes: Buffer): Promise<Reader> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ resolve, reject });
+      const isPing = bytes.length === 12 && bytes.readInt32BE(8) === OPCODE.ping;
+      this.#waiting.push({ isPing, resolve, reject });
       if (this.socket.destroyed) this.#rejectAll();
       else this.socket.write(bytes);
     });
@@ -152,14 +165,17 @@ export class RawClient {
 
   #receive(frame: Buffer): void {
     const input = new Reader(frame);
+    if (frame.readInt32BE() === PING_XID && !this.#waiting[0]?.isPing)
+      return void this.heartbeats++;
     if (frame.readInt32BE() !== EVENT_XID) return this.#waiting.shift()?.resolve(input);
-    const [_xid, _zxid, _status, type, _state] = [
+    const [_xid, zxid, _status, type, _state] = [
       input.int(),
       input.long(),
       input.int(),
       input.int(),
       input.int(),
     ];
+    this.eventZxids.push(zxid);
     this.events.push(`${EVENT_NAMES[type]} ${input.text()}`);
   }
 

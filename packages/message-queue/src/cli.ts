@@ -4,6 +4,7 @@
  * @packageDocumentation
  * @internal
  */
+import { addMemberFlags } from "@quorate/replication/member";
 import { CleanupStack } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { Command, Option } from "commander";
@@ -11,7 +12,6 @@ import { sharedController } from "./client/leader-link.ts";
 import { addDeadLetterCommands } from "./commands/dead-letters.ts";
 import {
   parseAddress,
-  parseAddresses,
   parseInteger,
   parseNodes,
   parseNonEmpty,
@@ -95,18 +95,12 @@ function createProgram(): Command {
 }
 
 function addServeCommand(program: Command): void {
-  program
+  const serveCommand = program
     .command("serve")
     .description("Run a node until Ctrl-C.")
-    .option("--data <directory>", "data directory", parseNonEmpty, "queue-data")
-    .option("--listen <host:port>", "address for other nodes and Quorate's clients", parseAddress)
-    .option("--advertise-node <host:port>", "address at which they reach --listen", parseAddress)
-    .option("--peers <list>", "addresses of all nodes, the same on each", parseAddresses)
-    .option("--no-wait-for-all-peers", "let a majority of --peers create the queue")
-    .option("--join <list>", "addresses of members of an existing queue", parseAddresses)
-    .option("--learner", "join as a non-voting replica")
-    .option("--join-timeout-ms <ms>", "time to join and copy the data", parseInteger)
-    .option("--probes <host:port>", "serve /alive, /caught-up and /metrics over HTTP", parseAddress)
+    .option("--data <directory>", "data directory", parseNonEmpty, "queue-data");
+  addMemberFlags(serveCommand, parseAddress, parseInteger);
+  serveCommand
     .option("--port <port>", "port for Kafka clients", parsePort, 9_092)
     .option("--host <host>", "address to listen on for Kafka clients", "127.0.0.1")
     .option("--advertise <host:port>", "address to advertise to Kafka clients", parseAddress)

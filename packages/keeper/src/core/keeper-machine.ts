@@ -4,7 +4,7 @@ import { Reader } from "../protocol/jute.ts";
 import { parseWrite } from "../protocol/requests.ts";
 import { type Batch, decodeEntry, type Operation, type RestoreStep } from "./entries.ts";
 import { readSnapshot, writeSnapshot } from "./snapshot.ts";
-import { emptyState, type KeeperState } from "./state.ts";
+import { emptyState, type KeeperState, type Session } from "./state.ts";
 import { BUILT_IN, Tree } from "./tree.ts";
 import { isEmptyContainer, Transaction, type TreeEvent, type WriteResult } from "./writes.ts";
 
@@ -13,13 +13,15 @@ import { isEmptyContainer, Transaction, type TreeEvent, type WriteResult } from 
  * outcomes of its proposals, so that events, results and reads reach a client in the log's order.
  */
 export interface Observer {
-  onEvents(events: readonly TreeEvent[]): void;
+  onEvents(events: readonly TreeEvent[], zxid: number): void;
   /** Follows the operation's events. A rejected `open` has the status `quotaExceeded`. */
   onResult(connection: number, result: WriteResult): void;
   /** The connection's session has ended, or has moved to another connection. */
   onDetach(connection: number): void;
+  /** A session was closed or has expired, and these ephemeral znodes were deleted. */
+  onEnd(id: number, session: Session, ephemerals: readonly string[], isExpired: boolean): void;
   onBatch(origin: string): void;
-  /** The state was replaced, so events and results were skipped. */
+  /** Before and after the state is replaced, which skips events and results. */
   onReplace(): void;
 }
 
@@ -52,6 +54,11 @@ export class KeeperMachine implements StateMachine {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    // The heap may not hold two trees. Nothing needs the old one: a failure stops the node, no client
+    // attaches until the next entry is applied, and a backup rejects an unfinished restore.
+    this.observer?.onReplace();
+    const { zxid, origins, restore } = this.state;
+    this.state = { ...emptyState(), zxid, origins, restore: { ...restore, isFinished: false } };
     this.state = await readSnapshot(chunks);
     this.observer?.onReplace();
   }
@@ -108,16 +115,18 @@ export class KeeperMachine implements StateMachine {
     sessions.delete(id);
     // Its client must learn of the expiry, not see its own znodes disappear and carry on.
     if (!respond) this.observer?.onDetach(session.connection);
+    const ephemerals = [...tree.ownedBy(id)];
     this.#transact(0, (transaction) => {
-      for (const path of Array.from(tree.ownedBy(id))) transaction.remove(path);
+      for (const path of ephemerals) transaction.remove(path);
     });
+    this.observer?.onEnd(id, session, ephemerals, !respond);
     respond?.();
   }
 
   #transact<Result>(timeMs: number, run: (transaction: Transaction) => Result): Result {
     const transaction = new Transaction(this.state.tree, ++this.state.zxid, timeMs);
     const result = run(transaction);
-    this.observer?.onEvents(transaction.events);
+    this.observer?.onEvents(transaction.events, this.state.zxid);
     return result;
   }
 

@@ -15,6 +15,11 @@ export class Reader {
       : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
+  /** The number of bytes that have been read. */
+  get position(): number {
+    return this.#at;
+  }
+
   get isAtEnd(): boolean {
     return this.#at === this.#bytes.length;
   }
@@ -30,6 +35,11 @@ export class Reader {
   /** Exact up to 2^53, which covers every zxid and session ID that this server assigns. */
   long(): number {
     return this.int() * TWO_TO_32 + (this.int() >>> 0);
+  }
+
+  /** For ZooKeeper's session IDs, which use all 64 bits. */
+  bigLong(): bigint {
+    return this.#bytes.readBigUInt64BE(this.#advance(8));
   }
 
   /** Null is read as the empty string. */

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { type Identities, userOf } from "../core/acl.ts";
-import type { Operation } from "../core/entries.ts";
 import type { WriteResult } from "../core/writes.ts";
 import { KeeperError } from "../keeper-error.ts";
 import { type EventType, OPCODE, STATUS, type Status } from "../protocol/codes.ts";
@@ -13,6 +12,7 @@ import {
   type Read,
 } from "../protocol/requests.ts";
 import { writeResult } from "../protocol/responses.ts";
+import { formatSession, type KeeperClient } from "./clients.ts";
 import { Frames } from "./frames.ts";
 import type { KeeperServer } from "./keeper-server.ts";
 import { restoreWatches, serveRead } from "./reads.ts";
@@ -32,14 +32,12 @@ export interface ClientSocket {
 }
 
 /** A request that waits for its turn. */
-type Pending = { readonly xid: number; readonly bytes: number } & (
+type Pending = { readonly xid: number; readonly bytes: number; readonly readAtMs: number } & (
   | { readonly kind: "write"; readonly isLast: boolean }
   | { readonly kind: "read"; readonly read: Read; readonly identities: Identities }
   | { readonly kind: "status"; readonly status: Status }
 );
 
-/** As in ZooKeeper, a request of 1 MiB closes the connection. */
-const MAX_REQUEST_BYTES = 1_024 * 1_024 - 1;
 const MAX_HANDSHAKE_BYTES = 1_024;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** At any of these three limits, the connection reads no further requests. */
@@ -55,6 +53,9 @@ const MIN_PATIENCE_MS = 1_000;
 const MAX_PATIENCE_MS = 5_000;
 const PASSWORD_BYTES = 16;
 const EVENT_XID = -1;
+const PING_XID = -2;
+/** For an event that reports the changes during a reconnection. */
+const NO_ZXID = -1;
 const CONNECTED_STATE = 3;
 
 /**
@@ -67,31 +68,41 @@ export class Connection implements Watcher {
   identities: Identities = [];
   readonly #server: KeeperServer;
   readonly #socket: ClientSocket;
+  readonly #address: string | undefined;
   readonly #frames = new Frames();
   readonly #output = new Writer();
   readonly #pending: Pending[] = [];
   #pendingBytes = 0;
   #phase: "new" | "attaching" | "open" | "ending" | "closed" = "new";
-  #attachment:
-    | { readonly handshake: Handshake; readonly operation: Operation & { password: string } }
-    | undefined;
+  #attachment: { readonly handshake: Handshake; readonly password: string } | undefined;
   #timeoutMs = 0;
   /** When the last confirmed renewal was requested. */
   #renewedAtMs = -Infinity;
   /** When the first and the last request arrived that no confirmed renewal covers. */
   #unrenewed: { readonly firstMs: number; lastMs: number } | undefined;
-  /** When the client last started to wait, or was sent a response. */
+  /** When the client last started to wait, or was sent a response, or moved up in a backlog. */
   #progressAtMs: number;
+  #respondedAtMs = -Infinity;
   /** Whether the unsent output has more than events. */
   #hasResponse = false;
   #isPaused = false;
   #isFlushDue = false;
 
-  constructor(server: KeeperServer, socket: ClientSocket) {
+  constructor(server: KeeperServer, socket: ClientSocket, address: string | undefined) {
+    this.#address = address;
     this.#server = server;
     this.#socket = socket;
     this.id = randomId(server.env.random);
     this.#progressAtMs = server.env.clock.now();
+  }
+
+  get client(): KeeperClient {
+    const session = this.session === 0 ? undefined : formatSession(this.session);
+    return { address: this.#address, session };
+  }
+
+  get outstandingRequests(): number {
+    return this.#pending.length;
   }
 
   receive(bytes: Buffer): void {
@@ -104,15 +115,15 @@ export class Connection implements Watcher {
   proceed(): void {
     this.#guarded(() => {
       const nowMs = this.#server.env.clock.now();
+      const { maxRequestBytes } = this.#server.settings;
       if (this.#phase === "new") this.#greet();
       for (
         let frame;
-        this.#phase === "open" && !this.#isFull && (frame = this.#frames.next(MAX_REQUEST_BYTES));
+        this.#phase === "open" && !this.#isFull && (frame = this.#frames.next(maxRequestBytes));
       ) {
-        this.#unrenewed ??= { firstMs: nowMs, lastMs: nowMs };
-        this.#unrenewed.lastMs = nowMs;
+        this.#noteActivity(nowMs);
         if (!this.#isWaiting) this.#progressAtMs = nowMs;
-        this.#handle(frame);
+        this.#handle(frame, nowMs);
       }
     });
     const shouldPause = this.#phase === "attaching" || this.#isFull;
@@ -135,10 +146,10 @@ export class Connection implements Watcher {
     this.#proceedSoon();
   }
 
-  notify(type: EventType, path: string): void {
+  notify(type: EventType, path: string, zxid: number = NO_ZXID): void {
     const output = this.#output;
     output.frame(() =>
-      output.int(EVENT_XID).long(-1).int(STATUS.ok).int(type).int(CONNECTED_STATE).text(path),
+      output.int(EVENT_XID).long(zxid).int(STATUS.ok).int(type).int(CONNECTED_STATE).text(path),
     );
     this.#guarded(() => this.#requireReading());
     this.#proceedSoon();
@@ -158,6 +169,7 @@ export class Connection implements Watcher {
       if (nowMs - this.#progressAtMs > HANDSHAKE_TIMEOUT_MS) this.close();
       return;
     }
+    this.#allowForBacklog(nowMs);
     const renewalDueMs =
       this.#unrenewed && Math.max(this.#unrenewed.firstMs, this.#renewedAtMs + this.#timeoutMs / 6);
     const waitingSinceMs = Math.min(
@@ -184,7 +196,28 @@ export class Connection implements Watcher {
 
   get #isFull(): boolean {
     if (this.#pending.length >= MAX_PENDING || this.#pendingBytes >= MAX_PENDING_BYTES) return true;
+    if (this.#pending.length > 0 && this.#server.writes.isBacklogged) return true;
     return this.#output.length + this.#socket.writableLength >= PAUSE_OUTPUT_BYTES;
+  }
+
+  #noteActivity(nowMs: number): void {
+    this.#unrenewed ??= { firstMs: nowMs, lastMs: nowMs };
+    this.#unrenewed.lastMs = nowMs;
+  }
+
+  /** Keeps a client connected, and its session alive, while the node is busy with other writes. */
+  #allowForBacklog(nowMs: number): void {
+    const { busyAtMs } = this.#server.writes;
+    // A response that is held back waits for the leader, not for the backlog.
+    if (this.#hasResponse) return;
+    this.#progressAtMs = Math.max(this.#progressAtMs, busyAtMs);
+    if (!this.#isPaused || this.#pending.length === 0) return;
+    // The client's pings are stuck behind its unread requests, so the node acts as if it had one.
+    this.#noteActivity(nowMs);
+    if (busyAtMs > this.#respondedAtMs && nowMs - this.#respondedAtMs >= this.#timeoutMs / 2) {
+      this.#guarded(() => this.#respond(PING_XID, () => STATUS.ok));
+      this.#flush();
+    }
   }
 
   #greet(): void {
@@ -193,6 +226,7 @@ export class Connection implements Watcher {
     if (text !== undefined) return this.#end(Buffer.from(text));
     const frame = this.#frames.next(MAX_HANDSHAKE_BYTES);
     if (!frame) return;
+    if (!server.acceptsSessions) return this.close();
     const handshake = parseHandshake(new Reader(frame));
     const { minSessionTimeoutMs, maxSessionTimeoutMs } = server.settings;
     const isNew = handshake.session === 0;
@@ -210,14 +244,15 @@ export class Connection implements Watcher {
     } as const;
     this.#phase = "attaching";
     this.#progressAtMs = server.env.clock.now();
-    this.#attachment = { handshake, operation };
+    this.#attachment = { handshake, password: operation.password };
     server.writes.add(operation);
   }
 
   /** The attachment went through the log, so this node knows every session and every zxid. */
   #attached(result: WriteResult): void {
-    const { handshake, operation } = this.#attachment!;
-    if (handshake.lastZxid > this.#server.state.zxid)
+    const { handshake, password } = this.#attachment!;
+    // A client whose session has ended must learn that, whatever data it has seen.
+    if (result !== STATUS.sessionExpired && handshake.lastZxid > this.#server.state.zxid)
       throw new KeeperError(
         "corrupt",
         "the client has seen a later zxid, so it has used another ensemble",
@@ -230,16 +265,17 @@ export class Connection implements Watcher {
     const output = this.#output;
     output.frame(() => {
       if (result === STATUS.ok)
-        output.int(0).int(this.#timeoutMs).long(this.session).data(operation.password);
+        output.int(0).int(this.#timeoutMs).long(this.session).data(password);
       else output.int(0).int(0).long(0).data("\0".repeat(PASSWORD_BYTES));
       if (handshake.hasReadOnlyField) output.boolean(false);
     });
     if (result !== STATUS.ok) return this.#end();
+    this.#server.addresses.set(this.session, this.id, this.#address);
     this.#phase = "open";
     this.#hasResponse = true;
   }
 
-  #handle(frame: Buffer): void {
+  #handle(frame: Buffer, readAtMs: number): void {
     const input = new Reader(frame);
     const xid = input.int();
     const type = input.int();
@@ -250,7 +286,7 @@ export class Connection implements Watcher {
     if (parseWrite(type, input)) {
       const isLast = type === OPCODE.closeSession;
       if (isLast) this.#phase = "ending";
-      this.#push({ kind: "write", xid, bytes, isLast });
+      this.#push({ kind: "write", xid, bytes, readAtMs, isLast });
       const request = frame.subarray(4);
       return this.#server.writes.add({
         kind: "write",
@@ -261,11 +297,11 @@ export class Connection implements Watcher {
       });
     }
     const read = parseRead(type, input);
-    if (read) this.#push({ kind: "read", xid, bytes, read, identities });
+    if (read) this.#push({ kind: "read", xid, bytes, readAtMs, read, identities });
     else {
       const status = type === OPCODE.auth ? this.#authenticate(input) : STATUS.unimplemented;
       if (status === STATUS.authFailed) this.#phase = "ending";
-      this.#push({ kind: "status", xid, bytes, status });
+      this.#push({ kind: "status", xid, bytes, readAtMs, status });
     }
     this.#serveReads();
   }
@@ -337,6 +373,7 @@ export class Connection implements Watcher {
   #shift(): Pending {
     const pending = this.#pending.shift()!;
     this.#pendingBytes -= pending.bytes;
+    this.#server.countResponse(pending.readAtMs);
     return pending;
   }
 
@@ -360,7 +397,7 @@ export class Connection implements Watcher {
       const ageMs = nowMs - this.#renewedAtMs;
       if (ageMs >= this.#timeoutMs / 3) return this.#server.renew(this);
       this.#hasResponse = false;
-      this.#progressAtMs = nowMs;
+      this.#progressAtMs = this.#respondedAtMs = nowMs;
     }
     const wasFull = this.#isFull;
     this.#socket.write(this.#output.take());
@@ -377,7 +414,7 @@ export class Connection implements Watcher {
 
   #release(cause?: Error): void {
     // A late attachment would take the session from the client's next connection.
-    if (this.#phase === "attaching") this.#server.writes.cancel(this.#attachment!.operation);
+    if (this.#phase === "attaching") this.#server.writes.cancel(this.id);
     this.#phase = "closed";
     this.#server.release(this, cause);
   }

@@ -3,7 +3,13 @@ import { startTicking } from "@quorate/replication/driver";
 import type { Clock, Random, Timer } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import type { KeeperMachine } from "../core/keeper-machine.ts";
-import type { KeeperState } from "../core/state.ts";
+import type { KeeperState, Session } from "../core/state.ts";
+import {
+  formatSession,
+  type KeeperClient,
+  SessionAddresses,
+  type SessionExpiry,
+} from "./clients.ts";
 import { type ClientSocket, Connection } from "./connection.ts";
 import { SessionTimeouts, TICK_MS } from "./session-timeouts.ts";
 import { Watches } from "./watches.ts";
@@ -13,7 +19,9 @@ export interface ServerSettings {
   readonly minSessionTimeoutMs: number;
   readonly maxSessionTimeoutMs: number;
   readonly containerIntervalMs: number;
-  readonly onClientError: (error: Error) => void;
+  readonly maxRequestBytes: number;
+  readonly onClientError: (error: Error, client?: KeeperClient) => void;
+  readonly onSessionExpired: (expiry: SessionExpiry) => void;
 }
 
 export interface ServerEnvironment {
@@ -23,15 +31,25 @@ export interface ServerEnvironment {
   secret(length: number): Buffer;
 }
 
-/** The gauges of a keeper node, and one counter. */
+/** The gauges and counters of a keeper node. */
 export interface ServerMetrics {
   /** Client connections of this node, their watches, and their requests since the start. */
   readonly connections: number;
   readonly watches: number;
   readonly requests: number;
+  /** Requests that have been read and wait for the log. */
+  readonly outstandingRequests: number;
+  /** Results since the start, without pings, and the time from reading a request to its result. */
+  readonly responses: number;
+  readonly totalLatencyMs: number;
+  readonly minLatencyMs: number;
+  readonly maxLatencyMs: number;
+  /** Sessions that this node has expired as the leader, since the start. */
+  readonly expiredSessions: number;
   /** The state of the whole ensemble, as far as this node has applied the log. */
   readonly sessions: number;
   readonly znodes: number;
+  readonly ephemerals: number;
   readonly zxid: number;
   /** The approximate memory of the znodes. Writes fail at 2 GiB. */
   readonly treeBytes: number;
@@ -44,7 +62,17 @@ export class KeeperServer {
   readonly env: ServerEnvironment;
   readonly writes: WriteQueue;
   readonly watches: Watches = new Watches();
+  readonly addresses: SessionAddresses = new SessionAddresses();
   requests = 0;
+  /** False while the node waits for a restore. It then answers only four-letter commands. */
+  acceptsSessions = true;
+  readonly #counters = {
+    responses: 0,
+    totalLatencyMs: 0,
+    minLatencyMs: 0,
+    maxLatencyMs: 0,
+    expiredSessions: 0,
+  };
   readonly #connections = new Map<number, Connection>();
   readonly #timeouts: SessionTimeouts;
   readonly #ticker: Timer;
@@ -67,12 +95,17 @@ export class KeeperServer {
       for (const connection of this.#connections.values()) connection.tick(nowMs);
     });
     log.machine.observer = {
-      onEvents: (events) => events.forEach((event) => this.watches.fire(event)),
+      onEvents: (events, zxid) => events.forEach((event) => this.watches.fire(event, zxid)),
       onResult: (connection, result) => this.#connections.get(connection)?.complete(result),
       onDetach: (connection) => this.#connections.get(connection)?.close(),
+      onEnd: (id, session, ephemerals, isExpired) => {
+        const address = this.addresses.take(id, session);
+        if (isExpired) this.#reportExpiry(id, session, ephemerals, address);
+      },
       onBatch: (origin) => void (origin === transport.nodeId && this.writes.wake()),
       onReplace: () => {
         this.#closeAll();
+        this.addresses.retain(this.state.sessions);
         this.writes.wake();
       },
     };
@@ -83,8 +116,8 @@ export class KeeperServer {
   }
 
   /** The caller passes the socket's bytes, drains and end to the connection. */
-  accept(socket: ClientSocket): Connection {
-    const connection = new Connection(this, socket);
+  accept(socket: ClientSocket, address?: string): Connection {
+    const connection = new Connection(this, socket, address);
     this.#connections.set(connection.id, connection);
     return connection;
   }
@@ -95,7 +128,16 @@ export class KeeperServer {
     this.#toRenew.delete(connection);
     this.watches.removeAll(connection);
     // The listener must not run, or throw, in the middle of a log entry.
-    if (cause) queueMicrotask(() => this.settings.onClientError(cause));
+    if (cause) queueMicrotask(() => this.settings.onClientError(cause, connection.client));
+  }
+
+  countResponse(readAtMs: number): void {
+    const counters = this.#counters;
+    const latencyMs = this.env.clock.now() - readAtMs;
+    if (counters.responses++ === 0 || latencyMs < counters.minLatencyMs)
+      counters.minLatencyMs = latencyMs;
+    counters.maxLatencyMs = Math.max(counters.maxLatencyMs, latencyMs);
+    counters.totalLatencyMs += latencyMs;
   }
 
   /** Renews a connection's session. One request to the leader is in flight, for all connections. */
@@ -106,12 +148,19 @@ export class KeeperServer {
 
   metrics(): ServerMetrics {
     const { sessions, tree, zxid } = this.state;
+    let outstandingRequests = 0;
+    for (const each of this.#connections.values()) outstandingRequests += each.outstandingRequests;
+    let ephemerals = 0;
+    for (const id of sessions.keys()) ephemerals += tree.ownedBy(id).size;
     return {
       connections: this.#connections.size,
       watches: this.watches.count,
       requests: this.requests,
+      outstandingRequests,
+      ...this.#counters,
       sessions: sessions.size,
       znodes: tree.nodes.size,
+      ephemerals,
       zxid,
       treeBytes: tree.bytes,
     };
@@ -122,6 +171,19 @@ export class KeeperServer {
     this.#timeouts.stop();
     this.writes.stop();
     this.#closeAll();
+  }
+
+  /** Only the leader that decided and the client's last node report it, so a replay reports nothing. */
+  #reportExpiry(
+    id: number,
+    { timeoutMs }: Session,
+    ephemerals: readonly string[],
+    address: string | undefined,
+  ): void {
+    if (this.#timeouts.isExpiring(id)) this.#counters.expiredSessions++;
+    else if (address === undefined) return;
+    const expiry = { session: formatSession(id), address, timeoutMs, ephemerals };
+    queueMicrotask(() => this.settings.onSessionExpired(expiry));
   }
 
   async #renewAll(): Promise<void> {

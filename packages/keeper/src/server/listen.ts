@@ -20,7 +20,7 @@ export async function listen(
   tls: TlsOptions | undefined,
 ): Promise<Listener> {
   const accept = (socket: Socket): void => {
-    const connection = keeper.accept(socket);
+    const connection = keeper.accept(socket, addressOf(socket));
     socket.on("data", (bytes: Buffer) => connection.receive(bytes));
     socket.on("drain", () => connection.proceed());
     socket.on("close", () => connection.close());
@@ -37,8 +37,9 @@ export async function listen(
     socket.on("close", () => sockets.delete(socket));
   });
   server.on("tlsClientError", (error: Error, socket: Socket) => {
+    const address = addressOf(socket);
     socket.destroy();
-    keeper.settings.onClientError(error);
+    keeper.settings.onClientError(error, { address, session: undefined });
   });
   server.maxConnections = MAX_CONNECTIONS;
   await once(server.listen(address), "listening");
@@ -51,4 +52,10 @@ export async function listen(
       for (const socket of sockets) socket.destroy();
     },
   };
+}
+
+/** Undefined if the socket has already closed. */
+function addressOf({ remoteAddress, remoteFamily, remotePort }: Socket): string | undefined {
+  if (remoteAddress === undefined) return undefined;
+  return `${remoteFamily === "IPv6" ? `[${remoteAddress}]` : remoteAddress}:${remotePort}`;
 }

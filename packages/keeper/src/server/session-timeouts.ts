@@ -75,6 +75,11 @@ export class SessionTimeouts {
     return decodeIds(response);
   }
 
+  /** Whether this node, as the leader, has decided to expire a session. */
+  isExpiring(session: number): boolean {
+    return this.#expiring.has(session);
+  }
+
   stop(): void {
     for (const unsubscribe of this.#subscriptions) unsubscribe();
   }

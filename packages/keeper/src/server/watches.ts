@@ -9,7 +9,7 @@ export type WatchKind = "data" | "children" | "persistent" | "recursive";
 
 export interface Watcher {
   readonly identities: Identities;
-  notify(type: EventType, path: string): void;
+  notify(type: EventType, path: string, zxid?: number): void;
 }
 
 /** Per connection. A watch counts as the length of its path plus `WATCH_BYTES`. */
@@ -57,7 +57,7 @@ export class Watches {
   }
 
   /** Sends an event once to each connection that watches for it. */
-  fire({ type, path, acl }: TreeEvent): void {
+  fire({ type, path, acl }: TreeEvent, zxid: number): void {
     if (this.count === 0) return;
     const found = new Set<Watcher>();
     const collect = (kind: WatchKind, watched: string): void => {
@@ -72,7 +72,7 @@ export class Watches {
       if (above === "/") break;
     }
     for (const watcher of found)
-      if (allows(acl, PERMISSION.read, watcher.identities)) watcher.notify(type, path);
+      if (allows(acl, PERMISSION.read, watcher.identities)) watcher.notify(type, path, zxid);
   }
 
   #remove(watcher: Watcher, key: string): void {

@@ -6,6 +6,10 @@ import type { KeeperMachine } from "../core/keeper-machine.ts";
 /** A batch ends with the operation that reaches this size. */
 const BATCH_BYTES = 512 * 1_024;
 const OPERATION_BYTES = 64;
+/** Half of each batch is offered first to operations up to this size, such as attachments and locks. */
+const SMALL_BYTES = 4 * 1_024;
+/** With this much waiting, a connection reads its next request only after its previous response. */
+const BACKLOG_BYTES = 16 * 1_024 * 1_024;
 /** A batch is proposed again if this node has not applied it after this long. */
 const ATTEMPT_MS = 2_000;
 const RETRY_MS = 20;
@@ -19,13 +23,17 @@ export function randomId(random: Random): number {
 /**
  * Applies the operations of one node's connections exactly once and in order, which the log alone
  * does not do for forwarded proposals. One batch is in flight, and is proposed until this node has
- * applied it. Each connection limits its own operations.
+ * applied it. The connections take turns, so a burst delays only its senders.
  */
 export class WriteQueue {
+  /** When this node last applied a full batch of its own, which shows that it is busy, not cut off. */
+  busyAtMs: number = -Infinity;
   readonly #log: ReplicatedLog<KeeperMachine>;
   readonly #origin: string;
   readonly #env: { readonly clock: Clock; readonly random: Random };
-  readonly #waiting = new Set<Operation>();
+  /** By connection, in the order of their turns. No list is empty. */
+  readonly #waiting = new Map<number, Operation[]>();
+  #waitingBytes = 0;
   #isSending = false;
   #isStopped = false;
   #wake: () => void = () => {};
@@ -40,14 +48,23 @@ export class WriteQueue {
     this.#env = env;
   }
 
+  get isBacklogged(): boolean {
+    return this.#waitingBytes >= BACKLOG_BYTES;
+  }
+
   add(operation: Operation): void {
-    this.#waiting.add(operation);
+    const operations = this.#waiting.get(operation.connection);
+    if (operations) operations.push(operation);
+    else this.#waiting.set(operation.connection, [operation]);
+    this.#waitingBytes += sizeOf(operation);
     if (!this.#isSending) void this.#sendAll();
   }
 
-  /** Withdraws an operation, unless it has been proposed. */
-  cancel(operation: Operation): void {
-    this.#waiting.delete(operation);
+  /** Withdraws a connection's operations that have not been proposed. */
+  cancel(connection: number): void {
+    for (const operation of this.#waiting.get(connection) ?? [])
+      this.#waitingBytes -= sizeOf(operation);
+    this.#waiting.delete(connection);
   }
 
   /** Call this when a batch of this node has been applied, or the state has been replaced. */
@@ -64,22 +81,30 @@ export class WriteQueue {
     this.#isSending = true;
     // The requests that arrive together share a batch.
     await Promise.resolve();
-    while (this.#waiting.size > 0 && !this.#isStopped) await this.#send(this.#takeBatch());
+    while (this.#waiting.size > 0 && !this.#isStopped) {
+      const batch: Operation[] = [];
+      let bytes = this.#takeTurns(batch, BATCH_BYTES / 2, SMALL_BYTES);
+      bytes += this.#takeTurns(batch, BATCH_BYTES - bytes, Infinity);
+      await this.#send(batch);
+      if (bytes >= BATCH_BYTES) this.busyAtMs = this.#env.clock.now();
+    }
     this.#isSending = false;
   }
 
-  #takeBatch(): Operation[] {
-    const operations: Operation[] = [];
-    let bytes = 0;
-    for (const operation of this.#waiting) {
-      operations.push(operation);
-      this.#waiting.delete(operation);
-      bytes += OPERATION_BYTES;
-      if (operation.kind === "write")
-        bytes += operation.request.length + operation.identities.join("").length;
-      if (bytes >= BATCH_BYTES) break;
+  /** Moves one operation per turn to `batch`, until they reach `roomBytes`. Returns their size. */
+  #takeTurns(batch: Operation[], roomBytes: number, maxOperationBytes: number): number {
+    let takenBytes = 0;
+    // The loop also visits the connections that it moves to the end.
+    for (const [connection, operations] of this.#waiting) {
+      const bytes = sizeOf(operations[0]!);
+      if (bytes > maxOperationBytes) continue;
+      batch.push(operations.shift()!);
+      this.#waiting.delete(connection);
+      if (operations.length > 0) this.#waiting.set(connection, operations);
+      if ((takenBytes += bytes) >= roomBytes) break;
     }
-    return operations;
+    this.#waitingBytes -= takenBytes;
+    return takenBytes;
   }
 
   async #send(operations: readonly Operation[]): Promise<void> {
@@ -101,4 +126,9 @@ export class WriteQueue {
       await pause(clock, ATTEMPT_MS, [], woken);
     }
   }
+}
+
+function sizeOf(operation: Operation): number {
+  if (operation.kind !== "write") return OPERATION_BYTES;
+  return OPERATION_BYTES + operation.request.length + operation.identities.join("").length;
 }

@@ -31,7 +31,7 @@ export function parseAddress(text: string): TcpAddress {
   return { host, port: parsePort(port) };
 }
 
-export function parseAddresses(text: string): TcpAddress[] {
+function parseAddresses(text: string): TcpAddress[] {
   return text.split(",").map((entry) => parseAddress(entry.trim()));
 }
 

@@ -1,5 +1,5 @@
 import { ReplicationError } from "@quorate/replication";
-import { serveProbes } from "@quorate/replication/member";
+import { type MemberFlags, memberOptionsOf, serveProbes } from "@quorate/replication/member";
 import { CleanupStack } from "@quorate/runtime";
 import { leaveRoomForBuffers } from "@quorate/runtime/heap";
 import type { TcpAddress } from "@quorate/transport/tcp";
@@ -21,16 +21,8 @@ const ADDRESS_FLAGS = {
   probes: "--probes",
 } as const;
 
-export interface ServeFlags extends NetworkFlags {
+export interface ServeFlags extends NetworkFlags, MemberFlags<TcpAddress> {
   readonly data: string;
-  readonly listen?: TcpAddress;
-  readonly advertiseNode?: TcpAddress;
-  readonly peers?: readonly TcpAddress[];
-  readonly waitForAllPeers: boolean;
-  readonly join?: readonly TcpAddress[];
-  readonly learner?: true;
-  readonly joinTimeoutMs?: number;
-  readonly probes?: TcpAddress;
   readonly port: number;
   readonly host: string;
   readonly advertise?: TcpAddress;
@@ -93,17 +85,12 @@ async function startAtAddress(
   flags: ServeFlags,
   cleanup: CleanupStack,
 ): Promise<MessageQueue> {
-  const { data: directory, peers, waitForAllPeers, join, joinTimeoutMs, clusterName } = flags;
+  const { data: directory, clusterName } = flags;
   requireSafe(listen, flags);
   const node = await createMessageQueue({
+    ...memberOptionsOf(flags),
     directory,
     listen,
-    advertise: flags.advertiseNode,
-    peers,
-    waitForAllPeers,
-    join,
-    voting: flags.learner && false,
-    joinTimeoutMs,
     clusterName,
     tls: tlsOf(flags),
   });

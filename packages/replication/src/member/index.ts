@@ -27,6 +27,7 @@ export {
   type MemberDependencies,
   type MemberOptions,
 } from "./member-options.ts";
+export { addMemberFlags, type MemberFlags, memberOptionsOf } from "./member-flags.ts";
 export { MemberList } from "./member-list.ts";
 export type { MemberTransport } from "./member-transport.ts";
 export { rejectMisplaced } from "../deprecated.ts";
