@@ -1,6 +1,5 @@
 // Moves the data of Debian's ZooKeeper, which writes its snapshots here while writes continue.
 import { pick, seededRandom, systemFileSystem } from "@quorate/runtime";
-import { VirtualClock } from "@quorate/runtime/testing";
 import { missingZooKeeper, startZooKeeper } from "@quorate/servers";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,6 +23,9 @@ import { startTestKeeper } from "./test-keeper.ts";
 
 const CREDENTIALS = "ada:secret";
 const PARENTS = Array.from({ length: 20 }, (_, at) => `/p${at}`);
+const PATHS = PARENTS.flatMap((parent) =>
+  Array.from({ length: 30 }, (_, at) => `${parent}/é${at}`),
+);
 const WRITES = 12_000;
 const TTL = { opcode: 21, flag: 5, ms: 86_400_000n } as const;
 
@@ -61,7 +63,7 @@ async function withZooKeeper<T>(
 /** Pipelines writes of every kind, of which many fail, and closes its session. */
 async function fill(client: RawClient): Promise<void> {
   const random = seededRandom("migration");
-  const path = (): string => `${pick(random, PARENTS)}/é${Math.floor(random.next() * 30)}`;
+  const path = (): string => pick(random, PATHS);
   const acl = (): Acl => [
     { permissions: 31, scheme: "digest", id: digestOf(Buffer.from(CREDENTIALS)) },
     { permissions: 1, scheme: "digest", id: digestOf(Buffer.from(`${random.next()}:x`)) },
@@ -87,6 +89,8 @@ async function fill(client: RawClient): Promise<void> {
   const all = [
     ...PARENTS.map((each) => create(each)),
     ...Array.from({ length: WRITES }, () => pick(random, writes)()),
+    // A keeper would delete an empty container before the comparison.
+    ...PATHS.map((each) => create(`${each}/child`)),
   ];
   await Promise.all(all.map((each) => client.exchange(encodeRequest(each))));
   await client.call(request(OPCODE.closeSession));
@@ -119,18 +123,15 @@ async function continueSequences(client: RawClient): Promise<{ paths: unknown[];
   return { paths: responses.map(({ body }) => body.path), zxid: responses[0]!.zxid };
 }
 
-/** Like ZooKeeper in these tests, the keeper never deletes containers. */
 async function migrate(restore: string): Promise<{ keeper: Keeper; warnings: string[] }> {
   const warnings: string[] = [];
   const onWarning = ({ message }: Error): void => void warnings.push(message);
   process.on("warning", onWarning);
   onTestFinished(() => void process.off("warning", onWarning));
-  const directory = newDirectory();
-  const options = { directory, restore, containerIntervalMs: 2 ** 30 };
-  const keeper = await startTestKeeper(options, {
-    fileSystem: systemFileSystem,
-    clock: new VirtualClock(),
-  });
+  const keeper = await startTestKeeper(
+    { directory: newDirectory(), restore },
+    { fileSystem: systemFileSystem },
+  );
   return { keeper, warnings };
 }
 
@@ -249,7 +250,8 @@ describe.skipIf(missingZooKeeper)(
           const input = await client.exchange(encodeRequest(sent));
           expect([input.int(), input.long(), input.int()][2]).toBe(STATUS.ok);
         };
-        await call(create("/lock", "", FLAG.ephemeral));
+        await call(create("/locks", "", FLAG.container));
+        await call(create("/locks/a", "", FLAG.ephemeral));
         await call(request(TTL.opcode, "/ttl", "", { acl: OPEN_ACL }, TTL.flag, TTL.ms));
         await call(create("/ip", "", 0, [{ permissions: 31, scheme: "ip", id: "127.0.0.1" }]));
         const copy = copyOf(directory);
@@ -259,12 +261,16 @@ describe.skipIf(missingZooKeeper)(
       await expect(migrate(withIp)).rejects.toThrow("the ACLs (ip) of /ip");
       const expectChanges = async (): Promise<void> => {
         const { keeper, warnings } = await migrate(directory);
-        const { body } = await (
-          await connect(keeper.port)
-        ).call(request(OPCODE.getChildren, "/", false));
-        expect(body.names).toEqual(["ip", "ttl", "zookeeper"]);
+        const client = await connect(keeper.port);
+        // The container is still one, so it is deleted once it is empty.
+        await expect
+          .poll(
+            async () => (await client.call(request(OPCODE.getChildren, "/", false))).body.names,
+            { timeout: 30_000 },
+          )
+          .toEqual(["ip", "ttl", "zookeeper"]);
         expect(warnings).toEqual([
-          expect.stringMatching(/left out: \/lock$/),
+          expect.stringMatching(/left out: \/locks\/a$/),
           expect.stringMatching(/no TTLs.*\/ttl$/),
         ]);
       };
