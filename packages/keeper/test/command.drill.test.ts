@@ -68,8 +68,10 @@ it("backs up with an exit status, and restores with the flag on one node or all,
     const nodes = await Promise.all(
       peers.map((listen, at) =>
         serve(
-          ...["--data", `${restoring}-${at}`, "--listen", listen, "--peers", peers.join()],
-          ...[at === 0 ? "--advertise" : "--advertise-node", listen],
+          `--data=${restoring}-${at}`,
+          `--listen=${listen}`,
+          `--peers=${peers.join()}`,
+          `${at === 0 ? "--advertise" : "--advertise-node"}=${listen}`,
           ...(at < restoring ? ["--restore", "saved"] : []),
         ),
       ),
@@ -100,7 +102,8 @@ it("admits the clients of --client-ca, and not those of --ca", async () => {
   const files = { ca: node.ca, cert: node.cert, key: node.key, "client-ca": user.ca };
   for (const [name, contents] of Object.entries(files)) writeFileSync(join(root, name), contents);
   const { port } = await serve(
-    ...["--listen", ...(await freeAddresses(1)), "--client-tls", "mutual"],
+    `--listen=127.0.0.1:${await freePort()}`,
+    "--client-tls=mutual",
     ...Object.keys(files).flatMap((name) => [`--${name}`, name]),
   );
   const open = (identity: typeof node): Promise<RawClient> =>

@@ -167,11 +167,11 @@ describe.skipIf(missingZooKeeper)(
         await fill(client);
         return dump(await connect(port));
       });
-      expect(expected.length).toBeGreaterThan(1_000);
     }, 180_000);
 
     it("gives the same tree from the directory, and from each snapshot with the logs", async () => {
       const snapshots = filesOf(join(dataDir, "version-2"), "snapshot");
+      expect(expected.length).toBeGreaterThan(1_000);
       expect(snapshots.length).toBeGreaterThan(3);
       for (const path of [dataDir, ...snapshots]) expect(await expectTree(path)).toEqual([]);
     });

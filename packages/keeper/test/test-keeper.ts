@@ -34,7 +34,7 @@ export async function settledRequests(keeper: Keeper, atLeast: number): Promise<
 }
 
 /** A file system in which `stall` delays every later durable write until the function that it returns is called. */
-export function stallableDisk(): { fileSystem: FileSystem; stall(): () => void } {
+export function stallableDisk(): { fileSystem: FileSystem; stall: () => () => void } {
   const fileSystem = new MemoryFileSystem();
   const open = fileSystem.open.bind(fileSystem);
   let resumed = Promise.resolve();

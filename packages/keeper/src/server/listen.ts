@@ -37,9 +37,9 @@ export async function listen(
     socket.on("close", () => sockets.delete(socket));
   });
   server.on("tlsClientError", (error: Error, socket: Socket) => {
-    const address = addressOf(socket);
+    const client = { address: addressOf(socket), session: undefined };
     socket.destroy();
-    keeper.settings.onClientError(error, { address, session: undefined });
+    keeper.settings.onClientError(error, client);
   });
   server.maxConnections = MAX_CONNECTIONS;
   await once(server.listen(address), "listening");
