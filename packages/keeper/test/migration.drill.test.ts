@@ -181,6 +181,8 @@ describe.skipIf(missingZooKeeper)(
       async (method) => {
         const restarted = newDirectory();
         cpSync(dataDir, restarted, { recursive: true });
+        // ZooKeeper 3.8.0 sometimes fails to start from a snapshot that was written during writes.
+        for (const file of filesOf(join(restarted, "version-2"), "snapshot").slice(1)) rmSync(file);
         const alone = join(newDirectory(), "renamed");
         // A standalone server writes a snapshot when it starts.
         const next = await withZooKeeper(
