@@ -36,7 +36,8 @@ export function writeSnapshot({
     output.text(origin).long(batches).long(lastId),
   );
   const paths = [...tree.nodes.keys()];
-  const nodes = [...tree.nodes.values()];
+  // Each is released once it is written, so that a slow snapshot does not keep replaced data alive.
+  const nodes = [...tree.nodes.values()].toReversed();
   function* frame(): Generator<Uint8Array> {
     const records = output.take();
     yield new Writer().int(records.length).int(crc32(records)).take();
@@ -46,7 +47,7 @@ export function writeSnapshot({
     yield new Writer().int(MAGIC).int(FORMAT).take();
     yield* frame();
     for (const [at, path] of paths.entries()) {
-      writeZnode(output, path, nodes[at]!);
+      writeZnode(output, path, nodes.pop()!);
       if (output.length >= FRAME_BYTES || at === paths.length - 1) yield* frame();
     }
     yield* frame();
