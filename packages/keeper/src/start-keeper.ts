@@ -229,13 +229,13 @@ export async function launchKeeper(
     metrics: () => ({ ...memberMetrics(), ...server.metrics() }),
     health() {
       const health = memberHealth();
-      return { ...health, isCaughtUp: health.isCaughtUp && server.acceptsSessions };
+      return { ...health, isCaughtUp: health.isCaughtUp && server.isRestored };
     },
     explain: () => [
       ...memberProblems(),
-      ...(server.acceptsSessions
+      ...(server.isRestored
         ? []
-        : [`clients wait until the ensemble holds a restore of ${source}`]),
+        : [`clients wait until the ensemble holds a restore of ${source ?? "its data"}`]),
     ],
     backup: (path: string) => backUp(takeOwnBackup, path, env),
     restore: (path: string) => restore(member.log, path, env),

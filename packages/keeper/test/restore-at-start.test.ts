@@ -49,6 +49,11 @@ it("serves no client and no backup during the restore, and continues it after a 
   resume();
   await stopped;
   expect(await outcome).toMatchObject({ code: "unavailable" });
+  const unaware = await startTestKeeper({ directory: options.directory }, { fileSystem });
+  await expect(RawClient.open(unaware.port)).rejects.toThrow("closed");
+  expect(unaware.health().isCaughtUp).toBe(false);
+  expect(unaware.explain()).toContainEqual(expect.stringContaining("restore"));
+  await unaware.stop();
   expect(await namesOf(await startTestKeeper(options, { fileSystem }))).toEqual(NAMES);
 });
 

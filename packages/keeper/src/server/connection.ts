@@ -260,7 +260,9 @@ export class Connection implements Watcher {
     if (result === STATUS.quotaExceeded)
       throw new KeeperError(
         "too-many",
-        "the sessions are at their limit, or a restore has not finished",
+        this.#server.isRestored
+          ? "the sessions are at their limit"
+          : "a restore has not finished; if it was interrupted, start it again",
       );
     const output = this.#output;
     output.frame(() => {

@@ -115,6 +115,11 @@ export class KeeperServer {
     return this.log.machine.state;
   }
 
+  /** False while a restore is expected or unfinished, whichever node runs it. */
+  get isRestored(): boolean {
+    return this.acceptsSessions && this.state.restore.isFinished;
+  }
+
   /** The caller passes the socket's bytes, drains and end to the connection. */
   accept(socket: ClientSocket, address?: string): Connection {
     const connection = new Connection(this, socket, address);

@@ -8,7 +8,7 @@ const STATISTICS: readonly string[] = ["srvr", "stat", "mntr"];
 export function textResponse(command: string, server: KeeperServer): string | undefined {
   if (!/^[a-z]{4}$/.test(command)) return undefined;
   const { role, leader, voters } = server.log.status();
-  const isServing = leader !== undefined && server.acceptsSessions;
+  const isServing = leader !== undefined && server.isRestored;
   if (command === "ruok") return "imok";
   if (command === "envi") return `Environment:\nzookeeper.version=${VERSION}\n`;
   if (command === "isro") return isServing ? "rw" : "null";
@@ -17,9 +17,9 @@ export function textResponse(command: string, server: KeeperServer): string | un
   if (!isServing) return "This ZooKeeper instance is not currently serving requests\n";
   const metrics = server.metrics();
   const mode = role !== "leader" ? "follower" : voters.length > 1 ? "leader" : "standalone";
-  const min = Math.round(metrics.minLatencyMs);
+  const min = Math.floor(metrics.minLatencyMs);
   const average = Number((metrics.totalLatencyMs / (metrics.responses || 1)).toFixed(4));
-  const max = Math.round(metrics.maxLatencyMs);
+  const max = Math.ceil(metrics.maxLatencyMs);
   // Monitoring tools rely on these names and, in `srvr`, on this order.
   const lines =
     command === "mntr"
