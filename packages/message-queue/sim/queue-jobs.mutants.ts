@@ -121,7 +121,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a delay is ignored",
       file: "packages/message-queue/src/jobs/job-planner.ts",
-      original: "if (this.#mustWait(job)) this.waiting.add(job);",
+      original: "if (this.#isStillDelayed(job)) this.waiting.add(job);",
       planted: "if (!job) this.waiting.add(job);",
     },
     {

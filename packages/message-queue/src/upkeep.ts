@@ -215,7 +215,7 @@ export class Upkeep {
         if ((position.jobs?.size ?? 0) < maxUnfinishedJobs) continue;
         const partition = partitionOf(state, key);
         if (unreadOf(partition, position) === 0) continue;
-        const problem = `the group ${JSON.stringify(group)} has ${maxUnfinishedJobs} unfinished jobs in partition ${partition.index} of "${partition.topic}", so further ones may start late; add partitions, or publish with maxLag`;
+        const problem = `the group ${JSON.stringify(group)} has ${maxUnfinishedJobs} unfinished jobs in partition ${partition.index} of "${partition.topic}", so further ones may start late; publish with maxLag, or spread them over more partitions`;
         yield this.#warn("QUORATE_QUEUE_JOB_LIMIT", problem);
       }
     }

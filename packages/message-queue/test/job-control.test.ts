@@ -91,6 +91,49 @@ describe("a group's jobs", () => {
     expect(await get("reminder")).toMatchObject({ value: "tuesday", state: "delayed" });
   });
 
+  it("keep their ID until every group has cancelled them", async () => {
+    const { publish, queue, run } = await withJobs({ groups: ["g", "h"] });
+    await publish([1], { jobId: "id" });
+    const cancel = (group) => run(queue.topic("t").jobs({ group }).cancel("id"));
+    expect([await cancel("g"), await cancel("h"), await cancel("g")]).toEqual([
+      "cancelled",
+      "cancelled",
+      "not-found",
+    ]);
+  });
+
+  it("do not count toward maxLag once they are cancelled", async () => {
+    const { publish, cancel, lag } = await withJobs();
+    for (const value of upTo(3)) {
+      const [outcome] = await publish([value], { maxLag: 1 });
+      expect([outcome.kind, await cancel(outcome), await lag()]).toEqual([
+        "committed",
+        "cancelled",
+        0,
+      ]);
+    }
+  });
+
+  it("are cancelled in bulk with few reads", async () => {
+    const { publish, queue, run, broker, lag } = await withJobs();
+    const outcomes = await publish(upTo(500));
+    const fetch = vi.spyOn(broker, "fetch");
+    const jobs = queue.topic("t").jobs({ group: "g" });
+    const results = await run(Promise.all(outcomes.map((outcome) => jobs.cancel(outcome))));
+    expect([new Set(results), await lag()]).toEqual([new Set(["cancelled"]), 0]);
+    expect(fetch.mock.calls.length).toBeLessThan(50);
+  });
+
+  it("fail together, not one after another, if their lookups get no response", async () => {
+    const { connect, run } = await withJobs();
+    const app = Object.assign(await connect(), { isCutOff: true });
+    const jobs = app.client.topic("t").jobs({ group: "g" });
+    const results = await run(Promise.allSettled(upTo(2_000).map((at) => jobs.get(`${at}`))));
+    expect(new Set(results.map(({ reason }) => reason.code))).toEqual(new Set(["unavailable"]));
+    app.isCutOff = false;
+    expect(await run(jobs.get("id"))).toBeUndefined();
+  });
+
   it("are spared by retention before the first worker if createTopic has named the group", async () => {
     const world = await withJobs({ retention: { ageMs: 100 } }, { cleanEveryMs: 100 });
     const { clock, connect, publish } = world;

@@ -1,5 +1,5 @@
 import { seededRandom } from "@quorate/runtime";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { QueueClient } from "../src/client/queue-client.ts";
 import { upTo } from "./fixtures.ts";
 import { never, virtualQueue } from "./worker-fixtures.ts";
@@ -78,6 +78,45 @@ describe("ordered workers", () => {
     expect(started).toEqual(["dead", "retrying", "after", "dead", "dead", "next"]);
   });
 
+  it.each(["an idle worker", "a backlog", "a busy key", "a busy key and a new index"])(
+    "order delayed jobs by their due times, with %s",
+    async (condition) => {
+      const { clock, connect, publish, sleep } = await virtualQueue();
+      const started = [];
+      const work = async () =>
+        (await connect()).work(ordered, ({ value }) =>
+          value === "busy" ? sleep(5_000) : started.push(value),
+        );
+      if (condition !== "a backlog") await work();
+      if (condition.includes("busy")) await publish(["busy"], { key: "k" });
+      await publish(["expire"], { key: "k", delayMs: 1_500 });
+      await publish(["remind"], { key: "k", delayMs: 700 });
+      for (const value of ["pay", "ship", "review"]) {
+        await publish([value], { key: "k" });
+        await clock.advance(1_000);
+      }
+      if (condition === "a backlog" || condition.includes("index")) await work();
+      await clock.advance(3_000);
+      expect(started).toEqual(["pay", "remind", "ship", "expire", "review"]);
+    },
+  );
+
+  it("rebuild their index without reading a batch for each job of many partitions", async () => {
+    const { clock, connect, queue, run, broker } = await virtualQueue({ partitions: 32 });
+    const topic = queue.topic("t");
+    await run(
+      Promise.all(upTo(3_000).map((value) => topic.publish({ value, key: `${value % 100}` }))),
+    );
+    const options = { ...ordered, concurrency: 200 };
+    (await connect()).work(options, never);
+    await clock.advance(100);
+    const fetch = vi.spyOn(broker, "fetch");
+    (await connect()).work(options, never);
+    await clock.advance(100);
+    expect(fetch.mock.calls.length).toBeGreaterThan(0);
+    expect(fetch.mock.calls.length).toBeLessThan(100);
+  });
+
   it("let a delayed job join its key's order only when it is due", async () => {
     const { clock, connect, publish, sleep } = await virtualQueue();
     await publish(["late 1", "late 2"], { key: "k", delayMs: 250 });
@@ -85,7 +124,7 @@ describe("ordered workers", () => {
     const started = [];
     (await connect()).work(ordered, ({ value }) => (started.push(value), sleep(100)));
     await clock.advance(1_000);
-    expect(started).toEqual([0, 1, 2, "late 1", "late 2", 3]);
+    expect(started).toEqual([0, 1, 2, 3, "late 1", "late 2"]);
   });
 
   it("do not start the next job beside the rerun of one that a lost worker has finished", async () => {
@@ -107,13 +146,19 @@ describe("ordered workers", () => {
     expect(events).toEqual(["start 1", "start 1", "end 1", "end 1", "start 2", "end 2"]);
   });
 
-  it("prevent the addition of partitions, which would move keys", async () => {
-    const { clock, connect, queue, run } = await virtualQueue();
-    const worker = (await connect()).work(ordered, () => {});
-    await clock.advance(100);
+  it("prevent the addition of partitions until they have finished and stopped", async () => {
+    const { clock, connect, publish, queue, run } = await virtualQueue();
     const grow = () => run(queue.changeTopic("t", { partitions: 2 }));
+    const app = await connect();
+    const first = app.work(ordered, () => {});
+    await clock.advance(100);
     await expect(grow()).rejects.toMatchObject({ code: "group-in-use" });
-    await run(worker.stop());
+    await run(first.stop());
+    await publish([1], { key: "k" });
+    await expect(grow()).rejects.toMatchObject({ code: "group-in-use" });
+    const second = app.work(ordered, () => {});
+    await clock.advance(100);
+    await run(second.stop());
     await expect(grow()).resolves.toBeUndefined();
   });
 });

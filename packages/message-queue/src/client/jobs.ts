@@ -46,7 +46,7 @@ const REFERENCE: Rule = {
 
 /**
  * The jobs of one group in a topic. Get it from `Topic.jobs`. Each call throws `unknown-topic`,
- * `unavailable`, or `unknown-group` if the group has never had a worker for the topic.
+ * `unavailable`, `overloaded`, or `unknown-group` if the group has never had a worker for the topic.
  */
 export class Jobs<T> {
   readonly #link: LeaderLink;
@@ -88,8 +88,9 @@ export class Jobs<T> {
   }
 
   /**
-   * Cancels a job that is waiting, delayed or retrying, and frees its job ID. After `cancelled`, no
-   * attempt of the job starts in this group. Any other result means that nothing has changed.
+   * Cancels a job that is waiting, delayed or retrying, and frees its job ID unless another group
+   * has yet to finish it. After `cancelled`, no attempt of the job starts in this group. Any other
+   * result means that nothing has changed.
    *
    * @throws {QueueError} `unknown` if the job may have been cancelled; `too-many`.
    */
@@ -111,6 +112,6 @@ export class Jobs<T> {
       typeof reference === "string"
         ? { digest: digestsOf([reference]) }
         : { location: [reference.partition, reference.offset] as const };
-    return this.#link.call("findJob", { ...this.#scope, ...address });
+    return this.#link.lookups.run(() => this.#link.call("findJob", { ...this.#scope, ...address }));
   }
 }

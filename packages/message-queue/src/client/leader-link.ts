@@ -1,4 +1,5 @@
 import { Backoff, pause } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import { type RequestHandler, type Transport, TransportError } from "@quorate/transport";
 import { setMaxListeners } from "node:events";
 import {
@@ -13,6 +14,7 @@ import { parseCall } from "../call-rules.ts";
 import * as commands from "../core/commands.ts";
 import { type CallResponse, pack, errorResponseOf, unpack, valueOf } from "../packing.ts";
 import { isTransient, hasCode, QueueError } from "../queue-error.ts";
+import { LookupLimiter } from "./lookup-limiter.ts";
 
 export interface LinkOptions extends BrokerEnvironment {
   readonly name: string;
@@ -97,6 +99,11 @@ export function serveCalls(broker: Broker, transport: Transport, name: string): 
   };
 }
 
+/** Whether the error is that of a node whose version does not have the call. */
+export function isUnknownCall(error: unknown): boolean {
+  return hasCode(error, "invalid-option") && messageOf(error).startsWith("unknown call");
+}
+
 function decodeRequest(request: Uint8Array): unknown {
   try {
     return unpack(request);
@@ -111,6 +118,7 @@ export class LeaderLink {
   /** Distinguishes this run of the process from earlier runs with the same node ID. */
   readonly life: string;
   readonly users: Set<LinkUser> = new Set();
+  readonly lookups: LookupLimiter = new LookupLimiter();
   readonly #closed = sharedController();
   #reason = "the queue is closed";
   #leader: string | undefined;
@@ -161,6 +169,11 @@ export class LeaderLink {
         const attemptMs = Math.max(1, Math.min(ATTEMPT_TIMEOUT_MS, Math.ceil(endMs - clock.now())));
         return (await this.#attempt(name, argument as never, attemptMs, signal)) as Result<Name>;
       } catch (error) {
+        if (isUnknownCall(error))
+          throw new QueueError(
+            "invalid-option",
+            `${messageOf(error)}; upgrade the nodes of the queue`,
+          );
         if (!isTransient(error)) throw error;
         isInDoubt ||= name in commands && hasCode(error, "unknown");
         cause = error as Error;

@@ -47,7 +47,7 @@ export interface NewMessage<T> {
   readonly deduplicateForMs?: number;
   /**
    * Rejects the message if a group of workers has this many unfinished jobs in its partition. With
-   * 250,000 or less, a long delay is always kept.
+   * 250,000 or less, a delayed job that is accepted is never held back by others.
    *
    * @default no limit
    */

@@ -125,7 +125,7 @@ export class QueueClient implements AsyncDisposable {
    * and keys then map to different partitions.
    *
    * @throws {QueueError} `unknown-topic`, `invalid-option`, `invalid-partitions`, `too-many`;
-   * `group-in-use` for more partitions while the topic has ordered workers.
+   * `group-in-use` for more partitions while the topic has ordered workers or their jobs.
    */
   async changeTopic(name: string, settings: TopicSettings): Promise<void> {
     validate.argument("the topic's name", name, is.string);

@@ -3,10 +3,10 @@ import { messageOf } from "@quorate/runtime/options";
 import { randomId } from "../broker.ts";
 import { interruptionsOf } from "../core/job-state.ts";
 import { type ExchangeResponse, MAX_RESULTS, type WorkerIdentity } from "../jobs/dispatcher.ts";
-import { hasCode, isTransient, QueueError } from "../queue-error.ts";
+import { isTransient, QueueError } from "../queue-error.ts";
 import { missedWarning } from "./claim.ts";
 import type { JobRunner, PendingResult } from "./job-runner.ts";
-import type { LeaderLink } from "./leader-link.ts";
+import { isUnknownCall, type LeaderLink } from "./leader-link.ts";
 import { findTopic, LEAVE_TIMEOUT_MS } from "./membership.ts";
 import type { WorkSettings } from "./worker.ts";
 
@@ -100,7 +100,7 @@ export class WorkerSession {
         return await link.call(command, join, { timeoutMs: JOIN_WARNING_MS, signal });
       } catch (cause) {
         if (signal.aborted) return;
-        const isOld = hasCode(cause, "invalid-option") && messageOf(cause).includes("unknown call");
+        const isOld = isUnknownCall(cause);
         if (!isOld && !isTransient(cause)) throw cause;
         const problem = isOld ? "upgrade the nodes of the queue" : messageOf(cause);
         const message = `${this.#describe()} cannot join yet and keeps retrying: ${problem}`;

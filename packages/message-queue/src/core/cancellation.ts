@@ -4,10 +4,10 @@ import { QueueError } from "../queue-error.ts";
 import { releaseJobId } from "./job-ids.ts";
 import { type GroupJob, leaseId } from "./job-leases.ts";
 import { isDeferrable, isUnfinished } from "./job-reading.ts";
-import { workersOf } from "./positions.ts";
+import { hasJobsIn, workersOf } from "./positions.ts";
 import { type JobState, partitionOf, type Position, type Step } from "./state.ts";
 
-/** Per group and partition. A cancellation counts until the group has read the older ones. */
+/** Per group and partition. It is reached only while the group has not read the oldest of them. */
 const MAX_CANCELLATIONS = 50_000;
 /** Cancellations that are kept although the group has read their messages. */
 const REMEMBERED_CANCELLATIONS = 2_000;
@@ -38,7 +38,10 @@ export function cancelJob(
   positions.set(key, position);
   position.jobs?.delete(offset);
   (position.cancelled ??= new Map()).set(offset, isDeferrable(job));
-  if (digest) releaseJobId(state, key, offset, digest);
+  const isWanted = [...state.groups.values()].some(
+    (group) => hasJobsIn(state, group, key) && isUnfinished(group.positions.get(key), offset, job),
+  );
+  if (digest && !isWanted) releaseJobId(state, key, offset, digest);
   return "cancelled";
 }
 

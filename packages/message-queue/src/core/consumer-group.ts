@@ -208,6 +208,8 @@ function addWorker(step: Step, join: Join, leases: Leases): void {
   const keys = keysOf(topic);
   if (topic.id === join.skips) startAtEnd(state, group.positions, keys);
   if (step.version >= 4) markAsJobs(group, topic.name);
+  if (leases.isOrdered) (group.orderedTopics ??= new Map()).set(topic.name, true);
+  else group.orderedTopics?.delete(topic.name);
   // From now on, retention spares the topic's unread messages. Those that it has already removed
   // are reported to a worker.
   for (const key of keys) {

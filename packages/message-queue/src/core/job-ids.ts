@@ -37,7 +37,7 @@ interface Bucket {
   usedBytes: number;
 }
 
-export type JobLocation = readonly [partition: number, offset: number];
+export type StoredAt = readonly [partition: number, offset: number];
 
 /** Returns the topic's table, creating or pruning it if necessary before `added` IDs are added. */
 export function jobIdsOf(
@@ -62,10 +62,10 @@ export function jobIdsOf(
 export function registerJobId(
   table: JobIdTable,
   digest: Buffer,
-  [partition, offset]: JobLocation,
+  [partition, offset]: StoredAt,
   nowMs: number,
   windowMs: number,
-): JobLocation | "registered" | "full" {
+): StoredAt | "registered" | "full" {
   const index = digest.readUInt16BE() % BUCKETS;
   const bucket = table.buckets.get(index) ?? { entries: Buffer.alloc(0), usedBytes: 0 };
   let at = positionOf(bucket, digest);
@@ -92,7 +92,7 @@ export function locateJobId(
   topicId: string,
   digest: Buffer,
   nowMs: number,
-): JobLocation | undefined {
+): StoredAt | undefined {
   const entry = entryOf(state, topicId, digest);
   return entry && entry.readUIntBE(AT.expiresAtMs, 6) > nowMs ? locationIn(entry) : undefined;
 }
@@ -118,7 +118,7 @@ function entryOf(state: QueueState, topicId: string, digest: Buffer): Buffer | u
   return at < bucket.usedBytes ? bucket.entries.subarray(at) : undefined;
 }
 
-function locationIn(entry: Buffer): JobLocation {
+function locationIn(entry: Buffer): StoredAt {
   return [entry.readUInt32BE(AT.partition), entry.readUIntBE(AT.offset, 6)];
 }
 

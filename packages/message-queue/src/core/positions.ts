@@ -214,11 +214,14 @@ export function storeDeadLetter(step: Step, jobs: Position["jobs"], letter: Dead
   if (jobs?.delete(letter.offset)) step.store(key, partitionOf(state, key).end++, letter.batch);
 }
 
-/** Returns the number of unread offsets, from the group's position or the partition's start on. */
+/** Returns the number of offsets that a group has yet to read, without the cancelled jobs. */
 export function unreadOf(partition: Partition, position: Position | undefined): number {
-  const ahead = position?.ahead;
-  const next = Math.max(partition.start, ahead?.offset ?? nextOffsetOf(partition, position));
-  return Math.max(0, stableOf(partition) - next) + (ahead?.deferred ?? 0);
+  const next = Math.max(partition.start, nextOffsetOf(partition, position));
+  const ahead = Math.max(next, position?.ahead?.offset ?? 0);
+  let unread = Math.max(0, stableOf(partition) - ahead) + (position?.ahead?.deferred ?? 0);
+  for (const [offset, hasLongDelay] of position?.cancelled ?? [])
+    if (offset >= (hasLongDelay ? next : ahead)) unread--;
+  return unread;
 }
 
 /** Records that a topic's messages are jobs of the group, whoever joins it later. */
@@ -227,7 +230,7 @@ export function markAsJobs(group: Group, topic: string): void {
 }
 
 /** Whether the messages of a partition's topic are jobs of the group. */
-function hasJobsIn(state: QueueState, group: Group, key: PartitionKey): boolean {
+export function hasJobsIn(state: QueueState, group: Group, key: PartitionKey): boolean {
   const { topic } = partitionOf(state, key);
   const { protocolType, positions, consumers, dispatches } = group;
   // A Kafka tool that joins an idle group of workers changes its protocol type.
@@ -245,15 +248,16 @@ export function workersOf(state: QueueState, name: string, topic: string): Group
   throw new QueueError("unknown-group", `${problem}; start one, or pass groups to createTopic`);
 }
 
-/** Returns the largest number of unfinished jobs that a group has in a partition. */
+/** Returns the number of a group's unfinished jobs in a partition, whether read or not. */
+export function jobLagOf(state: QueueState, { positions }: Group, key: PartitionKey): number {
+  const position = positions.get(key);
+  return (position?.jobs?.size ?? 0) + unreadOf(partitionOf(state, key), position);
+}
+
 export function largestJobLag(state: QueueState, key: PartitionKey): number {
   let largest = 0;
-  for (const group of state.groups.values()) {
-    if (!hasJobsIn(state, group, key)) continue;
-    const position = group.positions.get(key);
-    const lag = (position?.jobs?.size ?? 0) + unreadOf(partitionOf(state, key), position);
-    largest = Math.max(largest, lag);
-  }
+  for (const group of state.groups.values())
+    if (hasJobsIn(state, group, key)) largest = Math.max(largest, jobLagOf(state, group, key));
   return largest;
 }
 

@@ -4,7 +4,7 @@ import { QueueError } from "../queue-error.ts";
 import {
   DIGEST_BYTES,
   jobIdsOf,
-  type JobLocation,
+  type StoredAt,
   locateJobId,
   pruneJobIds,
   registerJobId,
@@ -63,7 +63,7 @@ export interface AppendedJobs {
 }
 
 /** The earlier job with the same ID, a full table of IDs, or a group that has reached `maxLag`. */
-type Skipped = JobLocation | "full" | "lagging";
+type Skipped = StoredAt | "full" | "lagging";
 
 /** Returns an unused producer ID. */
 export function newProducer({ state }: Step, _none: object): number {

@@ -151,6 +151,8 @@ export interface Group {
   readonly positions: Map<PartitionKey, Position>;
   /** The number of `dispatchJobs` commands so far, for each topic whose messages are its jobs. */
   dispatches?: Map<string, number>;
+  /** The topics on which the worker that joined last was ordered. */
+  orderedTopics?: Map<string, true>;
 }
 
 export interface Member {

@@ -1,5 +1,6 @@
 import { QueueError, requireInteger } from "../queue-error.ts";
 import { reassign } from "./consumer-group.ts";
+import { hasJobsIn, jobLagOf } from "./positions.ts";
 import {
   type BrokerAddress,
   keysOf,
@@ -107,10 +108,10 @@ function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicSt
       `"${name}" has ${before.partitions} partitions, and partitions cannot be removed`,
     );
   }
-  if (before.partitions > 0 && partitions > before.partitions && hasOrderedWorkers(state, name)) {
+  if (before.partitions > 0 && partitions > before.partitions && hasOrderedJobs(state, before)) {
     throw new QueueError(
       "group-in-use",
-      `"${name}" has ordered workers, and more partitions would change the order of a key's jobs; stop its publishers, and then its workers once they have finished`,
+      `"${name}" has ordered workers or their unfinished jobs, and more partitions would change the order of a key's jobs; stop its publishers, and then its workers once they have finished`,
     );
   }
   if (state.partitions.size + partitions - before.partitions > MAX_PARTITIONS) {
@@ -146,12 +147,15 @@ function changed(state: QueueState, before: TopicState, wanted: Wanted): TopicSt
   return topic;
 }
 
-function hasOrderedWorkers({ groups }: QueueState, topic: string): boolean {
-  return [...groups.values()].some(({ consumers }) =>
-    [...consumers.values()].some(
-      ({ leases, topics }) => leases?.isOrdered && topics.includes(topic),
-    ),
-  );
+function hasOrderedJobs(state: QueueState, topic: TopicState): boolean {
+  return [...state.groups.values()].some((group) => {
+    for (const { leases, topics } of group.consumers.values())
+      if (leases?.isOrdered && topics.includes(topic.name)) return true;
+    if (!group.orderedTopics?.has(topic.name)) return false;
+    return keysOf(topic).some(
+      (key) => hasJobsIn(state, group, key) && jobLagOf(state, group, key) > 0,
+    );
+  });
 }
 
 function settingsAfter(

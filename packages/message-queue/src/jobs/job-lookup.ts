@@ -1,7 +1,7 @@
 // Reports on a group's jobs. Whether an unread message is delayed shows only in the message, so
 // these calls read from the leader's files.
 import type { Broker } from "../broker.ts";
-import { newJobOf } from "../client/messages.ts";
+import { headersOf, newJobOf } from "../client/messages.ts";
 import { locateJobId } from "../core/job-ids.ts";
 import { leasesOn } from "../core/job-leases.ts";
 import { isUnfinished } from "../core/job-reading.ts";
@@ -18,6 +18,7 @@ import {
   stableOf,
   topicOf,
 } from "../core/state.ts";
+import { RETRY_GROUP_HEADER } from "../records.ts";
 import { JobReader } from "./job-reader.ts";
 
 /** The unfinished jobs of a group in a topic. */
@@ -62,6 +63,16 @@ interface JobAddress {
 /** Pages of up to 256 KiB that one count reads. Further unread messages count as waiting. */
 const MAX_COUNTED_PAGES = 32;
 
+/** The reader of each node's last lookup. Lookups in bulk are mostly for neighboring messages. */
+const lastReaders = new WeakMap<Broker, { readonly group: string; readonly reader: JobReader }>();
+
+function readerOf(broker: Broker, group: string): JobReader {
+  const last = lastReaders.get(broker);
+  const reader = last?.group === group ? last.reader : new JobReader(broker, group);
+  lastReaders.set(broker, { group, reader });
+  return reader;
+}
+
 export async function findJob(
   broker: Broker,
   { group, topic, location, digest }: Scope & JobAddress,
@@ -75,7 +86,7 @@ export async function findJob(
   const key = keyOf(id, index);
   const partition = broker.state.partitions.get(key);
   if (!partition || offset >= stableOf(partition)) return undefined;
-  const record = await new JobReader(broker, group).recordAt(key, offset);
+  const record = await readerOf(broker, group).recordAt(key, offset);
   if (!record) return undefined;
   const position = positions.get(key);
   if (position?.cancelled?.has(offset)) return { key, record, state: "cancelled" };
@@ -142,7 +153,8 @@ class Tally {
   }
 
   async addAgeOf(key: PartitionKey, offset: number): Promise<void> {
-    this.#waitsSince((await this.#reader.recordAt(key, offset))?.timestampMs ?? Infinity);
+    const record = await this.#reader.recordAt(key, offset);
+    if (record) this.#waitsSince(publishedAtMsOf(record));
   }
 
   /** Reads at least one page, so that the age of each partition's first message counts. */
@@ -154,7 +166,7 @@ class Tally {
       for (const record of page.records.slice(index)) {
         if (record.offset >= end || cancelled.has(record.offset)) continue;
         const job = newJobOf(record);
-        this.#add(job, dueAtMsOf(job) || record.timestampMs);
+        this.#add(job, Math.max(dueAtMsOf(job), publishedAtMsOf(record)));
       }
       if (page.next <= next) break;
       next = page.next;
@@ -176,6 +188,12 @@ class Tally {
     const { counts } = this;
     counts.oldestWaitingMs = Math.max(counts.oldestWaitingMs, Math.round(this.#nowMs - sinceMs));
   }
+}
+
+/** A retried dead letter has the timestamp of the original, which does not show how long it waits. */
+function publishedAtMsOf(record: StoredRecord): number {
+  const isRetried = record.headers.length > 0 && RETRY_GROUP_HEADER in headersOf(record);
+  return isRetried ? Infinity : record.timestampMs;
 }
 
 function stateOf(job: JobState, nowMs: number): Exclude<UnfinishedState, "running"> {

@@ -12,7 +12,14 @@ import {
   revisionOf,
 } from "../core/job-leases.ts";
 import { isDeferrable, isUnfinished } from "../core/job-reading.ts";
-import { grantOf, interruptedJob, isDelayed, NEW_JOB, remainingWaitMs } from "../core/job-state.ts";
+import {
+  dueAtMsOf,
+  grantOf,
+  interruptedJob,
+  isDelayed,
+  NEW_JOB,
+  remainingWaitMs,
+} from "../core/job-state.ts";
 import { nextOffsetOf } from "../core/positions.ts";
 import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
 import {
@@ -51,6 +58,8 @@ export interface Grant {
 const MAX_GRANT_BYTES = 1_024 * 1_024;
 /** Messages and pages that one round examines. This bounds its command and its duration. */
 const MAX_ROUND_STEPS = 5_000;
+/** Bounds the duration of a round whose jobs are large, and must wait for their keys. */
+const MAX_ROUND_BYTES = 16 * 1_024 * 1_024;
 
 export class JobPlanner {
   /** The state that this planner describes. For any other, a new planner is needed. */
@@ -90,7 +99,7 @@ export class JobPlanner {
     trials.reset(this.workers.keys());
     const workers = [...this.workers.values()];
     if (!workers.some(({ isOrdered }) => isOrdered)) return;
-    this.#keys = new OrderedKeys();
+    this.#keys = new OrderedKeys((job) => this.#exists(job));
     for (const { held } of workers) {
       for (const [key, offset, keyHash] of held.values())
         if (keyHash !== 0) this.#keys.hold({ key, offset, state: NEW_JOB }, keyHash);
@@ -106,7 +115,7 @@ export class JobPlanner {
       for (const [offset, state] of this.group.positions.get(key)?.jobs ?? []) {
         if (!leased.has(leaseId(key, offset))) {
           const job = { key, offset, state };
-          if (this.#keys && !this.#isStillDelayed(job)) this.#keys.unsorted.push(job);
+          if (this.#keys && !this.#isStillDelayed(job)) this.#keys.unexamined.push(job);
           else this.waiting.add(job);
         }
         if (++count % 1_000 === 0) await pace(1_000);
@@ -117,7 +126,7 @@ export class JobPlanner {
   /** Whether the worker would probably get or claim a job. Suspects wait for its next heartbeat. */
   hasJobsFor(member: string): boolean {
     if (this.#isOwned || this.#isIsolated(member)) return false;
-    if (this.#keys?.unsorted.size) return true;
+    if (this.#keys?.unexamined.size || this.#keys?.withOverdue.length) return true;
     const { ready, nextDueInMs } = this.waiting;
     if (ready.size > 0 || nextDueInMs <= 0 || this.#nextUnread() !== undefined) return true;
     for (const lane of this.#lanes.blocked.keys()) if (this.#lanes.peek(member, lane)) return true;
@@ -135,7 +144,7 @@ export class JobPlanner {
       this.#reader.clear();
     this.#intakes = new Map();
     this.#lanes.nextRound();
-    this.#steps = 0;
+    this.#steps = this.#reader.fetchedBytes = 0;
     for (const [key, offset] of waiting) {
       const state = this.group.positions.get(key)?.jobs?.get(offset);
       if (state) this.waiting.add({ key, offset, state });
@@ -160,15 +169,27 @@ export class JobPlanner {
       const id = leaseId(key, offset);
       if (result === null && held?.has(id) && keys.get(id)) this.#passTurn(keys, id);
     }
-    for (let next; this.#hasRoom(grant) && (next = keys.unsorted.pop()); this.#steps++) {
+    for (let next; this.#hasRoom(grant) && (next = keys.unexamined.pop()); this.#steps++) {
       const job = await this.#withRecord(next);
       if (job && this.#hasTurn(keys, job)) this.#enqueue(next);
     }
     for (let job; (job = this.waiting.takeDue());) this.waiting.ready.push(job);
   }
 
+  /** Offers the delayed jobs that wait for no earlier message, because none can be read now. */
+  async #offerOverdue(keys: OrderedKeys, grant: Grant): Promise<void> {
+    const isAllRead = this.#nextUnread() === undefined;
+    for (const key of keys.withOverdue)
+      if (isAllRead || !this.unread.has(key)) this.#admitOverdue(key, Infinity);
+    await this.#offerAll(grant, () => this.waiting.ready.pop());
+  }
+
+  #admitOverdue(key: PartitionKey, timeMs: number): void {
+    for (const job of this.#keys?.admitOverdue(key, timeMs) ?? []) this.#enqueue(job);
+  }
+
   #passTurn(keys: OrderedKeys, id: string): void {
-    const next = keys.release(id, (job) => this.#exists(job));
+    const next = keys.release(id);
     if (next) this.#enqueue(next);
   }
 
@@ -187,7 +208,9 @@ export class JobPlanner {
     await this.#runTrials(grant, report);
     grant.slots = this.#isIsolated(grant.member) ? 0 : this.#fairShare(grant.slots);
     await this.#offerAll(grant, () => waiting.ready.pop());
-    // Retries and new jobs take turns, so that neither can starve the other.
+    if (this.#keys && this.#hasRoom(grant)) await this.#offerOverdue(this.#keys, grant);
+    // Retries and new jobs take turns, so that neither can starve the other. Ordered workers have
+    // taken the due ones already.
     if (grant.slots > 0) this.#isDueFirst = !this.#isDueFirst;
     if (this.#isDueFirst) await this.#offerAll(grant, () => waiting.takeDue());
     await this.#unblock(grant);
@@ -288,7 +311,8 @@ export class JobPlanner {
       if (this.group.positions.get(key)?.cancelled?.has(job.offset)) continue;
       intake.jobs.push([job.offset, job.state]);
       if (record.isPinned) await this.#lanes.load(key);
-      if (this.#mustWait(job)) this.waiting.add(job);
+      this.#admitOverdue(key, record.timestampMs);
+      if (this.#isStillDelayed(job)) this.waiting.add(job);
       else this.#offer(grant, withMessage(job, record));
     }
     const next = page.records[index]?.offset ?? page.next;
@@ -296,12 +320,6 @@ export class JobPlanner {
     if (deferred === 0) intake.next = aheadOffset;
     else if (!isFull) intake.next = next;
     intake.ahead = intake.next < aheadOffset ? { offset: aheadOffset, deferred } : undefined;
-  }
-
-  /** An ordered job that is due does not overtake one that has become due during this round. */
-  #mustWait(job: WaitingJob): boolean {
-    if (this.#keys && isDelayed(job.state) && this.waiting.nextDueInMs <= 0) return true;
-    return this.#isStillDelayed(job);
   }
 
   #isStillDelayed({ state }: WaitingJob): boolean {
@@ -364,6 +382,13 @@ export class JobPlanner {
   #hasTurn(keys: OrderedKeys, job: LeasedJob): boolean {
     if (!this.#exists(job)) return false;
     if (job.keyHash === 0 || keys.get(leaseId(job.key, job.offset))) return true;
+    if (isDelayed(job.state)) {
+      // The publisher's clock may be ahead.
+      const dueAtMs = Math.min(dueAtMsOf(job.state), this.#broker.env.clock.wallTime());
+      keys.addOverdue(job, job.keyHash, dueAtMs);
+      return false;
+    }
+    this.#admitOverdue(job.key, job.record?.timestampMs ?? 0);
     return keys.admit(job, job.keyHash);
   }
 
@@ -378,7 +403,9 @@ export class JobPlanner {
   }
 
   #hasRoom({ slots, bytes }: Grant): boolean {
-    return slots > 0 && bytes < MAX_GRANT_BYTES && this.#steps < MAX_ROUND_STEPS;
+    const isRoundFull =
+      this.#steps >= MAX_ROUND_STEPS || this.#reader.fetchedBytes >= MAX_ROUND_BYTES;
+    return slots > 0 && bytes < MAX_GRANT_BYTES && !isRoundFull;
   }
 
   /** Reads the jobs of a worker's last grant again, because the response may have been lost. */

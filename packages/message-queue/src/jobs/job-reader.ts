@@ -18,6 +18,8 @@ const MAX_PAGES = 16;
 
 /** Reads the messages of one group's jobs on the leader. Waiting jobs do not keep theirs in memory. */
 export class JobReader {
+  /** The size of the batches that were read from files. The caller may reset it. */
+  fetchedBytes = 0;
   readonly #broker: Broker;
   readonly #group: string;
   /** Least recently used first. */
@@ -40,6 +42,7 @@ export class JobReader {
     let page = at < 0 ? undefined : this.#pages.splice(at, 1)[0];
     if (!page) {
       const fetched = await this.#broker.fetch({ key, offset, maxBytes });
+      this.fetchedBytes += fetched.records.length;
       const records = recordsForGroup(committedRecords(fetched, offset), this.#group);
       page = { key, first: offset, next: fetched.next, records };
     }

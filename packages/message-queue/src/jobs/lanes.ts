@@ -5,7 +5,7 @@ import { MinHeap } from "@quorate/runtime/min-heap";
 import { leaseId } from "../core/job-leases.ts";
 import type { Leases, PartitionKey } from "../core/state.ts";
 import type { JobReader } from "./job-reader.ts";
-import { isBefore, type WaitingJob } from "./waiting-jobs.ts";
+import type { WaitingJob } from "./waiting-jobs.ts";
 
 /** The hash of a message key, or a partition. */
 export type Lane = number | PartitionKey;
@@ -23,6 +23,11 @@ interface Claim {
 
 /** A claim ends after this time, so that one long job does not stop its partition. */
 const CLAIM_MS = 60_000;
+
+/** All lanes share this total order, so no two jobs can wait for each other. */
+function isBefore(a: WaitingJob, b: WaitingJob): boolean {
+  return a.offset === b.offset ? a.key < b.key : a.offset < b.offset;
+}
 
 /** The leader's index of the worker that holds each lane, and of the jobs that wait for lanes. */
 export class Lanes {

@@ -1,11 +1,13 @@
 import { MinHeap } from "@quorate/runtime/min-heap";
 import { leaseId } from "../core/job-leases.ts";
-import { isBefore, type WaitingJob } from "./waiting-jobs.ts";
+import type { PartitionKey } from "../core/state.ts";
+import { byLocation, byRank, type Ranked, type WaitingJob } from "./waiting-jobs.ts";
 
 interface Turns {
   /** The number of admitted jobs. It exceeds 1 only for the leases of an unordered worker. */
   admitted: number;
-  following?: MinHeap<WaitingJob>;
+  /** Ranked by their arrival. */
+  following?: MinHeap<Ranked>;
 }
 
 /**
@@ -13,12 +15,25 @@ interface Turns {
  * through retries and interruptions. The planner sees no other job of that key until it has ended.
  */
 export class OrderedKeys {
-  /** The jobs that were waiting when the index was created. Their keys have yet to be read. */
-  readonly unsorted: MinHeap<WaitingJob> = new MinHeap(isBefore);
+  /** The jobs that were waiting when the index was created, and whose keys have yet to be read. */
+  readonly unexamined: MinHeap<WaitingJob> = new MinHeap(byLocation);
   /** By the hash of the key. */
   readonly #turns = new Map<number, Turns>();
   /** By lease ID. */
   readonly #admitted = new Map<string, { readonly job: WaitingJob; readonly keyHash: number }>();
+  /** Ranked by due time. No heap is empty. */
+  readonly #overdue = new Map<PartitionKey, MinHeap<Ranked & { readonly keyHash: number }>>();
+  readonly #exists: (job: WaitingJob) => boolean;
+  #arrivals = 0;
+
+  constructor(exists: (job: WaitingJob) => boolean) {
+    this.#exists = exists;
+  }
+
+  /** The partitions that have jobs for `admitOverdue`. */
+  get withOverdue(): readonly PartitionKey[] {
+    return [...this.#overdue.keys()];
+  }
 
   /** Returns the admitted job with this lease ID. */
   get(id: string): WaitingJob | undefined {
@@ -36,19 +51,37 @@ export class OrderedKeys {
   /** Admits a job if it is its key's turn, and otherwise keeps it for `release`. */
   admit({ key, offset, state }: WaitingJob, keyHash: number): boolean {
     const turns = this.#turns.get(keyHash);
-    if (turns) (turns.following ??= new MinHeap(isBefore)).push({ key, offset, state });
+    const rank = this.#arrivals++;
+    if (turns) (turns.following ??= new MinHeap(byRank)).push({ key, offset, state, rank });
     else this.hold({ key, offset, state }, keyHash);
     return !turns;
   }
 
-  /** Ends the turn of an admitted job. Admits and returns its first follower that `exists`. */
-  release(id: string, exists: (job: WaitingJob) => boolean): WaitingJob | undefined {
+  /** Keeps a delayed job until the messages that were published before its due time have arrived. */
+  addOverdue({ key, offset, state }: WaitingJob, keyHash: number, dueAtMs: number): void {
+    const jobs = this.#overdue.get(key) ?? new MinHeap<Ranked & { keyHash: number }>(byRank);
+    jobs.push({ key, offset, state, keyHash, rank: dueAtMs });
+    this.#overdue.set(key, jobs);
+  }
+
+  /** Lets the delayed jobs that were due by `timeMs` arrive, and returns those that are admitted. */
+  admitOverdue(key: PartitionKey, timeMs: number): WaitingJob[] {
+    const jobs = this.#overdue.get(key);
+    const admitted: WaitingJob[] = [];
+    for (let job; (job = jobs?.peek()) && job.rank <= timeMs; jobs?.pop())
+      if (this.#exists(job) && this.admit(job, job.keyHash)) admitted.push(job);
+    if (jobs?.size === 0) this.#overdue.delete(key);
+    return admitted;
+  }
+
+  /** Ends the turn of an admitted job. Admits and returns the next job of its key. */
+  release(id: string): WaitingJob | undefined {
     const { keyHash } = this.#admitted.get(id)!;
     const turns = this.#turns.get(keyHash)!;
     this.#admitted.delete(id);
     if (--turns.admitted > 0) return undefined;
     let next = turns.following?.pop();
-    while (next && !exists(next)) next = turns.following?.pop();
+    while (next && !this.#exists(next)) next = turns.following?.pop();
     if (next) this.hold(next, keyHash);
     else this.#turns.delete(keyHash);
     return next;

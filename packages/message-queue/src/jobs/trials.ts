@@ -96,7 +96,7 @@ export class Trials {
       if (round.hasSlot() && mustWait && (held.size > 0 || hasBusySibling(round.state, worker)))
         return;
       if (round.hasSlot()) trial.isStarted = await round.start(trial.job);
-      else waiting.add(trial.job); // The worker is stopping.
+      else waiting.add(trial.job); // The worker is full or stopping.
       if (!trial.isStarted) return void series.trials.pop();
       trial.untilMs = nowMs + trialMs(worker, trial.job);
       held.add(leaseId(trial.job.key, trial.job.offset));

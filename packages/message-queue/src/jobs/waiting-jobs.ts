@@ -9,7 +9,7 @@ export interface WaitingJob {
   readonly state: JobState;
 }
 
-type Ranked = WaitingJob & { readonly rank: number };
+export type Ranked = WaitingJob & { readonly rank: number };
 
 /** Due jobs that are sorted at a time. */
 const MAX_COLLECTED = 20_000;
@@ -17,19 +17,24 @@ const MAX_COLLECTED = 20_000;
 /** The wall clock has whole milliseconds, so a smaller change of its distance is rounding. */
 const CLOCK_ROUNDING_MS = 2;
 
-/** All lanes and keys share this total order, so no two jobs can wait for each other. */
-export function isBefore(a: WaitingJob, b: WaitingJob): boolean {
-  return a.offset === b.offset ? a.key < b.key : a.offset < b.offset;
+/** About the number of small messages in a batch. */
+const RUN_OFFSETS = 512;
+
+/** Takes a run of offsets from each partition in turn, so that consecutive jobs share their reads. */
+export function byLocation(a: WaitingJob, b: WaitingJob): boolean {
+  if (a.key === b.key) return a.offset < b.offset;
+  const difference = Math.floor(a.offset / RUN_OFFSETS) - Math.floor(b.offset / RUN_OFFSETS);
+  return difference === 0 ? a.key < b.key : difference < 0;
 }
 
-const byOffset = (a: WaitingJob, b: WaitingJob): boolean => a.offset < b.offset;
-const byRank = (a: Ranked, b: Ranked): boolean =>
-  a.rank === b.rank ? a.offset < b.offset : a.rank < b.rank;
+export function byRank(a: Ranked, b: Ranked): boolean {
+  return a.rank === b.rank ? a.offset < b.offset : a.rank < b.rank;
+}
 
 /** The leader's index of the jobs that a group has read from a topic, and that no worker or lane holds. */
 export class WaitingJobs {
   /** Jobs without a due time, such as those that a worker gave back. */
-  readonly ready: MinHeap<WaitingJob> = new MinHeap(byOffset);
+  readonly ready: MinHeap<WaitingJob> = new MinHeap(byLocation);
   /** The least suspected job comes first. */
   readonly suspects: MinHeap<Ranked> = new MinHeap(byRank);
   /** Ranked by due time on the monotonic clock. */
