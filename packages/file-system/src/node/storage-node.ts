@@ -293,7 +293,8 @@ export class StorageNode implements AsyncDisposable {
     );
   }
 
-  async #handle(message: Uint8Array, { files, reclaimer, repairer }: Parts): Promise<Uint8Array> {
+  async #handle(message: Uint8Array, parts: Parts): Promise<Uint8Array> {
+    const { files, reclaimer, repairer } = parts;
     const [request, bytes] = decodeRequest(message);
     switch (request.kind) {
       case "status": {
@@ -328,7 +329,11 @@ export class StorageNode implements AsyncDisposable {
         const blocks = request.replicas
           .filter((each) => !files.has(each))
           .map(({ block }) => block);
-        if (blocks.length > 0) this.#hint(blocks);
+        if (blocks.length > 0) {
+          // By the time a caller learns of the loss, the node's own report names its cause.
+          await this.#checkDirectory(parts);
+          this.#hint(blocks);
+        }
         return Buffer.from(JSON.stringify(blocks));
       }
       case "purge":
