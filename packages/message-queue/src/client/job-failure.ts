@@ -1,3 +1,4 @@
+import { brandError, QuorateError } from "@quorate/runtime/errors";
 import { inspect, types } from "node:util";
 import { randomId } from "../broker.ts";
 import { encodeBatch, type NewRecord } from "../core/record-batch.ts";
@@ -13,20 +14,23 @@ const MAX_ERROR_LENGTH = 4_096;
 const MAX_STACK_LENGTH = 8_192;
 const MAX_CAUSES = 5;
 const STACK_HEADER = "quorate-error-stack";
-const PERMANENT = Symbol.for("quorate.error.PermanentJobError");
 
 /** A handler throws this to dead-letter its job without further attempts. */
-export class PermanentJobError extends Error {
+export class PermanentJobError extends QuorateError<"permanent"> {
   static {
-    Object.defineProperty(this.prototype, PERMANENT, { value: true });
+    brandError(this, "PermanentJobError");
   }
 
   override readonly name: string = "PermanentJobError";
+
+  constructor(message: string, options?: ErrorOptions) {
+    super("permanent", message, options);
+  }
 }
 
-/** Also recognizes the class of another copy of this package. Never throws. */
+/** Never throws, although `instanceof` does for a revoked proxy. */
 export function isPermanent(thrown: unknown): boolean {
-  return propertyOf(thrown, PERMANENT) === true;
+  return types.isNativeError(thrown) && thrown instanceof PermanentJobError;
 }
 
 /** Describes any thrown value, followed by its causes. Never throws. */
@@ -64,7 +68,7 @@ function describeOne(thrown: unknown): string {
   }
 }
 
-function propertyOf(value: unknown, name: PropertyKey): unknown {
+function propertyOf(value: unknown, name: string): unknown {
   try {
     return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
   } catch {
