@@ -319,6 +319,8 @@ class JobsRun implements SwarmRun<MessageQueue> {
     if (job.behavior === "crashing" || job.behavior === "hanging") await new Promise(() => {});
     if (job.behavior === "blocking") {
       job.blocks++;
+      // The worker reports the lost session only when it resumes, which may be after the run's end.
+      if (job.trial?.worker === node) job.trial.wasCutOff = true;
       this.#runs.onFrozen(node);
       node.pause();
       world.clock.setTimer(BLOCK_MS, () => node.resume());
