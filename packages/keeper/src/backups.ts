@@ -30,7 +30,7 @@ interface Environment {
 interface Source {
   readonly nodes: ReadonlyMap<string, Znode>;
   readonly zxid: number;
-  /** What the restore changes or leaves out. */
+  /** One warning for each kind of data that the restore changes or omits. */
   readonly warnings: readonly string[];
 }
 

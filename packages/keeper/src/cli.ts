@@ -21,6 +21,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { requestBackup, serveBackups } from "./backup-endpoint.ts";
 import { backUp } from "./backups.ts";
+import { describePaths } from "./keeper-error.ts";
 import type { KeeperClient, SessionExpiry } from "./server/clients.ts";
 import { type Keeper, type LaunchedKeeper, launchKeeper } from "./start-keeper.ts";
 
@@ -47,7 +48,6 @@ interface ServeFlags extends MemberFlags<string> {
 
 const EXIT_FAILED = 2;
 const DEFAULT_DATA = "keeper-data";
-const MAX_LOGGED_PATHS = 5;
 const POLL_MS = 100;
 const PROBLEM_CHECK_MS = 2_000;
 
@@ -206,9 +206,7 @@ function describeClient({ session, address }: Partial<KeeperClient> = {}): strin
 
 function describeExpiry(expiry: SessionExpiry): string {
   const { timeoutMs, ephemerals } = expiry;
-  const more = ephemerals.length - MAX_LOGGED_PATHS;
-  const paths =
-    ephemerals.slice(0, MAX_LOGGED_PATHS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  const paths = describePaths(ephemerals);
   const deleted = paths && `; deleted ${paths}`;
   return `a session expired after ${timeoutMs} ms of silence${describeClient(expiry)}${deleted}`;
 }

@@ -30,3 +30,11 @@ export class KeeperError extends QuorateError<KeeperErrorCode> {
 export const validate: Validator = new Validator(
   (message) => new KeeperError("invalid-option", message),
 );
+
+const MAX_NAMED_PATHS = 5;
+
+/** Lists paths for a message: the first few, and the number of the others. */
+export function describePaths(paths: readonly string[]): string {
+  const more = paths.length - MAX_NAMED_PATHS;
+  return paths.slice(0, MAX_NAMED_PATHS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}

@@ -1,4 +1,4 @@
-// What a node reports about its clients.
+// Client addresses and session IDs, for logs and callbacks.
 import type { Session } from "../core/state.ts";
 
 /** Identifies a client in a report. */

@@ -212,7 +212,7 @@ export class Connection implements Watcher {
     if (this.#hasResponse) return;
     this.#progressAtMs = Math.max(this.#progressAtMs, busyAtMs);
     if (!this.#isPaused || this.#pending.length === 0) return;
-    // The client's pings are stuck behind its unread requests, so the node acts as if it had one.
+    // The client's pings wait behind its unread requests, so the node assumes that one has arrived.
     this.#noteActivity(nowMs);
     if (busyAtMs > this.#respondedAtMs && nowMs - this.#respondedAtMs >= this.#timeoutMs / 2) {
       this.#guarded(() => this.#respond(PING_XID, () => STATUS.ok));

@@ -1,6 +1,7 @@
 // ZooKeeper's tree as its files describe it, and its translation into a keeper's znodes.
 import type { Acl, AclEntry } from "../core/acl.ts";
 import { CONTAINER, parentOf, type Znode } from "../core/tree.ts";
+import { describePaths } from "../keeper-error.ts";
 
 /** ZooKeeper stores the number of children ever created as its `cversion`. */
 export interface StoredNode extends Omit<Znode, "acl" | "owner"> {
@@ -19,7 +20,6 @@ const CONFIG = "/zookeeper/config";
 const QUOTA_LIMITS = /^\/zookeeper\/quota\/.*\/zookeeper_limits$/;
 /** Longer than a SHA-1 hash, so it comes from another `digestAlg`. */
 const OTHER_DIGEST = /:[A-Za-z0-9+/]{40,}=*$/;
-const MAX_NAMED_PATHS = 5;
 
 /** Returns the znodes to restore, and a warning for each kind that changes or is left out. */
 export function translate(tree: StoredTree): { nodes: Map<string, Znode>; warnings: string[] } {
@@ -52,7 +52,7 @@ export function translate(tree: StoredTree): { nodes: Map<string, Znode>; warnin
   // Dropping or keeping these entries would lock clients out, and a keeper has no superuser.
   if (foreign.length > 0)
     throw new Error(
-      `a keeper cannot enforce the ACLs (${[...schemes].join(", ")}) of ${describe(foreign)}; ` +
+      `a keeper cannot enforce the ACLs (${[...schemes].join(", ")}) of ${describePaths(foreign)}; ` +
         "change them to world or digest with setAcl in ZooKeeper",
     );
   const changes: readonly (readonly [string, readonly string[]])[] = [
@@ -63,15 +63,10 @@ export function translate(tree: StoredTree): { nodes: Map<string, Znode>; warnin
   ];
   const warnings = changes
     .filter(([, paths]) => paths.length > 0)
-    .map(([change, paths]) => `${change}: ${describe(paths)}`);
+    .map(([change, paths]) => `${change}: ${describePaths(paths)}`);
   return { nodes, warnings };
 }
 
 function isEnforced({ scheme, id }: AclEntry): boolean {
   return scheme === "world" || (scheme === "digest" && !OTHER_DIGEST.test(id));
-}
-
-function describe(paths: readonly string[]): string {
-  const more = paths.length - MAX_NAMED_PATHS;
-  return paths.slice(0, MAX_NAMED_PATHS).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }

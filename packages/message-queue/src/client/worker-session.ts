@@ -176,7 +176,7 @@ export class WorkerSession {
     }
   }
 
-  /** Of an earlier session, only successes count. They must not end the turn of an ordered rerun. */
+  /** From an earlier session, reports only successes, except while an ordered job is running again. */
   #isReported([key, offset, result, member]: PendingResult): boolean {
     if (member === this.#identity.member) return true;
     const { settings, runner } = this.#context;

@@ -224,7 +224,7 @@ export function unreadOf(partition: Partition, position: Position | undefined): 
   return unread;
 }
 
-/** Records that a topic's messages are jobs of the group, whoever joins it later. */
+/** Records that a topic's messages are jobs of the group, even if a Kafka client joins it later. */
 export function markAsJobs(group: Group, topic: string): void {
   if (!group.dispatches?.has(topic)) (group.dispatches ??= new Map()).set(topic, 0);
 }

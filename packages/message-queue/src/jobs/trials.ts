@@ -29,7 +29,7 @@ interface Series {
   interruptions: number;
 }
 
-/** What a worker's trials need from the round in progress. */
+/** The planner's current round, as `Trials.run` uses it. */
 export interface TrialRound {
   readonly state: QueueState;
   readonly group: Group;

@@ -14,7 +14,7 @@ const MAX_UTF8_BYTES = 3;
 const LINE_FEED = 0x0a;
 const toNumber = numberReader();
 
-/** What all rows of a file have in common. */
+/** The columns of a file, and the data that is derived from them once. */
 export interface RowLayout {
   readonly columns: readonly Column[];
   /** The position of each column, by its key. */
