@@ -1,15 +1,74 @@
+/** The fields of a log line. */
+export interface LogFields {
+  /** The kind of event, such as `QUORATE_UNKNOWN_OPTION`. Codes are stable; messages are not. */
+  readonly code: string;
+  /** The error that caused the event, if any, under the name that pino serializes. */
+  readonly err?: unknown;
+  /** What the event concerns, such as `node`, `lock` or `topic`. */
+  readonly [name: string]: unknown;
+}
+
+/** A destination for warnings. A pino logger and `console` are both suitable. */
+export interface Logger {
+  /** Something needs attention, and the work continues or is retried. */
+  warn(fields: LogFields, message: string): void;
+  /** Something has stopped or was given up. */
+  error(fields: LogFields, message: string): void;
+}
+
+/** The global that holds the logger, so that all copies and versions of this package share it. */
+export const LOGGER: unique symbol = Symbol.for("quorate.logger");
+
 /** The globals used for warnings. Browsers have no `process`. */
 interface Host {
   readonly process?: { emitWarning?(message: string, options: object): void };
   readonly console: { warn(message: string): void };
+  readonly [LOGGER]?: Logger;
 }
 
+type Details = Readonly<Record<string, unknown>>;
+
 /**
- * Emits a process warning of the type `QuorateWarning`.
+ * Logs a warning or, without a logger, emits a process warning of the type `QuorateWarning`.
  *
  * @internal
  */
-export function emitWarning(code: string, message: string): void {
+export function emitWarning(code: string, message: string, details?: Details): void {
+  if (!tryToLog("warn", code, message, details)) warnProcess(code, message);
+}
+
+/**
+ * Same as `emitWarning`, at the level `error`.
+ *
+ * @internal
+ */
+export function emitFailure(code: string, message: string, details?: Details): void {
+  if (!tryToLog("error", code, message, details)) warnProcess(code, message);
+}
+
+/**
+ * Passes an event to the logger. Returns false if there is none or it threw, in which case the
+ * caller must report the event itself.
+ *
+ * @internal
+ */
+export function tryToLog(
+  level: keyof Logger,
+  code: string,
+  message: string,
+  details?: Details,
+): boolean {
+  const logger = (globalThis as unknown as Host)[LOGGER];
+  if (!logger) return false;
+  try {
+    logger[level]({ ...details, code }, message);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function warnProcess(code: string, message: string): void {
   const { process, console } = globalThis as unknown as Host;
   if (process?.emitWarning) process.emitWarning(message, { type: "QuorateWarning", code });
   else console.warn(message);
