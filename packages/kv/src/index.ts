@@ -28,6 +28,7 @@ export type {
   ReadCallOptions,
 } from "./client/kv-client.ts";
 export { scan, type ScanOptions } from "./client/scan.ts";
+export type { KvClientMetrics } from "./client/call-metrics.ts";
 export type { CallOptions, KvClientOptions } from "./client/client-options.ts";
 export type * from "./client/write-outcome.ts";
 export type { KvLease } from "./client/lease/client-lease.ts";

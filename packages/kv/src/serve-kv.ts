@@ -7,7 +7,8 @@ import {
 import { VersionGate } from "@quorate/replication/driver";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
-import type { Transport } from "@quorate/transport";
+import { inTrace, type TraceHeaders } from "@quorate/runtime/tracing";
+import { batchTraces, type Transport } from "@quorate/transport";
 import { ReplyBatch, errorReply } from "./reply-batch.ts";
 import { serveExports } from "./backup/serve-exports.ts";
 import { COMMAND_VERSIONS, isFromNewerClient, versionedNameOf } from "./command-versions.ts";
@@ -172,7 +173,11 @@ function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array>
     const { version, maxReplyBytes, requests } = decodeRequests(message);
     const maxBytes = Math.min(maxReplyBytes, MAX_REPLY_BYTES);
     const replies = new ReplyBatch(requests.length, maxBytes);
-    for (let at = 0; at < requests.length; at++) dispatch(served, requests[at]!, replies, at);
+    const traces = batchTraces();
+    for (let at = 0; at < requests.length; at++) {
+      if (traces?.[at]) dispatchInTrace(traces[at], served, requests[at]!, replies, at);
+      else dispatch(served, requests[at]!, replies, at);
+    }
     const encoded = replies.complete.then((all) => {
       const isConfirmed = all.some((each, at) => involvedQuorum(requests[at]!, each));
       const store = isConfirmed ? identityOf(served.log) : undefined;
@@ -196,6 +201,13 @@ function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array>
 function involvedQuorum(request: Request, { kind }: Reply): boolean {
   if (request.kind === "read") return kind === "value" && request.consistency === "linearizable";
   return kind !== "rejected" && kind !== "unknown" && kind !== "unreadable" && kind !== "refused";
+}
+
+function dispatchInTrace(
+  trace: TraceHeaders | undefined,
+  ...call: Parameters<typeof dispatch>
+): void {
+  inTrace(trace, () => dispatch(...call));
 }
 
 // Proposals and reads do not get the request's abort signal. They end by their timeout, and a

@@ -21,6 +21,7 @@ export {
   type HostedNodeOptions,
   RaftHost,
   type RaftHostDependencies,
+  type RaftHostMetrics,
   type RaftHostOptions,
 } from "./host/raft-host.ts";
 export { recoverRaftHost } from "./host/recover-raft-host.ts";

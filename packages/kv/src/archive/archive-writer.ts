@@ -298,5 +298,5 @@ function rejectPlaintext(encrypted: ArchivedPart, kind: BackupKind): void {
 
 export function warnOfFailure(error: unknown): void {
   const message = `A backup failed, and will be retried: ${messageOf(error)}`;
-  emitWarning("QUORATE_BACKUP_FAILED", message);
+  emitWarning("QUORATE_BACKUP_FAILED", message, { err: error });
 }

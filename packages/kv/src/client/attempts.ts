@@ -1,4 +1,5 @@
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
+import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import type { Reply, Request } from "../protocol/protocol.ts";
 import { protocolOf } from "../protocol/store-protocol.ts";
@@ -12,6 +13,8 @@ import type { StoreTracker } from "./store-tracker.ts";
 export interface Task<R> {
   /** Timeout for one attempt, in ms. Applies if it is shorter than the client's. */
   readonly maxAttemptMs?: number;
+  /** The trace in which the node continues the task. */
+  readonly traceHeaders?: TraceHeaders | undefined;
   /** Builds the request for the next attempt. The node should reply within `timeoutMs`. */
   request(timeoutMs: number): Request;
   /** Handles a reply. Returns the result, or undefined to retry. */
@@ -24,6 +27,11 @@ export interface Task<R> {
 export interface Deadline {
   readonly atMs: number;
   readonly signal: AbortSignal | undefined;
+}
+
+/** The deadline of a caller's read or write. */
+export interface CallDeadline extends Deadline {
+  readonly startedMs: number;
 }
 
 /** The reason why a task was abandoned without a result. */
@@ -98,7 +106,12 @@ export class Attempts {
     const maxMs = Math.min(this.#options.attemptTimeoutMs, task.maxAttemptMs ?? Infinity);
     const leftMs = Math.min(maxMs, atMs - this.#clock.now());
     // The wire format needs a positive integer.
-    this.#sender.send(node, task.request(Math.max(1, Math.ceil(leftMs))), handler);
+    this.#sender.send(
+      node,
+      task.request(Math.max(1, Math.ceil(leftMs))),
+      handler,
+      task.traceHeaders,
+    );
   }
 
   /** Picks the next node after a failed attempt. Returns whether to retry without a delay. */

@@ -1,10 +1,12 @@
 import type { Clock } from "@quorate/runtime";
 import { KvError } from "../kv-error.ts";
-import type { Deadline } from "./attempts.ts";
+import type { CallDeadline } from "./attempts.ts";
+import { CallCounters, type KvClientMetrics } from "./call-metrics.ts";
 import type { CallOptions, ValidatedClientOptions } from "./client-options.ts";
 
-/** Limits the number of calls in flight, and computes their deadlines. */
+/** Limits and counts the calls in flight, and computes their deadlines. */
 export class CallLimits {
+  readonly counters: CallCounters = new CallCounters();
   readonly #options: ValidatedClientOptions;
   readonly #clock: Clock;
   #inflight = 0;
@@ -16,13 +18,25 @@ export class CallLimits {
   }
 
   /** Returns the deadline of a call that starts now. The options must already be validated. */
-  deadline({ signal, timeoutMs = this.#options.timeoutMs }: CallOptions): Deadline {
-    return { atMs: this.#clock.now() + timeoutMs, signal };
+  deadline({ signal, timeoutMs = this.#options.timeoutMs }: CallOptions): CallDeadline {
+    const startedMs = this.#clock.now();
+    return { atMs: startedMs + timeoutMs, signal, startedMs };
+  }
+
+  elapsedMs({ startedMs }: CallDeadline): number {
+    return this.#clock.now() - startedMs;
+  }
+
+  metrics(): KvClientMetrics {
+    return this.counters.snapshot(this.#inflight);
   }
 
   /** Takes a slot, which `leave` must release. Returns false if none is free. */
   enter(): boolean {
-    if (this.#inflight >= this.#options.maxInflight) return false;
+    if (this.#inflight >= this.#options.maxInflight) {
+      this.counters.overloaded++;
+      return false;
+    }
     this.#inflight++;
     return true;
   }

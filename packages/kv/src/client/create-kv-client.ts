@@ -1,6 +1,12 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
+import {
+  OperationChannel,
+  type OperationDetails,
+  outsideTraces,
+  type TraceHeaders,
+} from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
 import { BYTES_LIKE_RULE, type BytesLike, utf8 } from "../byte-string.ts";
@@ -43,6 +49,7 @@ import {
   READ_RULES,
 } from "./call-arguments.ts";
 import { CallLimits } from "./call-limits.ts";
+import type { KvClientMetrics } from "./call-metrics.ts";
 import {
   type CallOptions,
   type KvClientOptions,
@@ -87,6 +94,8 @@ export interface KvClientDependencies {
   /** Source of retry jitter, lease IDs and session nonces. @default systemRandom */
   readonly random?: Random;
 }
+
+const CALLS = new OperationChannel("kv:call");
 
 const DEPENDENCIES = is.object("an object such as { transport }");
 const TRANSPORT = is.transport("request", "openStream");
@@ -156,6 +165,10 @@ class RetryingKvClient implements ExtendedKvClient {
   explain(): string[] {
     const transport: Transport & { explain?(): string[] } = this.#transport;
     return transport.explain?.() ?? [];
+  }
+
+  metrics(): KvClientMetrics {
+    return this.#limits.metrics();
   }
 
   get storeId(): string | undefined {
@@ -233,13 +246,15 @@ class RetryingKvClient implements ExtendedKvClient {
   }
 
   cache(prefix: BytesLike, options?: CacheOptions): Promise<KvCache> {
-    return WatchedCache.open(prefix, options, {
-      kv: this,
-      clock: this.#clock,
-      random: this.#random,
-      timeoutMs: this.#options.timeoutMs,
-      stopping: this.#stopping.signal,
-    });
+    return outsideTraces(() =>
+      WatchedCache.open(prefix, options, {
+        kv: this,
+        clock: this.#clock,
+        random: this.#random,
+        timeoutMs: this.#options.timeoutMs,
+        stopping: this.#stopping.signal,
+      }),
+    );
   }
 
   grantLease(options: GrantLeaseOptions): Promise<KvLease> {
@@ -313,11 +328,29 @@ class RetryingKvClient implements ExtendedKvClient {
   }
 
   #read<T>(read: Range | Transaction, options: ReadCallOptions, pick: ResultPicker<T>): Promise<T> {
+    if (!CALLS.hasSubscribers) return this.#startRead(read, options, pick);
+    const name = read.kind === "transaction" ? "read" : pick === firstEntry ? "get" : "range";
+    return CALLS.trace(this.#detailsOf(name, read), () => this.#startRead(read, options, pick));
+  }
+
+  #detailsOf(operation: string, command: Command): OperationDetails["kv:call"] {
+    return {
+      operation,
+      store: this.#options.store,
+      key: "key" in command ? command.key : undefined,
+    };
+  }
+
+  #startRead<T>(
+    read: Range | Transaction,
+    options: ReadCallOptions,
+    pick: ResultPicker<T>,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       const task = new ReadTask(encodeCommand(read), options.consistency ?? "linearizable");
       const deadline = this.#limits.deadline(options);
       if (!this.#limits.enter()) throw this.#limits.overloaded();
-      const call = new ReadCall(this.#limits, options.signal, pick, resolve, reject);
+      const call = new ReadCall(this.#limits, deadline, pick, resolve, reject);
       this.#attempts.start(task, deadline, call);
     });
   }
@@ -345,13 +378,32 @@ class RetryingKvClient implements ExtendedKvClient {
     operation: Command & { readonly kind: K },
     options: CallOptions,
   ): Promise<WriteOutcome<ResultOf<K>>> {
+    if (!CALLS.hasSubscribers) return this.#startWrite<K>(operation, options, undefined);
+    return CALLS.trace(this.#detailsOf(operation.kind, operation), async (call) => {
+      const outcome = await this.#startWrite<K>(operation, options, call.headers);
+      if (outcome.kind !== "committed") call.failure = `${outcome.kind}:${outcome.reason}`;
+      return outcome;
+    });
+  }
+
+  #startWrite<K extends Exclude<Command["kind"], "range">>(
+    operation: Command & { readonly kind: K },
+    options: CallOptions,
+    traceHeaders: TraceHeaders | undefined,
+  ): Promise<WriteOutcome<ResultOf<K>>> {
     return new Promise((resolve, reject) => {
       const deadline = this.#limits.deadline(options);
       const command = encodeOrReject(operation);
       if (!(command instanceof Uint8Array)) return resolve(command);
       if (!this.#limits.enter()) return resolve(rejected("overloaded"));
       const { kind } = operation;
-      new WriteCall<K>(this.#writing, { kind, command }, deadline, resolve, reject).start();
+      new WriteCall<K>(
+        this.#writing,
+        { kind, command, traceHeaders },
+        deadline,
+        resolve,
+        reject,
+      ).start();
     });
   }
 }

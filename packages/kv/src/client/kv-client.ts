@@ -23,6 +23,7 @@ import type { KvLease } from "./lease/client-lease.ts";
 import type { GrantLeaseOptions } from "./lease/client-leases.ts";
 import type { ExtendedKvWatch, KvWatch, WatchOptions } from "./watch/kv-watch.ts";
 import type { WriteOutcome } from "./write-outcome.ts";
+import type { KvClientMetrics } from "./call-metrics.ts";
 
 /** Options that every read accepts. */
 export interface ReadCallOptions extends CallOptions {
@@ -162,6 +163,7 @@ export interface ExtendedKvClient extends KvClient {
    * node has reported one.
    */
   readonly storeId: string | undefined;
+  metrics(): KvClientMetrics;
   /**
    * Returns a key's value decoded as UTF-8, or undefined if the key does not exist.
    *

@@ -1,5 +1,5 @@
 import type { CommandResult } from "../operation-result.ts";
-import { Abandoned } from "./attempts.ts";
+import { Abandoned, type CallDeadline } from "./attempts.ts";
 import type { Caller } from "./call.ts";
 import type { CallLimits } from "./call-limits.ts";
 import { rejectedReadError, abandonedReadError } from "./read-task.ts";
@@ -10,35 +10,38 @@ export type ResultPicker<T> = (result: CommandResult) => T;
 /** Settles the promise of a read. It avoids chained promises, which cost more than the read. */
 export class ReadCall<T> implements Caller<CommandResult> {
   readonly #limits: CallLimits;
-  readonly #signal: AbortSignal | undefined;
+  readonly #deadline: CallDeadline;
   readonly #pick: ResultPicker<T>;
   readonly #resolve: (value: T) => void;
   readonly #reject: (error: unknown) => void;
 
   constructor(
     limits: CallLimits,
-    signal: AbortSignal | undefined,
+    deadline: CallDeadline,
     pick: ResultPicker<T>,
     resolve: (value: T) => void,
     reject: (error: unknown) => void,
   ) {
     this.#limits = limits;
-    this.#signal = signal;
+    this.#deadline = deadline;
     this.#pick = pick;
     this.#resolve = resolve;
     this.#reject = reject;
   }
 
   ended(result: CommandResult | Abandoned): void {
+    this.#limits.counters.read.record(this.#limits.elapsedMs(this.#deadline));
     this.#limits.leave();
     try {
-      this.#resolve(this.#pick(unwrapRead(result, this.#signal)));
+      this.#resolve(this.#pick(unwrapRead(result, this.#deadline.signal)));
     } catch (error) {
+      this.#limits.counters.failedReads++;
       this.#reject(error);
     }
   }
 
   failed(error: unknown): void {
+    this.#limits.counters.failedReads++;
     this.#limits.leave();
     this.#reject(error);
   }

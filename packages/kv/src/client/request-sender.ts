@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/runtime";
-import { type NodeId, type Transport, TransportError } from "@quorate/transport";
+import { outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
+import { type NodeId, type Transport, TransportError, withTraces } from "@quorate/transport";
 import { KvError } from "../kv-error.ts";
 import { decodeReplies, type ReplyMessage } from "../protocol/reply-codec.ts";
 import {
@@ -27,13 +28,16 @@ class Batch {
   readonly node: NodeId;
   readonly requests: Request[] = [];
   readonly handlers: ReplyHandler[] = [];
+  /** The trace of each request. Undefined while none has one. */
+  traces: (TraceHeaders | undefined)[] | undefined;
   #bytes = 0;
 
   constructor(node: NodeId) {
     this.node = node;
   }
 
-  add(request: Request, handler: ReplyHandler): void {
+  add(request: Request, handler: ReplyHandler, trace: TraceHeaders | undefined): void {
+    if (trace) (this.traces ??= [])[this.requests.length] = trace;
     this.requests.push(request);
     this.handlers.push(handler);
     this.#bytes += bytesOf(request);
@@ -77,13 +81,13 @@ export class RequestSender {
     this.#store = store;
   }
 
-  send(node: NodeId, request: Request, handler: ReplyHandler): void {
+  send(node: NodeId, request: Request, handler: ReplyHandler, trace?: TraceHeaders): void {
     let batch = this.#batches.findLast((each) => each.accepts(node, request));
     if (!batch) {
       batch = new Batch(node);
-      if (this.#batches.push(batch) === 1) queueMicrotask(() => this.#flush());
+      if (this.#batches.push(batch) === 1) queueMicrotask(() => outsideTraces(() => this.#flush()));
     }
-    batch.add(request, handler);
+    batch.add(request, handler, trace);
   }
 
   #flush(): void {
@@ -93,13 +97,14 @@ export class RequestSender {
   }
 
   #send(batch: Batch): void {
-    const { node, requests } = batch;
+    const { node, requests, traces } = batch;
     const { timeoutMs } = requests[0]!;
     const maxReplyBytes = Math.min(MAX_REPLY_BYTES, this.#transport.maxMessageBytes >>> 1);
     const version = this.#versionFor(node);
     try {
       const message = encodeRequests({ version, maxReplyBytes, requests });
-      this.#transport.request(node, this.#protocol, message, { timeoutMs }).then(
+      const options = traces ? withTraces({ timeoutMs }, { batch: traces }) : { timeoutMs };
+      this.#transport.request(node, this.#protocol, message, options).then(
         (reply) => this.#receive(batch, version, reply),
         (error: unknown) => this.#fail(batch, asError(error)),
       );
@@ -130,14 +135,14 @@ export class RequestSender {
     for (const [at, handler] of handlers.entries()) handler.settle(replies[at] ?? first);
   }
 
-  #fail({ node, requests, handlers }: Batch, error: Error): void {
+  #fail({ node, requests, handlers, traces }: Batch, error: Error): void {
     // The node's message limit may be lower than ours. Resend the requests separately, so that
     // only those that are too large on their own fail.
     const isBatch = requests.length > 1;
     if (isBatch && error instanceof TransportError && error.code === "too-large") {
       for (const [at, request] of requests.entries()) {
         const alone = new Batch(node);
-        alone.add(request, handlers[at]!);
+        alone.add(request, handlers[at]!, traces?.[at]);
         this.#send(alone);
       }
     } else for (const handler of handlers) handler.settle(error);

@@ -1,5 +1,6 @@
+import type { TraceHeaders } from "@quorate/runtime/tracing";
 import type { CommandResult } from "../operation-result.ts";
-import { type Attempts, type Deadline, Abandoned } from "./attempts.ts";
+import { type Attempts, type CallDeadline, Abandoned } from "./attempts.ts";
 import type { Caller } from "./call.ts";
 import type { CallLimits } from "./call-limits.ts";
 import type { ClientSession, ClientSessions } from "./client-sessions.ts";
@@ -24,7 +25,8 @@ export class WriteCall<K extends CommandResult["kind"]> implements Caller<Writte
   readonly #client: WriteDependencies;
   readonly #kind: K;
   readonly #command: Uint8Array;
-  readonly #deadline: Deadline;
+  readonly #traceHeaders: TraceHeaders | undefined;
+  readonly #deadline: CallDeadline;
   readonly #resolve: (outcome: WriteOutcome<ResultOf<K>>) => void;
   readonly #reject: (error: unknown) => void;
   #session: ClientSession | undefined;
@@ -32,14 +34,23 @@ export class WriteCall<K extends CommandResult["kind"]> implements Caller<Writte
 
   constructor(
     client: WriteDependencies,
-    { kind, command }: { readonly kind: K; readonly command: Uint8Array },
-    deadline: Deadline,
+    {
+      kind,
+      command,
+      traceHeaders,
+    }: {
+      readonly kind: K;
+      readonly command: Uint8Array;
+      readonly traceHeaders: TraceHeaders | undefined;
+    },
+    deadline: CallDeadline,
     resolve: (outcome: WriteOutcome<ResultOf<K>>) => void,
     reject: (error: unknown) => void,
   ) {
     this.#client = client;
     this.#kind = kind;
     this.#command = command;
+    this.#traceHeaders = traceHeaders;
     this.#deadline = deadline;
     this.#resolve = resolve;
     this.#reject = reject;
@@ -78,12 +89,16 @@ export class WriteCall<K extends CommandResult["kind"]> implements Caller<Writte
 
   #startIn(session: ClientSession): void {
     this.#session = session;
-    this.#task = new WriteTask(this.#command, session);
+    this.#task = new WriteTask(this.#command, session, this.#traceHeaders);
     this.#client.attempts.start(this.#task, this.#deadline, this);
   }
 
   #settle(outcome: WriteOutcome<ResultOf<K>>): void {
-    this.#client.limits.leave();
+    const { limits } = this.#client;
+    limits.counters.write.record(limits.elapsedMs(this.#deadline));
+    if (outcome.kind === "rejected") limits.counters.rejectedWrites++;
+    if (outcome.kind === "unknown") limits.counters.unknownWrites++;
+    limits.leave();
     this.#resolve(outcome);
   }
 }

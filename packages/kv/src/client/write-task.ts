@@ -1,3 +1,4 @@
+import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { TransportError, type TransportErrorCode } from "@quorate/transport";
 import { decodeResult } from "../codec/decode-result.ts";
 import type { CommandResult, DoneResult } from "../operation-result.ts";
@@ -24,13 +25,15 @@ export type Written = WriteOutcome<DoneResult> | typeof RESTART;
 
 /** One write in one session. All its attempts have the same sequence number. */
 export class WriteTask implements Task<Written> {
+  readonly traceHeaders: TraceHeaders | undefined;
   readonly #command: Uint8Array;
   readonly #session: ClientSession;
   readonly #sequence: number;
   /** Whether an attempt may be in the log or may still reach it. */
   #maybeAccepted = false;
 
-  constructor(command: Uint8Array, session: ClientSession) {
+  constructor(command: Uint8Array, session: ClientSession, traceHeaders?: TraceHeaders) {
+    this.traceHeaders = traceHeaders;
     this.#command = command;
     this.#session = session;
     this.#sequence = session.sequences.allocate();

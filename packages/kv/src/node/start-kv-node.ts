@@ -10,6 +10,7 @@ import {
 } from "@quorate/replication/member";
 import { systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { validate } from "../kv-error.ts";
 import {
@@ -72,6 +73,16 @@ const DEPENDENCY_RULES: OptionRules<KvNodeDependencies> = {
   ...MACHINE_DEPENDENCY_RULES,
 };
 
+const STORE_METRICS: MetricTable<
+  Record<"keys" | "revision" | "bytes" | "quotaBytes", number> & { isFull: boolean }
+> = {
+  keys: ["gauge", "Keys in the store."],
+  revision: ["gauge", "Revision of the last write."],
+  bytes: ["gauge", "Size of the store and its history, as the quota counts it."],
+  quotaBytes: ["gauge", "Size at which the store rejects writes."],
+  isFull: ["gauge", "Whether the store rejects writes because of its quota."],
+};
+
 /**
  * Starts a node that stores its data in `directory` and serves `connectKv` clients. With `peers` or
  * with existing data, it resolves without waiting for a quorum. With `join`, it resolves once the
@@ -110,7 +121,17 @@ export async function startKvNode(
     beforeStop: () => server?.stop(),
   });
   const explainMember = member.explain.bind(member);
+  const metricsOfMember = member.metrics.bind(member);
   return Object.assign(member, {
+    metrics() {
+      const metrics = metricsOfMember();
+      return describeMetrics({ ...metrics }, (writer) => {
+        const { size: keys, revision, bytes, isFull, settings } = machine;
+        const store = { keys, revision, bytes, isFull, quotaBytes: settings.quotaBytes };
+        writer.include(metrics);
+        writer.table("quorate_kv", STORE_METRICS, store);
+      });
+    },
     explain: () => [...explainMember(), ...(server?.explain() ?? [])],
     backup: (path: string) => backUpNode(member, path, shared),
     restore: (path: string) => restoreNode(member, path, shared),

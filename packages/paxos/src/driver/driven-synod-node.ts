@@ -1,6 +1,13 @@
-import { Engine, type Persisted, startTicking, trySend } from "@quorate/replication/driver";
+import {
+  Engine,
+  type Persisted,
+  startTicking,
+  trySend,
+  warnOfFailure,
+} from "@quorate/replication/driver";
 import { type Clock, Listeners, type Random, type Timer } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
+import { describeMetrics } from "@quorate/runtime/metrics";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { AcceptorState } from "../core/acceptor-state.ts";
 import type { Write } from "../core/persistence.ts";
@@ -15,6 +22,7 @@ import { failureChannel, messageChannel } from "./channels.ts";
 import { explain } from "./explain.ts";
 import type { SynodMetrics, SynodNode, SynodStatus } from "./synod-node.ts";
 import { Waiters } from "./waiters.ts";
+import { SYNOD_METRICS } from "../metric-tables.ts";
 
 const TICKS_PER_RETRANSMIT = 4;
 const WAIT_RULES = { signal: is.abortSignal };
@@ -177,13 +185,16 @@ export class DrivenSynodNode implements SynodNode {
 
   metrics(): SynodMetrics {
     const { sent, dropped, received, refused } = this.#counters;
-    return {
+    const metrics = {
       messagesSent: sent,
       messagesDropped: dropped,
       messagesReceived: received,
       messagesRefused: refused,
       waiting: this.#waiters.size,
     };
+    return describeMetrics(metrics, (writer) =>
+      writer.table("quorate_synod", SYNOD_METRICS, metrics),
+    );
   }
 
   #receive(engine: SynodEngine, from: string, bytes: Uint8Array): void {
@@ -232,6 +243,7 @@ export class DrivenSynodNode implements SynodNode {
     const { nodeId } = this.#dependencies.transport;
     failureChannel.publish({ nodeId, error: this.#failure });
     this.#stopping = this.#shutDown().catch(() => {});
+    if (this.#failureListeners.size === 0) warnOfFailure(nodeId, this.#failure);
     this.#failureListeners.emit(this.#failure);
   }
 

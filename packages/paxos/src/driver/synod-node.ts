@@ -49,6 +49,7 @@ export interface SynodNode extends AsyncDisposable {
   readonly chosen: Uint8Array | undefined;
   /**
    * Calls `listener` once if the node stops because a write failed or an invariant was violated.
+   * Without a listener, that becomes a warning.
    */
   onFailure(listener: (error: PaxosError) => void): () => void;
   status(): SynodStatus;

@@ -110,6 +110,7 @@ export interface RegisterNode extends AsyncDisposable {
   ): Promise<RegisterOutcome<readonly string[]>>;
   /**
    * Calls `listener` once if the node stops because its disk failed or an invariant was violated.
+   * Without a listener, that becomes a warning.
    */
   onFailure(listener: (error: PaxosError) => void): () => void;
   status(): RegisterStatus;

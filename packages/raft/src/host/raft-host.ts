@@ -15,6 +15,7 @@ import {
   systemRandom,
 } from "@quorate/runtime";
 import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
 import type { Transport } from "@quorate/transport";
 import { createRaftNode, DEPENDENCY_RULES } from "../driver/create-raft-node.ts";
 import type { RaftNode } from "../driver/raft-node.ts";
@@ -62,6 +63,21 @@ export interface HostedNodeOptions extends Omit<RaftOptions, "directory"> {
   /** @default 1_048_576 */
   readonly maxLogBytesInMemory?: number;
 }
+
+/** Counts of the groups that have a running node in a host. */
+export interface RaftHostMetrics {
+  readonly groups: number;
+  /** The groups that this host leads. */
+  readonly ledGroups: number;
+  /** The groups in which this host knows of no leader. */
+  readonly leaderlessGroups: number;
+}
+
+const METRICS: MetricTable<RaftHostMetrics> = {
+  groups: ["gauge", "Groups with a running node in this host."],
+  ledGroups: ["gauge", "Groups that this host leads."],
+  leaderlessGroups: ["gauge", "Groups in which this host knows of no leader."],
+};
 
 const HOST_RULES: OptionRules<RaftHostOptions> = {
   directory: DIRECTORY_RULE,
@@ -158,6 +174,19 @@ export class RaftHost implements AsyncDisposable {
   /** The groups that have data in this host, whether or not their nodes are running. */
   get groups(): readonly string[] {
     return this.#log.groups;
+  }
+
+  metrics(): RaftHostMetrics {
+    const all = Array.from(this.#nodes.values(), (node) => node.status());
+    const running = all.filter(({ role }) => role !== "stopped");
+    const metrics = {
+      groups: running.length,
+      ledGroups: running.filter(({ role }) => role === "leader").length,
+      leaderlessGroups: running.filter(({ leader }) => leader === undefined).length,
+    };
+    return describeMetrics(metrics, (writer) =>
+      writer.table("quorate_raft_host", METRICS, metrics),
+    );
   }
 
   /**

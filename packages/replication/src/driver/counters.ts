@@ -1,3 +1,5 @@
+import { DurationHistogram } from "@quorate/runtime/metrics";
+
 /** Event counts since the node started. See `NodeMetrics`. */
 export class Counters {
   proposals = 0;
@@ -10,8 +12,13 @@ export class Counters {
   snapshotsReceived = 0;
   messagesDropped = 0;
   messagesRefused = 0;
+  readonly #diskWrites = new DurationHistogram();
 
-  snapshot(): Readonly<Omit<Counters, "snapshot">> {
+  get diskWrites(): DurationHistogram {
+    return this.#diskWrites;
+  }
+
+  snapshot(): Readonly<Omit<Counters, "snapshot" | "diskWrites">> {
     return Object.assign({}, this);
   }
 }

@@ -1,5 +1,7 @@
 import { Listeners, type Random } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
+import { describeMetrics } from "@quorate/runtime/metrics";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
 import { formatClusterId } from "../core/random-id.ts";
 import { LogClock } from "../log-clock.ts";
@@ -39,6 +41,7 @@ import type { OpenSnapshot } from "./snapshot/snapshot-store.ts";
 import { StallDetector } from "./stalls.ts";
 import { originOfState, type StateOrigin } from "./state-origin.ts";
 import { Ticking } from "./ticking.ts";
+import { LOG_METRICS, POSITION_METRICS } from "../metric-tables.ts";
 
 /**
  * A cluster member for any consensus algorithm. It connects the algorithm's core to the callers,
@@ -103,6 +106,7 @@ export class DrivenLog<
     this.#idRandom = random.fork(`ids/${transport.nodeId}/${random.next()}`);
     this.#proposer = new Proposer({
       running: () => this.#serving,
+      nodeId: transport.nodeId,
       options,
       machine: this.#machine,
       proposals: this.#proposals,
@@ -114,7 +118,7 @@ export class DrivenLog<
   }
 
   start(): Promise<void> {
-    this.#starting ??= this.#start();
+    this.#starting ??= outsideTraces(() => this.#start());
     return this.#starting;
   }
 
@@ -191,11 +195,19 @@ export class DrivenLog<
   }
 
   metrics(): NodeMetrics {
-    return {
+    const metrics = {
       ...this.#counters.snapshot(),
       waitingProposals: this.#proposals.size,
       waitingReads: this.#running?.reads.size ?? 0,
     };
+    return describeMetrics(metrics, (writer) => {
+      const diskWrite = this.#counters.diskWrites.snapshot();
+      writer.table("quorate_log", LOG_METRICS, { ...metrics, diskWrite });
+      const status = this.status();
+      const isLeader = status.role === "leader";
+      const snapshotIndex = this.#running?.core.server.snapshot.index ?? 0;
+      writer.table("quorate_log", POSITION_METRICS, { ...status, isLeader, snapshotIndex });
+    });
   }
 
   onLeader(listener: (leader: string | undefined, term: number) => void): () => void {
@@ -377,6 +389,9 @@ export class DrivenLog<
     // This comes first, so that the cluster ID precedes anything that a leader listener proposes.
     upgrade.update();
     if (this.#leaderWatch.look(server.leader, server.term)) this.#leaderChanged(server);
+    this.#proposals.sent(
+      ready.committed.length > 0 ? ready.firstCommittedIndex + ready.committed.length - 1 : 0,
+    );
     readIndexes.settle(ready);
     this.carriedOut(this.#running!.core);
     for (const to of ready.snapshotsToSend) snapshots.send(to);

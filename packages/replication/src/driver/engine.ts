@@ -1,3 +1,5 @@
+import { outsideTraces } from "@quorate/runtime/tracing";
+
 /**
  * The part of a core that an engine uses. Any exception from it counts as a broken invariant.
  *
@@ -109,7 +111,12 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
     void Promise.resolve().then(() => this.#pump());
   }
 
+  /** The output serves all callers, and so belongs to the trace of none. */
   #pump(): void {
+    outsideTraces(this.#collectOutput);
+  }
+
+  readonly #collectOutput = (): void => {
     this.#pumpScheduled = false;
     this.#newBytes = 0;
     if (this.#stopped) return;
@@ -122,7 +129,7 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
     } catch (error) {
       this.#fail("invariant-broken", error);
     }
-  }
+  };
 
   #persist(write: Write): void {
     const bytes = this.#parts.bytesOf?.(write) ?? 0;

@@ -1,4 +1,5 @@
-import { emitWarning } from "@quorate/runtime";
+import { emitFailure } from "@quorate/runtime";
+import type { QuorateError } from "@quorate/runtime/errors";
 import {
   describeThrown,
   ReplicationError,
@@ -23,10 +24,15 @@ export function failureOf(
   return new ReplicationError(isStorage ? cause.code : code, describeThrown(cause), { cause });
 }
 
-/** Emits a process warning for a node that failed while it had no `onFailure` listener. */
-export function warnOfFailure(nodeId: string, error: ReplicationError): void {
-  emitWarning(
+/**
+ * Reports a node that failed while it had no `onFailure` listener.
+ *
+ * @internal
+ */
+export function warnOfFailure(nodeId: string, error: QuorateError): void {
+  emitFailure(
     "QUORATE_NODE_FAILED",
     `node ${nodeId} has stopped (${error.code}) and has no onFailure listener: ${error.message}`,
+    { node: nodeId, err: error },
   );
 }

@@ -98,3 +98,4 @@ export { VersionGate } from "./version-gate.ts";
 export { invariant, validate } from "../replication-error.ts";
 export type { Change, DrivenNode } from "../deprecated.ts";
 export type { Stalls } from "./stalls.ts";
+export { warnOfFailure } from "./failure.ts";

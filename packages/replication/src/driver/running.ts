@@ -112,7 +112,16 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     send: (to, message) => {
       if (!gate.send(to, codec.encode(message))) counters.messagesDropped++;
     },
-    persist: (write) => storage.persist(write),
+    persist: (write) => {
+      const startedMs = clock.now();
+      const persisted = storage.persist(write);
+      // The engine reports a failure.
+      persisted.then(
+        () => counters.diskWrites.record(clock.now() - startedMs),
+        () => {},
+      );
+      return persisted;
+    },
     bytesOf: storage.bytesOf && ((write) => storage.bytesOf!(write)),
     ready: context.ready,
     failed,

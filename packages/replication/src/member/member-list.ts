@@ -1,4 +1,5 @@
 import { type Clock, pause } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { requireThat } from "../driver/node-options.ts";
@@ -50,7 +51,7 @@ export class MemberList {
     for (;;) {
       const { views, problems, isRefused } = await contacts.discover(seeds);
       const view = chooseCluster(views);
-      if (view) return new MemberList(transport, contacts, clock, seeds, view);
+      if (view) return outsideTraces(() => new MemberList(transport, contacts, clock, seeds, view));
       if (isRefused || clock.now() + CONNECT_RETRY_MS >= deadlineMs) {
         const reason = views.size > 0 ? describeDisagreement(views) : problems.join("; ");
         throw new ReplicationError("unavailable", `cannot connect: ${reason}`);

@@ -1,7 +1,8 @@
 import { type CleanupStack, Listeners, pause } from "@quorate/runtime";
 import { is, messageOf, type OptionRules } from "@quorate/runtime/options";
+import { describeMetrics } from "@quorate/runtime/metrics";
 import type { Transport } from "@quorate/transport";
-import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
+import type { NetworkAddress, TcpTransport, TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../call-arguments.ts";
 import type { NodeMetrics } from "../driver/consensus-node.ts";
 import { failureOf } from "../driver/failure.ts";
@@ -16,6 +17,7 @@ import { canonicalAddress } from "./member-options.ts";
 import { allMembers } from "./member-protocol.ts";
 import { describeDuplicate, describeRemoval, type FinalState } from "./member-record.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
+import { MEMBER_METRICS } from "../metric-tables.ts";
 
 /** A running node of a cluster, together with its transport. */
 export interface Member<S extends StateMachine = StateMachine> extends AsyncDisposable {
@@ -184,8 +186,9 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   metrics(): MemberMetrics {
     const status = this.log.status();
     const { isAlive, isCaughtUp } = this.health();
-    return {
-      ...this.log.metrics(),
+    const log = this.log.metrics();
+    const metrics = {
+      ...log,
       isAlive: Number(isAlive),
       isCaughtUp: Number(isCaughtUp),
       isLeader: Number(status.role === "leader"),
@@ -198,6 +201,11 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
       learners: status.learners.length,
       problems: this.explain().length,
     };
+    return describeMetrics(metrics, (writer) => {
+      writer.include(log);
+      writer.include((this.transport as Partial<Pick<TcpTransport, "metrics">>).metrics?.());
+      writer.table("quorate_node", MEMBER_METRICS, metrics);
+    });
   }
 
   onError(listener: (error: ReplicationError) => void): () => void {

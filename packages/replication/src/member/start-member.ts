@@ -9,6 +9,7 @@ import {
 } from "@quorate/runtime";
 import { lockDirectory } from "@quorate/runtime/directory-lock";
 import { is, type OptionRules, required } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import { type NetworkAddress, parseAddress } from "@quorate/transport/tcp";
 import { withDirectoryAdvice } from "../driver/directory-advice.ts";
@@ -107,7 +108,7 @@ export async function startMember<S extends StateMachine>(
   );
   const cleanup = new CleanupStack();
   try {
-    return await start(settings, checked, cleanup);
+    return await outsideTraces(() => start(settings, checked, cleanup));
   } catch (error) {
     await cleanup.run().catch(() => {});
     const { machine } = checked;

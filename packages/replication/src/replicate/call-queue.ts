@@ -1,4 +1,12 @@
 import { type Clock, pause } from "@quorate/runtime";
+import { DurationHistogram } from "@quorate/runtime/metrics";
+import {
+  OperationChannel,
+  type OperationDetails,
+  outsideTraces,
+  type WritePhases,
+} from "@quorate/runtime/tracing";
+import { WriteTiming } from "../driver/write/write-timing.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { ReplicationError } from "../replication-error.ts";
 import { type Call, encodeEntry } from "./entry.ts";
@@ -15,6 +23,7 @@ interface PendingCall {
   readonly deadlineMs: number;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
+  readonly timing: WriteTiming | undefined;
   isSettled: boolean;
 }
 
@@ -40,6 +49,8 @@ const RETRY_MS = 20;
 /** Delay before calls are sent as a state, in which other nodes retry their suspended batches. */
 const YIELD_MS = 2 * RETRY_MS;
 
+const CALLS = new OperationChannel("replicate:call");
+
 /** Counters since the node started, and one gauge. */
 export interface CallMetrics {
   /** Calls made on this node. */
@@ -57,6 +68,8 @@ export interface CallMetrics {
  * the oldest call has the earliest deadline; no wait here lasts beyond it.
  */
 export class CallQueue {
+  /** The time from each call until it settled. */
+  readonly durations: DurationHistogram = new DurationHistogram();
   readonly #parts: Parts;
   #waiting: PendingCall[] = [];
   #inFlight: readonly PendingCall[] = [];
@@ -81,6 +94,17 @@ export class CallQueue {
   }
 
   call(action: string, given: readonly unknown[]): Promise<unknown> {
+    if (!CALLS.hasSubscribers) return this.#enqueue(action, given, undefined);
+    const details: OperationDetails["replicate:call"] = { action };
+    const timing = new WriteTiming(details, this.#parts.clock);
+    return CALLS.trace(details, () => this.#enqueue(action, given, timing));
+  }
+
+  #enqueue(
+    action: string,
+    given: readonly unknown[],
+    timing: WriteTiming | undefined,
+  ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const { clock, timeoutMs, readiness } = this.#parts;
       readiness.requireRunning();
@@ -101,22 +125,30 @@ export class CallQueue {
       this.#pendingBytes += bytes;
       const deadlineMs = clock.now() + timeoutMs;
       const call: Call = [action, args];
-      this.#waiting.push({ call, bytes, deadlineMs, resolve, reject, isSettled: false });
-      this.#sending ??= this.#sendAll();
+      this.#waiting.push({ call, bytes, deadlineMs, resolve, reject, timing, isSettled: false });
+      this.#sending ??= outsideTraces(() => this.#sendAll());
     });
+  }
+
+  /** Reports that the local replica is about to run a batch. */
+  applying(sequence: number): void {
+    if (sequence === this.#sequence) endPhase(this.#inFlight, "replicationMs");
   }
 
   /** Settles the calls of a batch that the local replica has applied. */
   applied(sequence: number, results: readonly CallResult[]): void {
     // A later version may discard the calls that follow the node's `StopRecord`.
     if (this.#parts.readiness.isStopped) return;
-    if (sequence === this.#sequence) this.#deliver(this.#inFlight, results);
+    if (sequence !== this.#sequence) return;
+    endPhase(this.#inFlight, "applyMs");
+    this.#deliver(this.#inFlight, results);
   }
 
   #deliver(batch: readonly PendingCall[], results: readonly CallResult[]): void {
+    const nowMs = this.#parts.clock.now();
     for (const [at, pending] of batch.entries()) {
       const { threw, value } = results[at]!;
-      this.#settle(pending, threw ? pending.reject : pending.resolve, value);
+      this.#settle(pending, threw ? pending.reject : pending.resolve, value, nowMs);
     }
   }
 
@@ -158,6 +190,7 @@ export class CallQueue {
   async #sendBatch(batch: readonly PendingCall[]): Promise<void> {
     const entry = this.#encodeNextBatch(batch.map(({ call }) => call));
     this.#inFlight = batch;
+    endPhase(batch, "queueMs");
     const rejection = await this.#propose(entry, batch[0]!.deadlineMs);
     if (rejection === undefined) await this.#retryUntilSettled(entry);
     this.#inFlight = [];
@@ -288,14 +321,24 @@ export class CallQueue {
 
   #fail(pending: PendingCall, error: ReplicationError): void {
     this.#failedCalls++;
-    this.#settle(pending, pending.reject, error);
+    this.#settle(pending, pending.reject, error, this.#parts.clock.now());
   }
 
-  #settle(pending: PendingCall, settle: (value: unknown) => void, value: unknown): void {
+  #settle(
+    pending: PendingCall,
+    settle: (value: unknown) => void,
+    value: unknown,
+    nowMs: number,
+  ): void {
     if (pending.isSettled) return;
     pending.isSettled = true;
+    this.durations.record(nowMs - (pending.deadlineMs - this.#parts.timeoutMs));
     this.#pendingCalls--;
     this.#pendingBytes -= pending.bytes;
     settle(value);
   }
+}
+
+function endPhase(batch: readonly PendingCall[], phase: keyof WritePhases): void {
+  if (CALLS.hasSubscribers) for (const { timing } of batch) timing?.end(phase);
 }

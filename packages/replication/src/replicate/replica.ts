@@ -78,6 +78,8 @@ interface AcceptedBatch {
 export interface ReplicaObserver {
   /** The ID in this node's own batches. */
   readonly caller: string;
+  /** Called before the calls of an own batch run. */
+  applying?(sequence: number): void;
   /** Called when an own batch was applied while the replica was in sync. */
   applied(sequence: number, results: readonly CallResult[]): void;
   /** Called with the actions that changed the state, or with none if the state was replaced. */
@@ -284,6 +286,7 @@ export class Replica implements StateMachine {
   #run({ batch, index, timeMs }: AcceptedBatch, isForeign: boolean): void {
     const { caller, sequence } = batch;
     const isOwn = caller === this.#observer.caller;
+    if (isOwn) this.#observer.applying?.(sequence);
     this.#hasForeignCalls ||= isForeign;
     const seed = `${caller}/${sequence}`;
     const changedBy: string[] = [];

@@ -1,5 +1,6 @@
 import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { NetworkAddress } from "@quorate/transport/tcp";
 import { requireThat } from "../driver/node-options.ts";
 import type { Consensus } from "../member/consensus.ts";
@@ -66,7 +67,9 @@ export async function replicateWith<State extends object, A extends Actions<Stat
   const { directory } = memberOptions;
   const settings = { program, directory, timeoutMs, clock, random, fileSystem };
   const node = new ReplicatedNode<State, A>(settings);
-  return node.start((machine) =>
-    startMember({ ...memberOptions, log }, { ...injected, consensus, machine }),
+  return outsideTraces(() =>
+    node.start((machine) =>
+      startMember({ ...memberOptions, log }, { ...injected, consensus, machine }),
+    ),
   );
 }

@@ -1,6 +1,7 @@
 import {
   type Clock,
   createFile,
+  emitFailure,
   emitWarning,
   type FileSystem,
   FileSystemError,
@@ -9,6 +10,7 @@ import {
   type Random,
 } from "@quorate/runtime";
 import { describeValue, is } from "@quorate/runtime/options";
+import { describeMetrics } from "@quorate/runtime/metrics";
 import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../call-arguments.ts";
 import { randomName } from "../core/random-id.ts";
@@ -29,6 +31,7 @@ import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
 import { Upkeep } from "./upkeep.ts";
+import { MEMBER_METRICS, REPLICATE_METRICS } from "../metric-tables.ts";
 
 interface Settings {
   readonly program: Program;
@@ -77,6 +80,7 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     this.#stopFile = new StopRecordFile(settings.fileSystem, settings.directory);
     this.#replica = new Replica(program, {
       caller: this.#caller,
+      applying: (sequence) => this.#running.calls.applying(sequence),
       applied: (sequence, results) => this.#running.calls.applied(sequence, results),
       changed: (index, actions) => this.#changed(index, actions),
       diverged: (divergence) => this.#diverged(divergence),
@@ -236,8 +240,9 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   metrics(): ReplicatedMetrics {
     const { member, calls, peers } = this.#running;
     const { isAlive, isCaughtUp } = this.health();
-    return {
-      ...member.metrics(),
+    const ofMember = member.metrics();
+    const metrics = {
+      ...ofMember,
       ...calls.metrics(),
       isAlive: Number(isAlive),
       isCaughtUp: Number(isCaughtUp),
@@ -248,6 +253,12 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
       divergences: this.#divergences,
       clockSkewMs: peers.clockSkewMs,
     };
+    return describeMetrics(metrics, (writer) => {
+      writer.include(ofMember);
+      writer.table("quorate_node", MEMBER_METRICS, metrics);
+      const call = calls.durations.snapshot();
+      writer.table("quorate_replicate", REPLICATE_METRICS, { ...metrics, call });
+    });
   }
 
   explain(): string[] {
@@ -352,7 +363,8 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   }
 
   #report(error: ReplicationError, warningCode: string): void {
-    if (this.#errorListeners.size === 0) emitWarning(warningCode, error.message);
+    if (this.#errorListeners.size === 0)
+      emitFailure(warningCode, error.message, { node: this.address, err: error });
     else queueMicrotask(() => this.#errorListeners.emit(error));
   }
 

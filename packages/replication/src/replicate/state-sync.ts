@@ -2,7 +2,7 @@
  * Brings a replica to a state that it can serve: installs the initial state, migrates an older
  * one, and repairs one that is out of sync. Each of these is a transfer through the log.
  */
-import { type Clock, emitWarning, pause } from "@quorate/runtime";
+import { type Clock, emitFailure, pause } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { parseObject } from "../member/member-protocol.ts";
@@ -169,7 +169,7 @@ export class StateSync {
     try {
       return migrate(program, { state, version });
     } catch (error) {
-      emitWarning("QUORATE_MIGRATION_FAILED", (error as ReplicationError).message);
+      emitFailure("QUORATE_MIGRATION_FAILED", (error as ReplicationError).message, { err: error });
       readiness.migrationFailed(error as ReplicationError);
       return undefined;
     }

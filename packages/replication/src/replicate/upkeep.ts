@@ -78,7 +78,9 @@ export class Upkeep {
       if (isTransient(error)) return;
       // The log still has every call. It takes its own snapshots and reports their failures.
       this.#nextSnapshotMs = Infinity;
-      emitWarning("QUORATE_SNAPSHOT_FAILED", `cannot take a snapshot: ${String(error)}`);
+      emitWarning("QUORATE_SNAPSHOT_FAILED", `cannot take a snapshot: ${String(error)}`, {
+        err: error,
+      });
     }
   }
 

@@ -1,5 +1,5 @@
 import { Session } from "../session/session.ts";
-import type { SessionContext } from "../session/session-context.ts";
+import type { RemoteLimits, SessionContext } from "../session/session-context.ts";
 import type { TransportError } from "../transport-error.ts";
 import type { NodeId } from "../transport.ts";
 import { type LinkClock, MemoryLink } from "./memory-link.ts";
@@ -17,8 +17,8 @@ export class MemoryConnection {
   constructor(from: SessionContext, to: SessionContext, clock: LinkClock, delayMs: () => number) {
     this.#fromDialer = new MemoryLink(clock, delayMs);
     this.#fromAcceptor = new MemoryLink(clock, delayMs);
-    this.dialer = new Session(to.nodeId, this.#fromDialer, from, to.limits, true);
-    this.acceptor = new Session(from.nodeId, this.#fromAcceptor, to, from.limits, false);
+    this.dialer = new Session(to.nodeId, this.#fromDialer, from, limitsOf(to), true);
+    this.acceptor = new Session(from.nodeId, this.#fromAcceptor, to, limitsOf(from), false);
     this.#fromDialer.connect(this.dialer, this.acceptor);
     this.#fromAcceptor.connect(this.acceptor, this.dialer);
   }
@@ -34,4 +34,8 @@ export class MemoryConnection {
     this.#fromAcceptor.cut();
     for (const side of [this.dialer, this.acceptor]) side.close(errorOf(side));
   }
+}
+
+function limitsOf({ limits }: SessionContext): RemoteLimits {
+  return { ...limits, acceptsTraces: true };
 }

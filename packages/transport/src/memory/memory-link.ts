@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { FrameKind, Link } from "../session/frame.ts";
 import type { Session } from "../session/session.ts";
 
@@ -66,7 +67,7 @@ export class MemoryLink implements Link {
   #arm(arrivesAtMs: number): void {
     const delayMs = Math.max(0, arrivesAtMs - this.#clock.now());
     this.#timer = this.#clock.setTimer(delayMs, () => {
-      this.#deliverUntil(this.#clock.now());
+      outsideTraces(() => this.#deliverUntil(this.#clock.now()));
       this.#sender?.drained();
     });
   }

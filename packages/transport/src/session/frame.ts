@@ -23,6 +23,8 @@ export const FRAME = {
   RESET: 12,
   PING: 13,
   PONG: 14,
+  /** The trace context of the next `REQUEST`, as JSON. Sent only to a peer that `acceptsTraces`. */
+  TRACE: 15,
 } as const;
 
 /** One of the values of `FRAME`. */

@@ -1,8 +1,10 @@
 import { is, messageOf } from "@quorate/runtime/options";
+import { inScopeOf } from "@quorate/runtime/tracing";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, RequestHandler } from "../transport.ts";
 import { encodeReason, type FailureCode, failureNumber } from "./failure.ts";
 import { FRAME, type Link } from "./frame.ts";
+import { decodeTraces, HANDLERS, type RequestTraces, withBatchTraces } from "./request-traces.ts";
 import type { SessionContext } from "./session-context.ts";
 
 /**
@@ -18,6 +20,7 @@ export class IncomingRequests {
   readonly #context: SessionContext;
   readonly #maxResponseBytes: number;
   readonly #running = new Map<number, AbortController | undefined>();
+  #nextTraces: Uint8Array | undefined;
   #closed = false;
 
   constructor(peer: NodeId, link: Link, context: SessionContext, maxResponseBytes: number) {
@@ -27,6 +30,11 @@ export class IncomingRequests {
     this.#maxResponseBytes = maxResponseBytes;
   }
 
+  /** Receives the trace context of the request that follows. */
+  expectTraced(traces: Uint8Array): void {
+    this.#nextTraces = traces;
+  }
+
   /** @throws {TransportError} `protocol-violation` if a request with this ID is still running. */
   serve(protocol: string, id: number, message: Uint8Array): void {
     if (this.#running.has(id)) {
@@ -34,6 +42,8 @@ export class IncomingRequests {
     }
     const { handlers, limits, nodeId } = this.#context;
     const handler = handlers.requests.get(protocol);
+    const traces = this.#nextTraces;
+    this.#nextTraces = undefined;
     if (!handler) {
       this.#fail(id, "no-handler", `${nodeId} has no request handler for protocol ${protocol}`);
     } else if (this.#running.size >= limits.maxRequestsInFlightPerPeer) {
@@ -42,7 +52,12 @@ export class IncomingRequests {
     } else if (this.#link.queuedBytes > limits.maxQueuedBytesPerPeer) {
       this.#fail(id, "overloaded", `the queue from ${nodeId} to this node is full`);
     } else {
-      this.#run(handler, id, message);
+      const wantsSignal = handler.length !== 1 && handler.length !== 2;
+      const isTraced = HANDLERS.hasSubscribers;
+      const run = isTraced
+        ? traced(handler, protocol, traces ? decodeTraces(traces) : {})
+        : handler;
+      this.#run(run, wantsSignal, id, message);
     }
   }
 
@@ -59,9 +74,8 @@ export class IncomingRequests {
     for (const controller of running) controller?.abort(error);
   }
 
-  #run(handler: RequestHandler, id: number, message: Uint8Array): void {
+  #run(handler: RequestHandler, wantsSignal: boolean, id: number, message: Uint8Array): void {
     this.#context.counters.requestsServed++;
-    const wantsSignal = handler.length !== 1 && handler.length !== 2;
     const controller = wantsSignal ? new AbortController() : undefined;
     let response: Promise<Uint8Array> | Uint8Array;
     try {
@@ -113,4 +127,32 @@ export class IncomingRequests {
     if (this.#closed) return;
     this.#link.push(FRAME.FAILURE, failureNumber(code), id, encodeReason(reason));
   }
+}
+
+/** Wraps a handler in an operation. A response that is ready at once is still returned at once. */
+function traced(
+  handler: RequestHandler,
+  protocol: string,
+  { headers = {}, batch }: RequestTraces,
+): RequestHandler {
+  return (peer, message, signal) => {
+    const operation = HANDLERS.start({ peer, protocol }, headers);
+    try {
+      const handle = (): ReturnType<RequestHandler> => handler(peer, message, signal);
+      const response = inScopeOf(operation, () => withBatchTraces(batch, handle));
+      if (response instanceof Uint8Array) {
+        HANDLERS.end(operation);
+        return response;
+      }
+      const settled = Promise.resolve(response);
+      settled.then(
+        () => HANDLERS.end(operation),
+        (error: unknown) => HANDLERS.fail(operation, error),
+      );
+      return settled;
+    } catch (error) {
+      HANDLERS.fail(operation, error);
+      throw error;
+    }
+  };
 }

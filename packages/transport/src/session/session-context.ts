@@ -23,4 +23,7 @@ export interface SessionContext {
 }
 
 /** The peer's limits that a sender must respect. The two sides exchange them in their handshake. */
-export type RemoteLimits = Pick<SessionLimits, "maxMessageBytes" | "streamWindowBytes">;
+export type RemoteLimits = Pick<SessionLimits, "maxMessageBytes" | "streamWindowBytes"> & {
+  /** Whether the peer knows `TRACE` frames. Without it, a trace ends at each request. */
+  readonly acceptsTraces?: boolean | undefined;
+};

@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { PeerListener } from "../peer-event.ts";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
@@ -16,6 +17,7 @@ import { CALL_TIMEOUT, NAME, PAYLOAD, validate } from "../validate.ts";
 import { newCounters } from "./counters.ts";
 import { Deadlines } from "./deadlines.ts";
 import { addHandler, HandlerTable } from "./handler-table.ts";
+import { REQUESTS, withTraces } from "./request-traces.ts";
 import type { Route } from "./route.ts";
 import type { SessionContext, SessionLimits } from "./session-context.ts";
 
@@ -82,6 +84,7 @@ export abstract class SessionTransport implements Transport {
       this.#checkMessage(message);
       if (!areUsualOptions(options)) validate.options("request", options, REQUEST_RULES);
       options.signal?.throwIfAborted();
+      if (REQUESTS.hasSubscribers) return this.#tracedRequest(to, protocol, message, options);
       return this.route(to).request(protocol, message, options);
     } catch (error) {
       return Promise.reject(error);
@@ -121,7 +124,7 @@ export abstract class SessionTransport implements Transport {
 
   start(): Promise<void> {
     if (this.#state === "stopped") return Promise.reject(this.#stoppedError());
-    this.#started ??= this.#start();
+    this.#started ??= outsideTraces(() => this.#start());
     return this.#started;
   }
 
@@ -132,6 +135,19 @@ export abstract class SessionTransport implements Transport {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  #tracedRequest(
+    to: NodeId,
+    protocol: string,
+    message: Uint8Array,
+    options: RequestOptions,
+  ): Promise<Uint8Array> {
+    return REQUESTS.trace({ peer: to, protocol }, ({ headers }) => {
+      const sent = headers ? withTraces(options, { headers }) : options;
+      // The request may start a connection or a timer, which outlive it.
+      return outsideTraces(() => this.route(to).request(protocol, message, sent));
+    });
   }
 
   async #start(): Promise<void> {

@@ -6,6 +6,7 @@ import { throwUncaught } from "./handler-table.ts";
 import { IncomingRequests } from "./incoming-requests.ts";
 import { OutgoingRequests } from "./outgoing-requests.ts";
 import { IncomingNames, OutgoingNames } from "./protocol-names.ts";
+import { encodeTraces, MAX_TRACE_BYTES } from "./request-traces.ts";
 import type { Route } from "./route.ts";
 import type { RemoteLimits, SessionContext } from "./session-context.ts";
 import { StreamTable } from "./stream-table.ts";
@@ -19,6 +20,7 @@ export class Session implements Route {
   readonly #link: Link;
   readonly #context: SessionContext;
   readonly #maxMessageBytes: number;
+  readonly #acceptsTraces: boolean;
   readonly #outgoingNames: OutgoingNames;
   readonly #incomingNames = new IncomingNames();
   readonly #outgoing: OutgoingRequests;
@@ -41,6 +43,7 @@ export class Session implements Route {
     this.#link = link;
     this.#context = context;
     this.#maxMessageBytes = Math.min(remote.maxMessageBytes, context.limits.maxMessageBytes);
+    this.#acceptsTraces = remote.acceptsTraces === true;
     this.#outgoingNames = new OutgoingNames(link);
     this.#outgoing = new OutgoingRequests(peer, link, context);
     this.#incoming = new IncomingRequests(peer, link, context, this.#maxMessageBytes);
@@ -77,7 +80,10 @@ export class Session implements Route {
     if (this.#isFullWith(message)) {
       throw overloaded(`the queue to ${this.peer} is full: ${this.#link.queuedBytes} bytes`);
     }
-    return this.#outgoing.send(this.#outgoingNames.numberOf(protocol), message, options);
+    const number = this.#outgoingNames.numberOf(protocol);
+    const traces = this.#acceptsTraces ? encodeTraces(options) : undefined;
+    if (traces && this.#hasRoomFor(traces, message)) this.#link.push(FRAME.TRACE, 0, 0, traces);
+    return this.#outgoing.send(number, message, options);
   }
 
   openStream(protocol: string, signal: AbortSignal | undefined): Promise<TransportStream> {
@@ -98,6 +104,9 @@ export class Session implements Route {
         break;
       case FRAME.REQUEST:
         this.#incoming.serve(this.#incomingNames.nameOf(number), id, payload);
+        break;
+      case FRAME.TRACE:
+        this.#incoming.expectTraced(payload);
         break;
       case FRAME.RESPONSE:
         this.#outgoing.responded(id, payload);
@@ -168,6 +177,13 @@ export class Session implements Route {
 
   #checkOpen(): void {
     if (this.#closedBy) throw new TransportError("unreachable", this.#closedBy.message);
+  }
+
+  /** Contexts use at most half of the queue, so that they rarely crowd out a request. */
+  #hasRoomFor(traces: Uint8Array, message: Uint8Array): boolean {
+    if (traces.length > Math.min(MAX_TRACE_BYTES, this.#maxMessageBytes)) return false;
+    const queuedBytes = this.#link.queuedBytes + traces.length + message.length;
+    return queuedBytes <= this.#context.limits.maxQueuedBytesPerPeer / 2;
   }
 
   #isFullWith(message: Uint8Array): boolean {

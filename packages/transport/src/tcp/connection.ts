@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { FRAME, NO_BYTES } from "../session/frame.ts";
 import { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";
@@ -44,7 +45,7 @@ export class Connection {
     this.session = new Session(remote.from, this.#outbox, context, remote, dialed);
     const receive = this.session.receive.bind(this.session);
     this.#decoder = new FrameDecoder(context.limits.maxMessageBytes, receive);
-    socket.on("data", (chunk: Buffer) => this.#receive(chunk));
+    socket.on("data", (chunk: Buffer) => outsideTraces(() => this.#receive(chunk)));
     socket.on("error", (cause) => this.close(this.#lost(cause.message, cause)));
     socket.on("close", () => this.close(this.#lost("the peer closed it")));
     this.#scheduleKeepAlive();

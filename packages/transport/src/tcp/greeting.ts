@@ -26,6 +26,8 @@ export interface Greeting {
   readonly sequence: number;
   readonly maxMessageBytes: number;
   readonly streamWindowBytes: number;
+  /** Whether the sender knows `TRACE` frames. */
+  readonly acceptsTraces?: boolean;
 }
 
 /** Sent instead of a greeting to reject the connection. */

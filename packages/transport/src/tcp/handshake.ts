@@ -40,6 +40,7 @@ export class Identity {
       sequence: ++this.#sequence,
       maxMessageBytes: limits.maxMessageBytes,
       streamWindowBytes: limits.streamWindowBytes,
+      acceptsTraces: true,
     };
   }
 

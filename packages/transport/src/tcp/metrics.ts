@@ -1,3 +1,4 @@
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
 import type { Counters } from "../session/counters.ts";
 import type { NodeId } from "../transport.ts";
 import type { TcpPeer } from "./tcp-peer.ts";
@@ -20,7 +21,47 @@ export interface TcpTransportMetrics extends Readonly<Counters> {
   readonly peers: Readonly<Record<NodeId, TcpPeerMetrics>>;
 }
 
-export function peerMetrics(peer: TcpPeer): TcpPeerMetrics {
+const COUNTER_METRICS: MetricTable<Counters> = {
+  messagesSent: ["counter", "Messages queued for a peer."],
+  messagesReceived: ["counter", "Messages passed to a listener."],
+  messagesDropped: [
+    "counter",
+    "Messages dropped for lack of a connection or of room in its queue.",
+  ],
+  messagesUnhandled: ["counter", "Messages received for a protocol without a listener."],
+  requestsSent: ["counter", "Requests sent."],
+  requestsServed: ["counter", "Requests passed to a handler."],
+  requestsFailed: ["counter", "Sent requests that failed or timed out."],
+  streamsOpened: ["counter", "Streams that this node opened."],
+  streamsAccepted: ["counter", "Streams that this node accepted."],
+};
+
+/** Sums, because clients have random IDs, and a label for each would grow without bound. */
+const PEER_METRICS: MetricTable<
+  Record<"connectedPeers" | "queuedBytes" | "requestsInFlight" | "openStreams", number>
+> = {
+  connectedPeers: ["gauge", "Peers with a connection."],
+  queuedBytes: ["gauge", "Bytes that wait to be sent."],
+  requestsInFlight: ["gauge", "Sent requests that wait for a response."],
+  openStreams: ["gauge", "Open streams."],
+};
+
+export function transportMetrics(counters: Counters, all: Iterable<TcpPeer>): TcpTransportMetrics {
+  const peers = Object.fromEntries(Array.from(all, (peer) => [peer.id, peerMetrics(peer)]));
+  const sum = (of: (peer: TcpPeerMetrics) => number): number =>
+    Object.values(peers).reduce((total, peer) => total + of(peer), 0);
+  return describeMetrics({ ...counters, peers }, (writer, metrics) => {
+    writer.table("quorate_transport", COUNTER_METRICS, metrics);
+    writer.table("quorate_transport", PEER_METRICS, {
+      connectedPeers: sum((peer) => Number(peer.state === "connected")),
+      queuedBytes: sum((peer) => peer.queuedBytes),
+      requestsInFlight: sum((peer) => peer.requestsInFlight),
+      openStreams: sum((peer) => peer.openStreams),
+    });
+  });
+}
+
+function peerMetrics(peer: TcpPeer): TcpPeerMetrics {
   const { connection } = peer;
   return {
     state: peer.state,

@@ -14,7 +14,7 @@ import { Credentials, TLS_RULE, type TlsOptions } from "./credentials.ts";
 import { Identity } from "./handshake.ts";
 import { type IdentifyOptions, IdentifyQueries } from "./identify.ts";
 import type { Incoming } from "./incoming.ts";
-import { peerMetrics, type TcpTransportMetrics } from "./metrics.ts";
+import { type TcpTransportMetrics, transportMetrics } from "./metrics.ts";
 import {
   type CheckedTcpOptions,
   checkedTcpOptions,
@@ -222,8 +222,7 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   }
 
   metrics(): TcpTransportMetrics {
-    const peers = [...this.#peers.values()].map((peer) => [peer.id, peerMetrics(peer)] as const);
-    return { ...this.context.counters, peers: Object.fromEntries(peers) };
+    return transportMetrics(this.context.counters, this.#peers.values());
   }
 
   explain(): string[] {

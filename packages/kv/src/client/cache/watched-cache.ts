@@ -9,6 +9,7 @@ import {
   type Timer,
 } from "@quorate/runtime";
 import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
 import {
   BYTES_LIKE_RULE,
   type ByteString,
@@ -27,6 +28,15 @@ import { scan } from "../scan.ts";
 import type { ExtendedKvWatch } from "../watch/kv-watch.ts";
 import { CacheView, toKeyValue } from "./cache-view.ts";
 import type { CacheChange, CacheOptions, CacheState, KvCache } from "./kv-cache.ts";
+
+type CacheMetrics = ReturnType<KvCache["metrics"]>;
+
+const METRICS: MetricTable<CacheMetrics> = {
+  revision: ["gauge", "The store revision that the cache reflects."],
+  size: ["gauge", "Keys in the cache."],
+  bytes: ["gauge", "Size of the cache, as maxBytes counts it."],
+  isStale: ["gauge", "Whether the cache may be behind the store."],
+};
 
 const RULES: OptionRules<CacheOptions> = {
   ...CALL_RULES,
@@ -159,6 +169,13 @@ export class WatchedCache implements KvCache {
 
   get isStale(): boolean {
     return this.state !== "fresh";
+  }
+
+  metrics(): CacheMetrics {
+    const { revision, size, bytes, isStale } = this;
+    return describeMetrics({ revision, size, bytes, isStale }, (writer, metrics) =>
+      writer.table("quorate_kv_cache", METRICS, metrics),
+    );
   }
 
   get error(): unknown {
@@ -468,5 +485,5 @@ function decode(bytes: ByteString): string {
 
 function warn(cause: unknown): void {
   const detail = cause instanceof Error ? cause.message : describeValue(cause);
-  emitWarning("QUORATE_KV_CACHE", `error in a kv cache or its listener: ${detail}`);
+  emitWarning("QUORATE_KV_CACHE", `error in a kv cache or its listener: ${detail}`, { err: cause });
 }

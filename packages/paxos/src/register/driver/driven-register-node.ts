@@ -1,6 +1,7 @@
-import { Engine, type Persisted, startTicking } from "@quorate/replication/driver";
+import { Engine, type Persisted, startTicking, warnOfFailure } from "@quorate/replication/driver";
 import { type Clock, emitWarning, Listeners, type Random, type Timer } from "@quorate/runtime";
 import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
+import { describeMetrics } from "@quorate/runtime/metrics";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { Write } from "../../core/persistence.ts";
 import { requireNodes } from "../../core/quorum/quorum-system.ts";
@@ -30,6 +31,7 @@ import { explainRegister } from "./explain-register.ts";
 import { FrameLink } from "./frame-link.ts";
 import { MemberChange, type MemberChangeParts } from "./member-change.ts";
 import { serveMembers } from "./member-service.ts";
+import { REGISTER_METRICS } from "../../metric-tables.ts";
 
 const CALL_RULES: OptionRules<CallOptions> = {
   signal: is.abortSignal,
@@ -258,7 +260,7 @@ export class DrivenRegisterNode implements RegisterNode {
     const { sent, dropped, received, refused } = this.#link;
     const core = this.#engine?.core;
     const disk = core && this.#dependencies.storage.metrics();
-    return {
+    const metrics = {
       framesSent: sent,
       framesDropped: dropped,
       framesReceived: received,
@@ -273,6 +275,9 @@ export class DrivenRegisterNode implements RegisterNode {
       keysToCollect: core?.collector.waiting ?? 0,
       keysCollected: core?.collector.collected ?? 0,
     };
+    return describeMetrics(metrics, (writer) =>
+      writer.table("quorate_register", REGISTER_METRICS, metrics),
+    );
   }
 
   get #protocol(): string {
@@ -379,6 +384,7 @@ export class DrivenRegisterNode implements RegisterNode {
     const { nodeId } = this.#dependencies.transport;
     failureChannel.publish({ nodeId, error: this.#failure });
     this.#stopping = this.#shutDown().catch(() => {});
+    if (this.#failureListeners.size === 0) warnOfFailure(nodeId, this.#failure);
     this.#failureListeners.emit(this.#failure);
   }
 

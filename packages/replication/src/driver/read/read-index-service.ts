@@ -1,3 +1,4 @@
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { ByteReader } from "../../core/byte-reader.ts";
 import { ByteWriter } from "../../core/byte-writer.ts";
@@ -51,7 +52,7 @@ export class ReadIndexService {
     if (leader === undefined) return false;
     this.#counters.reads++;
     if (leader === id) this.#askCore(listener);
-    else void this.#askLeader(leader).then(listener);
+    else outsideTraces(() => void this.#askLeader(leader).then(listener));
     return true;
   }
 

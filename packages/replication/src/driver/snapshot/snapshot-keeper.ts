@@ -1,4 +1,4 @@
-import { type Clock, FileSystemError } from "@quorate/runtime";
+import { type Clock, emitWarning, FileSystemError } from "@quorate/runtime";
 import { QuorateError } from "@quorate/runtime/errors";
 import type { Transport } from "@quorate/transport";
 import type { LogPosition } from "../../core/entry.ts";
@@ -253,7 +253,10 @@ export class SnapshotKeeper {
 
   /** Schedules a retry. The log still has every entry, so the node can continue. */
   #postpone(error: FileSystemError): void {
-    this.#failures++;
+    if (this.#failures++ === 0) {
+      const message = `no snapshot can be written, and the log grows until one can: ${error.message}`;
+      emitWarning("QUORATE_SNAPSHOT_FAILED", message, { err: error });
+    }
     this.#lastFailure = error.message;
     const pauseMs = pauseAfter(this.#failures + 1, this.#policy.heartbeatMs);
     this.#notBeforeMs = this.#clock.now() + pauseMs;

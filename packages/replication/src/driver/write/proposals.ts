@@ -1,6 +1,7 @@
 import type { Outcome, RejectedOutcome, RejectionReason, UnknownReason } from "../../outcome.ts";
 import type { SessionCommand } from "../../session.ts";
 import type { Applied } from "../../sessioned-state-machine.ts";
+import type { WriteTiming } from "./write-timing.ts";
 
 /**
  * Identifies a request that can be retried safely: a session's command, or the nonce of an open.
@@ -23,6 +24,8 @@ export class Proposals {
   /** Entries that are not applied yet and whose callers stopped waiting, by key and by index. */
   readonly #abandoned = new Map<string, number>();
   readonly #abandonedAt = new Map<number, string>();
+  /** The traced entries that are not committed yet, by index. */
+  readonly #traced = new Map<number, { readonly timing: WriteTiming; isSent: boolean }>();
   #appliedIndex = 0;
 
   get size(): number {
@@ -52,6 +55,23 @@ export class Proposals {
       settle(outcome);
     };
     this.#waiting.set(index, { ...proposal, settle: settleOnce });
+  }
+
+  /** Times the phases of the entry at `index`, up to its commit. */
+  time(index: number, timing: WriteTiming): void {
+    this.#traced.set(index, { timing, isSent: false });
+  }
+
+  /** Reports that all entries have left for the disk and the followers, and are committed up to `commitIndex`. */
+  sent(commitIndex: number): void {
+    if (this.#traced.size === 0) return;
+    for (const [index, traced] of this.#traced) {
+      const isWaiting = this.#waiting.has(index);
+      if (isWaiting && !traced.isSent) traced.timing.end("queueMs");
+      traced.isSent = true;
+      if (isWaiting && index <= commitIndex) traced.timing.end("replicationMs");
+      if (!isWaiting || index <= commitIndex) this.#traced.delete(index);
+    }
   }
 
   /**

@@ -1,4 +1,5 @@
 import { type Clock, pause, type Random } from "@quorate/runtime";
+import { OperationChannel, type OperationDetails } from "@quorate/runtime/tracing";
 import { checkOpenSession, checkPropose } from "../../call-arguments.ts";
 import { resultOf, sessionOf } from "../../caller-outcome.ts";
 import { ByteWriter } from "../../core/byte-writer.ts";
@@ -16,9 +17,12 @@ import type { Counters } from "../counters.ts";
 import type { Forwarding } from "./forwarding.ts";
 import { DEFAULT_TIMEOUT_MS, type ValidatedNodeOptions } from "../node-options.ts";
 import { type ProposalOutcome, type Proposals, rejected, type RetryKey } from "./proposals.ts";
+import { WriteTiming } from "./write-timing.ts";
 
 /** Size of the reused encoding buffer. Commands above half of it get their own buffer. */
 const SCRATCH_BYTES = 4 * 1_024;
+
+const WRITES = new OperationChannel("log:write");
 
 /** The parts of a running node that proposals need. */
 interface Running {
@@ -34,6 +38,7 @@ interface Running {
 interface Parts {
   /** Returns `undefined` while the node does not serve requests. */
   readonly running: () => Running | undefined;
+  readonly nodeId: string;
   readonly options: ValidatedNodeOptions;
   readonly machine: SessionedStateMachine;
   readonly proposals: Proposals;
@@ -56,6 +61,27 @@ export class Proposer {
   }
 
   propose(command: Uint8Array, options: ProposeOptions): Promise<Outcome> {
+    return WRITES.hasSubscribers ? this.#traced(command, options) : this.#propose(command, options);
+  }
+
+  #traced(command: Uint8Array, options: ProposeOptions): Promise<Outcome> {
+    const {
+      nodeId: node,
+      options: { group },
+      clock,
+    } = this.#parts;
+    const details: OperationDetails["log:write"] = { node, group };
+    const timing = new WriteTiming(details, clock);
+    return WRITES.trace(details, async (operation) => {
+      const outcome = await this.#propose(command, options, timing);
+      if (outcome.kind !== "committed") operation.failure = `${outcome.kind}:${outcome.reason}`;
+      // The phases of a forwarded write are those of the leader's operation.
+      else if (details.replicationMs !== undefined) timing.end("applyMs");
+      return outcome;
+    });
+  }
+
+  #propose(command: Uint8Array, options: ProposeOptions, timing?: WriteTiming): Promise<Outcome> {
     // An async function would cost an additional promise per proposal.
     try {
       checkPropose(command, options);
@@ -78,11 +104,11 @@ export class Proposer {
     const entry: LogCommand = session
       ? { kind: "session", timeMs: logClock.now(), session, command: bytes }
       : { kind: "plain", command: bytes };
-    if (!forwarding) return this.#append(entry, session, options, resultOf);
+    if (!forwarding) return this.#append(entry, session, options, resultOf, timing);
     return forwarding.propose(entry, timeoutMs, signal, (leftMs) => {
       // This node may have become the leader, and resumed log time, since the last attempt.
       const stamped = entry.kind === "session" ? { ...entry, timeMs: logClock.now() } : entry;
-      return this.#append(stamped, session, { ...options, timeoutMs: leftMs }, resultOf);
+      return this.#append(stamped, session, { ...options, timeoutMs: leftMs }, resultOf, timing);
     });
   }
 
@@ -126,6 +152,7 @@ export class Proposer {
     key: RetryKey | undefined,
     { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: WaitOptions,
     convert: (outcome: ProposalOutcome) => Outcome<R>,
+    timing?: WriteTiming,
   ): Promise<Outcome<R>> {
     return new Promise((resolve) => {
       signal?.throwIfAborted();
@@ -153,6 +180,7 @@ export class Proposer {
       if (index === "overloaded") return settle(rejected("overloaded"));
       engine.toBeWritten(payload.length);
       counters.proposals++;
+      if (timing) proposals.time(index, timing);
       proposals.add(index, proposal, signal);
     });
   }

@@ -1,0 +1,238 @@
+/**
+ * How each operation appears in OpenTelemetry. Names follow the semantic conventions for RPC,
+ * databases, HTTP and messaging where those apply, and otherwise start with `quorate.`.
+ */
+import { type Attributes, SpanKind } from "@opentelemetry/api";
+import type { OperationDetails, WritePhases } from "@quorate/runtime/tracing";
+
+export interface Convention<Details> {
+  readonly kind: SpanKind;
+  readonly name: (details: Details) => string;
+  readonly metric: readonly [name: string, description: string];
+  /** For the span and the metric, so each has few distinct values. */
+  readonly attributes: (details: Details) => Attributes;
+  readonly spanAttributes?: (details: Details) => Attributes;
+  /** Recorded only with `recordKeys`. */
+  readonly keys?: (details: Details) => Attributes;
+  readonly failureOf?: (details: Details) => string | undefined;
+  /** Gets a span even without a parent. */
+  readonly startsTraces?: true;
+  /** Continues in another process. */
+  readonly propagates?: true;
+  /** Starts its own trace, with a link to its cause. */
+  readonly linksToCause?: true;
+  /** Another instrumentation may have started a server span for it. */
+  readonly mayBeInstrumented?: true;
+}
+
+/** Keys are cut to this length. */
+const MAX_KEY_LENGTH = 256;
+const HTTP_METHODS = new Set(
+  "CONNECT DELETE GET HEAD OPTIONS PATCH POST PUT QUERY TRACE".split(" "),
+);
+const decoder = new TextDecoder();
+
+export const CONVENTIONS: {
+  readonly [Name in keyof OperationDetails]: Convention<OperationDetails[Name]>;
+} = {
+  "transport:request": {
+    kind: SpanKind.CLIENT,
+    name: ({ protocol }) => protocol,
+    metric: ["rpc.client.call.duration", "Duration of a transport request."],
+    attributes: rpc,
+    spanAttributes: ({ peer }) => ({ "quorate.peer": peer }),
+    propagates: true,
+  },
+  "transport:handle": {
+    kind: SpanKind.SERVER,
+    name: ({ protocol }) => protocol,
+    metric: ["rpc.server.call.duration", "Time spent handling a transport request."],
+    attributes: rpc,
+    spanAttributes: ({ peer }) => ({ "quorate.peer": peer }),
+  },
+  "log:write": {
+    kind: SpanKind.INTERNAL,
+    name: () => "log write",
+    metric: ["quorate.log.write.duration", "Time from a proposal until its outcome."],
+    attributes: () => ({}),
+    spanAttributes: (write) => ({
+      "quorate.node": write.node,
+      "quorate.log.group": write.group,
+      ...phases(write),
+    }),
+  },
+  "replicate:call": {
+    kind: SpanKind.INTERNAL,
+    name: ({ action }) => `action ${action}`,
+    metric: ["quorate.replicate.call.duration", "Duration of a call of a replicated action."],
+    attributes: ({ action }) => ({ "quorate.action": action }),
+    spanAttributes: phases,
+  },
+  "kv:call": {
+    kind: SpanKind.CLIENT,
+    name: ({ operation, store }) => (store === undefined ? operation : `${operation} ${store}`),
+    metric: ["db.client.operation.duration", "Duration of a call of a key-value store."],
+    attributes: ({ operation, store }) => ({
+      "db.system.name": "quorate",
+      "db.operation.name": operation,
+      "db.namespace": store,
+    }),
+    keys: ({ key }) => ({ "quorate.key": keyText(key) }),
+    propagates: true,
+  },
+  "lock:wait": {
+    kind: SpanKind.INTERNAL,
+    name: ({ kind }) => `wait for ${kind}`,
+    metric: ["quorate.lock.wait.duration", "Time spent waiting for a lock."],
+    attributes: ({ kind }) => ({ "quorate.lock.kind": kind }),
+    keys: ({ name }) => ({ "quorate.lock.name": keyText(name) }),
+  },
+  "lock:hold": {
+    kind: SpanKind.INTERNAL,
+    name: ({ kind }) => `hold ${kind}`,
+    metric: ["quorate.lock.hold.duration", "Time for which a lock was held."],
+    attributes: ({ kind }) => ({ "quorate.lock.kind": kind }),
+    keys: ({ name }) => ({ "quorate.lock.name": keyText(name) }),
+  },
+  "balancer:attempt": {
+    kind: SpanKind.CLIENT,
+    name: () => "balancer attempt",
+    metric: ["quorate.balancer.attempt.duration", "Duration of one attempt on an endpoint."],
+    attributes: ({ isHedge }) => ({ "quorate.balancer.is_hedge": isHedge }),
+    spanAttributes: ({ endpoint, host, port, attempt }) => ({
+      "server.address": host,
+      "server.port": port,
+      "quorate.balancer.endpoint": endpoint,
+      "quorate.attempt": attempt,
+    }),
+    propagates: true,
+  },
+  "http:request": {
+    kind: SpanKind.SERVER,
+    name: ({ method, route }) => {
+      const known = HTTP_METHODS.has(method) ? method : "HTTP";
+      return route === undefined ? known : `${known} ${route}`;
+    },
+    metric: ["http.server.request.duration", "Duration of HTTP server requests."],
+    attributes: ({ method, scheme, route, status }) => ({
+      "http.request.method": HTTP_METHODS.has(method) ? method : "_OTHER",
+      "url.scheme": scheme,
+      "http.route": route,
+      "http.response.status_code": status,
+    }),
+    keys: ({ path }) => ({ "url.path": keyText(path) }),
+    failureOf: ({ status = 0 }) => (status >= 500 ? String(status) : undefined),
+    startsTraces: true,
+    mayBeInstrumented: true,
+  },
+  "queue:publish": {
+    kind: SpanKind.PRODUCER,
+    name: ({ topic }) => `publish ${topic}`,
+    metric: ["messaging.client.operation.duration", "Duration of a publish."],
+    attributes: ({ topic }) => messaging("publish", "send", topic),
+    spanAttributes: ({ count }) => (count === 1 ? {} : { "messaging.batch.message_count": count }),
+    keys: ({ key }) => ({ "quorate.key": keyText(key) }),
+    startsTraces: true,
+    propagates: true,
+  },
+  "queue:job": {
+    kind: SpanKind.CONSUMER,
+    name: ({ topic }) => `process ${topic}`,
+    metric: ["messaging.process.duration", "Duration of one attempt of a job."],
+    attributes: ({ topic, group }) => ({
+      ...messaging("process", "process", topic),
+      "messaging.consumer.group.name": group,
+    }),
+    spanAttributes: ({ partition, offset, attempt }) => ({
+      "messaging.destination.partition.id": String(partition),
+      "messaging.message.id": `${partition}:${offset}`,
+      "quorate.attempt": attempt,
+    }),
+    keys: ({ key }) => ({ "quorate.key": keyText(key) }),
+    startsTraces: true,
+    linksToCause: true,
+  },
+  "transaction:run": {
+    kind: SpanKind.INTERNAL,
+    name: () => "run transaction",
+    metric: ["quorate.transaction.duration", "Duration of a transaction, with all its attempts."],
+    attributes: () => ({}),
+    spanAttributes: ({ attempts }) => ({ "quorate.transaction.attempts": attempts }),
+  },
+  "saga:run": {
+    kind: SpanKind.INTERNAL,
+    name: ({ saga }) => `saga ${saga}`,
+    metric: ["quorate.saga.duration", "Duration of one execution of a saga."],
+    attributes: ({ saga }) => ({ "quorate.saga.name": saga }),
+    keys: ({ id }) => ({ "quorate.saga.id": keyText(id) }),
+    startsTraces: true,
+  },
+  "saga:step": {
+    kind: SpanKind.INTERNAL,
+    name: ({ step, isCompensation }) => `${isCompensation ? "compensate" : "step"} ${step}`,
+    metric: ["quorate.saga.step.duration", "Duration of one attempt of a saga's step."],
+    attributes: ({ saga, step, isCompensation }) => ({
+      "quorate.saga.name": saga,
+      "quorate.saga.step": step,
+      "quorate.saga.is_compensation": isCompensation,
+    }),
+    spanAttributes: ({ attempt }) => ({ "quorate.attempt": attempt }),
+    keys: ({ id }) => ({ "quorate.saga.id": keyText(id) }),
+  },
+  "mapreduce:job": {
+    kind: SpanKind.INTERNAL,
+    name: ({ job }) => `mapreduce ${job}`,
+    metric: ["quorate.mapreduce.job.duration", "Duration of a MapReduce job."],
+    attributes: ({ job }) => ({ "quorate.mapreduce.job": job }),
+    startsTraces: true,
+  },
+  "mapreduce:task": {
+    kind: SpanKind.INTERNAL,
+    name: ({ phase }) => `${phase} task`,
+    metric: ["quorate.mapreduce.task.duration", "Duration of one attempt of a MapReduce task."],
+    attributes: ({ job, phase }) => ({
+      "quorate.mapreduce.job": job,
+      "quorate.mapreduce.phase": phase,
+    }),
+    spanAttributes: ({ task, attempt, worker }) => ({
+      "quorate.mapreduce.task": task,
+      "quorate.mapreduce.worker": worker,
+      "quorate.attempt": attempt,
+    }),
+  },
+  "stream:checkpoint": {
+    kind: SpanKind.INTERNAL,
+    name: () => "checkpoint",
+    metric: ["quorate.stream.checkpoint.duration", "Duration of a pipeline's checkpoint."],
+    attributes: () => ({}),
+    spanAttributes: ({ id }) => ({ "quorate.stream.checkpoint": id }),
+    startsTraces: true,
+  },
+};
+
+function rpc({ protocol }: { readonly protocol: string }): Attributes {
+  return { "rpc.system.name": "quorate", "rpc.method": protocol };
+}
+
+function messaging(name: string, type: string, topic: string): Attributes {
+  return {
+    "messaging.system.name": "quorate",
+    "messaging.system": "quorate", // The same, in the conventions that many backends still use.
+    "messaging.operation.name": name,
+    "messaging.operation.type": type,
+    "messaging.destination.name": topic,
+  };
+}
+
+function phases({ queueMs, replicationMs, applyMs }: WritePhases): Attributes {
+  return {
+    "quorate.write.queue_ms": queueMs,
+    "quorate.write.replication_ms": replicationMs,
+    "quorate.write.apply_ms": applyMs,
+  };
+}
+
+function keyText(key: string | Uint8Array | undefined): string | undefined {
+  if (key === undefined || typeof key === "string") return key?.slice(0, MAX_KEY_LENGTH);
+  return decoder.decode(key.subarray(0, MAX_KEY_LENGTH));
+}

@@ -1,0 +1,81 @@
+import { channel, tracingChannel } from "node:diagnostics_channel";
+import { context, propagation, ROOT_CONTEXT } from "@opentelemetry/api";
+import { RuntimeError } from "@quorate/runtime";
+import { is, type OptionRules, Validator } from "@quorate/runtime/options";
+import type { ContextChange, Operation } from "@quorate/runtime/tracing";
+import { type Convention, CONVENTIONS } from "./conventions.ts";
+import { Recorder } from "./recorder.ts";
+
+/** Options for `instrument`. */
+export interface InstrumentOptions {
+  /**
+   * Whether an operation outside any trace gets no span, so that polling and heartbeats create
+   * none. HTTP requests, publishes, jobs, sagas, MapReduce jobs and checkpoints always get one.
+   * Metrics count every operation.
+   *
+   * @default true
+   */
+  readonly requireParentSpan?: boolean;
+  /**
+   * Whether spans record keys, lock names, saga IDs and URL paths, which may identify a person.
+   * Values and payloads are never recorded.
+   *
+   * @default false
+   */
+  readonly recordKeys?: boolean;
+  /**
+   * Whether spans record the message and stack of an error, which may quote a key or a payload.
+   * Its code or class is always recorded.
+   *
+   * @default false
+   */
+  readonly recordErrorMessages?: boolean;
+}
+
+const RULES: OptionRules<InstrumentOptions> = {
+  requireParentSpan: is.boolean,
+  recordKeys: is.boolean,
+  recordErrorMessages: is.boolean,
+};
+const validate = new Validator((message) => new RuntimeError("invalid-option", message));
+
+/** The global that holds the function that undoes the last call, from any copy of this package. */
+const UNDO = Symbol.for("quorate.instrumentation");
+const host = globalThis as { [UNDO]?: () => void };
+
+/**
+ * Records spans and metrics for the operations of all Quorate packages in this thread. It uses the
+ * globally registered tracer provider, meter provider, context manager and propagator, which may
+ * be registered before or after this call. A second call replaces the first.
+ *
+ * @returns A function that stops the recording.
+ * @throws {RuntimeError} `invalid-option`.
+ */
+export function instrument(options?: InstrumentOptions): () => void {
+  const defaults = { requireParentSpan: true, recordKeys: false, recordErrorMessages: false };
+  const settings = { ...defaults, ...validate.options("instrument", options, RULES) };
+  host[UNDO]?.();
+  const subscriptions = [subscribe(channel("quorate:context"), changeContext)];
+  for (const [name, convention] of Object.entries(CONVENTIONS)) {
+    const recorder = new Recorder(convention as Convention<unknown>, settings);
+    const { start, asyncEnd } = tracingChannel(`quorate:${name}`);
+    subscriptions.push(
+      subscribe(start, (operation: Operation<unknown>) => recorder.start(operation)),
+      subscribe(asyncEnd, (operation: Operation<unknown>) => recorder.end(operation)),
+    );
+  }
+  return (host[UNDO] = () => {
+    for (const unsubscribe of subscriptions.splice(0)) unsubscribe();
+  });
+}
+
+function subscribe(to: ReturnType<typeof channel>, listener: (message: never) => void): () => void {
+  const onMessage = listener as (message: unknown) => void;
+  to.subscribe(onMessage);
+  return () => to.unsubscribe(onMessage);
+}
+
+function changeContext(change: ContextChange): void {
+  const received = propagation.extract(ROOT_CONTEXT, change.receivedHeaders);
+  change.scope = (work) => context.with(received, work);
+}

@@ -1,0 +1,96 @@
+import { SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
+import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing";
+import { expect, it } from "vitest";
+import { instrument } from "../src/index.ts";
+import { ownSpan, startSdk } from "./sdk.ts";
+
+const run = (name, details, work = async () => {}, receivedHeaders = undefined) =>
+  new OperationChannel(name).trace(details, work, receivedHeaders);
+const GET = { operation: "get", store: undefined, key: "user/ada" };
+const JOB = { topic: "mail", group: "mailers", partition: 0, offset: 7, attempt: 1 };
+const failing = () => Promise.reject(Object.assign(new Error("user/ada"), { code: "timeout" }));
+
+it("an operation outside any trace is measured, and has a span only on request", async () => {
+  const sdk = startSdk();
+  await run("kv:call", GET);
+  expect(sdk.spans()).toEqual([]);
+  const [point, ...others] = await sdk.points("db.client.operation.duration");
+  expect(others).toEqual([]);
+  expect(point.value.count).toBe(1);
+  expect(point.attributes).toStrictEqual({
+    "db.system.name": "quorate",
+    "db.operation.name": "get",
+  });
+
+  const undo = instrument({ requireParentSpan: false });
+  await run("kv:call", GET);
+  undo();
+  expect(sdk.spans().map(({ name }) => name)).toEqual(["get"]);
+});
+
+it("by default, a span has the code of an error, and neither a key nor a message", async () => {
+  const sdk = startSdk();
+  await sdk.request(() => run("kv:call", GET, failing).catch(() => {}));
+  const [{ attributes, events, status }] = sdk.named("get");
+  expect(attributes["error.type"]).toBe("timeout");
+  expect(status.code).toBe(SpanStatusCode.ERROR);
+  expect(JSON.stringify([attributes, events, status])).not.toContain("ada");
+});
+
+it("records keys and messages on request, and never in a metric", async () => {
+  const sdk = startSdk({ recordKeys: true, recordErrorMessages: true });
+  await sdk.request(() => run("kv:call", GET, failing).catch(() => {}));
+  const [{ attributes, status }] = sdk.named("get");
+  expect([attributes["quorate.key"], status.message]).toEqual(["user/ada", "user/ada"]);
+  expect(JSON.stringify(await sdk.points("db.client.operation.duration"))).not.toContain("ada");
+});
+
+it("each attempt of a job is its own trace, linked to the publish", async () => {
+  const sdk = startSdk();
+  let headers;
+  await sdk.request(async () => {
+    headers = await run("queue:publish", { topic: "mail", count: 1 }, async (op) => op.headers);
+    for (const attempt of [1, 2]) {
+      await run("queue:job", { ...JOB, attempt }, async () => ownSpan("send"), headers);
+    }
+  });
+  const [publish] = sdk.named("publish mail");
+  const attempts = sdk.named("process mail");
+  expect(new Set([publish, ...attempts].map((span) => span.spanContext().traceId)).size).toBe(3);
+  for (const attempt of attempts) {
+    expect(attempt.links.map((link) => link.context.spanId)).toEqual([
+      publish.spanContext().spanId,
+    ]);
+    expect(sdk.tree(attempt.spanContext().spanId)).toEqual([["send"]]);
+  }
+});
+
+it("an HTTP request has one server span and one measurement, even if HTTP is instrumented", async () => {
+  const sdk = startSdk();
+  const serve = async ({ details }) =>
+    void Object.assign(details, { route: "/a/:id", status: 503 });
+  const request = () =>
+    run("http:request", { method: "PUT", scheme: "http", path: "/a/1" }, serve, {});
+  await request();
+  await sdk.request(request);
+  expect(sdk.named("PUT /a/:id").map(({ kind }) => kind)).toEqual([
+    SpanKind.SERVER,
+    SpanKind.INTERNAL,
+  ]);
+  const [point] = await sdk.points("http.server.request.duration");
+  expect([point.value.count, point.attributes["error.type"]]).toEqual([1, "503"]);
+});
+
+it("work that starts outside traces has no active span", async () => {
+  const sdk = startSdk();
+  let active = "unset";
+  await sdk.request(() => outsideTraces(async () => (active = trace.getActiveSpan())));
+  expect(active).toBeUndefined();
+});
+
+it("records nothing after it was undone", async () => {
+  const sdk = startSdk();
+  sdk.undo();
+  await sdk.request(() => run("kv:call", GET));
+  expect(sdk.named("get")).toEqual([]);
+});

@@ -1,0 +1,52 @@
+import { context, metrics, propagation, trace } from "@opentelemetry/api";
+import { MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
+import {
+  InMemorySpanExporter,
+  NodeTracerProvider,
+  SimpleSpanProcessor,
+} from "@opentelemetry/sdk-trace-node";
+import { onTestFinished } from "vitest";
+import { instrument } from "../src/index.ts";
+
+class PullReader extends MetricReader {
+  async onForceFlush() {}
+  async onShutdown() {}
+}
+
+/** Registers the real SDK for one test. `instrument` comes first, which must not matter. */
+export function startSdk(options) {
+  const undo = instrument(options);
+  const exporter = new InMemorySpanExporter();
+  const reader = new PullReader();
+  new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }).register();
+  metrics.setGlobalMeterProvider(new MeterProvider({ readers: [reader] }));
+  onTestFinished(() => {
+    undo();
+    for (const api of [trace, metrics, context, propagation]) api.disable();
+  });
+  const spans = () => exporter.getFinishedSpans();
+  return {
+    undo,
+    spans,
+    named: (name) => spans().filter((span) => span.name === name),
+    /** Runs `work` in a new trace, and resolves with the ID of its root span. */
+    request: (work) =>
+      trace.getTracer("test").startActiveSpan("request", { root: true }, async (span) => {
+        await work();
+        span.end();
+        return span.spanContext().spanId;
+      }),
+    /** The descendants of a span, as nested names. */
+    tree: function tree(spanId) {
+      const children = spans().filter((span) => span.parentSpanContext?.spanId === spanId);
+      return children.map((span) => [span.name, ...tree(span.spanContext().spanId)]);
+    },
+    async points(name) {
+      const { resourceMetrics } = await reader.collect();
+      const all = resourceMetrics.scopeMetrics.flatMap((scope) => scope.metrics);
+      return all.find(({ descriptor }) => descriptor.name === name)?.dataPoints ?? [];
+    },
+  };
+}
+
+export const ownSpan = (name) => trace.getTracer("test").startSpan(name).end();

@@ -1,0 +1,55 @@
+import { afterEach, expect, it, vi } from "vitest";
+import { emitFailure, emitWarning, setLogger } from "../src/index.ts";
+
+afterEach(() => {
+  setLogger(undefined);
+  vi.restoreAllMocks();
+});
+
+const processWarnings = () => vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+
+it("without a logger, both levels are process warnings with only a type and a code", () => {
+  const warned = processWarnings();
+  emitWarning("QUORATE_A", "first", { lock: "x" });
+  emitFailure("QUORATE_B", "second", { err: new Error("cause") });
+  expect(warned.mock.calls).toEqual([
+    ["first", { type: "QuorateWarning", code: "QUORATE_A" }],
+    ["second", { type: "QuorateWarning", code: "QUORATE_B" }],
+  ]);
+});
+
+it("a logger gets the level, the code and the fields, and nothing is printed twice", () => {
+  const warned = processWarnings();
+  const logger = { warn: vi.fn(), error: vi.fn() };
+  const err = new Error("cause");
+  setLogger(logger);
+  emitWarning("QUORATE_A", "first", { lock: "x" });
+  emitFailure("QUORATE_B", "second", { err });
+  expect(logger.warn.mock.calls).toEqual([[{ code: "QUORATE_A", lock: "x" }, "first"]]);
+  expect(logger.error.mock.calls).toEqual([[{ code: "QUORATE_B", err }, "second"]]);
+  expect(logger.warn.mock.contexts).toEqual([logger]);
+  expect(warned).not.toHaveBeenCalled();
+});
+
+it("a logger that throws loses no warning, and does not disturb the caller", () => {
+  const warned = processWarnings();
+  const broken = () => {
+    throw new Error("the stream is closed");
+  };
+  setLogger({ warn: broken, error: broken });
+  emitWarning("QUORATE_A", "first");
+  expect(warned).toHaveBeenCalledOnce();
+});
+
+it("a second copy of the package uses the same logger", async () => {
+  const logger = { warn: vi.fn(), error: vi.fn() };
+  setLogger(logger);
+  const copy = await import("../src/emit-warning.ts?copy");
+  expect(copy.emitWarning).not.toBe(emitWarning);
+  copy.emitWarning("QUORATE_A", "first");
+  expect(logger.warn).toHaveBeenCalledOnce();
+});
+
+it("rejects a logger without both methods", () => {
+  expect(() => setLogger(console.log)).toThrow("a logger with warn and error methods");
+});
