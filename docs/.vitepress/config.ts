@@ -114,6 +114,7 @@ export default defineConfig({
           { text: "Kubernetes and Compose", link: "/deploy" },
           { text: "Connect nodes across machines", link: "/several-machines" },
           { text: "Operate nodes", link: "/operations" },
+          { text: "Traces, metrics and logs", link: "/observability" },
           { text: "Raft or Paxos?", link: "/raft-or-paxos" },
           { text: "Test your own system", link: "/test-your-own-system" },
           { text: "Performance", link: "/performance" },

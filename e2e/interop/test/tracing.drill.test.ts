@@ -1,0 +1,132 @@
+// With QUORATE_REDRAW=1, this also redraws the picture of docs/observability.md.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { json } from "node:stream/consumers";
+import { ROOT } from "@quorate/packaging/workspace";
+import { expect, it, onTestFinished } from "vitest";
+import { drawTrace } from "./draw-trace.ts";
+
+const PAGE = readFileSync(join(ROOT, "docs/observability.md"), "utf8");
+const WAIT = { timeout: 120_000, interval: 200 };
+const GUESTS = 20;
+
+/** The recipe, with the page's `telemetry.ts`, a queue, and a route that uses a lock and a job. */
+function createProject() {
+  // In the clone, and without a package.json of its own, `quorate` is the output of the build.
+  const project = mkdtempSync(join(ROOT, "tools/.example-"));
+  onTestFinished(() => rmSync(project, { recursive: true }));
+  const filter = (path) => !path.endsWith(".json");
+  cpSync(join(ROOT, "packages/reference-cluster/recipe"), project, { recursive: true, filter });
+  cpSync(join(import.meta.dirname, "programs/traced-route.js"), join(project, "route.js"));
+  symlinkSync(join(import.meta.dirname, "../node_modules"), join(project, "node_modules"));
+  writeFileSync(join(project, "telemetry.ts"), /\/\/ telemetry\.ts\n[^]*?(?=```)/.exec(PAGE)[0]);
+  const edit = (file, from, to) => {
+    const source = readFileSync(join(project, file), "utf8");
+    expect(source).toContain(from);
+    writeFileSync(join(project, file), source.replace(from, to));
+  };
+  const imports = 'import "./telemetry.ts";\nimport * as route from "./route.js";\n';
+  edit("cluster.ts", "import ", `${imports}route.addRoute(api);\nimport `);
+  edit("cluster.ts", "stores: SHARDS", "stores: () => ({ shards: SHARDS, queue: true })");
+  edit("cluster.ts", "processes: {", "processes: { welcomer: { run: route.welcomeGuests },");
+  edit("replicas.ts", "shards: SHARDS,", "shards: SHARDS, queue: true,");
+  return project;
+}
+
+const byKey = (attributes = []) =>
+  Object.fromEntries(attributes.map(({ key, value }) => [key, Object.values(value)[0]]));
+
+/** Receives spans over OTLP. */
+async function startCollector() {
+  const spans = [];
+  const server = createServer(async (request, response) => {
+    const { resourceSpans } = await json(request);
+    for (const { resource, scopeSpans } of resourceSpans) {
+      for (const span of scopeSpans.flatMap((scope) => scope.spans)) {
+        spans.push({
+          ...span,
+          pid: Number(byKey(resource.attributes)["process.pid"]),
+          attributes: byKey(span.attributes),
+          links: span.links ?? [],
+          startMs: Number(BigInt(span.startTimeUnixNano) / 1_000n) / 1_000,
+          endMs: Number(BigInt(span.endTimeUnixNano) / 1_000n) / 1_000,
+        });
+      }
+    }
+    response.end("{}");
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  return { spans, url: `http://127.0.0.1:${server.address().port}` };
+}
+
+async function startRecipe(collector) {
+  const env = {
+    ...process.env,
+    OTEL_EXPORTER_OTLP_ENDPOINT: collector,
+    OTEL_EXPORTER_OTLP_PROTOCOL: "http/json",
+    OTEL_METRICS_EXPORTER: "none",
+    OTEL_LOGS_EXPORTER: "none",
+    OTEL_BSP_SCHEDULE_DELAY: "500",
+  };
+  const options = { cwd: createProject(), env, stdio: ["ignore", "pipe", "inherit"] };
+  const child = spawn(process.execPath, ["app.ts", "up", "--port", "0"], options);
+  const exited = once(child, "exit");
+  onTestFinished(() => (child.kill(), exited), WAIT.timeout);
+  for await (const line of createInterface(child.stdout)) {
+    const [url] = /http:\S+/.exec(line) ?? [];
+    if (url) return (child.stdout.resume(), url);
+  }
+  throw new Error("the recipe did not start");
+}
+
+it("a request is one trace from the gateway through a lock and a write, linked to its job", { timeout: 600_000 }, async () => {
+  const { spans, url: collector } = await startCollector();
+  const gateway = await startRecipe(collector);
+  const traceIdOf = (guest) => String(guest).padStart(32, "0");
+  const put = async (guest) => {
+    const headers = { traceparent: `00-${traceIdOf(guest)}-${"1".repeat(16)}-01` };
+    const url = new URL(`/guests/ada${guest}`, gateway);
+    return (await fetch(url, { method: "PUT", headers })).text();
+  };
+  const rowsOf = (span, depth = 0) => [
+    { depth, span },
+    ...spans
+      .filter(({ parentSpanId }) => parentSpanId === span.spanId)
+      .toSorted((a, b) => a.startMs - b.startMs)
+      .flatMap((child) => rowsOf(child, depth + 1)),
+  ];
+  const rowsOfGuest = (guest) => {
+    const traceId = traceIdOf(guest);
+    const isRequest = (span) => span.traceId === traceId && span.parentSpanId === "1".repeat(16);
+    const isJob = ({ links }) => links.some((link) => link.traceId === traceId);
+    return [...spans.filter(isRequest), ...spans.filter(isJob)].flatMap((span) => rowsOf(span));
+  };
+  const outline = (guest) => rowsOfGuest(guest).map(({ depth, span }) => " ".repeat(depth) + span.name);
+
+  // Concurrent requests share batches. The first ones also open sessions and connections.
+  const guests = Array.from({ length: GUESTS }, (_, at) => at + 1);
+  await expect.poll(() => put(1_000), WAIT).toBe('["committed","committed"]');
+  await Promise.all(guests.map(put));
+  const expected = ["TODO"];
+  for (const guest of guests) await expect.poll(() => outline(guest), {timeout: 15000}).toEqual(expected);
+
+  const rows = rowsOfGuest(1);
+  expect(new Set(rows.map(({ span }) => span.pid)).size).toBeGreaterThanOrEqual(4);
+  for (const { span } of rows.filter((row) => row.span.name === "log write")) {
+    expect(span.attributes["quorate.write.replication_ms"]).toBeGreaterThan(0);
+  }
+  expect(JSON.stringify(spans.map(({ name, attributes }) => [name, attributes]))).not.toMatch(/ada|secret/);
+
+  if (!process.env.QUORATE_REDRAW) return;
+  for (let guest = 101; guest <= 400; guest++) await put(guest);
+  await expect.poll(() => outline(400), WAIT).toEqual(expected);
+  const status = await (await fetch(new URL("/_cluster/status", gateway))).json();
+  const processes = Object.values(status).flatMap((value) => (Array.isArray(value) ? value : []));
+  for (const span of spans) span.process = processes.find(({ pid }) => pid === span.pid)?.id ?? "gateway";
+  writeFileSync(join(ROOT, "docs/images/trace.svg"), drawTrace(rowsOfGuest(400)));
+});
