@@ -742,6 +742,9 @@ importers:
       '@quorate/simulation':
         specifier: workspace:^
         version: link:../simulation
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@quorate/transport':
         specifier: workspace:^
         version: link:../transport
@@ -1130,6 +1133,9 @@ importers:
       '@quorate/servers':
         specifier: workspace:^
         version: link:../../tools/servers
+      '@quorate/test-kit':
+        specifier: workspace:^
+        version: link:../../tools/test-kit
       '@types/compression':
         specifier: ^1.8.1
         version: 1.8.1
