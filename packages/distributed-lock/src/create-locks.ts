@@ -2,9 +2,11 @@ import { type Clock, type Random, systemClock, systemRandom } from "@quorate/run
 import { is, type OptionRules } from "@quorate/runtime/options";
 import type { AcquireOptions } from "./acquire/acquire-options.ts";
 import { Acquirer } from "./acquire/acquirer.ts";
+import type { LockKind } from "./acquire/lock-operations.ts";
 import { DEADLOCK_ADVICE } from "./acquire/long-waits.ts";
 import { createLockEnv, type LockEnv } from "./lock-env.ts";
-import type { Locks, ReadWriteLock } from "./locks.ts";
+import type { LockMetrics } from "./lock-metrics.ts";
+import type { MeteredLocks, ReadWriteLock } from "./locks.ts";
 import { PendingTicks } from "./once/pending-ticks.ts";
 import {
   type OnceBody,
@@ -16,7 +18,7 @@ import {
 import { resolveTick, type Tick } from "./once/tick.ts";
 import { checkedName, checkStore, type LocksOptions, resolveOptions, validate } from "./options.ts";
 import { type Barrier, QueueBarrier } from "./recipes/barrier.ts";
-import { type Election, QueueElection } from "./recipes/election.ts";
+import { type MeteredElection, QueueElection } from "./recipes/election.ts";
 import type { ListOptions, Lock, Semaphore } from "./recipes/lock.ts";
 import type { Mutexes } from "./recipes/mutexes.ts";
 import { QueueLock } from "./recipes/queue-lock.ts";
@@ -24,7 +26,7 @@ import { QueueMutexes } from "./recipes/queue-mutexes.ts";
 import { QueueSemaphore } from "./recipes/queue-semaphore.ts";
 import type { LockSession } from "./session/lock-session.ts";
 import { CLOCK_RULES } from "./store/backend-options.ts";
-import type { CoordinationStore, Role } from "./store/coordination-store.ts";
+import type { CoordinationStore } from "./store/coordination-store.ts";
 import type { Guarantees } from "./store/guarantees.ts";
 
 /** Dependencies of `createLocks` that tests can replace. */
@@ -55,7 +57,7 @@ export function createLocks(
   store: CoordinationStore,
   options?: LocksOptions,
   dependencies?: LocksDependencies,
-): Locks {
+): MeteredLocks {
   checkStore(store);
   const resolved = resolveOptions(options);
   const given = validate.options("createLocks", dependencies, DEPENDENCY_RULES);
@@ -63,7 +65,7 @@ export function createLocks(
   return new StoreLocks(createLockEnv(store, resolved, clock, random.fork("locks")), resolved);
 }
 
-class StoreLocks implements Locks {
+class StoreLocks implements MeteredLocks {
   readonly #acquirer: Acquirer;
   readonly #pendingTicks = new PendingTicks();
 
@@ -76,7 +78,7 @@ class StoreLocks implements Locks {
   }
 
   mutex(name: string): Lock {
-    return this.#lock(name, "exclusive");
+    return this.#lock(name, "mutex");
   }
 
   mutexes(names: readonly string[]): Mutexes {
@@ -84,7 +86,7 @@ class StoreLocks implements Locks {
   }
 
   readWriteLock(name: string): ReadWriteLock {
-    return { name, read: this.#lock(name, "shared"), write: this.#lock(name, "exclusive") };
+    return { name, read: this.#lock(name, "read"), write: this.#lock(name, "write") };
   }
 
   semaphore(name: string, total: number): Semaphore {
@@ -92,13 +94,13 @@ class StoreLocks implements Locks {
     return new QueueSemaphore(this.#acquirer, checkedName(name), total);
   }
 
-  election(name: string): Election {
-    const mutex = new QueueLock(this.#acquirer, checkedName(name), "exclusive");
+  election(name: string): MeteredElection {
+    const mutex = new QueueLock(this.#acquirer, checkedName(name), "election");
     return new QueueElection(this.#acquirer, mutex);
   }
 
   barrier(name: string): Barrier {
-    return new QueueBarrier(this.#acquirer, this.#lock(name, "shared"));
+    return new QueueBarrier(this.#acquirer, this.#lock(name, "barrier"));
   }
 
   async once<R>(
@@ -112,7 +114,7 @@ class StoreLocks implements Locks {
     const resolved = resolveTick(tick, env.clock);
     validate.argument("body", body, is.function);
     return this.#pendingTicks.track(job, resolved, (advice) => {
-      const mutex = new QueueLock(this.#acquirer, job, "exclusive", advice);
+      const mutex = new QueueLock(this.#acquirer, job, "once", advice);
       return runOnce(env, mutex, resolved, body, options);
     });
   }
@@ -128,6 +130,10 @@ class StoreLocks implements Locks {
     return this.#acquirer.openSession(options);
   }
 
+  metrics(): LockMetrics {
+    return this.#acquirer.env.meter.metrics();
+  }
+
   stop(): Promise<void> {
     return this.#acquirer.stop();
   }
@@ -136,7 +142,7 @@ class StoreLocks implements Locks {
     return this.stop();
   }
 
-  #lock(name: string, role: Role): Lock {
-    return new QueueLock(this.#acquirer, checkedName(name), role, DEADLOCK_ADVICE);
+  #lock(name: string, kind: LockKind): Lock {
+    return new QueueLock(this.#acquirer, checkedName(name), kind, DEADLOCK_ADVICE);
   }
 }

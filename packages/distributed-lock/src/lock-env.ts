@@ -1,5 +1,6 @@
 import { type Clock, emitWarning, type Random } from "@quorate/runtime";
 import type { LockError } from "./lock-error.ts";
+import { LockMeter } from "./lock-metrics.ts";
 import type { LocksOptions } from "./options.ts";
 import { RequestLimit } from "./request-limit.ts";
 import type { CoordinationStore } from "./store/coordination-store.ts";
@@ -19,6 +20,7 @@ export interface LockEnv {
   readonly limits: Readonly<Record<"join" | "read" | "leave", RequestLimit>>;
   /** Counts the store's responses to waiting callers, which tells a busy store from a silent one. */
   readonly responses: { count: number };
+  readonly meter: LockMeter;
 }
 
 /** Minimum time between two warnings about a failing store. */
@@ -31,15 +33,20 @@ export function createLockEnv(
   random: Random,
 ): LockEnv {
   const report = onRetry ?? warnAboutRetries(clock);
+  const meter = new LockMeter();
   return {
     store,
     clock,
     random,
     requestTimeoutMs,
-    // A separate microtask keeps an exception in the user's callback from preventing the retry.
-    onRetry: (error, name) => queueMicrotask(() => report(error, name)),
+    onRetry: (error, name) => {
+      meter.retries++;
+      // A separate microtask keeps an exception in the user's callback from preventing the retry.
+      queueMicrotask(() => report(error, name));
+    },
     limits: { join: new RequestLimit(), read: new RequestLimit(), leave: new RequestLimit() },
     responses: { count: 0 },
+    meter,
   };
 }
 
@@ -53,6 +60,7 @@ function warnAboutRetries(clock: Clock): LockEnv["onRetry"] {
       "QUORATE_LOCK_RETRY",
       `retrying a request for lock "${name}": ${error.message}. ` +
         "Pass onRetry to createLocks to handle these failures yourself.",
+      { lock: name, err: error },
     );
   };
 }

@@ -1,7 +1,7 @@
 import { Canceller, sharedSignal } from "../cancellation.ts";
 import type { SessionTimes } from "../core/session-core.ts";
 import type { LockEnv } from "../lock-env.ts";
-import { LockError } from "../lock-error.ts";
+import { AcquireTimeout, LockError } from "../lock-error.ts";
 import { type LocksOptions, SESSION_RULES, validate } from "../options.ts";
 import { DrivenSession } from "../session/driven-session.ts";
 import type { LockSession } from "../session/lock-session.ts";
@@ -10,6 +10,7 @@ import type { AcquireOptions } from "./acquire-options.ts";
 import { Acquisition, type LockRequest } from "./acquisition.ts";
 import { ActiveRuns } from "./active-runs.ts";
 import { Hold } from "./hold.ts";
+import { WAIT } from "./lock-operations.ts";
 import { type LongWaitAdvice, LongWaits } from "./long-waits.ts";
 import { PermitWatchers } from "./permit-watcher.ts";
 import { Wait } from "./wait.ts";
@@ -28,7 +29,6 @@ export class Acquirer {
   readonly #sessions: SessionPool;
   readonly #watchers: PermitWatchers;
   readonly #longWaits: LongWaits;
-  #waiting = 0;
   #stopped: Promise<void> | undefined;
 
   constructor(env: LockEnv, options: Required<LocksOptions>) {
@@ -102,26 +102,50 @@ export class Acquirer {
     return this.#stopped;
   }
 
+  /** Same as `#runWaiter`, as a `lock:wait`. A lock that is busy does not make it fail. */
+  #asWaiter<T>(
+    wanted: LockRequest,
+    options: AcquireOptions,
+    advice: LongWaitAdvice | undefined,
+    acquire: (wait: Wait) => Promise<T>,
+  ): Promise<T> {
+    if (!WAIT.hasSubscribers) return this.#runWaiter(wanted, options, advice, acquire);
+    return WAIT.trace({ name: wanted.queue, kind: wanted.kind }, (operation) =>
+      this.#runWaiter(wanted, options, advice, async (wait) => {
+        wait.operation = operation;
+        const acquired = await acquire(wait);
+        if (acquired === undefined) operation.details.isBusy = true;
+        return acquired;
+      }),
+    );
+  }
+
   /** Runs `acquire` as one of the `maxWaiting` callers. */
-  async #asWaiter<T>(
+  async #runWaiter<T>(
     { queue, waitMs }: LockRequest,
     { signal }: AcquireOptions,
     advice: LongWaitAdvice | undefined,
     acquire: (wait: Wait) => Promise<T>,
   ): Promise<T> {
     const { maxWaiting } = this.#options;
-    if (this.#waiting >= maxWaiting) {
+    const { clock, meter } = this.env;
+    if (meter.waiting >= maxWaiting) {
       const message = `too many callers are waiting for locks (maxWaiting is ${maxWaiting})`;
       throw new LockError("overloaded", message);
     }
     // A caller that does not wait is bounded by the request timeout instead.
     const wait = this.startWait(queue, waitMs > 0 ? waitMs : Infinity, signal);
     const warning = advice && this.#longWaits.watch(wait, advice);
-    this.#waiting++;
+    const startedAtMs = clock.now();
+    meter.waiting++;
     try {
       return await acquire(wait);
+    } catch (error) {
+      if (error instanceof AcquireTimeout) meter.timeouts++;
+      throw error;
     } finally {
-      this.#waiting--;
+      meter.waiting--;
+      meter.waits.record(clock.now() - startedAtMs);
       warning?.cancel();
       wait[Symbol.dispose]();
     }

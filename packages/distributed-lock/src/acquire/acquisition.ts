@@ -1,4 +1,5 @@
 import { Backoff } from "@quorate/runtime";
+import { inScopeOf } from "@quorate/runtime/tracing";
 import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
 import {
   AcquisitionCore,
@@ -16,11 +17,13 @@ import {
 } from "../request.ts";
 import type { DrivenSession, SessionMember } from "../session/driven-session.ts";
 import type { ContenderKey, Role, StoreCall } from "../store/coordination-store.ts";
+import type { LockKind } from "./lock-operations.ts";
 import type { PermitWatchers } from "./permit-watcher.ts";
 import type { Wait } from "./wait.ts";
 
 /** A caller's request for a lock. */
 export interface LockRequest {
+  readonly kind: LockKind;
   readonly queue: string;
   readonly role: Role;
   /** The semaphore's total number of permits, or 1 for any other lock. */
@@ -92,11 +95,15 @@ export class Acquisition implements SessionMember {
       case "await-permits":
         return this.#awaitPermits(effect.token);
       case "leave":
-        this.leaving = this.#session.leave(this.place, effect.token);
-        return;
+        return this.#leave(effect.token);
       case "finish":
         return this.#finish(effect.result);
     }
+  }
+
+  /** The cause may be in another trace, such as that of the code that aborted the signal. */
+  #leave(token: bigint | undefined): void {
+    this.leaving = inScopeOf(this.#wait.operation, () => this.#session.leave(this.place, token));
   }
 
   #finish(result: AcquisitionResult): void {

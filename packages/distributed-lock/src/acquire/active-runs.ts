@@ -1,7 +1,9 @@
 import { type Clock, emitWarning, pause } from "@quorate/runtime";
+import { inScopeOf } from "@quorate/runtime/tracing";
 import type { DrivenSession } from "../session/driven-session.ts";
 import type { HeldLock } from "./held-lock.ts";
 import type { Hold } from "./hold.ts";
+import { type LockKind, traceHold } from "./lock-operations.ts";
 
 /** Time that a body gets to return after `stop` has aborted its signal. */
 const ABORT_GRACE_MS = 1_000;
@@ -34,6 +36,7 @@ export class ActiveRuns {
 
   /** See `Lock.run`. */
   async run<Held extends Pick<HeldLock, "isValid" | "signal"> & AsyncDisposable, R>(
+    kind: LockKind,
     acquire: () => Promise<Acquired<Held>>,
     body: (held: Held) => Promise<R> | R,
   ): Promise<R> {
@@ -42,7 +45,10 @@ export class ActiveRuns {
     this.#runs.add(run);
     try {
       ({ holds: run.holds, held } = await acquire());
-      const result = await body(held);
+      const operation = traceHold(kind, run.holds);
+      const result = await (operation
+        ? inScopeOf(operation, body.bind(undefined, held))
+        : body(held));
       if (!held.isValid) held.signal.throwIfAborted();
       return result;
     } finally {
@@ -75,6 +81,7 @@ export class ActiveRuns {
       "QUORATE_LOCK_STILL_RUNNING",
       `the body of lock "${hold.handle.name}" is still running after stop() aborted its signal. ` +
         "The lock stays taken until the body returns or the session expires.",
+      { lock: hold.handle.name, session: session.id },
     );
   }
 

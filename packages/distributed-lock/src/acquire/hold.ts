@@ -31,6 +31,7 @@ export class Hold implements SessionMember {
   /** Created on first use, because most holders never read `signal`. */
   #controller: AbortController | undefined;
   #loss: LockLost | undefined;
+  readonly #acquiredAtMs: number;
   #endedAtMs = 0;
   #openHandles = 1;
   #hasLeft = false;
@@ -40,6 +41,8 @@ export class Hold implements SessionMember {
     this.admitted = admitted;
     this.session = session;
     this.place = place;
+    this.#acquiredAtMs = session.env.clock.now();
+    session.env.meter.acquired++;
     session.addMember(this);
   }
 
@@ -55,6 +58,13 @@ export class Hold implements SessionMember {
 
   get isValid(): boolean {
     return !this.#ended.aborted && this.session.isAlive();
+  }
+
+  /** Calls `listener` once, when the lock is released or lost, or now if it already is. */
+  onEnded(listener: (isLost: boolean) => void): void {
+    const notify = (): void => listener(this.#loss !== undefined);
+    if (this.#ended.aborted) notify();
+    else this.#ended.addEventListener("abort", notify);
   }
 
   reenter(): HeldLock {
@@ -142,6 +152,9 @@ export class Hold implements SessionMember {
   #end(): void {
     if (this.#ended.aborted) return;
     this.#endedAtMs = Math.min(this.session.env.clock.now(), this.session.validUntil);
+    const { meter } = this.session.env;
+    meter.holds.record(this.#endedAtMs - this.#acquiredAtMs);
+    if (this.#loss) meter.lost++;
     this.session.removeMember(this);
     this.#ended.abort(NOT_NEEDED);
   }

@@ -59,6 +59,7 @@ export class LongWaits {
       `a caller has waited ${LONG_WAIT_MS} ms, and is waiting for lock "${name}", which is held by ` +
         `${this.#describe(holder)}. ${advice} ` +
         "If the wait is expected, pass waitMs, which may be Infinity.",
+      { lock: name, holder: holder.sessionId },
     );
   }
 

@@ -8,6 +8,7 @@
  * because the others cannot be admitted before it.
  */
 import { Backoff, type Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
 import type { PermitVerdict } from "../core/acquisition-core.ts";
 import { countPermitHolders } from "../core/admission.ts";
@@ -130,7 +131,7 @@ class PermitWatcher {
 
   #invalidate(): void {
     this.#isStale = true;
-    if (!this.#isRefreshing) void this.#refreshWhileStale();
+    if (!this.#isRefreshing) void outsideTraces(() => this.#refreshWhileStale());
   }
 
   /** At most one read is in flight. All changes during it are covered by the next one. */

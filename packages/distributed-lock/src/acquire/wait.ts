@@ -3,6 +3,7 @@ import { type Cancellation, Canceller } from "../cancellation.ts";
 import type { LockEnv } from "../lock-env.ts";
 import { Aborted, AcquireTimeout, LockError } from "../lock-error.ts";
 import { withConnectionError } from "../request.ts";
+import type { Scoped } from "./lock-operations.ts";
 
 /**
  * One caller's wait for a lock. It aborts when `waitMs` elapses, the caller's signal aborts or the
@@ -13,6 +14,8 @@ export class Wait extends Canceller {
   name: string;
   /** The store's last error, unless a request has succeeded since. */
   failure: LockError | undefined;
+  /** The `lock:wait` of this caller, if it is traced. */
+  operation: Scoped | undefined;
   readonly #responses: LockEnv["responses"];
   readonly #responsesAtStart: number;
   readonly #signal: Cancellation | undefined;

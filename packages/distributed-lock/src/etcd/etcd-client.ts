@@ -36,6 +36,7 @@ export function namespaceOf(client: EtcdClient, useNamespace: boolean | undefine
       "QUORATE_LOCK_ETCD_NAMESPACE",
       `createEtcdStore ignores the client's namespace ${JSON.stringify(prefix.toString())}. Set ` +
         "useNamespace: true to store locks in it, or false to keep the keys outside it",
+      { namespace: prefix.toString() },
     );
     return "";
   }

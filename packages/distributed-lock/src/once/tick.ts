@@ -68,5 +68,6 @@ function warnIfCurrentTime(tick: number, clock: Clock): void {
     "QUORATE_LOCK_TICK",
     `the tick ${tick} of once() looks like Date.now(), which differs between instances, so each ` +
       "would run the job. Pass the scheduled time or { periodMs }",
+    { tick },
   );
 }

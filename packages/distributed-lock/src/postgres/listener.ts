@@ -1,4 +1,5 @@
 import type { Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { Connection, type ConnectionSettings } from "./connection.ts";
 
 /**
@@ -64,10 +65,10 @@ export class Listener {
     this.#pendingStatements.push(statement);
     if (this.#pendingStatements.length === 1) {
       const previous = this.#lastBatch;
-      this.#lastBatch = (async () => {
+      this.#lastBatch = outsideTraces(async () => {
         await previous.catch(() => {});
         await this.#connection.query(this.#pendingStatements.splice(0).join(";"));
-      })();
+      });
     }
     await this.#lastBatch;
   }

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { ConnectionPool } from "./connection-pool.ts";
 import { hasStrings, literal, parseJson, selectJson } from "./sql.ts";
 
@@ -58,7 +59,8 @@ export class Poller {
     const at = this.#clock.now() + this.#intervalMs;
     if (this.#next && this.#next.at <= at) return;
     this.#next?.timer.cancel();
-    this.#next = { at, timer: this.#clock.setTimer(this.#intervalMs, () => void this.#poll()) };
+    const poll = (): void => void outsideTraces(() => this.#poll());
+    this.#next = { at, timer: this.#clock.setTimer(this.#intervalMs, poll) };
   }
 
   async #poll(): Promise<void> {

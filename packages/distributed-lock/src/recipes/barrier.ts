@@ -1,6 +1,7 @@
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
+import { WAIT } from "../acquire/lock-operations.ts";
 import { SIGNAL_RULES, validate, WAIT_RULES } from "../options.ts";
 import type { Lock } from "./lock.ts";
 import { QueueWatch } from "./queue-watch.ts";
@@ -45,7 +46,11 @@ export class QueueBarrier implements Barrier {
     return this.#readLock.acquire(options);
   }
 
-  async wait(options?: Pick<WaitOptions, "waitMs" | "signal">): Promise<void> {
+  wait(options?: Pick<WaitOptions, "waitMs" | "signal">): Promise<void> {
+    return WAIT.trace({ name: this.name, kind: "barrier" }, () => this.#wait(options));
+  }
+
+  async #wait(options: Pick<WaitOptions, "waitMs" | "signal"> | undefined): Promise<void> {
     const { waitMs = Infinity, signal } = validate.options("wait", options, RULES);
     using wait = this.#acquirer.startWait(this.name, waitMs, signal);
     const queue = new QueueWatch(this.#acquirer.env, wait);

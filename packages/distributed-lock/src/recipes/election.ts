@@ -2,8 +2,10 @@ import { is } from "@quorate/runtime/options";
 import type { WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
+import { type ElectionMetrics, electionMetrics } from "../lock-metrics.ts";
 import { SIGNAL_RULES, validate } from "../options.ts";
-import type { Lock, LockContender } from "./lock.ts";
+import type { LockContender } from "./lock.ts";
+import type { QueueLock } from "./queue-lock.ts";
 import { QueueWatch } from "./queue-watch.ts";
 
 /** A leader election. One candidate is the leader, and any process can see which. */
@@ -47,15 +49,20 @@ export interface Election {
   observe(options?: { readonly signal?: AbortSignal }): AsyncIterable<LockContender | undefined>;
 }
 
+/** An election that `renderMetrics` accepts. */
+export interface MeteredElection extends Election {
+  metrics(): ElectionMetrics;
+}
+
 const LEADERSHIP = is.object("the result of campaign()", ["release"]);
 
 /** The leader is the holder of a mutex. */
-export class QueueElection implements Election {
+export class QueueElection implements MeteredElection {
   readonly name: string;
   readonly #acquirer: Acquirer;
-  readonly #mutex: Lock;
+  readonly #mutex: QueueLock;
 
-  constructor(acquirer: Acquirer, mutex: Lock) {
+  constructor(acquirer: Acquirer, mutex: QueueLock) {
     this.name = mutex.name;
     this.#acquirer = acquirer;
     this.#mutex = mutex;
@@ -76,6 +83,10 @@ export class QueueElection implements Election {
 
   async leader(): Promise<LockContender | undefined> {
     return (await this.#mutex.list())[0];
+  }
+
+  metrics(): ElectionMetrics {
+    return electionMetrics(this.#mutex.latest?.isValid === true);
   }
 
   async *observe(options?: {

@@ -4,6 +4,7 @@ import type { Acquirer } from "../acquire/acquirer.ts";
 import type { LockRequest } from "../acquire/acquisition.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
 import type { Hold } from "../acquire/hold.ts";
+import { type LockKind, traceHold } from "../acquire/lock-operations.ts";
 import type { LongWaitAdvice } from "../acquire/long-waits.ts";
 import { sharedSignal } from "../cancellation.ts";
 import { countHolders } from "../core/admission.ts";
@@ -26,6 +27,9 @@ const FORCE_RULES: OptionRules<ForceOptions> = {
 /** A mutex, or one side of a read-write lock. `QueueSemaphore` overrides the protected members. */
 export class QueueLock implements Lock {
   readonly name: string;
+  /** The handle that the latest `acquire` or `run` received. */
+  latest: HeldLock | undefined;
+  protected readonly kind: LockKind;
   protected readonly tryRules: OptionRules<AcquireOptions> = ACQUIRE_RULES;
   protected readonly waitRules: OptionRules<WaitOptions> = WAIT_RULES;
   readonly #acquirer: Acquirer;
@@ -33,29 +37,37 @@ export class QueueLock implements Lock {
   /** Absent if callers are expected to wait for long, like candidates. */
   readonly #advice: LongWaitAdvice | undefined;
 
-  constructor(acquirer: Acquirer, name: string, role: Role, advice?: LongWaitAdvice) {
+  constructor(acquirer: Acquirer, name: string, kind: LockKind, advice?: LongWaitAdvice) {
     this.name = name;
     this.#acquirer = acquirer;
-    this.#role = role;
+    this.kind = kind;
+    this.#role = kind === "read" || kind === "barrier" ? "shared" : "exclusive";
     this.#advice = advice;
   }
 
   async acquire(options?: WaitOptions): Promise<HeldLock> {
-    return this.#orTimeout(await this.#wait("acquire", options)).handle;
+    const hold = this.#orTimeout(await this.#wait("acquire", options));
+    traceHold(this.kind, hold);
+    return hold.handle;
   }
 
   async tryAcquire(given?: AcquireOptions): Promise<HeldLock | null> {
     const options = given === undefined ? {} : validate.options("tryAcquire", given, this.tryRules);
     const hold = await this.#acquirer.acquire(this.toRequest(options, 0), options, undefined);
+    if (hold) traceHold(this.kind, hold);
     return hold?.handle ?? null;
   }
 
   async run<R>(body: (held: HeldLock) => Promise<R> | R, options?: WaitOptions): Promise<R> {
     validate.argument("body", body, is.function);
-    return this.#acquirer.runs.run(async () => {
-      const hold = this.#orTimeout(await this.#wait("run", options));
-      return { holds: [hold], held: hold.handle };
-    }, body);
+    return this.#acquirer.runs.run(
+      this.kind,
+      async () => {
+        const hold = this.#orTimeout(await this.#wait("run", options));
+        return { holds: [hold], held: hold.handle };
+      },
+      body,
+    );
   }
 
   async list(options?: ListOptions): Promise<readonly LockContender[]> {
@@ -86,7 +98,14 @@ export class QueueLock implements Lock {
 
   protected toRequest({ metadata = "" }: AcquireOptions, waitMs: number): LockRequest {
     if (metadata !== "") checkMetadata(metadata, 0);
-    return { queue: this.name, role: this.#role, totalPermits: 1, metadata, waitMs };
+    return {
+      kind: this.kind,
+      queue: this.name,
+      role: this.#role,
+      totalPermits: 1,
+      metadata,
+      waitMs,
+    };
   }
 
   protected countHolders(contenders: readonly Contender[]): number {
@@ -106,8 +125,9 @@ export class QueueLock implements Lock {
   }
 
   #orTimeout(hold: Hold | undefined): Hold {
-    if (hold) return hold;
-    throw new AcquireTimeout(`lock "${this.name}" is not free, and waitMs is 0`);
+    if (!hold) throw new AcquireTimeout(`lock "${this.name}" is not free, and waitMs is 0`);
+    this.latest = hold.handle;
+    return hold;
   }
 
   #contenders(signal: AbortSignal | undefined): Promise<readonly Contender[]> {

@@ -3,6 +3,7 @@ import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts"
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
 import type { Hold } from "../acquire/hold.ts";
+import { traceHold } from "../acquire/lock-operations.ts";
 import { DEADLOCK_ADVICE } from "../acquire/long-waits.ts";
 import { AcquireTimeout, LockError } from "../lock-error.ts";
 import { ACQUIRE_RULES, checkedName, checkMetadata, validate, WAIT_RULES } from "../options.ts";
@@ -29,21 +30,28 @@ export class QueueMutexes implements Mutexes {
   }
 
   async acquire(options?: WaitOptions): Promise<HeldMutexes> {
-    return new Handles(this.names, await this.#wait("acquire", options));
+    const holds = await this.#wait("acquire", options);
+    traceHold("mutexes", holds);
+    return new Handles(this.names, holds);
   }
 
   async tryAcquire(given?: AcquireOptions): Promise<HeldMutexes | null> {
     const options = validate.options("tryAcquire", given, ACQUIRE_RULES);
     const holds = await this.#acquire({ ...options, waitMs: 0 });
+    if (holds) traceHold("mutexes", holds);
     return holds ? new Handles(this.names, holds) : null;
   }
 
   async run<R>(body: (held: HeldMutexes) => Promise<R> | R, options?: WaitOptions): Promise<R> {
     validate.argument("body", body, is.function);
-    return this.#acquirer.runs.run(async () => {
-      const holds = await this.#wait("run", options);
-      return { holds, held: new Handles(this.names, holds) };
-    }, body);
+    return this.#acquirer.runs.run(
+      "mutexes",
+      async () => {
+        const holds = await this.#wait("run", options);
+        return { holds, held: new Handles(this.names, holds) };
+      },
+      body,
+    );
   }
 
   async #wait(method: string, given: WaitOptions | undefined): Promise<readonly Hold[]> {
@@ -56,7 +64,7 @@ export class QueueMutexes implements Mutexes {
   #acquire(options: WaitOptions): Promise<readonly Hold[] | undefined> {
     const { metadata = "", waitMs = Infinity } = options;
     checkMetadata(metadata, 0);
-    const each = { role: "exclusive", totalPermits: 1, metadata, waitMs } as const;
+    const each = { kind: "mutexes", role: "exclusive", totalPermits: 1, metadata, waitMs } as const;
     const wanted = this.names.map((queue) => ({ queue, ...each }));
     const advice = options.waitMs === undefined ? DEADLOCK_ADVICE : undefined;
     return this.#acquirer.acquireAll(wanted, options, advice);

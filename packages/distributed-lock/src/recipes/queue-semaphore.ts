@@ -15,7 +15,7 @@ export class QueueSemaphore extends QueueLock implements Semaphore {
   readonly #total: number;
 
   constructor(acquirer: Acquirer, name: string, total: number) {
-    super(acquirer, name, "exclusive");
+    super(acquirer, name, "semaphore");
     const permits = critical(is.integer({ min: 1, max: total }), ["weight", "count"]);
     this.tryRules = { ...ACQUIRE_RULES, permits };
     this.waitRules = { ...WAIT_RULES, permits };
@@ -29,6 +29,7 @@ export class QueueSemaphore extends QueueLock implements Semaphore {
     const prefix = permitsPrefix(permits, metadata);
     checkMetadata(metadata, prefix.length);
     return {
+      kind: this.kind,
       queue: this.name,
       role: "exclusive",
       totalPermits: this.#total,

@@ -1,3 +1,5 @@
+import { outsideTraces } from "@quorate/runtime/tracing";
+
 /** The most requests in one script call, during which Redis serves no other client. */
 const MAX_BURST = 100;
 
@@ -51,7 +53,7 @@ export class Bursts<Request, Result> {
     const results = new Promise<readonly Result[]>((resolve) => {
       send = () => {
         clearImmediate(immediate);
-        resolve(this.#send(requests));
+        resolve(outsideTraces(() => this.#send(requests)));
       };
     });
     return { requests, results, send };

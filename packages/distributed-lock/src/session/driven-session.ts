@@ -1,5 +1,6 @@
-import { Backoff, emitWarning, Listeners, type Timer } from "@quorate/runtime";
+import { Backoff, emitWarning, Listeners, type Timer, tryToLog } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { Canceller, NOT_NEEDED, pause } from "../cancellation.ts";
 import type { SessionCore, SessionEffect } from "../core/session-core.ts";
 import { SessionPlaces } from "../core/session-places.ts";
@@ -193,8 +194,11 @@ export class DrivenSession implements LockSession {
 
   #tick(): void {
     if (this.state === "ended") return;
-    this.#perform(this.#core.tick(this.env.clock.now()));
-    this.#setTimer();
+    // Any caller can trigger a tick, but the renewals serve all of them.
+    outsideTraces(() => {
+      this.#perform(this.#core.tick(this.env.clock.now()));
+      this.#setTimer();
+    });
   }
 
   #setTimer(): void {
@@ -247,7 +251,10 @@ export class DrivenSession implements LockSession {
   #warnOnce(bug: StoreBug): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    emitWarning("QUORATE_LOCK_RENEWAL", `cannot renew lock session ${this.id}: ${bug.message}`);
+    emitWarning("QUORATE_LOCK_RENEWAL", `cannot renew lock session ${this.id}: ${bug.message}`, {
+      session: this.id,
+      err: bug,
+    });
   }
 
   #resumeRequests(): void {
@@ -262,9 +269,16 @@ export class DrivenSession implements LockSession {
     this.#timer?.cancel();
     this.#resumeRequests();
     if (cause !== "revoked") this.#emit({ kind: "expired", cause });
+    if (cause !== "revoked" && this.#places.inUse > 0) this.#logLoss(cause);
     for (const member of Array.from(this.#members)) member.sessionEnded(cause);
     this.#members.clear();
     this.#ended.abort(NOT_NEEDED);
+  }
+
+  /** Without a logger this is not a process warning, because each holder's signal reports it. */
+  #logLoss(cause: LossCause): void {
+    const message = `lock session ${this.id} has ended (${cause}), and any locks that it held are lost`;
+    tryToLog("error", "QUORATE_LOCK_SESSION_LOST", message, { session: this.id, cause });
   }
 
   #emit(event: SessionEvent): void {

@@ -1,4 +1,5 @@
 import { Backoff } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Wait } from "../acquire/wait.ts";
 import { type Cancellation, pause } from "../cancellation.ts";
 import { SessionCore, type SessionTimes } from "../core/session-core.ts";
@@ -77,8 +78,8 @@ export class SessionPool {
     const stopping = this.#stopping;
     const sentAtMs = clock.now();
     const requestedMs = times.ttlMs + times.lockDelayMs;
-    const { id, ttlMs } = await requestStore(this.#env, stopping, (call) =>
-      store.openSession(requestedMs, call),
+    const { id, ttlMs } = await outsideTraces(() =>
+      requestStore(this.#env, stopping, (call) => store.openSession(requestedMs, call)),
     );
     if (!(ttlMs > times.lockDelayMs)) {
       const limit = `the session timeout that the store grants (${ttlMs} ms)`;

@@ -74,7 +74,9 @@ function asStoreError(cause: unknown, isRefusal: CallBounds["isRefusal"]): Store
   }
   if (!hasWarned) {
     hasWarned = true;
-    emitWarning("QUORATE_LOCK_CLIENT_ERROR", `${problem}. Retrying; if this persists, ${advice}`);
+    emitWarning("QUORATE_LOCK_CLIENT_ERROR", `${problem}. Retrying; if this persists, ${advice}`, {
+      err: cause,
+    });
   }
   return new StoreError("unreachable", problem, { cause });
 }

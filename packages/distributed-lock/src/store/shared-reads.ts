@@ -1,3 +1,5 @@
+import { outsideTraces } from "@quorate/runtime/tracing";
+
 interface Read {
   readonly inFlight: Promise<unknown>;
   next?: Promise<unknown>;
@@ -15,7 +17,7 @@ export class SharedReads {
   read<T>(key: string, load: () => Promise<T>): Promise<T> {
     const read = this.#reads.get(key);
     if (!read) return this.#start(key, load);
-    const start = (): Promise<T> => this.#start(key, load);
+    const start = (): Promise<T> => outsideTraces(() => this.#start(key, load));
     read.next ??= read.inFlight.then(start, start);
     return read.next as Promise<T>;
   }
@@ -58,7 +60,7 @@ export class BatchedReads<Key, Value> {
   read(key: Key): Promise<Value> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ key, resolve, reject });
-      if (!this.#isLoading) void this.#loadAll();
+      if (!this.#isLoading) void outsideTraces(() => this.#loadAll());
     });
   }
 

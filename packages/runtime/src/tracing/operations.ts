@@ -25,7 +25,14 @@ export interface OperationDetails {
     readonly store: string | undefined;
     readonly key: string | Uint8Array | undefined;
   };
-  "lock:wait": { readonly name: string; readonly kind: string };
+  "lock:wait": {
+    /** For `mutexes`, the first name in sorted order. */
+    readonly name: string;
+    /** `mutex`, `mutexes`, `read`, `write`, `semaphore`, `election`, `barrier` or `once`. */
+    readonly kind: string;
+    /** Set if a call that does not wait, such as `tryAcquire`, found the lock taken. */
+    isBusy?: boolean;
+  };
   "lock:hold": { readonly name: string; readonly kind: string };
   "balancer:attempt": {
     readonly endpoint: string;
@@ -34,6 +41,8 @@ export interface OperationDetails {
     /** Counts from 1. */
     readonly attempt: number;
     readonly isHedge: boolean;
+    /** Set if the caller aborted the attempt or another attempt won. */
+    isCancelled?: boolean;
   };
   /** An HTTP request that a cluster's gateway or service receives. */
   "http:request": {
