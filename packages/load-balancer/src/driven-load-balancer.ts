@@ -1,10 +1,19 @@
-import { type Clock, emitWarning, Listeners, type Random, type Timer } from "@quorate/runtime";
+import {
+  type Clock,
+  emitFailure,
+  emitWarning,
+  Listeners,
+  type Random,
+  type Timer,
+} from "@quorate/runtime";
 import { is, messageOf } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { BalancerMetrics } from "./balancer-metrics.ts";
 import { BudgetedAttempts } from "./budgeted-attempts.ts";
 import { ConcurrencyGate } from "./concurrency-gate.ts";
 import { BalancerCore } from "./core/balancer-core.ts";
 import type { Result } from "./core/result.ts";
+import { describeBalancer } from "./describe-metrics.ts";
 import type { Endpoint, EndpointStatus } from "./endpoint.ts";
 import type { EndpointInput } from "./endpoint-input.ts";
 import { EndpointMeter } from "./endpoint-meter.ts";
@@ -158,7 +167,11 @@ export class DrivenLoadBalancer implements LoadBalancer {
   metrics(): BalancerMetrics {
     const { fleet, avoidance } = this.#core;
     const nowMs = this.clock.now();
-    return {
+    const extras = this.#slots().map((slot) => ({
+      isHealthy: this.#core.stateOf(slot) === "healthy",
+      attemptDuration: (this.#meters[slot] as EndpointMeter).histogram(),
+    }));
+    const metrics: BalancerMetrics = {
       picks: this.#picks,
       ...this.attempts.counts,
       shed: this.#gate.shed,
@@ -178,6 +191,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
         };
       }),
     };
+    return describeBalancer(metrics, extras);
   }
 
   explain(): readonly string[] {
@@ -196,7 +210,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
   }
 
   start(): Promise<void> {
-    this.#starting ??= this.#start();
+    this.#starting ??= outsideTraces(() => this.#start());
     return this.#starting;
   }
 
@@ -302,7 +316,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
     } catch (error) {
       // The core is in the middle of a change, often on behalf of an unrelated request.
       const message = `an onChange listener of a load balancer threw: ${messageOf(error)}`;
-      emitWarning("QUORATE_BALANCER_LISTENER", message);
+      emitWarning("QUORATE_BALANCER_LISTENER", message, { endpoint: endpoint.id, err: error });
     }
     if (this.#timer !== undefined) this.#scheduleWake();
   };
@@ -345,7 +359,7 @@ export class DrivenLoadBalancer implements LoadBalancer {
     }
   }
 
-  /** Applies later snapshots. After an error the endpoints stay unchanged; `explain` reports it. */
+  /** Applies later snapshots. After an error the endpoints stay unchanged, and it is reported. */
   async #follow(source: SnapshotIterator<EndpointInput>): Promise<void> {
     for (;;) {
       let next: IteratorResult<readonly EndpointInput[], void>;
@@ -353,6 +367,10 @@ export class DrivenLoadBalancer implements LoadBalancer {
         next = await source.next();
       } catch (error) {
         this.#sourceProblem = `the source of endpoints failed: ${messageOf(error)}`;
+        // A registry's watch throws `stopped` if its client stops before the balancer at shutdown.
+        if (this.#isStopped || Object(error).code === "stopped") return;
+        const message = `a load balancer's endpoints are no longer updated: ${this.#sourceProblem}`;
+        emitFailure("QUORATE_BALANCER_SOURCE", message, { err: error });
         return;
       }
       if (next.done === true || this.#isStopped) return;
@@ -360,7 +378,10 @@ export class DrivenLoadBalancer implements LoadBalancer {
         this.update(next.value);
         this.#sourceProblem = undefined;
       } catch (error) {
+        const isFirst = this.#sourceProblem === undefined;
         this.#sourceProblem = `the latest snapshot was ignored: ${messageOf(error)}`;
+        const message = `a load balancer keeps its previous endpoints: ${this.#sourceProblem}`;
+        if (isFirst) emitWarning("QUORATE_BALANCER_SOURCE", message, { err: error });
       }
     }
   }

@@ -1,3 +1,4 @@
+import { DurationHistogram, type Durations as Histogram } from "@quorate/runtime/metrics";
 import type { DurationSummary } from "./balancer-metrics.ts";
 
 const UNIT_MS = 0.001;
@@ -6,6 +7,8 @@ const MAX_UNITS = 3_600_000 / UNIT_MS;
 /** Each power of two has 2^7 buckets, so a bucket's width is below 1% of its values. */
 const BUCKET_BITS = 7;
 const BUCKETS: number = bucketOf(MAX_UNITS) + 1;
+/** The buckets that all rendered histograms have. */
+const STANDARD_BUCKETS = new DurationHistogram().snapshot().buckets;
 
 /**
  * A histogram of durations with microsecond resolution and the bucket layout of HdrHistogram. The
@@ -48,6 +51,18 @@ export class Durations {
       p999Ms: this.percentileMs(99.9),
       maxMs: this.#maxMs,
     };
+  }
+
+  /** Sums the fine buckets into the standard ones, so that these add no cost to recording. */
+  histogram(): Histogram {
+    let count = 0;
+    let next = 0;
+    const buckets = STANDARD_BUCKETS.map(({ upToMs }) => {
+      const last = bucketOf(Math.round(upToMs / UNIT_MS));
+      while (next <= last) count += this.#counts[next++] as number;
+      return { upToMs, count };
+    });
+    return { count: this.#count, sumMs: this.#sumMs, buckets };
   }
 
   clear(): void {

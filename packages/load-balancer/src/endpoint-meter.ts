@@ -1,3 +1,4 @@
+import type { Durations as Histogram } from "@quorate/runtime/metrics";
 import type { EndpointMetrics } from "./balancer-metrics.ts";
 import { Durations } from "./durations.ts";
 
@@ -47,6 +48,11 @@ export class EndpointMeter {
       this.#transmission.record(transmissionMs);
     }
     this.#filled = 0;
+  }
+
+  histogram(): Histogram {
+    this.#flush();
+    return this.#latency.histogram();
   }
 
   metrics(id: string, inFlight: number, nowMs: number): EndpointMetrics {

@@ -1,4 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
+import { inScopeOf } from "@quorate/runtime/tracing";
+import { type AttemptOperation, endAttempt, startAttempt } from "./attempt-operation.ts";
 import type { BudgetedAttempts } from "./budgeted-attempts.ts";
 import {
   abortOutcome,
@@ -38,6 +40,7 @@ class RunningAttempt implements Attempt {
   timeout: Timer | undefined;
   timeoutError: Error | undefined;
   #isSignalUsed = false;
+  #operation: AttemptOperation | undefined;
 
   constructor(number: number, isHedge: boolean) {
     this.number = number;
@@ -52,6 +55,21 @@ class RunningAttempt implements Attempt {
   /** Lets the caller's signal end a stream that outlives the call. */
   follow(source: AbortSignal): void {
     if (this.#isSignalUsed) followSignal(source, this.#controller);
+  }
+
+  /** Calls `call` inside this attempt's operation. */
+  run<T>(call: (pick: Pick, attempt: Attempt) => Promise<T>, pick: Pick): Promise<T> {
+    const operation = startAttempt(pick.endpoint, this.number, this.isHedge);
+    if (!operation) return call(pick, this);
+    this.#operation = operation;
+    return inScopeOf(operation, call.bind(undefined, pick, this));
+  }
+
+  /** Reports the outcome, if the attempt has a pick. Only the first call has an effect. */
+  done(outcome: Outcome): void {
+    this.pick?.done(outcome);
+    if (this.#operation) endAttempt(this.#operation, outcome);
+    this.#operation = undefined;
   }
 
   abort(reason: unknown): void {
@@ -127,7 +145,7 @@ export class Execution<T> {
     const timedOut = this.#startTimeout(attempt, pick);
     let settled: Settled<T>;
     try {
-      const called = this.#call(pick, attempt);
+      const called = attempt.run(this.#call, pick);
       settled = { value: await (timedOut ? Promise.race([called, timedOut]) : called) };
     } catch (error) {
       settled = { error };
@@ -157,7 +175,7 @@ export class Execution<T> {
     try {
       custom = attempt.timeoutError ? undefined : this.#classify(settled);
       outcome = attempt.timeoutError ? TIMEOUT : (custom ?? defaultOutcome(settled));
-      pick.done(outcome);
+      attempt.done(outcome);
     } catch (error) {
       // A classifier threw or returned an invalid outcome, which is not the endpoint's fault.
       return this.#finish({ error });
@@ -238,7 +256,7 @@ export class Execution<T> {
     for (const attempt of this.#running) {
       const isWaiting = attempt.pick !== undefined && attempt.pick.firstByteAtMs < 0;
       attempt.timeout?.cancel();
-      attempt.pick?.done(isWaiting ? abortOutcome(reason, attempt.number) : CANCELLED);
+      attempt.done(isWaiting ? abortOutcome(reason, attempt.number) : CANCELLED);
       attempt.abort(reason);
     }
     this.#resolve(settled);

@@ -120,7 +120,7 @@ export interface LoadBalancer {
    * are called synchronously and in order. An error that one throws becomes a process warning.
    */
   onChange(listener: (event: HealthEvent) => void): () => void;
-  /** Returns counters and latency summaries. */
+  /** Returns counters and latency summaries. `renderMetrics` also renders latency histograms. */
   metrics(): BalancerMetrics;
   /**
    * Describes why endpoints receive no requests, why `start` is still waiting, or why one endpoint
@@ -130,7 +130,8 @@ export interface LoadBalancer {
   /**
    * Starts health checks, the timer for outlier detection, and reading snapshots. Resolves after
    * the first snapshot, or when `stop` is called. Picks also work before `start`. If a later
-   * snapshot is invalid or the source fails, the endpoints stay unchanged and `explain` reports it.
+   * snapshot is invalid or the source fails, the endpoints stay unchanged, and a warning and
+   * `explain` report it.
    *
    * @throws The source's error, or `invalid-option` if the first snapshot is invalid.
    */

@@ -1,4 +1,5 @@
 import { type Clock, withTimeout } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { BalancerCore } from "./core/balancer-core.ts";
 import type { Endpoint } from "./endpoint.ts";
 
@@ -34,12 +35,16 @@ export class Probes {
     const { policy } = this.#core;
     if (policy.nextProbe === undefined) return;
     for (let slot = policy.nextProbe(nowMs); slot >= 0; slot = policy.nextProbe(nowMs)) {
-      if (this.#running.size < MAX_CONCURRENT) void this.#sendProbe(slot);
+      if (this.#running.size < MAX_CONCURRENT) this.#startProbe(slot);
     }
   }
 
   stop(): void {
     for (const running of this.#running) running.abort();
+  }
+
+  #startProbe(slot: number): void {
+    void outsideTraces(() => this.#sendProbe(slot));
   }
 
   async #sendProbe(slot: number): Promise<void> {

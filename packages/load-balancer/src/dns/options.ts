@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { validate } from "../load-balancer-error.ts";
 
@@ -58,6 +59,7 @@ export interface ResolveEndpointsOptions {
   /**
    * Called when a poll fails, or when one record type of `any` fails. The last known records stay
    * in use. `failures` counts consecutive failed polls. If this throws, the iteration rejects.
+   * By default, the first failure of each outage is a warning.
    */
   readonly onError?: (error: Error, failures: number) => void;
 }
@@ -93,7 +95,11 @@ export function validated(options: ResolveEndpointsOptions): PollingOptions {
     jitter: 0.1,
     retryMs: 1_000,
     timeoutMs: 5_000,
-    onError: () => {},
+    onError: (error, failures) => {
+      if (failures > 1) return;
+      const message = `cannot resolve ${checked.name}; any known endpoints stay in use: ${error.message}`;
+      emitWarning("QUORATE_BALANCER_DNS", message, { host: checked.name, err: error });
+    },
     ...checked,
   };
 }

@@ -1,5 +1,6 @@
 import { type Clock, withTimeout, type Random, type Timer } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Endpoint } from "../endpoint.ts";
 import type { HealthCheckOptions } from "./health-check.ts";
 
@@ -68,7 +69,10 @@ export class ActiveChecks {
   }
 
   #schedule(checked: Checked, delayMs: number): void {
-    checked.timer = this.#clock.setTimer(delayMs, () => void this.#run(checked));
+    checked.timer = this.#clock.setTimer(
+      delayMs,
+      () => void outsideTraces(() => this.#run(checked)),
+    );
   }
 
   async #run(checked: Checked): Promise<void> {

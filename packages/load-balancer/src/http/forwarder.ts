@@ -7,6 +7,7 @@ import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { PickContext } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
 import { createBalancedDispatcher } from "../undici/index.ts";
+import { withReplaceableTraceHeaders } from "../undici/trace-headers.ts";
 import { checkContext } from "../validation.ts";
 import {
   ambiguityError,
@@ -27,7 +28,6 @@ import { requestBody } from "./request-body.ts";
 import { parseClientHead, upstreamHeaders } from "./request-headers.ts";
 import { isAddressedToProxy, requestTarget } from "./request-target.ts";
 import { CookieAffinity, headerAffinity } from "./session-affinity.ts";
-import { withReplaceableTraceHeaders } from "./trace-headers.ts";
 import { chooseProtocol, upgradeOffer } from "./upgrade.ts";
 
 /** Requests that may wait on one connection behind the current one. Further requests get 503. */

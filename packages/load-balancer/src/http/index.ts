@@ -24,6 +24,7 @@ export type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
 export type { ForwardingOptions, ProxyHandlerOptions } from "./options.ts";
 export {
   createProxyHandler,
+  type MeteredProxy,
   type ProxyHandler,
   type ProxyHandlerDependencies,
   type ReverseProxy,

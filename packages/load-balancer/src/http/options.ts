@@ -232,7 +232,9 @@ function neverThrowing<Arguments extends unknown[]>(
     if (hasWarned) return;
     hasWarned = true;
     const detail = error instanceof Error ? `: ${error.message}` : "";
-    emitWarning("QUORATE_PROXY_ON_ERROR", `the proxy's onError callback threw${detail}`);
+    emitWarning("QUORATE_PROXY_ON_ERROR", `the proxy's onError callback threw${detail}`, {
+      err: error,
+    });
   };
   return (...values) => void new Promise((resolve) => resolve(onError(...values))).catch(warn);
 }

@@ -2,6 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import { Forwarder } from "./forwarder.ts";
@@ -42,6 +43,12 @@ export interface ReverseProxy extends ProxyHandler, AsyncDisposable {
   stop(): Promise<void>;
 }
 
+/** A reverse proxy that `renderMetrics` accepts. */
+export interface MeteredProxy extends ReverseProxy {
+  /** Returns the metrics of the balancer, which include its other users. */
+  metrics(): BalancerMetrics;
+}
+
 const BALANCER = is.object("a LoadBalancer", ["pick", "onChange"]);
 const SERVER = is.object("an HTTP server", ["on", "off"]);
 const DEPENDENCY_RULES: OptionRules<ProxyHandlerDependencies> = {
@@ -61,7 +68,7 @@ export function createProxyHandler(
   balancer: LoadBalancer,
   options: ProxyHandlerOptions = {},
   dependencies: ProxyHandlerDependencies = {},
-): ReverseProxy {
+): MeteredProxy {
   validate.argument("balancer", balancer, BALANCER);
   const { clock } = validate.options("createProxyHandler", dependencies, DEPENDENCY_RULES);
   const handler = (request: IncomingMessage, response: ServerResponse): unknown =>
@@ -90,7 +97,8 @@ export function createProxyHandler(
   };
   const close = (): Promise<void> => forwarder.close();
   const lifecycle = { close, stop: close, [Symbol.asyncDispose]: close };
-  return Object.assign(handler, { upgrade, checkContinue, attach }, lifecycle);
+  const metrics = (): BalancerMetrics => balancer.metrics();
+  return Object.assign(handler, { upgrade, checkContinue, attach, metrics }, lifecycle);
 }
 
 /** Fastify reports a plugin's rejected promise to the caller, but does not catch an exception. */

@@ -79,7 +79,7 @@ export function routeUpgrades(
       return !isShared || !filter || synchronous("filter", filter(request));
     } catch (error) {
       const message = `routeUpgrades closed a connection: ${messageOf(error)}`;
-      if (!hasWarned) emitWarning("QUORATE_UPGRADE_FILTER", message);
+      if (!hasWarned) emitWarning("QUORATE_UPGRADE_FILTER", message, { err: error });
       hasWarned = true;
       request.socket.destroy();
       return false;

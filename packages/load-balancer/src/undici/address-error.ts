@@ -21,7 +21,8 @@ export function addressError(endpoint: Endpoint): Error | undefined {
       ? "host must be a name or an IP address, without a scheme, port or path"
       : 'url must be an http or https origin without a path or query, such as "http://orders:8080"';
   const message = `cannot send requests to endpoint ${JSON.stringify(endpoint.id)}: its ${rule}`;
-  if (known === undefined) emitWarning("QUORATE_ENDPOINT_ADDRESS", message);
+  if (known === undefined)
+    emitWarning("QUORATE_ENDPOINT_ADDRESS", message, { endpoint: endpoint.id });
   return new Error(message);
 }
 

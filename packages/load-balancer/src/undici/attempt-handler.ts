@@ -2,6 +2,7 @@ import type { AsyncResource } from "node:async_hooks";
 import type { Duplex } from "node:stream";
 import type { Timer } from "@quorate/runtime";
 import { errors } from "undici";
+import { startAttempt } from "../attempt-operation.ts";
 import {
   abortOutcome,
   EXCUSED,
@@ -12,6 +13,7 @@ import {
 import { CANCELLED, type Outcome, SUCCESS } from "../outcome.ts";
 import type { Pick } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
+import { AttemptTrace } from "./attempt-trace.ts";
 import type { BalancedRequest } from "./balanced-request.ts";
 import { headerValue, type RawHandler, type RawHeaders } from "./raw-handler.ts";
 
@@ -33,6 +35,8 @@ type Stage = "waiting" | "delivering" | "discarding" | "finished";
 export class AttemptHandler implements RawHandler {
   readonly pick: Pick;
   readonly isHedge: boolean;
+  /** Undefined without subscribers. */
+  readonly trace: AttemptTrace | undefined;
   /** True once any part of the request may have been written to a connection. */
   sent = false;
   /** Runs for `attemptTimeoutMs`, while the attempt is waiting. */
@@ -67,11 +71,13 @@ export class AttemptHandler implements RawHandler {
     this.#isFirst = number === 1;
     this.#number = number;
     this.isHedge = isHedge;
+    const operation = startAttempt(pick.endpoint, number, isHedge);
+    this.trace = operation && new AttemptTrace(operation);
   }
 
-  /** The caller's async context. */
+  /** The async context in which to send the attempt: the caller's, or its operation inside that. */
   get scope(): AsyncResource {
-    return this.#request.scope;
+    return this.trace?.scope ?? this.#request.scope;
   }
 
   /**
@@ -82,7 +88,7 @@ export class AttemptHandler implements RawHandler {
   cancel(reason: Error | undefined): void {
     if (this.#stage !== "waiting") return;
     this.#enter("finished");
-    this.pick.done(this.#isAwaitingUpload() ? EXCUSED : abortOutcome(reason, this.#number));
+    this.#done(this.#isAwaitingUpload() ? EXCUSED : abortOutcome(reason, this.#number));
     this.#abort?.(new errors.RequestAbortedError());
   }
 
@@ -124,7 +130,7 @@ export class AttemptHandler implements RawHandler {
         if (this.#isFirst) this.#caller.onHeaders(status, headers, resume, statusText);
         return true;
       }
-      return this.scope.runInAsyncScope(() => {
+      return this.#request.scope.runInAsyncScope(() => {
         if (!this.#shouldDeliver(status)) return true;
         this.#startDelivery(status, headers);
         this.#caller.onResponseStarted?.();
@@ -159,7 +165,7 @@ export class AttemptHandler implements RawHandler {
   onComplete(trailers: RawHeaders | null): void {
     if (this.#stage !== "delivering") return;
     this.#enter("finished");
-    this.pick.done(this.#outcome);
+    this.#done(this.#outcome);
     this.#caller.onComplete(trailers);
   }
 
@@ -177,12 +183,12 @@ export class AttemptHandler implements RawHandler {
     const byCaller = this.#hasHandlerThrown || this.#request.isCallersOwn(error);
     if (stage === "waiting") {
       const isExcused = byCaller || (isTimeout(error) && this.#isAwaitingUpload());
-      this.pick.done(isExcused ? EXCUSED : transportOutcome(error, this.sent));
+      this.#done(isExcused ? EXCUSED : transportOutcome(error, this.sent));
       this.#request.attemptFailed(this, error, byCaller);
     } else if (stage === "delivering") {
       const isIdle = Object(error).code === "UND_ERR_BODY_TIMEOUT" && !this.#owesBytes();
       this.#endEarly(byCaller || isIdle ? CANCELLED : transportOutcome(error, true));
-      this.scope.runInAsyncScope(() => this.#caller.onError(error));
+      this.#request.scope.runInAsyncScope(() => this.#caller.onError(error));
     }
   }
 
@@ -192,10 +198,11 @@ export class AttemptHandler implements RawHandler {
       socket.destroy();
       return;
     }
-    this.scope.runInAsyncScope(() => {
+    this.#request.scope.runInAsyncScope(() => {
       this.#startDelivery(status, NO_HEADERS);
       this.#enter("finished");
       this.pick.firstByte?.();
+      this.trace?.end(UPGRADED); // The connection can outlive any trace.
       socket.once("close", () => this.pick.done(UPGRADED));
       this.#caller.onUpgrade?.(status, headers, socket);
     });
@@ -215,6 +222,11 @@ export class AttemptHandler implements RawHandler {
     } catch (error) {
       this.#rethrow(error);
     }
+  }
+
+  #done(outcome: Outcome): void {
+    this.trace?.end(outcome);
+    this.pick.done(outcome);
   }
 
   #rethrow(error: unknown): never {
@@ -247,7 +259,7 @@ export class AttemptHandler implements RawHandler {
   /** Reports an incomplete response. A failure or a rejection stays one if its body is not read. */
   #endEarly(outcome: Outcome): void {
     const isRejection = outcome === CANCELLED && this.#outcome !== SUCCESS;
-    this.pick.done(isRejection || this.#outcome.kind === "failure" ? this.#outcome : outcome);
+    this.#done(isRejection || this.#outcome.kind === "failure" ? this.#outcome : outcome);
   }
 
   /** Classifies a response. Returns false if another attempt replaces it or `isFailure` threw. */
@@ -264,7 +276,7 @@ export class AttemptHandler implements RawHandler {
     this.#outcome = { kind: "failure", reason: "status", status };
     if (!this.#request.replaceAttempt(this)) return true;
     this.#enter("discarding");
-    this.pick.done(this.#outcome);
+    this.#done(this.#outcome);
     return false;
   }
 

@@ -1,6 +1,7 @@
 import { systemClock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { Agent, Dispatcher, errors, type Pool } from "undici";
+import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { endpointOrigin } from "../endpoint-origin.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
@@ -47,6 +48,12 @@ export interface BalancedDispatcher extends Dispatcher {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
+/** The dispatcher that `createBalancedDispatcher` returns, which `renderMetrics` accepts. */
+export interface MeteredDispatcher extends BalancedDispatcher {
+  /** Returns the metrics of the balancer, which include its other users. */
+  metrics(): BalancerMetrics;
+}
+
 const DEFAULT_STOP_TIMEOUT_MS = 10_000;
 
 const RULES: OptionRules<BalancedDispatcherOptions> = {
@@ -69,7 +76,7 @@ export function createBalancedDispatcher(
   balancer: LoadBalancer,
   options?: BalancedDispatcherOptions,
   dependencies?: BalanceDependencies,
-): BalancedDispatcher {
+): MeteredDispatcher {
   validate.argument("balancer", balancer, BALANCER);
   return new PooledDispatcher(
     balancer,
@@ -83,7 +90,7 @@ export function createBalancedDispatcher(
   );
 }
 
-class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
+class PooledDispatcher extends Dispatcher implements MeteredDispatcher {
   readonly #balancing: Balancing;
   readonly #options: BalancedDispatcherOptions;
   /** Pools that accept new requests, by endpoint ID. */
@@ -120,6 +127,11 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     this.close = this.close.bind(this);
     this.destroy = this.destroy.bind(this);
     this.stop = this.stop.bind(this);
+    this.metrics = this.metrics.bind(this);
+  }
+
+  metrics(): BalancerMetrics {
+    return this.#balancing.balancer.metrics();
   }
 
   override dispatch(

@@ -191,9 +191,11 @@ export class BalancedRequest {
         attempt.timeOut(attemptTimeoutError(pick.endpoint, attemptTimeoutMs)),
       );
     }
-    const options = this.body ? { ...this.#options, body: this.body.content } : this.#options;
+    const withBody = this.body && { ...this.#options, body: this.body.content };
+    const options = (withBody ?? this.#options) as Dispatcher.DispatchOptions;
+    const { send } = this.#balancing;
     try {
-      return this.#balancing.send(options as Dispatcher.DispatchOptions, attempt);
+      return attempt.trace ? attempt.trace.send(send, options, attempt) : send(options, attempt);
     } catch (error) {
       // An interceptor threw. In a retry's timer, that would be an uncaught exception.
       this.abort(error as Error);

@@ -29,6 +29,7 @@ import { checkPeerVersion } from "@quorate/runtime/peer-version";
 export {
   type BalancedDispatcher,
   createBalancedDispatcher,
+  type MeteredDispatcher,
   type BalancedDispatcherOptions,
 } from "./balanced-dispatcher.ts";
 export { balance } from "./balance.ts";
