@@ -52,7 +52,9 @@ export {
 export type { PostgresHandle, PostgresPool } from "./postgres/postgres-client.ts";
 export { DECISIONS_TABLE, postgresDecisions } from "./postgres/postgres-decisions.ts";
 export type { DeliveryContext, OutboxMessage } from "./postgres/outbox-batch.ts";
+export type { OutboxMetrics } from "./postgres/outbox-metrics.ts";
 export {
+  type MeteredOutbox,
   type Outbox,
   OUTBOX_TABLE,
   type OutboxOptions,
@@ -62,6 +64,7 @@ export { type PostgresUndo, postgresUndo } from "./postgres/postgres-undo.ts";
 export { guardTable, UNDO_SCHEMA } from "./postgres/undo-sql.ts";
 export { postgres, type PostgresWork } from "./postgres/postgres.ts";
 export type { InDoubtBranch } from "./recovery.ts";
+export type { SagaMetrics } from "./saga/saga-meter.ts";
 export type { CompensationContext, SagaContext, SagaStep, SagaSteps } from "./saga/saga-steps.ts";
 export type { Saga, SagaOutcome, SagaRunOptions } from "./saga/saga.ts";
 export type { OpenSaga, ResolvedSaga, SagaResolution } from "./saga/sagas.ts";
@@ -71,5 +74,6 @@ export type {
   TransactionsDependencies,
   TransactionsOptions,
 } from "./transactions-options.ts";
+export type { TransactionsMetrics } from "./transactions-metrics.ts";
 export { TransactionsError, type TransactionsErrorCode } from "./transactions-error.ts";
 export type { InDoubt, Use } from "./deprecated.ts";

@@ -48,9 +48,15 @@ export class Recovery {
   readonly #options: RecoveryOptions;
   /** The start times of the `finish` calls in flight, by branch name. */
   readonly #finishing = new Map<string, number>();
+  /** The age of each participant's oldest branch, when its branches were last listed. */
+  readonly #oldestMs = new Map<string, number>();
 
   constructor(options: RecoveryOptions) {
     this.#options = options;
+  }
+
+  get oldestPreparedMs(): number {
+    return Math.max(0, ...this.#oldestMs.values());
   }
 
   /** Runs until `signal` aborts. Each participant has its own loop, so none delays another. */
@@ -146,6 +152,8 @@ export class Recovery {
   async #branchesOf(listedBy: string): Promise<readonly Listed[]> {
     const { prefix, participants, deadline } = this.#options;
     const found = await deadline(listedBy, () => participants[listedBy]!.inDoubt(prefix));
+    const oldestMs = found.reduce((oldest, { ageMs }) => Math.max(oldest, ageMs), 0);
+    this.#oldestMs.set(listedBy, oldestMs);
     return found
       .map(({ name, ageMs }) => ({ name, ageMs, listedBy, ...parseBranchName(prefix, name) }))
       .filter(

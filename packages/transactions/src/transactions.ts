@@ -1,5 +1,6 @@
 import { Backoff, backoffBoundMs, pause, timeOrderedId } from "@quorate/runtime";
 import { describeValue, is, messageOf } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { Attempt } from "./attempt.ts";
 import { branchPrefix } from "./branch-name.ts";
 import type { Verdict } from "./core/coordinator.ts";
@@ -15,6 +16,7 @@ import { SagaSteps } from "./saga/saga-steps.ts";
 import type { Saga, SagaRunOptions } from "./saga/saga.ts";
 import { type OpenSaga, type ResolvedSaga, type SagaResolution, Sagas } from "./saga/sagas.ts";
 import { TransactionsError, validate } from "./transactions-error.ts";
+import { TransactionsMeter, type TransactionsMetrics } from "./transactions-metrics.ts";
 import {
   MEMBER_NAME,
   type RunOptions,
@@ -78,6 +80,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   readonly #report: (error: unknown) => void;
   readonly #recovery: Recovery;
   readonly #sagas: Sagas;
+  readonly #meter: TransactionsMeter;
   /** Runs and background loops, which `stop` waits for. */
   readonly #inFlight = new InFlight();
   /** Present between `start` and `stop`. Aborting it stops the background loops. */
@@ -93,7 +96,12 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     this.#deadline = deadlineOf(clock, settings.callTimeoutMs);
     this.#decisions = decisionsOf(name, settings.decisions, this.#deadline);
     this.#queued = queuedDecisions(this.#decisions);
-    this.#report = failureReporter(settings.onFailure, clock);
+    this.#meter = new TransactionsMeter(clock);
+    const report = failureReporter(settings.onFailure, clock, { coordinator: name });
+    this.#report = (error) => {
+      this.#meter.backgroundFailures++;
+      report(error);
+    };
     this.#recovery = new Recovery({
       ...settings,
       prefix: this.#prefix,
@@ -134,9 +142,11 @@ export class Transactions<P extends Participants = Participants> implements Asyn
       sagas: this.#sagas,
       report: this.#report,
     };
-    void this.#inFlight.track(this.#recovery.run(signal));
-    void this.#inFlight.track(this.#recoverSagas(signal));
-    void this.#inFlight.track(prunePeriodically(pruning, signal));
+    outsideTraces(() => {
+      void this.#inFlight.track(this.#recovery.run(signal));
+      void this.#inFlight.track(this.#recoverSagas(signal));
+      void this.#inFlight.track(prunePeriodically(pruning, signal));
+    });
   }
 
   /**
@@ -175,7 +185,15 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   ): Promise<Outcome<T>> {
     validate.argument("work", work, is.function);
     const { id, timeoutMs, retries } = runSettingsOf(options, this.#settings);
-    return this.#inFlight.track(this.#runWithRetries(work, id, timeoutMs, retries));
+    return this.#inFlight.track(
+      this.#meter.run((onAttempt) => this.#runWithRetries(work, id, timeoutMs, retries, onAttempt)),
+    );
+  }
+
+  /** Returns the metrics of transactions, sagas and recovery. Does not contact any server. */
+  metrics(): TransactionsMetrics {
+    const { oldestPreparedMs } = this.#recovery;
+    return this.#meter.metrics({ oldestPreparedMs, ...this.#sagas.metrics() });
   }
 
   /**
@@ -272,6 +290,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     givenId: string | undefined,
     timeoutMs: number,
     retries: number,
+    onAttempt: () => void,
   ): Promise<Outcome<T>> {
     const { participants, clock, random, keepMs, callTimeoutMs, deadlockTimeoutMs } =
       this.#settings;
@@ -281,6 +300,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
       const earlier = givenId === undefined ? undefined : await this.#earlierOutcome(givenId);
       if (earlier) return earlier;
       const id = givenId ?? timeOrderedId();
+      onAttempt();
       const result = await new Attempt({
         id,
         attempt: givenId === undefined ? id : `${id}~${this.#token()}`,

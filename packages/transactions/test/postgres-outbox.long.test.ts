@@ -70,6 +70,21 @@ describe.skipIf(noPostgres)("the outbox", () => {
     return outbox;
   }
 
+  it("metrics count deliveries and failures, and show when a message blocks the rest", async () => {
+    await insert(1, 2);
+    let isDown = true;
+    const deliver = async ({ body }: OutboxMessage) => {
+      if (isDown && body === 2) throw new Error("the queue is down");
+    };
+    const outbox = await start({ deliver, onFailure: () => {} });
+    const reaches = (metrics: object) =>
+      vi.waitFor(() => expect(outbox.metrics()).toMatchObject(metrics), SOON);
+    await reaches({ delivered: 1, isBlocked: true });
+    isDown = false;
+    await reaches({ delivered: 2, isBlocked: false });
+    expect(outbox.metrics().failures).toBeGreaterThan(0);
+  });
+
   it("remove withdraws a message from later batches, but not from the one in flight", async () => {
     await insert(1, 2);
     const delivered: unknown[] = [];

@@ -131,7 +131,7 @@ async function openVerified(
     const message =
       `a connection with the pool's options has the ${field} ${actual[field]} instead of ` +
       `${expected[field]}, so transactions must wait for the pool when it is full`;
-    if (!state.hasWarned) emitWarning("QUORATE_POSTGRES_SESSION", message);
+    if (!state.hasWarned) emitWarning("QUORATE_POSTGRES_SESSION", message, { setting: field });
     state.hasWarned = true;
     throw new TransactionsError("unsuitable", message);
   } catch (error) {

@@ -1,5 +1,6 @@
 import { Backoff, type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
 import { describeValue, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { failureReporter } from "../failure-reporter.ts";
 import { decodeValue, encodeValue } from "../stored-value.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";
@@ -11,6 +12,7 @@ import {
   readMessages,
   type StoredMessage,
 } from "./outbox-batch.ts";
+import { describeOutbox, type OutboxMetrics } from "./outbox-metrics.ts";
 import type { PostgresClient, PostgresHandle, PostgresPool } from "./postgres-client.ts";
 import { qualified, withClient } from "./postgres-connections.ts";
 import { validatePool } from "./postgres-driver.ts";
@@ -85,6 +87,12 @@ export interface Outbox extends AsyncDisposable {
   remove(id: string): Promise<boolean>;
 }
 
+/** The outbox that `postgresOutbox` returns, which `renderMetrics` accepts. */
+export interface MeteredOutbox extends Outbox {
+  /** Does not contact the database. */
+  metrics(): OutboxMetrics;
+}
+
 /**
  * The SQL that creates the outbox's table. Its constraint rejects messages from `postgresUndo`
  * branches, which commit before the decision and would have their messages delivered too early.
@@ -138,7 +146,7 @@ export function postgresOutbox(
   pool: PostgresPool,
   options: OutboxOptions,
   { clock = systemClock }: { readonly clock?: Clock } = {},
-): Outbox {
+): MeteredOutbox {
   validatePool(pool);
   const checked = validate.options("postgresOutbox", options, RULES);
   const loop = new DeliveryLoop(pool, checked, clock);
@@ -146,6 +154,7 @@ export function postgresOutbox(
   return {
     start: () => loop.start(),
     stop: () => loop.stop(),
+    metrics: () => loop.metrics(),
     [Symbol.asyncDispose]: () => loop.stop(),
     put: async (given, topic, body) => {
       const db = clientOf(given);
@@ -195,6 +204,7 @@ class DeliveryLoop {
   readonly #batch: Omit<BatchOptions, "stopping">;
   readonly #pollIntervalMs: number;
   readonly #report: (error: unknown, message?: OutboxMessage) => void;
+  readonly #counts = { delivered: 0, failures: 0, isBlocked: false };
   #current: { readonly stopping: AbortController; readonly ready: Promise<void> } | undefined;
   /** Resolves when every run so far has stopped. Never rejects. */
   #stopped: Promise<void> = Promise.resolve();
@@ -216,7 +226,7 @@ class DeliveryLoop {
     const previous = this.#stopped;
     this.#current = { stopping, ready };
     this.#stopped = ready.then(
-      () => previous.then(() => this.#run(stopping.signal)),
+      () => previous.then(() => outsideTraces(() => this.#run(stopping.signal))),
       () => {
         if (this.#current?.ready === ready) this.#current = undefined;
         return previous;
@@ -231,6 +241,10 @@ class DeliveryLoop {
     return this.#stopped;
   }
 
+  metrics(): OutboxMetrics {
+    return describeOutbox({ ...this.#counts });
+  }
+
   async #run(stopping: AbortSignal): Promise<void> {
     const minBackoffMs = this.#pollIntervalMs;
     const maxBackoffMs = Math.max(minBackoffMs, MAX_BACKOFF_MS);
@@ -239,6 +253,7 @@ class DeliveryLoop {
       let delayMs = this.#pollIntervalMs;
       try {
         const { delivered, isFull, failure } = await deliverBatch({ ...this.#batch, stopping });
+        this.#count(delivered, failure !== undefined);
         if (delivered > 0 || !failure) backoff.reset();
         if (isFull) continue;
         if (failure) {
@@ -247,17 +262,24 @@ class DeliveryLoop {
         }
       } catch (error) {
         if (stopping.aborted) return;
+        this.#count(0, true);
         this.#report(error);
         delayMs = backoff.next();
       }
       await pause(this.#batch.clock, delayMs, [stopping]);
     }
   }
+
+  #count(delivered: number, hasFailed: boolean): void {
+    this.#counts.delivered += delivered;
+    this.#counts.isBlocked = hasFailed;
+    if (hasFailed) this.#counts.failures++;
+  }
 }
 
-function describeFailure(error: unknown, message: OutboxMessage | undefined): string {
+function describeFailure(error: unknown, message: OutboxMessage | undefined): Error {
   const subject = message
     ? `the outbox is blocked by message ${message.id} of the topic ${describeValue(message.topic)}`
     : "the outbox cannot use its database";
-  return `${subject}: ${messageOf(error)}`;
+  return new Error(`${subject}: ${messageOf(error)}`, { cause: error });
 }

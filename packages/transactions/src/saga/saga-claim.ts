@@ -1,4 +1,5 @@
 import type { Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { TransactionsError } from "../transactions-error.ts";
 import type { SagaEnvironment } from "./saga-environment.ts";
 import { describeSaga, type OpenRecord, SagaJournal, type SagaRef } from "./saga-journal.ts";
@@ -82,7 +83,7 @@ export class SagaClaim {
     this.#timer = clock.setTimer(overdueMs / RENEWALS_PER_EXPIRY, () => {
       this.#schedule();
       if (this.#renewal) return;
-      this.renew().catch((error: unknown) => {
+      outsideTraces(() => this.renew()).catch((error: unknown) => {
         if (this.#environment.stopped.aborted) this.#stopHolding();
         else this.#environment.report(error);
       });

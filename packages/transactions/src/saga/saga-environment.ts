@@ -6,6 +6,7 @@ import { InFlight } from "../in-flight.ts";
 import { TransactionsError } from "../transactions-error.ts";
 import { createWarnOnce, type WarnOnce } from "../warn-once.ts";
 import { keyOf, type SagaRef } from "./saga-journal.ts";
+import { SagaMeter } from "./saga-meter.ts";
 import { SagaTakeovers } from "./saga-takeovers.ts";
 
 /** The coordinator's settings and dependencies that sagas use. */
@@ -44,6 +45,7 @@ export class SagaEnvironment {
   readonly #inFlight = new InFlight();
   /** By `keyOf`, the newest holder in this process of each saga's claim. */
   readonly #holders = new Map<string, object>();
+  readonly #meters = new Map<string, SagaMeter>();
   #stopped = sharedController();
 
   constructor(world: SagaWorld) {
@@ -58,6 +60,13 @@ export class SagaEnvironment {
   /** Aborts when `drain` ends, and stays aborted until `restart`. Nothing is retried meanwhile. */
   get stopped(): AbortSignal {
     return this.#stopped.signal;
+  }
+
+  /** @param saga The name of a saga that this process defines. */
+  meterOf(saga: string): SagaMeter {
+    let meter = this.#meters.get(saga);
+    if (!meter) this.#meters.set(saga, (meter = new SagaMeter(saga, this.clock)));
+    return meter;
   }
 
   restart(): void {

@@ -226,7 +226,9 @@ export class SagaRunner {
   }
 
   #execute(saga: ClaimedSaga): Promise<EndRecord | undefined> {
-    return new SagaExecution(this.#environment, this.#definition ?? [], saga, this.#options).run();
+    const environment = this.#environment;
+    const execution = new SagaExecution(environment, this.#definition ?? [], saga, this.#options);
+    return environment.meterOf(saga.ref.saga).run(saga.ref.id, () => execution.run());
   }
 
   #readProgress(open: OpenRecord): Promise<SagaProgress> {
@@ -253,7 +255,9 @@ export class SagaRunner {
     const message =
       `${describeSaga(this.#ref)} was started with a different input. The new input is ignored; ` +
       "use a new ID to start another saga";
-    this.#environment.warn("QUORATE_SAGA_MISTAKE", `input ${this.#ref.saga}`, message);
+    this.#environment.warn("QUORATE_SAGA_MISTAKE", `input ${this.#ref.saga}`, message, {
+      saga: this.#ref.saga,
+    });
     this.#environment.report(new TransactionsError("invalid-option", message));
   }
 

@@ -3,6 +3,7 @@ import { encodeValue } from "../stored-value.ts";
 import { TransactionsError, validate } from "../transactions-error.ts";
 import type { SagaEnvironment } from "./saga-environment.ts";
 import { describeSaga, type EndRecord, listOpenSagas, SagaJournal } from "./saga-journal.ts";
+import type { SagaMetrics } from "./saga-meter.ts";
 import { SagaRunner } from "./saga-runner.ts";
 import { keyPart, MAX_ID_BYTES, type NamedStep, type SagaSteps } from "./saga-steps.ts";
 import { withUnstored } from "./step-calls.ts";
@@ -70,6 +71,11 @@ export class Saga<Input, Results> {
     if (outcome.kind !== "abandoned") return outcome as SagaOutcome<Results>;
     const message = `${describeSaga(ref)} was abandoned by an operator`;
     throw new TransactionsError("saga-abandoned", `${message}, and was not compensated`);
+  }
+
+  /** Returns this saga's part of `Transactions.metrics`. */
+  metrics(): SagaMetrics {
+    return this.#environment.meterOf(this.#name).metrics();
   }
 
   /**

@@ -1,5 +1,7 @@
 import { describeValue, is, messageOf, type Rule } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { TransactionsError, validate } from "../transactions-error.ts";
+import type { TransactionsMetrics } from "../transactions-metrics.ts";
 import {
   isPermanent,
   SagaEnvironment,
@@ -81,6 +83,7 @@ export class Sagas {
   /** When recovery checks a claimed or stuck saga again, by `keyOf`. */
   readonly #nextChecks = new Map<string, { readonly atMs: number; readonly isStuck: boolean }>();
   #stopping = sharedController();
+  #oldestOpenMs = 0;
 
   constructor(world: SagaWorld) {
     this.#environment = new SagaEnvironment(world);
@@ -93,7 +96,7 @@ export class Sagas {
     }
     for (const mistake of findMistakes(steps)) {
       const message = `in the saga ${name}, ${mistake}`;
-      this.#environment.warn("QUORATE_SAGA_MISTAKE", message, message);
+      this.#environment.warn("QUORATE_SAGA_MISTAKE", message, message, { saga: name });
     }
     this.#definitions.set(name, steps.all);
     return new Saga<Input, Results>(name, steps, this.#environment);
@@ -109,6 +112,7 @@ export class Sagas {
     if (!signal.aborted) this.#environment.restart();
     const open = await listOpenSagas(decisions);
     if (signal.aborted || stopping.aborted) return;
+    this.#oldestOpenMs = open.reduce((oldest, { ageMs }) => Math.max(oldest, ageMs), 0);
     const keys = new Set(open.map(keyOf));
     for (const key of this.#nextChecks.keys()) if (!keys.has(key)) this.#nextChecks.delete(key);
     for (const ref of open) {
@@ -201,13 +205,24 @@ export class Sagas {
     throw new TransactionsError("invalid-option", message);
   }
 
+  metrics(): Pick<TransactionsMetrics, "oldestOpenSagaMs" | "stuckSagas" | "sagas"> {
+    const names = [...this.#definitions.keys()];
+    return {
+      oldestOpenSagaMs: this.#oldestOpenMs,
+      stuckSagas: [...this.#nextChecks.values()].filter(({ isStuck }) => isStuck).length,
+      sagas: Object.fromEntries(
+        names.map((name) => [name, this.#environment.meterOf(name).metrics()]),
+      ),
+    };
+  }
+
   #fillSlots(): void {
     for (const [key, ref] of this.#queued) {
       if (this.#slots.size >= MAX_RESUMED_SAGAS) return;
       this.#queued.delete(key);
       this.#active.add(key);
       this.#slots.add(key);
-      void this.#environment.track(this.#resume(key, ref));
+      void this.#environment.track(outsideTraces(() => this.#resume(key, ref)));
     }
   }
 

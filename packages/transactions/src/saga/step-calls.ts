@@ -7,7 +7,7 @@ import { TransactionsError } from "../transactions-error.ts";
 import type { LazySignal, SagaEnvironment } from "./saga-environment.ts";
 import type { SagaRef } from "./saga-journal.ts";
 import type { StoredResult } from "./saga-progress.ts";
-import type { NamedStep, SagaContext } from "./saga-steps.ts";
+import { hasCompensation, type NamedStep, type SagaContext } from "./saga-steps.ts";
 
 /** How one call of `run` ended. `pending` is a call that is still running after its timeout. */
 export type StepAttempt =
@@ -30,6 +30,8 @@ export class StepCalls {
   readonly #environment: SagaEnvironment;
   readonly #ref: SagaRef;
   readonly #input: string;
+  /** The number of calls so far, by step. */
+  readonly #attempts = { run: new Map<string, number>(), compensate: new Map<string, number>() };
 
   /** @param input The saga's input in its stored form. */
   constructor(environment: SagaEnvironment, ref: SagaRef, input: string) {
@@ -55,11 +57,8 @@ export class StepCalls {
     };
     const timeout = new AbortController();
     try {
-      const result = await this.#withTimeout(
-        named,
-        signal,
-        (each) => (pending = call(each)),
-        timeout,
+      const result = await this.#attempt(name, "run", () =>
+        this.#withTimeout(named, signal, (each) => (pending = call(each)), timeout),
       );
       return { result };
     } catch (error) {
@@ -75,19 +74,32 @@ export class StepCalls {
     const stored = new Map([...results].filter(([, result]) => "text" in result));
     const values = this.#values(stored);
     const result = Object.hasOwn(values.results, name) ? values.results[name] : undefined;
-    await this.#withTimeout(named, signal, async (callSignal) => {
+    const call = async (callSignal: LazySignal): Promise<void> => {
       const context = Object.assign(this.#context(name, values, callSignal), { result });
       await (step.compensate ? step.compensate(context) : step.undo?.(context));
-    });
+    };
+    const compensate = (): Promise<void> => this.#withTimeout(named, signal, call);
+    await (hasCompensation(step) ? this.#attempt(name, "compensate", compensate) : compensate());
   }
 
   /** Reports that a step has succeeded and its result is lost. */
   unstored(name: string, error: unknown): StoredResult {
     const unstored = messageOf(error);
     const message = `${unstored}. The step counts as done, and reading its result throws`;
-    this.#environment.warn("QUORATE_LOSSY_VALUE", `result ${this.#label(name)}`, message);
+    this.#environment.warn("QUORATE_LOSSY_VALUE", `result ${this.#label(name)}`, message, {
+      saga: this.#ref.saga,
+      step: name,
+    });
     this.#environment.report(error);
     return { unstored };
+  }
+
+  #attempt<T>(step: string, kind: "run" | "compensate", call: () => Promise<T>): Promise<T> {
+    const { saga, id } = this.#ref;
+    const attempt = (this.#attempts[kind].get(step) ?? 0) + 1;
+    this.#attempts[kind].set(step, attempt);
+    const details = { saga, id, step, isCompensation: kind === "compensate", attempt };
+    return this.#environment.meterOf(saga).step(details, call);
   }
 
   #store(name: string, result: unknown): StoredResult {
@@ -141,7 +153,10 @@ export class StepCalls {
     const message =
       `${this.#label(name)} modified its input or results. Later steps do not see the change; ` +
       "return the value from the step instead";
-    this.#environment.warn("QUORATE_SAGA_MISTAKE", `change ${this.#label(name)}`, message);
+    this.#environment.warn("QUORATE_SAGA_MISTAKE", `change ${this.#label(name)}`, message, {
+      saga: this.#ref.saga,
+      step: name,
+    });
   }
 
   #label(name: string): string {

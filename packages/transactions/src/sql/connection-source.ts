@@ -139,9 +139,12 @@ export class ConnectionSource<Connection> {
     try {
       // Without an AbortController, which would cost more than the rest of this method.
       return await new Promise<T>((resolve, reject) => {
+        // Chained here, because `start` can run in the async context of another caller's release.
+        let grant!: (connection: Connection) => void;
+        new Promise<Connection>((granted) => (grant = granted)).then(call).then(resolve, reject);
         const start = (granted: Lease<Connection>): void => {
           lease = granted;
-          Promise.resolve(granted.connection).then(call).then(resolve, reject);
+          grant(granted.connection);
         };
         const fail = this.request(purpose, undefined, start, reject);
         timer = this.#clock.setTimer(DEADLINE_MS[purpose], () => {
