@@ -24,10 +24,12 @@
  */
 export {
   createRegistry,
+  type MeteredRegistry,
   type Registry,
   type RegistryDependencies,
   type RegistryOptions,
 } from "./registry.ts";
+export type { RegistryMetrics } from "./registry-metrics.ts";
 export type { RegistryStore } from "./registry-store.ts";
 export type { CheckReport, Health, Instance, ServiceInstance } from "./instance.ts";
 export type { Check } from "./registration/check.ts";

@@ -1,5 +1,6 @@
 import type { KvClient } from "@quorate/kv";
 import type { BackoffOptions, Clock, Random } from "@quorate/runtime";
+import type { RegistryMeter } from "./registry-metrics.ts";
 
 /** The store operations that a registry uses. Any client of `@quorate/kv` provides them. */
 export type RegistryStore = Pick<KvClient, "range" | "transaction" | "watch" | "grantLease">;
@@ -10,6 +11,7 @@ export interface RegistryContext {
   readonly prefix: string;
   readonly clock: Clock;
   readonly random: Random;
+  readonly meter: RegistryMeter;
 }
 
 /** Delays between retries while the store is unreachable. */

@@ -16,6 +16,7 @@ import { LeasedRegistration } from "./registration/leased-registration.ts";
 import { type RegisterOptions, registerSettings } from "./registration/options.ts";
 import type { Registration } from "./registration/registration.ts";
 import { RegistryError, validate } from "./registry-error.ts";
+import { RegistryMeter, type RegistryMetrics } from "./registry-metrics.ts";
 import type { RegistryStore } from "./registry-store.ts";
 
 /** Options for `createRegistry`. */
@@ -88,6 +89,12 @@ export interface Registry {
   endpoints(service: string, options?: EndpointsOptions): RegistryWatch<readonly ServiceEndpoint[]>;
 }
 
+/** The registry that `createRegistry` returns, which `renderMetrics` accepts. */
+export interface MeteredRegistry extends Registry {
+  /** Returns the metrics of its registrations and watches. Does not contact the store. */
+  metrics(): RegistryMetrics;
+}
+
 interface ReadOptions {
   readonly signal?: AbortSignal;
 }
@@ -115,11 +122,11 @@ export function createRegistry(
   store: RegistryStore,
   options?: RegistryOptions,
   dependencies?: RegistryDependencies,
-): Registry {
+): MeteredRegistry {
   validate.argument("store", store, STORE);
   const [{ prefix = "registry/" }, { clock = systemClock, random = systemRandom }] =
     validate.withDependencies("createRegistry", options, RULES, dependencies, CLOCK_AND_RANDOM);
-  const context = { store, prefix, clock, random };
+  const context = { store, prefix, clock, random, meter: new RegistryMeter() };
 
   const read = async (keyPrefix: string, { signal }: ReadOptions): Promise<readonly Instance[]> => {
     try {
@@ -132,6 +139,7 @@ export function createRegistry(
   };
 
   return {
+    metrics: () => context.meter.metrics(),
     register: async (instance, given) => {
       const settings = registerSettings(given);
       const registration = new LeasedRegistration(instance, settings, context);

@@ -1,6 +1,7 @@
 import { type Compare, type KeyValue, modRevision } from "@quorate/kv";
 import { type Clock, pause, type Timer } from "@quorate/runtime";
 import { isProgrammingError, messageOf } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import {
   contains,
   describeKey,
@@ -15,6 +16,7 @@ import { execute } from "./executor.ts";
 import { groupOf, type Groups, LAST_KEY, readFitting } from "./groups.ts";
 import { decodeRecord, recordKey, recordsUpTo, startOf } from "./records.ts";
 import { ShardingError } from "./sharding-error.ts";
+import type { ShardingMetrics } from "./sharding-metrics.ts";
 
 /** A range that a group was seen to serve. */
 export interface ServedRange extends Ownership {
@@ -55,6 +57,7 @@ export class Directory {
   readonly #recovering = new Set<string>();
   /** When a frozen range was first seen, by its first key. */
   readonly #frozenSince = new Map<Key, { readonly id: string; readonly ms: number }>();
+  readonly #counts = { staleRanges: 0, lookupTimeouts: 0 };
 
   constructor(groups: Groups, clock: Clock) {
     this.#groups = groups;
@@ -86,7 +89,12 @@ export class Directory {
   /** Evicts a range that may be outdated. */
   evict(stale: ServedRange): void {
     if (this.cached(stale.start) !== stale) return;
+    this.#counts.staleRanges++;
     this.#ranges = this.#ranges.filter((range) => range !== stale);
+  }
+
+  metrics(): Omit<ShardingMetrics, "reads" | "writes"> {
+    return { ...this.#counts, waitingLookups: this.#lookups.size };
   }
 
   #lookUp(key: Key, deadlineMs: number): Promise<ServedRange> {
@@ -94,6 +102,7 @@ export class Directory {
     return new Promise((resolve, reject) => {
       const timer = this.#clock.setTimer(Math.max(0, deadlineMs - this.#clock.now()), () => {
         this.#lookups.delete(lookup);
+        this.#counts.lookupTimeouts++;
         reject(notServed(key, this.#failures));
       });
       const lookup: Lookup = { key, timer, resolve, reject };
@@ -102,7 +111,7 @@ export class Directory {
       for (const group of Object.keys(this.#groups)) {
         const skipPause = this.#polls.get(group);
         if (skipPause) skipPause();
-        else void this.#poll(group);
+        else void outsideTraces(() => this.#poll(group));
       }
     });
   }

@@ -23,3 +23,4 @@ export {
   type ShardedTransaction,
 } from "./sharded-kv.ts";
 export { ShardingError, type ShardingErrorCode } from "./sharding-error.ts";
+export type { ShardingMetrics } from "./sharding-metrics.ts";

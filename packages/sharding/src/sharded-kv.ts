@@ -19,6 +19,7 @@ import { Directory, type ServedRange } from "./directory.ts";
 import { entriesOf, groupOf, GROUPS, type Groups, readFitting, validateGroups } from "./groups.ts";
 import { BYTES_LIKE, keyOf, userKeys } from "./keys.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
+import { describeSharding, type ShardingMetrics } from "./sharding-metrics.ts";
 import { confine, extentOf, rejectOptions } from "./user-operations.ts";
 import { appliesToWholeBatch, type SentWrite, WriteBatcher } from "./write-batcher.ts";
 
@@ -86,6 +87,7 @@ export class ShardedKv {
   readonly #batcher: WriteBatcher;
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #counts = { reads: 0, writes: 0 };
 
   constructor(options: ShardedKvOptions, dependencies: { readonly clock?: Clock }) {
     const { groups, timeoutMs = 10_000 } = validate.options("createShardedKv", options, RULES);
@@ -162,6 +164,11 @@ export class ShardedKv {
     }
   }
 
+  /** Returns the metrics of this client's routing. Does not contact the stores. */
+  metrics(): ShardingMetrics {
+    return describeSharding({ ...this.#counts, ...this.#directory.metrics() });
+  }
+
   /** Reads the first keys of an extent from one range. `next` is empty at the end of all keys. */
   async #readPage(extent: Extent, maxKeys: number): Promise<{ kvs: readonly Entry[]; next: Key }> {
     const endIn = (served: Extent): Key => (reachesEndOf(served, extent) ? extent.end : served.end);
@@ -180,6 +187,7 @@ export class ShardedKv {
     key: Key,
     operationFor: (served: ServedRange) => Operation,
   ): Promise<{ result: OperationResult | undefined; served: ServedRange }> {
+    this.#counts.reads++;
     const deadlineMs = this.#clock.now() + this.#timeoutMs;
     do {
       const served = await this.#directory.find(key, deadlineMs);
@@ -203,6 +211,7 @@ export class ShardedKv {
     const [first] = extents;
     if (!first)
       throw new ShardingError("invalid-option", "a transaction must name at least one key");
+    this.#counts.writes++;
     const deadlineMs = this.#clock.now() + this.#timeoutMs;
     const cached = extents.length === 1 ? this.#directory.cached(first.start) : undefined;
     let ranges: readonly ServedRange[] | undefined =

@@ -1,4 +1,5 @@
 import type { Operation, TransactionResult, WriteOutcome } from "@quorate/kv";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Key } from "./core/ownership.ts";
 import type { ServedRange } from "./directory.ts";
 import { groupOf, type Groups, MAX_OPERATIONS } from "./groups.ts";
@@ -65,7 +66,10 @@ export class WriteBatcher {
       if (this.#open.get(range) === batch) this.#open.delete(range);
       const transaction = { compares: [range.guard], success, failure: [] };
       const options = this.#timeoutUntil(deadlineMs);
-      return groupOf(this.#groups, range.group).transaction(transaction, options);
+      const kv = groupOf(this.#groups, range.group);
+      // This is the async context of the first write, which must not include the others.
+      if (success.length === 1) return kv.transaction(transaction, options);
+      return outsideTraces(() => kv.transaction(transaction, options));
     });
     const batch: Batch = { keys: new Set(), operations: success, length: 0, deadlineMs, outcome };
     this.#open.set(range, batch);

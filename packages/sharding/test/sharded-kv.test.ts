@@ -1,6 +1,8 @@
 import { put, range, utf8, value, version, withPrefix } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { renderMetrics } from "@quorate/runtime/metrics";
+import { TraceRecorder } from "@quorate/test-kit/trace-recorder";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { createShardAdmin, createShardedKv } from "../src/index.ts";
 import { ALL_RECORDS } from "../src/records.ts";
 import { replaced } from "./replaced.ts";
@@ -45,6 +47,32 @@ describe("a key space over several groups", () => {
       ["cake", "3"],
       ["tea", "1"],
     ]);
+  });
+
+  it("keeps a lone write in its caller's trace, and a batch or a lookup in none", async () => {
+    await admin.initialize("g1");
+    const tracer = new TraceRecorder();
+    const seen = [];
+    for (const method of ["range", "transaction"]) {
+      const call = groups.g1[method].bind(groups.g1);
+      vi.spyOn(groups.g1, method).mockImplementation((...values) => {
+        seen.push(`${method} in ${tracer.current}`);
+        return call(...values);
+      });
+    }
+    const write = (caller) => tracer.as(caller, () => db.put(caller, "1"));
+    await write("alice");
+    await Promise.all([write("bob"), write("carol")]);
+    expect(seen).toEqual(["range in none", "transaction in alice", "transaction in none"]);
+  });
+
+  it("counts its calls, and the cached ranges that were outdated", async () => {
+    await admin.initialize("g1");
+    await db.put("a", "1");
+    await admin.split("m");
+    await db.get("a");
+    expect(db.metrics()).toMatchObject({ reads: 1, writes: 1, staleRanges: 1, waitingLookups: 0 });
+    expect(await renderMetrics({ db })).toContain('quorate_sharding_writes_total{name="db"} 1');
   });
 
   it("uses the bytes at the time of each call, if the caller reuses its buffer", async () => {

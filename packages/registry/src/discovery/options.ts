@@ -23,7 +23,8 @@ export interface WatchServiceOptions {
   readonly holdMs?: number;
   /**
    * Called when the store is unreachable or holds an invalid record. The watch continues. If this
-   * throws, the watch stops and the iteration throws the same value.
+   * throws, the watch stops and the iteration throws the same value. By default, each outage
+   * and the first invalid record are a warning.
    */
   readonly onError?: (error: Error) => void;
 }

@@ -1,5 +1,7 @@
 import { KvError, utf8, type WatchBatch, withPrefix } from "@quorate/kv";
-import { Backoff, pause, type Timer } from "@quorate/runtime";
+import { Backoff, emitWarning, pause, type Timer } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { ServiceView } from "../core/service-view.ts";
 import { decodeRecord, parseKey } from "../record.ts";
 import { RegistryError } from "../registry-error.ts";
@@ -33,6 +35,7 @@ export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
   /** The result of a periodic read, held until the view reaches its revision. */
   #pendingResync: StoredInstances | undefined;
   #isStale = false;
+  #hasSeenMalformed = false;
   #timer: Timer | undefined;
   #running: Promise<void> | undefined;
 
@@ -47,12 +50,16 @@ export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
     if (signal?.aborted) this.#abort();
   }
 
+  get isStale(): boolean {
+    return this.#isStale;
+  }
+
   [Symbol.asyncIterator](): this {
     return this;
   }
 
   next(): Promise<IteratorResult<ServiceSnapshot>> {
-    this.#running ??= this.#run();
+    this.#running ??= outsideTraces(() => this.#run());
     return this.#latest.next();
   }
 
@@ -73,6 +80,7 @@ export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
   readonly #abort = (): void => {
     this.#timer?.cancel();
     this.#options.signal?.removeEventListener("abort", this.#abort);
+    this.#context.meter.watches.delete(this);
     this.#stopped.abort();
     this.#latest.end();
   };
@@ -86,6 +94,7 @@ export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
     const { clock, random } = this.#context;
     const { signal } = this.#stopped;
     const backoff = new Backoff(RETRY_BACKOFF, random);
+    if (!signal.aborted) this.#context.meter.watches.add(this);
     while (!signal.aborted) {
       try {
         await this.#load();
@@ -99,7 +108,7 @@ export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
           this.#fail(new RegistryError("stopped", "the store's client was stopped", { cause }));
           return;
         }
-        this.#report(cause as Error);
+        this.#report(cause as Error, this.#isStale);
         this.#isStale = true;
         if (this.#published) this.#publish();
         await pause(clock, backoff.next(), [signal]);
@@ -186,11 +195,17 @@ export class ServiceWatch implements RegistryWatch<ServiceSnapshot> {
 
   #reportMalformed(key: Uint8Array): void {
     const message = `ignoring the key ${JSON.stringify(utf8(key))}, which is not a valid instance`;
-    this.#report(new RegistryError("malformed-record", message));
+    this.#report(new RegistryError("malformed-record", message), this.#hasSeenMalformed);
+    this.#hasSeenMalformed = true;
   }
 
-  #report(error: Error): void {
+  /** @param isRepeat Suppresses the warning that replaces a missing `onError`. */
+  #report(error: Error, isRepeat: boolean): void {
     if (this.#stopped.signal.aborted) return;
+    if (!this.#options.onError && !isRepeat) {
+      const message = `the watch of the service ${this.#service} continues after an error: ${messageOf(error)}`;
+      emitWarning("QUORATE_REGISTRY_WATCH", message, { service: this.#service, err: error });
+    }
     try {
       this.#options.onError?.(error);
     } catch (thrown) {

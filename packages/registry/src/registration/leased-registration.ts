@@ -1,6 +1,7 @@
 import { KvError, type KvLease } from "@quorate/kv";
-import { Backoff, emitWarning, withTimeout, Listeners, pause } from "@quorate/runtime";
+import { Backoff, emitFailure, emitWarning, withTimeout, Listeners, pause } from "@quorate/runtime";
 import { is, messageOf } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { HEALTH, type Health, INSTANCE_RULES, type ServiceInstance } from "../instance.ts";
 import { checkRecordSize, encodeRecord, formatKey } from "../record.ts";
 import { RegistryError, validate } from "../registry-error.ts";
@@ -41,6 +42,8 @@ export class LeasedRegistration implements Registration {
   #state: RegistrationState = "registering";
   #cause: Error | undefined;
   #running: Promise<void> | undefined;
+  /** Called at each change of state, while `start` is waiting. */
+  #onStarted: (() => void) | undefined;
   #wake: () => void = () => {};
   #deregistered: Promise<"deregistered" | "expiring"> | undefined;
 
@@ -75,12 +78,13 @@ export class LeasedRegistration implements Registration {
     signal?.throwIfAborted();
     let settle = (): void => {};
     const settled = new Promise<void>((resolve) => (settle = resolve));
-    const unsubscribe = this.onState(settle);
+    this.#onStarted = settle;
     signal?.addEventListener("abort", settle, { once: true });
-    this.#running = this.#health.start().then(() => this.#run());
+    this.#context.meter.registrations.add(this);
+    this.#running = outsideTraces(() => this.#health.start().then(() => this.#run()));
     await settled;
     signal?.removeEventListener("abort", settle);
-    unsubscribe();
+    this.#onStarted = undefined;
     if (this.#state !== "registering") {
       if (this.#cause) throw this.#cause;
     } else if (signal?.aborted) {
@@ -167,6 +171,7 @@ export class LeasedRegistration implements Registration {
     const options = { ttlSeconds: this.#ttlSeconds, signal: this.#stopping.signal };
     const lease = await this.#context.store.grantLease(options);
     lease.lost.addEventListener("abort", () => this.#wake(), { once: true });
+    if (this.#lease) this.#context.meter.replacedLeases++;
     this.#lease = lease;
     return lease;
   }
@@ -223,14 +228,35 @@ export class LeasedRegistration implements Registration {
 
   #setState(state: RegistrationState, cause: Error | undefined): void {
     const hasChanged = state !== this.#state;
+    if (cause && (hasChanged || !this.#cause)) this.#warn(state, cause);
     this.#state = state;
     this.#cause = cause;
+    if (state === "ended" || state === "superseded") this.#context.meter.registrations.delete(this);
+    if (hasChanged) this.#onStarted?.();
     try {
       if (hasChanged) this.#listeners.emit(state, cause);
     } catch (error) {
       const message = `a listener of Registration.onState failed: ${messageOf(error)}`;
-      emitWarning("QUORATE_LISTENER_ERROR", message);
+      emitWarning("QUORATE_LISTENER_ERROR", message, { ...this.#logFields, err: error });
     }
+  }
+
+  /** Reports a failure that neither a listener nor the caller of `register` receives. */
+  #warn(state: RegistrationState, cause: Error): void {
+    const isFinal = state !== "registering";
+    const isShutdown = cause instanceof KvError && cause.code === "stopped";
+    if (isShutdown || this.#listeners.size > 0 || (isFinal && this.#onStarted)) return;
+    const fields = { ...this.#logFields, err: cause };
+    const subject = `instance ${fields.instance} of the service ${fields.service}`;
+    const problem = isFinal
+      ? "is no longer registered by this process"
+      : "may not be registered; retrying";
+    const emit = isFinal ? emitFailure : emitWarning;
+    emit("QUORATE_REGISTRATION", `${subject} ${problem}: ${messageOf(cause)}`, fields);
+  }
+
+  get #logFields(): { readonly service: string; readonly instance: string } {
+    return { service: this.#instance.service, instance: this.#instance.id };
   }
 }
 

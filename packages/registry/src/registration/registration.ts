@@ -28,7 +28,7 @@ export interface Registration extends AsyncDisposable {
   readonly health: Health;
   /**
    * Subscribes to changes of `state`, and returns a function that unsubscribes. An exception from a
-   * listener becomes a process warning.
+   * listener becomes a process warning. Without a listener, each outage is a warning.
    */
   onState(listener: RegistrationListener): () => void;
   /**
