@@ -162,7 +162,7 @@ it("a balancer, its dispatcher and its proxy render a histogram for each endpoin
   const text = await renderMetrics({
     balancer,
     dispatcher,
-    proxy: { metrics: () => proxy.metrics() },
+    proxy,
   });
   const bucket = "quorate_balancer_endpoint_attempt_duration_seconds_bucket";
   for (const name of ["balancer", "dispatcher", "proxy"]) {

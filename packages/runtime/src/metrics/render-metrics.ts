@@ -1,7 +1,7 @@
 import type { Clock } from "../clock.ts";
 import { emitWarning } from "../emit-warning.ts";
 import { messageOf } from "../options/describe-value.ts";
-import { is, type OptionRules } from "../options/rules.ts";
+import { is, type OptionRules, type Rule } from "../options/rules.ts";
 import { RuntimeError, validate } from "../runtime-error.ts";
 import { systemClock } from "../system-clock.ts";
 import { withTimeout } from "../with-timeout.ts";
@@ -26,7 +26,11 @@ export interface RenderMetricsOptions {
 }
 
 const SOURCES = is.object("an object such as { node, locks }");
-const SOURCE = is.object("an object with a metrics() method", ["metrics"]);
+const SOURCE: Rule = {
+  expected: "an object with a metrics() method",
+  // A request handler is a function with methods.
+  accepts: (value) => typeof (value as Partial<MetricsSource> | null)?.metrics === "function",
+};
 const RULES: OptionRules<RenderMetricsOptions> = {
   timeoutMs: is.number({ min: 1 }),
   clock: is.clock(),
