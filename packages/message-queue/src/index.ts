@@ -32,6 +32,7 @@ export { PermanentJobError } from "./client/job-failure.ts";
 export type { JobInfo, JobReference, Jobs, JobsOptions } from "./client/jobs.ts";
 export type { GroupOptions } from "./client/membership.ts";
 export { bytes, type Codec, json, type Message, type NewMessage, text } from "./client/messages.ts";
+export type { QueueClientMetrics, WorkerMetrics } from "./client/metrics.ts";
 export type { PublishOutcome } from "./client/publisher.ts";
 export type {
   ClientDependencies,
@@ -39,13 +40,15 @@ export type {
   CreateTopicOptions,
   QueueClient,
 } from "./client/queue-client.ts";
+export type { StandardSchema } from "./client/schema-codec.ts";
 export type { CommitOutcome, MessageBatch, SubscribeOptions } from "./client/subscription.ts";
 export type { ReadOptions, Topic } from "./client/topic.ts";
-export type { Job, Worker, WorkOptions } from "./client/worker.ts";
+export type { Job, RunningWorker, Worker, WorkOptions } from "./client/worker.ts";
 export type { GroupInfo, PartitionLag, TopicInfo } from "./core/queries.ts";
 export type { Retention, TopicSettings } from "./core/state.ts";
 export type { JobCounts } from "./jobs/job-lookup.ts";
 export { createMessageQueue, type MessageQueue } from "./message-queue.ts";
+export type { QueueMetrics } from "./node/node-metrics.ts";
 export type { QueueNode } from "./node/queue-node.ts";
 export type {
   MessageQueueDependencies,

@@ -8,13 +8,17 @@ import {
   systemClock,
   systemFileSystem,
   systemRandom,
+  tryToLog,
 } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import { Broker } from "./broker.ts";
 import { LeaderLink, serveCalls } from "./client/leader-link.ts";
 import { QueueClient } from "./client/queue-client.ts";
+import { JobMetrics } from "./jobs/job-metrics.ts";
+import { nodeMetrics, type QueueMetrics } from "./node/node-metrics.ts";
 import { asQueueNode, type QueueNode } from "./node/queue-node.ts";
 import {
   type MessageQueueDependencies,
@@ -48,9 +52,16 @@ export function createMessageQueue(
   options?: MessageQueueOptions,
   dependencies?: MessageQueueDependencies,
 ): Promise<MessageQueue>;
-export async function createMessageQueue(
+export function createMessageQueue(
   options: MessageQueueOptions = {},
   dependencies: MessageQueueDependencies = {},
+): Promise<MessageQueue> {
+  return outsideTraces(() => startNode(options, dependencies));
+}
+
+async function startNode(
+  options: MessageQueueOptions,
+  dependencies: MessageQueueDependencies,
 ): Promise<MessageQueue> {
   const settings = queueSettings(options, dependencies);
   const { name, timeoutMs, cleanEveryMs, directory = "/queue" } = settings;
@@ -104,6 +115,7 @@ export class MessageQueue extends QueueClient {
   readonly #broker: Broker;
   readonly #member: Member | undefined;
   readonly #upkeep: Upkeep;
+  readonly #jobMetrics: JobMetrics;
   readonly #release: () => Promise<void>;
   readonly #listeners = new Listeners<[error: Error]>();
   #failure: Error | undefined;
@@ -123,6 +135,7 @@ export class MessageQueue extends QueueClient {
     this.#link = link;
     this.#broker = broker;
     this.#release = release;
+    this.#jobMetrics = new JobMetrics(broker);
     this.#upkeep = new Upkeep(broker, cleanEveryMs, (error) => {
       // A member that leaves stops its machine before the queue closes.
       if (!hasCode(error, "closed")) this.#fail(error);
@@ -164,8 +177,18 @@ export class MessageQueue extends QueueClient {
   }
 
   /**
+   * Returns the metrics of this node's log and of the messages that it has published. From its
+   * second call on, `renderMetrics` adds the job counts of all groups if this node is the leader.
+   */
+  override metrics(): QueueMetrics {
+    const log = (this.#member ?? this.raft).metrics();
+    return nodeMetrics(log, super.metrics(), this.explain().length, this.#jobMetrics);
+  }
+
+  /**
    * Calls `listener` once if the node stops because its disk failed or it was removed. Without a
-   * listener, the error becomes a process warning. Returns a function that unsubscribes.
+   * listener, the error is logged or becomes a process warning. Returns a function that
+   * unsubscribes.
    */
   onFailure(listener: (error: Error) => void): () => void {
     validate.argument("listener", listener, is.function);
@@ -209,7 +232,11 @@ export class MessageQueue extends QueueClient {
     this.#link.close(`the node has stopped: ${error.message}`);
     // Raft stops immediately, so that another node can lead while the running jobs finish.
     void Promise.allSettled([this.raft.stop(), this.close()]);
-    if (this.#listeners.size === 0) process.emitWarning(error);
+    if (this.#listeners.size === 0) {
+      const fields = { node: this.#broker.nodeId, err: error };
+      if (!tryToLog("error", "QUORATE_QUEUE_STOPPED", error.message, fields))
+        process.emitWarning(error);
+    }
     this.#listeners.emit(error);
   }
 }

@@ -204,7 +204,7 @@ export class Upkeep {
         ? "has no workers; start one, or delete the group"
         : "has workers only for other topics; start one for this topic, or stop them and delete the group";
     const problem = `the retention of "${name}" waits for unfinished jobs of the group ${quoted}, which ${advice} and its jobs with deleteGroup(${quoted})`;
-    return this.#warn("QUORATE_QUEUE_RETENTION", problem);
+    return this.#warn("QUORATE_QUEUE_RETENTION", problem, { topic: name, group });
   }
 
   /** Reports the groups that have too many unfinished jobs to read all messages of a partition. */
@@ -216,18 +216,22 @@ export class Upkeep {
         const partition = partitionOf(state, key);
         if (unreadOf(partition, position) === 0) continue;
         const problem = `the group ${JSON.stringify(group)} has ${maxUnfinishedJobs} unfinished jobs in partition ${partition.index} of "${partition.topic}", so further ones may start late; publish with maxLag, or spread them over more partitions`;
-        yield this.#warn("QUORATE_QUEUE_JOB_LIMIT", problem);
+        yield this.#warn("QUORATE_QUEUE_JOB_LIMIT", problem, { topic: partition.topic, group });
       }
     }
   }
 
-  #warn(code: Parameters<typeof emitWarning>[0], problem: string): string {
+  #warn(
+    code: Parameters<typeof emitWarning>[0],
+    problem: string,
+    fields: { readonly topic: string; readonly group: string },
+  ): string {
     const nowMs = this.#broker.env.clock.wallTime();
     for (const [each, atMs] of this.#warnedAtMs)
       if (Math.abs(nowMs - atMs) >= WARNING_INTERVAL_MS) this.#warnedAtMs.delete(each);
     if (!this.#warnedAtMs.has(problem)) {
       this.#warnedAtMs.set(problem, nowMs);
-      emitWarning(code, problem);
+      emitWarning(code, problem, fields);
     }
     return problem;
   }

@@ -1,5 +1,12 @@
 import { expectTypeOf } from "vitest";
-import { createMessageQueue, text } from "../src/index.ts";
+import { z } from "zod";
+import {
+  type Codec,
+  createMessageQueue,
+  type StandardSchema,
+  text,
+  type Topic,
+} from "../src/index.ts";
 
 const queue = await createMessageQueue();
 const orders = queue.topic<{ dish: string }>("orders");
@@ -33,3 +40,17 @@ await orders.publish({ value: { dish: "Ramen" } }, { delayMs: 1_000 });
 orders.work({}, () => {});
 // @ts-expect-error: a port alone is not an address.
 await createMessageQueue({ directory: "data", listen: 7_001 });
+
+const parsed = queue.topic("parsed", z.object({ count: z.string().transform(Number) }));
+expectTypeOf(parsed).toEqualTypeOf<Topic<{ count: number }, { count: string }>>();
+await parsed.publish({ value: { count: "1" } });
+parsed.work({ group: "g" }, ({ value }) => expectTypeOf(value).toEqualTypeOf<{ count: number }>());
+// @ts-expect-error: publish takes the schema's input.
+await parsed.publish({ value: { count: 1 } });
+expectTypeOf(queue.topic("names", z.string())).toEqualTypeOf<Topic<string>>();
+
+declare const both: Codec<number> & StandardSchema<string, boolean>;
+expectTypeOf(queue.topic("both", both)).toEqualTypeOf<Topic<number>>();
+expectTypeOf<Parameters<typeof queue.topic>[1]>().toEqualTypeOf<Codec<unknown> | undefined>();
+expectTypeOf(orders).toExtend<Topic<unknown>>();
+expectTypeOf(node.metrics().isLeader).toEqualTypeOf<number>();

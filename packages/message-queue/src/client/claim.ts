@@ -5,6 +5,7 @@ import { QueueError } from "../queue-error.ts";
 import { committedRecords, recordsForGroup } from "../records.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { POLL_MS, type TopicWatcher } from "./topic-watcher.ts";
+import type { Warn } from "./warnings.ts";
 
 const PAGE_BYTES = 256 * 1_024;
 
@@ -56,7 +57,7 @@ interface ClaimDependencies {
   readonly watcher: TopicWatcher;
   /** Aborted to end the claim. */
   readonly controller: AbortController;
-  readonly warn: (warning: Error) => void;
+  readonly warn: Warn;
 }
 
 /** A subscriber's access to one partition, for the duration of one lease. */
@@ -96,7 +97,8 @@ export class Claim {
     // The first fetch does not wait, so that idle partitions move on to the shared long poll.
     for (let waitMs = 0; ; waitMs = POLL_MS) {
       const page = await readPage(link, { key, offset, waitMs }, options);
-      if (page.start > offset) warn(missedWarning(group, key, offset, page.start - 1));
+      if (page.start > offset)
+        warn("QUORATE_QUEUE_MISSED", missedWarning(group, key, offset, page.start - 1));
       const next = Math.max(page.start, page.next);
       if (next > offset) yield { ...page, next, records: recordsForGroup(page.records, group) };
       offset = next;

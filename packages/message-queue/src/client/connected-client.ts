@@ -6,6 +6,7 @@ import {
 } from "@quorate/replication/member";
 import { type Clock, type FileSystem, pause, type Random } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { type Transport, TransportError } from "@quorate/transport";
 import {
   createClientId,
@@ -130,7 +131,9 @@ class Discovery implements Pick<Transport, "nodeId" | "request"> {
 
   readonly request: Transport["request"] = async (to, protocol, message, options) => {
     if (this.members) return this.members.transport.request(to, protocol, message, options);
-    this.#searching ??= this.#search().finally(() => (this.#searching = undefined));
+    this.#searching ??= outsideTraces(() => this.#search()).finally(
+      () => (this.#searching = undefined),
+    );
     await pause(this.#clock, options?.timeoutMs ?? Infinity, [options?.signal], this.#searching);
     // Nothing was sent, so the caller tries again, with a member if they are now known.
     const problem = this.#problem ?? `not yet connected to ${this.#seeds.join(", ")}`;

@@ -17,6 +17,7 @@ import {
 } from "./dead-letter-records.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import type { Codec } from "./messages.ts";
+import { PUBLISH } from "./tracing.ts";
 
 /** Options for `Topic.deadLetters`. */
 export interface DeadLetterOptions {
@@ -137,18 +138,13 @@ export class DeadLetters<T> {
     ids: ReadonlySet<string> | undefined,
     resolutionOf: (letter: StoredLetter) => Resolution,
   ): Promise<DeadLetterResult> {
-    const link = this.#link;
     const skipped = new Set(ids);
     const dead = await this.#describe();
     if (!dead) return { resolved: 0, skipped: [...skipped] };
     let resolved = 0;
     try {
       for await (const { partition, letters } of inCommands(this.#read(dead, ids))) {
-        const offsets = await link.call("resolveDeadLetters", {
-          request: randomId(link.options.random),
-          key: keyOf(dead.id, partition),
-          letters: letters.map(resolutionOf),
-        });
+        const offsets = await this.#send(keyOf(dead.id, partition), letters.map(resolutionOf));
         resolved += offsets.length;
         const done = new Set(offsets);
         for (const { id, record } of letters) if (done.has(record.offset)) skipped.delete(id);
@@ -161,6 +157,15 @@ export class DeadLetters<T> {
       throw new QueueError(code, message, { cause });
     }
     return { resolved, skipped: [...skipped] };
+  }
+
+  /** A retried job keeps its headers, so it stays linked to the trace of its first publisher. */
+  #send(key: string, letters: readonly Resolution[]): Promise<readonly number[]> {
+    const request = randomId(this.#link.options.random);
+    const send = (): Promise<readonly number[]> =>
+      this.#link.call("resolveDeadLetters", { request, key, letters });
+    if (!letters[0]?.retry) return send();
+    return PUBLISH.trace({ topic: this.#origin, key: undefined, count: letters.length }, send);
   }
 
   /** Yields the unresolved letters of this topic and group: all of them, or those with these IDs. */

@@ -1,4 +1,5 @@
 import { backoffBoundMs, pause } from "@quorate/runtime";
+import { DurationHistogram } from "@quorate/runtime/metrics";
 import type { JobLocation, JobResult } from "../core/job-leases.ts";
 import {
   attemptsOf,
@@ -19,6 +20,9 @@ import {
 } from "./job-failure.ts";
 import { JobRun } from "./job-run.ts";
 import type { LeaderLink } from "./leader-link.ts";
+import type { WorkerMetrics } from "./metrics.ts";
+import { JOB, traceJob } from "./tracing.ts";
+import type { Warn } from "./warnings.ts";
 import type { WorkSettings } from "./worker.ts";
 
 /** Beyond this many abandoned handlers, each further one occupies its slot until it returns. */
@@ -38,7 +42,7 @@ interface RunnerContext {
   /** Aborts when a stopping worker gives up on the queue. */
   readonly disconnected: AbortSignal;
   handle(job: ReceivedJob, attempt: number, run: JobRun): unknown;
-  readonly warn: (warning: Error) => void;
+  readonly warn: Warn;
   /** Called when a job has ended or a slot has become free. */
   onChange(): void;
   /** Called with an error that a retry cannot fix. */
@@ -56,6 +60,8 @@ export class JobRunner {
   readonly #runs = new Set<JobRun>();
   /** Leased jobs in the order in which they start. */
   readonly #unstarted: (readonly [job: GrantedJob, member: string])[] = [];
+  readonly #counts = { completed: 0, failed: 0, retried: 0, deadLettered: 0, interrupted: 0 };
+  readonly #durations = new DurationHistogram();
   #isStarting = false;
 
   constructor(context: RunnerContext) {
@@ -69,6 +75,16 @@ export class JobRunner {
   get freeSlots(): number {
     const occupied = this.active + Math.max(0, this.abandoned - MAX_ABANDONED_HANDLERS);
     return Math.max(0, this.#context.settings.concurrency - occupied);
+  }
+
+  metrics(): Omit<WorkerMetrics, "isConnected"> {
+    return {
+      active: this.active,
+      concurrency: this.#context.settings.concurrency,
+      ...this.#counts,
+      abandonedHandlers: this.abandoned,
+      attemptDuration: this.#durations.snapshot(),
+    };
   }
 
   isActive(key: PartitionKey, offset: number): boolean {
@@ -141,7 +157,7 @@ export class JobRunner {
     const { clock, random } = context.link.options;
     const [key, offset, state, message] = leased;
     if (!message) {
-      context.warn(missedWarning(settings.group, key, offset, offset));
+      context.warn("QUORATE_QUEUE_MISSED", missedWarning(settings.group, key, offset, offset));
       return null;
     }
     const [keyBytes, value, headers, timestampMs, isPinned] = message;
@@ -157,16 +173,25 @@ export class JobRunner {
     const attempt = attempts + 1;
     const run = new JobRun();
     this.#runs.add(run);
-    const returned = run.start(() => context.handle(job, attempt, run), clock, settings.timeoutMs);
+    const startedAtMs = clock.now();
+    const returned = JOB.hasSubscribers
+      ? this.#startTraced(job, attempt, run)
+      : this.#start(job, attempt, run);
     const outcome = await run.outcome;
+    this.#durations.record(clock.now() - startedAtMs);
     this.#runs.delete(run);
     if (!run.hasReturned) this.#trackAbandoned(returned);
-    if (outcome.kind === "succeeded") return null;
-    const name = `job ${context.topic}/${splitKey(key)[1]}/${offset}`;
+    if (outcome.kind === "succeeded") {
+      this.#counts.completed++;
+      return null;
+    }
+    this.#counts[outcome.kind === "failed" ? "failed" : "interrupted"]++;
+    const fields = { partition: splitKey(key)[1], offset, attempt };
+    const name = `job ${context.topic}/${fields.partition}/${offset}`;
     if (outcome.kind === "abandoned") {
       const problem =
         "was still running when the worker stopped; it was abandoned and will run again";
-      context.warn(new Error(`${name} ${problem}`));
+      context.warn("QUORATE_JOB_ABANDONED", new Error(`${name} ${problem}`), fields);
     }
     if (outcome.kind !== "failed") return "returned";
     const { error } = outcome;
@@ -176,8 +201,22 @@ export class JobRunner {
     const delayMs = Math.ceil(boundMs * (1 - random.next() / 4));
     const problem = `failed in attempt ${attempt} of ${settings.attempts}, and is retried in ${delayMs} ms`;
     const reason = JSON.stringify(describeFailure(error));
-    context.warn(new Error(`${name} ${problem}: ${reason}`, { cause: error }));
+    const warning = new Error(`${name} ${problem}: ${reason}`, { cause: error });
+    this.#counts.retried++;
+    context.warn("QUORATE_JOB_RETRY", warning, fields);
     return [attempt, delayMs];
+  }
+
+  #start(job: ReceivedJob, attempt: number, run: JobRun): Promise<void> {
+    const context = this.#context;
+    const { clock } = context.link.options;
+    return run.start(() => context.handle(job, attempt, run), clock, context.settings.timeoutMs);
+  }
+
+  #startTraced(job: ReceivedJob, attempt: number, run: JobRun): Promise<void> {
+    const { topic, settings } = this.#context;
+    const source = { topic, group: settings.group, attempt };
+    return traceJob(source, job, run, () => this.#start(job, attempt, run));
   }
 
   #stateOf(state: JobState): JobState {
@@ -189,7 +228,8 @@ export class JobRunner {
     const context = this.#context;
     if (++this.abandoned > MAX_ABANDONED_HANDLERS) {
       const problem = `more than ${MAX_ABANDONED_HANDLERS} abandoned handlers of "${context.topic}" are still running`;
-      context.warn(new Error(`${problem}, so each further one keeps its slot; honor job.signal`));
+      const message = `${problem}, so each further one keeps its slot; honor job.signal`;
+      context.warn("QUORATE_JOB_ABANDONED", new Error(message));
     }
     void returned.then(() => {
       this.abandoned--;
@@ -200,7 +240,11 @@ export class JobRunner {
   async #deadLetter(failed: FailedJob): Promise<undefined> {
     const { link, topic, settings, disconnected: signal, warn } = this.#context;
     const { group, deadLetters } = settings;
-    warn(await deadLetter({ link, topic, group, deadLetters, signal }, failed));
+    const warning = await deadLetter({ link, topic, group, deadLetters, signal }, failed);
+    const { job, attempts: attempt } = failed;
+    const fields = { partition: splitKey(job.key)[1], offset: job.record.offset, attempt };
+    this.#counts.deadLettered++;
+    warn("QUORATE_JOB_DEAD_LETTERED", warning, fields);
     return undefined;
   }
 }

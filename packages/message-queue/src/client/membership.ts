@@ -1,5 +1,6 @@
 import { pause } from "@quorate/runtime";
 import { is, messageOf, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { randomId } from "../broker.ts";
 import { orNull } from "../call-rules.ts";
 import { type Assignment, type Heartbeat, JOINS, LEAVES } from "../core/consumer-group.ts";
@@ -8,9 +9,9 @@ import type { TopicInfo } from "../core/queries.ts";
 import { type PartitionKey, splitKey } from "../core/state.ts";
 import { hasCode, isTransient, QueueError, validate } from "../queue-error.ts";
 import { Claim } from "./claim.ts";
-import { describeFailure } from "./job-failure.ts";
 import { type LeaderLink, sharedController } from "./leader-link.ts";
 import { TopicWatcher } from "./topic-watcher.ts";
+import { type Warn, warnerOf } from "./warnings.ts";
 
 /** Options that `Topic.subscribe` and `Topic.work` share. */
 export interface GroupOptions {
@@ -38,7 +39,7 @@ export interface GroupOptions {
    * a lost membership, and messages that were removed before the group read them. If a handler
    * threw, `cause` is the thrown value.
    *
-   * @default process.emitWarning
+   * @default the logger of `setLogger`, or a process warning
    */
   readonly onWarning?: (warning: Error) => void;
 }
@@ -82,16 +83,6 @@ export function requireGroupName(group: string): void {
     throw new QueueError("invalid-name", `the group name "${group}" is reserved`);
 }
 
-/** Returns a function that calls `onWarning`. If that throws or rejects, it emits a process warning. */
-export function warnerOf({ onWarning }: GroupOptions): (warning: Error) => void {
-  const report = onWarning ?? ((warning) => process.emitWarning(warning));
-  return (warning) => {
-    new Promise((resolve) => resolve(report(warning))).catch((error: unknown) => {
-      process.emitWarning(`onWarning threw ${describeFailure(error)} for: ${warning.message}`);
-    });
-  };
-}
-
 /** Waits for the queue without a limit, but throws for a misspelled topic. */
 export async function findTopic(
   link: LeaderLink,
@@ -105,7 +96,8 @@ export async function findTopic(
     if (!isTransient(cause)) throw cause;
     const member = `a member of the group ${JSON.stringify(settings.group)}`;
     const message = `${member} cannot join yet and keeps retrying: ${messageOf(cause)}`;
-    warnerOf(settings)(new QueueError("unavailable", message, { cause }));
+    const warning = new QueueError("unavailable", message, { cause });
+    warnerOf(name, settings)("QUORATE_QUEUE_UNAVAILABLE", warning);
     return link.call("topic", { name }, { timeoutMs: Infinity, signal });
   }
 }
@@ -117,7 +109,7 @@ export class Membership {
   readonly #link: LeaderLink;
   readonly #topic: string;
   readonly #process: (claim: Claim) => Promise<void>;
-  readonly #warn: (warning: Error) => void;
+  readonly #warn: Warn;
   readonly #options: GroupOptions & GroupDefaults;
   readonly #identity: Omit<Heartbeat, "epoch" | "owned">;
   readonly #served = new Map<PartitionKey, ServedPartition>();
@@ -144,7 +136,7 @@ export class Membership {
     this.#link = link;
     this.#topic = topic;
     this.#process = process;
-    this.#warn = warnerOf(options);
+    this.#warn = warnerOf(topic, options);
     this.#options = options;
     this.#identity = {
       group: options.group,
@@ -163,7 +155,9 @@ export class Membership {
     const leave = (): void => this.leave();
     if (signal?.aborted) leave();
     signal?.addEventListener("abort", leave);
-    this.done = this.#run().finally(() => signal?.removeEventListener("abort", leave));
+    this.done = outsideTraces(() => this.#run()).finally(() =>
+      signal?.removeEventListener("abort", leave),
+    );
   }
 
   /** Ends all claims, and leaves the group once they have been served. */
@@ -244,7 +238,8 @@ export class Membership {
         : `no heartbeat was acknowledged for ${sessionMs} ms`;
       const next = this.#stopping.signal.aborted ? "" : " and will rejoin";
       const member = `a member of the group ${JSON.stringify(group)}`;
-      this.#warn(new QueueError("revoked", `${member} lost its partitions${next}: ${cause}`));
+      const message = `${member} lost its partitions${next}: ${cause}`;
+      this.#warn("QUORATE_QUEUE_REVOKED", new QueueError("revoked", message));
     }
     // A subscriber whose loop is stuck could not process any partition.
     await this.#allEnded();

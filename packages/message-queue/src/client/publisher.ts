@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
 import { DIGEST_BYTES, MAX_JOB_IDS } from "../core/job-ids.ts";
 import { type AppendedJobs, SEQUENCES, tooLarge } from "../core/producers.ts";
 import { boundOf, encodeBatch, HEADER_BYTES, type NewRecord } from "../core/record-batch.ts";
@@ -8,6 +9,8 @@ import { LAST_EPOCH } from "../core/transactions.ts";
 import { hasCode, QueueError, type QueueErrorCode } from "../queue-error.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { type NewMessage, partitionFor } from "./messages.ts";
+import type { QueueClientMetrics } from "./metrics.ts";
+import { withTraceHeaders } from "./tracing.ts";
 
 /**
  * The result of `publish`:
@@ -32,13 +35,16 @@ export type PublishOutcome =
 
 /** A message that is waiting for its outcome. */
 interface Pending {
-  readonly record: NewRecord;
+  record: NewRecord;
+  /** Added to `record` once the topic's size limit is known. */
+  readonly traceHeaders: TraceHeaders | undefined;
   readonly partition: number | undefined;
   readonly jobId: string | undefined;
   /** The deduplication window, or 0 without a job ID. */
   readonly windowMs: number;
   /** 0 for no limit. */
   readonly maxLag: number;
+  /** The size without `traceHeaders`, which must not count toward a limit. */
   readonly bytes: number;
   readonly deadlineMs: number;
   readonly resolve: (outcome: PublishOutcome) => void;
@@ -73,6 +79,12 @@ export class Publisher {
   #cached: { readonly topic: TopicState; readonly untilMs: number } | undefined;
   #waiting: Pending[] = [];
   #pendingBytes = 0;
+  readonly #counts = {
+    published: 0,
+    publishDuplicates: 0,
+    publishRejections: 0,
+    publishUnknown: 0,
+  };
   /** Counter for the round-robin assignment of messages without a key. */
   #roundRobin: number;
   #sending: Promise<void> | undefined;
@@ -84,11 +96,16 @@ export class Publisher {
   }
 
   /** Queues `record`, which is the encoded form of the already validated `message`. */
-  publish(record: NewRecord, message: NewMessage<unknown>): Promise<PublishOutcome> {
+  publish(
+    record: NewRecord,
+    message: NewMessage<unknown>,
+    traceHeaders?: TraceHeaders,
+  ): Promise<PublishOutcome> {
     const { clock, timeoutMs } = this.#link.options;
     const { partition, jobId, maxLag = 0, deduplicateForMs = DEFAULT_DEDUPLICATION_MS } = message;
     const bytes = boundOf(record);
     if (this.#pendingBytes > MAX_PENDING_BYTES) {
+      this.#counts.publishRejections++;
       return Promise.resolve({
         kind: "rejected",
         reason: "overloaded",
@@ -99,6 +116,7 @@ export class Publisher {
       this.#pendingBytes += bytes;
       this.#waiting.push({
         record,
+        traceHeaders,
         partition,
         jobId,
         windowMs: jobId === undefined ? 0 : deduplicateForMs,
@@ -108,13 +126,17 @@ export class Publisher {
         resolve,
         reject,
       });
-      this.#sending ??= this.#run();
+      this.#sending ??= outsideTraces(() => this.#run());
     });
   }
 
   /** Resolves when every pending message has its outcome. */
   async flush(): Promise<void> {
     await this.#sending;
+  }
+
+  metrics(): QueueClientMetrics {
+    return { ...this.#counts, publishPendingBytes: this.#pendingBytes };
   }
 
   /** Discards the cached settings of the topic. */
@@ -178,6 +200,10 @@ export class Publisher {
       // A message that may be rejected as invalid must not take later ones with it.
       const isValid = partition < partitions && HEADER_BYTES + pending.bytes <= maxMessageBytes;
       if (jobId !== undefined && isValid) firstWithId.set(jobId, pending);
+      if (pending.traceHeaders) {
+        const traced = withTraceHeaders(record, pending.traceHeaders);
+        if (HEADER_BYTES + boundOf(traced) <= maxMessageBytes) pending.record = traced;
+      }
       const group = grouped.get(partition);
       if (group) group.push(pending);
       else grouped.set(partition, [pending]);
@@ -254,6 +280,10 @@ export class Publisher {
 
   #resolve({ bytes, resolve, duplicates }: Pending, outcome: PublishOutcome): void {
     this.#pendingBytes -= bytes;
+    if (outcome.kind !== "committed")
+      this.#counts[outcome.kind === "unknown" ? "publishUnknown" : "publishRejections"]++;
+    else if (outcome.duplicate) this.#counts.publishDuplicates++;
+    else this.#counts.published++;
     resolve(outcome);
     if (!duplicates) return;
     for (const duplicate of duplicates) {
@@ -272,6 +302,7 @@ export class Publisher {
         this.#resolve(pending, { kind, reason, message });
       } else {
         this.#pendingBytes -= pending.bytes;
+        this.#counts.publishRejections++;
         pending.reject(error);
         this.#fail(pending.duplicates ?? [], error);
       }
@@ -295,13 +326,14 @@ function* inBatches(messages: readonly Pending[], maxBytes: number): Generator<r
   let batch: Pending[] = [];
   let bytes = HEADER_BYTES;
   for (const pending of messages) {
-    if (batch.length > 0 && bytes + pending.bytes > maxBytes) {
+    const size = pending.traceHeaders ? boundOf(pending.record) : pending.bytes;
+    if (batch.length > 0 && bytes + size > maxBytes) {
       yield batch;
       batch = [];
       bytes = HEADER_BYTES;
     }
     batch.push(pending);
-    bytes += pending.bytes;
+    bytes += size;
   }
   if (batch.length > 0) yield batch;
 }

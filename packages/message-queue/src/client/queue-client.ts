@@ -10,7 +10,9 @@ import { hasCode, validate } from "../queue-error.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { requireGroupName } from "./membership.ts";
 import { type Codec, json } from "./messages.ts";
+import { clientMetrics, type QueueClientMetrics } from "./metrics.ts";
 import { Publisher } from "./publisher.ts";
+import { isSchema, schemaCodec, type StandardSchema } from "./schema-codec.ts";
 import { Topic } from "./topic.ts";
 
 /** Options that `connectMessageQueue` and `createMessageQueue` share. */
@@ -88,8 +90,17 @@ export class QueueClient implements AsyncDisposable {
    * @param codec Converts values to and from bytes. The default is `json()`.
    * @throws {QueueError} `invalid-name`, `invalid-option`.
    */
-  topic<T = unknown>(name: string, codec: Codec<T> = json()): Topic<T> {
+  topic<T = unknown>(name: string, codec?: Codec<T>): Topic<T>;
+  /**
+   * Returns a handle whose values are JSON that matches `schema`. `publish` takes the schema's input
+   * and throws `invalid-option` if it is invalid. Readers get the schema's output.
+   */
+  topic<T, Input = T>(name: string, schema: StandardSchema<Input, T>): Topic<T, Input>;
+  /** Same as the first form. `Parameters` and `ReturnType` use the last one. */
+  topic<T = unknown>(name: string, codec?: Codec<T>): Topic<T>;
+  topic(name: string, format: Codec<unknown> | StandardSchema = json()): Topic<unknown> {
     requireName(name);
+    const codec = isSchema(format) ? schemaCodec(format) : format;
     validate.argument("codec", codec, CODEC);
     const publisher = this.#publishers.get(name) ?? new Publisher(this.#link, name);
     this.#publishers.set(name, publisher);
@@ -168,6 +179,11 @@ export class QueueClient implements AsyncDisposable {
   async lag(group: string): Promise<PartitionLag[]> {
     validate.argument("group", group, is.string);
     return this.#link.call("lag", { name: group });
+  }
+
+  /** Returns the counts of this client's published messages. Sends no request. */
+  metrics(): QueueClientMetrics {
+    return clientMetrics([...this.#publishers.values()].map((publisher) => publisher.metrics()));
   }
 
   /**

@@ -1,5 +1,6 @@
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { types } from "node:util";
+import type { TraceHeaders } from "@quorate/runtime/tracing";
 import { keyOf } from "../core/state.ts";
 import { outOfRange } from "../fetch.ts";
 import { hasCode, QueueError, validate } from "../queue-error.ts";
@@ -10,7 +11,8 @@ import type { LeaderLink } from "./leader-link.ts";
 import { type Codec, type Message, messageOf, type NewMessage, recordOf } from "./messages.ts";
 import type { Publisher, PublishOutcome } from "./publisher.ts";
 import { type MessageBatch, subscribe, type SubscribeOptions } from "./subscription.ts";
-import { type Job, startWorker, type Worker, type WorkOptions } from "./worker.ts";
+import { PUBLISH, tracePublish } from "./tracing.ts";
+import { type Job, type RunningWorker, startWorker, type WorkOptions } from "./worker.ts";
 
 /** Options for `Topic.read`. */
 export interface ReadOptions {
@@ -41,8 +43,11 @@ const READ_RULES: OptionRules<ReadOptions> = {
   signal: is.abortSignal,
 };
 
-/** A topic whose values have one type. Get one from `QueueClient.topic`. */
-export class Topic<T> {
+/**
+ * A topic whose values have one type. Get one from `QueueClient.topic`. `Input`, the type that
+ * `publish` takes, differs from `T` only with a schema that has transforms or defaults.
+ */
+export class Topic<T, Input = T> {
   readonly name: string;
   readonly #codec: Codec<T>;
   readonly #link: LeaderLink;
@@ -61,15 +66,24 @@ export class Topic<T> {
    *
    * @throws {QueueError} `unknown-topic`, `too-large`, `invalid-option`.
    */
-  publish(message: NewMessage<T>): Promise<PublishOutcome>;
-  async publish(message: NewMessage<T>, misplaced?: unknown): Promise<PublishOutcome> {
+  publish(message: NewMessage<Input>): Promise<PublishOutcome>;
+  async publish(message: NewMessage<Input>, misplaced?: unknown): Promise<PublishOutcome> {
     // Other job queues take options here. Ignoring them would drop a delay or a job ID.
     if (typeof misplaced === "object" && Object.keys(misplaced ?? {}).length > 0) {
       const problem = "publish takes one argument, such as { value, delayMs, jobId }";
       throw new QueueError("invalid-option", problem);
     }
+    return PUBLISH.hasSubscribers ? this.#publishTraced(message) : this.#publish(message);
+  }
+
+  #publishTraced(message: NewMessage<Input>): Promise<PublishOutcome> {
+    return tracePublish(this.name, message, (headers) => this.#publish(message, headers));
+  }
+
+  #publish(message: NewMessage<Input>, traceHeaders?: TraceHeaders): Promise<PublishOutcome> {
     const nowMs = Math.floor(this.#link.options.clock.wallTime());
-    return this.#publisher.publish(recordOf(message, this.#codec, nowMs), message);
+    const record = recordOf<unknown>(message, this.#codec, nowMs);
+    return this.#publisher.publish(record, message, traceHeaders);
   }
 
   /**
@@ -88,7 +102,7 @@ export class Topic<T> {
    * same `key` or the same explicit `partition` go to one worker at a time, where they may overlap.
    * Others run in no fixed order, and a delayed job does not block any.
    */
-  work(options: WorkOptions, handle: (job: Job<T>) => unknown): Worker {
+  work(options: WorkOptions, handle: (job: Job<T>) => unknown): RunningWorker {
     return startWorker(this.#link, this.name, this.#codec, options, handle);
   }
 

@@ -8,6 +8,7 @@ import { missedWarning } from "./claim.ts";
 import type { JobRunner, PendingResult } from "./job-runner.ts";
 import { isUnknownCall, type LeaderLink } from "./leader-link.ts";
 import { findTopic, LEAVE_TIMEOUT_MS } from "./membership.ts";
+import type { Warn } from "./warnings.ts";
 import type { WorkSettings } from "./worker.ts";
 
 const HEARTBEAT_MS = 1_000;
@@ -24,7 +25,7 @@ interface SessionContext {
   readonly stopping: AbortSignal;
   /** Aborts when a stopping worker gives up on the queue. */
   readonly disconnected: AbortSignal;
-  readonly warn: (warning: Error) => void;
+  readonly warn: Warn;
 }
 
 /**
@@ -46,6 +47,10 @@ export class WorkerSession {
   constructor(context: SessionContext) {
     this.#context = context;
     this.#identity = { group: context.settings.group, topic: context.topic, member: "" };
+  }
+
+  get isConnected(): boolean {
+    return this.#deadlineMs !== Infinity;
   }
 
   /** Starts the next exchange as soon as possible. */
@@ -76,7 +81,7 @@ export class WorkerSession {
     const unreported = runner.results.filter(([, , result]) => result === null).length;
     if (unreported === 0) return;
     const message = `the worker stopped before the queue confirmed the success of ${unreported} of its jobs, so they may run again`;
-    warn(new QueueError("unknown", message));
+    warn("QUORATE_JOB_UNCONFIRMED", new QueueError("unknown", message));
   }
 
   #isFinished(): boolean {
@@ -104,7 +109,8 @@ export class WorkerSession {
         if (!isOld && !isTransient(cause)) throw cause;
         const problem = isOld ? "upgrade the nodes of the queue" : messageOf(cause);
         const message = `${this.#describe()} cannot join yet and keeps retrying: ${problem}`;
-        if (!hasWarned) warn(new QueueError("unavailable", message, { cause }));
+        if (!hasWarned)
+          warn("QUORATE_QUEUE_UNAVAILABLE", new QueueError("unavailable", message, { cause }));
         if (isOld) await pause(clock, HEARTBEAT_MS, [signal]);
       }
     }
@@ -186,14 +192,15 @@ export class WorkerSession {
   #accept({ jobs, missed = [] }: ExchangeResponse): void {
     const { runner, stopping, warn } = this.#context;
     const { group, topic, member } = this.#identity;
-    for (const range of missed) warn(missedWarning(group, ...range));
+    for (const range of missed) warn("QUORATE_QUEUE_MISSED", missedWarning(group, ...range));
     for (const job of jobs) runner.add(job, member);
     const interrupted = stopping.aborted
       ? 0
       : jobs.filter(([, , state]) => interruptionsOf(state) > 0).length;
     if (interrupted > 0) {
       const taken = `${this.#describe()} has taken over ${interrupted} of the jobs of "${topic}"`;
-      warn(new Error(`${taken}, because their worker died or lost its session`));
+      const message = `${taken}, because their worker died or lost its session`;
+      warn("QUORATE_JOB_INTERRUPTED", new Error(message));
     }
     void runner.startAll();
     if (runner.freeSlots > 0 && !stopping.aborted) void this.#waitForJobs();
@@ -226,7 +233,8 @@ export class WorkerSession {
     const { runner, stopping, warn } = this.#context;
     runner.abortAll();
     const next = stopping.aborted ? "" : " and will rejoin";
-    warn(new QueueError("revoked", `${this.#describe()} lost its jobs${next}: ${cause}`));
+    const message = `${this.#describe()} lost its jobs${next}: ${cause}`;
+    warn("QUORATE_QUEUE_REVOKED", new QueueError("revoked", message));
   }
 
   #describe(): string {

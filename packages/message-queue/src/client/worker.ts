@@ -1,19 +1,16 @@
 import { pause } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { interruptionsOf } from "../core/job-state.ts";
 import { splitKey } from "../core/state.ts";
 import { requireName } from "../core/topics.ts";
 import { QueueError, validate } from "../queue-error.ts";
 import { JobRunner } from "./job-runner.ts";
 import { type LeaderLink, sharedController } from "./leader-link.ts";
-import {
-  GROUP_DEFAULTS,
-  GROUP_RULES,
-  type GroupOptions,
-  requireGroupName,
-  warnerOf,
-} from "./membership.ts";
+import { GROUP_DEFAULTS, GROUP_RULES, type GroupOptions, requireGroupName } from "./membership.ts";
 import { type Codec, type Message, messageOf } from "./messages.ts";
+import { type WorkerMetrics, workerMetrics } from "./metrics.ts";
+import { warnerOf } from "./warnings.ts";
 import { WorkerSession } from "./worker-session.ts";
 
 /** Options for `Topic.work`. */
@@ -87,6 +84,11 @@ export interface Worker extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
+/** The worker that `Topic.work` returns. */
+export interface RunningWorker extends Worker {
+  metrics(): WorkerMetrics;
+}
+
 const MAX_CONCURRENCY = 10_000;
 /** Time to commit results after `stopTimeoutMs`. */
 const LAST_COMMIT_MS = 2_000;
@@ -141,7 +143,7 @@ export function startWorker<T>(
   codec: Codec<T>,
   options: WorkOptions,
   handle: (job: Job<T>) => unknown,
-): Worker {
+): RunningWorker {
   const settings = settingsOf(topic, options);
   validate.argument("the job handler", handle, is.function);
   const stopping = sharedController();
@@ -155,7 +157,7 @@ export function startWorker<T>(
     link,
     topic,
     settings,
-    warn: warnerOf(settings),
+    warn: warnerOf(topic, settings),
     stopping: stopping.signal,
     disconnected: disconnected.signal,
   };
@@ -201,7 +203,7 @@ export function startWorker<T>(
   };
   if (settings.signal?.aborted) startStopping();
   settings.signal?.addEventListener("abort", startStopping);
-  const ended = run();
+  const ended = outsideTraces(run);
   const stop = (): Promise<void> => {
     startStopping();
     return ended;
@@ -211,7 +213,9 @@ export function startWorker<T>(
   const done = ended.then(() => {
     if (failures.length > 0) throw failures[0];
   });
-  return { done, stop, [Symbol.asyncDispose]: stop };
+  const metrics = (): WorkerMetrics =>
+    workerMetrics(topic, settings.group, { ...runner.metrics(), isConnected: session.isConnected });
+  return { done, stop, metrics, [Symbol.asyncDispose]: stop };
 }
 
 /** Enforces the deadlines of a shutdown. `wait` returns early once the worker has stopped. */

@@ -1,4 +1,5 @@
 import { pause, type Timer } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Broker } from "../broker.ts";
 import {
   type GroupJob,
@@ -90,7 +91,7 @@ export class Dispatcher {
       throw new QueueError("overloaded", `${MAX_REQUESTS} requests for jobs are waiting`);
     return new Promise((resolve, reject) => {
       this.#requests.push({ exchange, resolve, reject });
-      if (!this.#isBusy) void this.#serve();
+      if (!this.#isBusy) void outsideTraces(() => this.#serve());
     });
   }
 

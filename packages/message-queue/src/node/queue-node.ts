@@ -1,11 +1,13 @@
-import type { Member } from "@quorate/replication/member";
+import type { Member, MemberMetrics } from "@quorate/replication/member";
 import type { LeaderLink } from "../client/leader-link.ts";
 import type { MessageQueue } from "../message-queue.ts";
+import type { QueueMetrics } from "./node-metrics.ts";
 
-type MemberMethod = "members" | "leave" | "remove" | "health" | "metrics" | "reloadTls";
+type MemberMethod = "members" | "leave" | "remove" | "health" | "reloadTls";
 
 /** A node that was started with `listen`. It has the methods of every node with an address. */
 export interface QueueNode extends MessageQueue, Pick<Member, "address" | MemberMethod> {
+  metrics(): MemberMetrics & QueueMetrics;
   /** Same as `onFailure`. */
   onError(listener: (error: Error) => void): () => void;
 }
@@ -20,14 +22,15 @@ export function asQueueNode(queue: MessageQueue, link: LeaderLink, member: Membe
     },
     leave: (options) => member.leave(options).then(closeAfterLeaving),
     health: () => member.health(),
-    metrics: () => ({ ...member.metrics(), problems: queue.explain().length }),
     reloadTls: (tls) => member.reloadTls(tls),
     onError: (listener) => queue.onFailure(listener),
   };
+  // The queue includes the metrics of its member. Like the other methods, this one needs no `this`.
+  const metrics = queue.metrics.bind(queue) as QueueNode["metrics"];
   /** The transport has stopped, so workers and publishers must not wait for responses. */
   function closeAfterLeaving(): Promise<void> {
     link.close("the node has left its queue");
     return queue.close();
   }
-  return Object.assign(queue, methods);
+  return Object.assign(queue, methods, { metrics });
 }

@@ -1,0 +1,68 @@
+// The operations that a client publishes, and the headers that carry a trace from one to the other.
+import { OperationChannel, type TraceHeaders } from "@quorate/runtime/tracing";
+import type { NewRecord } from "../core/record-batch.ts";
+import { splitKey } from "../core/state.ts";
+import { asBuffer } from "../packing.ts";
+import type { ReceivedJob } from "./job-failure.ts";
+import type { JobRun } from "./job-run.ts";
+import { encodeHeaders, headersOf, type NewMessage } from "./messages.ts";
+import type { PublishOutcome } from "./publisher.ts";
+
+export const PUBLISH: OperationChannel<"queue:publish"> = new OperationChannel("queue:publish");
+export const JOB: OperationChannel<"queue:job"> = new OperationChannel("queue:job");
+
+/** @param message May be invalid, which `publish` then reports. */
+export function tracePublish(
+  topic: string,
+  message: NewMessage<unknown> | undefined,
+  publish: (headers: TraceHeaders | undefined) => Promise<PublishOutcome>,
+): Promise<PublishOutcome> {
+  return PUBLISH.trace({ topic, key: message?.key ?? undefined, count: 1 }, async (operation) => {
+    const outcome = await publish(operation.headers);
+    if (outcome.kind !== "committed") operation.failure = outcome.reason;
+    return outcome;
+  });
+}
+
+/** Returns `record` with those of the trace's headers that it does not have yet. */
+export function withTraceHeaders(record: NewRecord, trace: TraceHeaders): NewRecord {
+  const own = new Set(Object.keys(headersOf(record)));
+  // A `tracestate` describes the `traceparent` that it came with.
+  if (own.has("traceparent")) own.add("tracestate");
+  const added = Object.entries(trace).filter(
+    ([name, value]) => typeof value === "string" && !own.has(name) && !name.startsWith("quorate-"),
+  );
+  // They come first, because the position of a dead letter's headers has a meaning.
+  return { ...record, headers: [...encodeHeaders(Object.fromEntries(added)), ...record.headers] };
+}
+
+/**
+ * Calls `start` in the scope of a new operation, and returns its result. The operation ends with
+ * the outcome of `run`, which may be decided before the handler returns.
+ */
+export function traceJob(
+  source: { readonly topic: string; readonly group: string; readonly attempt: number },
+  { key, record }: ReceivedJob,
+  run: JobRun,
+  start: () => Promise<void>,
+): Promise<void> {
+  const details = {
+    ...source,
+    key: record.key ? asBuffer(record.key).toString() : undefined,
+    partition: splitKey(key)[1],
+    offset: record.offset,
+  };
+  const headers = record.headers.filter(([, value]) => value !== null);
+  let returned!: Promise<void>;
+  JOB.trace(
+    details,
+    async (operation) => {
+      returned = start();
+      const outcome = await run.outcome;
+      if (outcome.kind === "failed") throw outcome.error;
+      if (outcome.kind !== "succeeded") operation.failure = outcome.kind;
+    },
+    headersOf({ ...record, headers }),
+  ).catch(() => {}); // The runner handles the outcome.
+  return returned;
+}

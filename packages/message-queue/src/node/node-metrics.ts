@@ -1,0 +1,31 @@
+import type { RaftNode } from "@quorate/raft";
+import type { StateMachine } from "@quorate/replication";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import type { QueueClientMetrics } from "../client/metrics.ts";
+import type { JobMetrics } from "../jobs/job-metrics.ts";
+
+type LogMetrics = ReturnType<RaftNode<StateMachine>["metrics"]>;
+
+/** The result of `MessageQueue.metrics`. All values are numbers. */
+export interface QueueMetrics extends LogMetrics, QueueClientMetrics {
+  /** The number of lines that `explain` returns. */
+  readonly problems: number;
+}
+
+const NODE: MetricTable<{ problems: number }> = {
+  problems: ["gauge", "Number of problems that explain() reports."],
+};
+
+export function nodeMetrics(
+  log: LogMetrics,
+  client: QueueClientMetrics,
+  problems: number,
+  jobs: JobMetrics,
+): QueueMetrics {
+  return describeMetrics({ ...log, problems, ...client }, (writer) => {
+    writer.include(log);
+    writer.table("quorate_node", NODE, { problems });
+    writer.include(client);
+    jobs.write(writer);
+  });
+}
