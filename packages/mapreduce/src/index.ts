@@ -53,7 +53,8 @@ export { eachWord, emitWords } from "./job/each-word.ts";
 export type { InputRecord } from "./job/input-record.ts";
 export { byRanges, type RangePartition } from "./job/partitioner.ts";
 
-export { runJob, type RunDependencies } from "./executors/run-job.ts";
+export { type JobRun, type RunDependencies, runJob, startJob } from "./executors/run-job.ts";
+export type { JobMetrics } from "./metrics.ts";
 export { copyToDfs, type DfsOutputOptions } from "./output/dfs-output.ts";
 export type { RunOptions } from "./executors/run-options.ts";
 export type { InputSummary } from "./executors/input-summary.ts";

@@ -5,9 +5,14 @@ type WarningCode = "QUORATE_JOB_MISTAKE" | "QUORATE_LOSSY_VALUE";
 const warned = new WeakMap<object, Set<string>>();
 
 /** Emits a warning, unless this thread has already emitted the same one for `owner`. */
-export function warnOnce(owner: object, code: WarningCode, message: string): void {
+export function warnOnce(
+  owner: object,
+  code: WarningCode,
+  message: string,
+  fields?: { readonly job: string },
+): void {
   const messages = warned.get(owner) ?? new Set();
   if (messages.has(message)) return;
   warned.set(owner, messages.add(message));
-  emitWarning(code, message);
+  emitWarning(code, message, fields);
 }

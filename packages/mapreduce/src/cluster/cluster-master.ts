@@ -1,6 +1,7 @@
 import { type Clock, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { MapReduceError } from "../mapreduce-error.ts";
+import { type JobMetrics, jobMetrics } from "../metrics.ts";
 import { warnOfBadRecords } from "../task/bad-records.ts";
 import { plainError, taskError } from "../task/task-error.ts";
 import type { BadRecord } from "../task/task.ts";
@@ -9,17 +10,19 @@ import type { JobPlan } from "./job-plan.ts";
 import type { JobReport } from "./job-report.ts";
 import type { JournaledJob, JournaledStep } from "./journaled-job.ts";
 import { encode } from "./json-bytes.ts";
-import type { Master, MasterDependencies } from "./master.ts";
+import type { MasterDependencies, RunningMaster } from "./master.ts";
 import { type MasterSettings, planStep } from "./master-options.ts";
 import { replayBadRecords, StepMaster } from "./step-master.ts";
+import { type JobOperation, TaskOperations } from "./task-operations.ts";
 
 /** Runs the steps of a chain in order. A single job is a chain with one step. */
-export class ClusterMaster implements Master {
+export class ClusterMaster implements RunningMaster {
   readonly result: Promise<JobReport>;
   readonly #settings: MasterSettings;
   readonly #dependencies: MasterDependencies;
   readonly #clock: Clock;
   readonly #epoch: number;
+  readonly #operation: JobOperation | undefined;
   readonly #previous: JobTotals[];
   /** The records that earlier steps skipped. They are published with the final output. */
   #earlierBadRecords: readonly BadRecord[];
@@ -28,6 +31,7 @@ export class ClusterMaster implements Master {
   #reject!: (error: MapReduceError) => void;
   #abortReason: string | undefined;
   #isStopped = false;
+  #isSettled = false;
   #closed: Promise<void> = Promise.resolve();
 
   constructor(
@@ -35,7 +39,9 @@ export class ClusterMaster implements Master {
     dependencies: MasterDependencies,
     epoch: number,
     { plan, previous, finishedSteps }: JournaledJob,
+    operation: JobOperation | undefined,
   ) {
+    this.#operation = operation;
     this.#settings = settings;
     this.#dependencies = dependencies;
     this.#clock = dependencies.clock ?? systemClock;
@@ -47,7 +53,8 @@ export class ClusterMaster implements Master {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    this.result.catch(() => {}); // Callers do not have to await the result.
+    const onSettled = (): void => void (this.#isSettled = true);
+    this.result.then(onSettled, onSettled); // Callers do not have to await the result.
   }
 
   get state(): TrackerState {
@@ -61,6 +68,10 @@ export class ClusterMaster implements Master {
     const previous = [...this.#previous];
     const badRecords = previous.reduce((sum, { maps }) => sum + maps.skipped, totals.maps.skipped);
     return { ...totals, step, steps, previous, badRecords };
+  }
+
+  metrics(): JobMetrics {
+    return jobMetrics(!this.#isSettled, this.#step.step, this.state);
   }
 
   abort(reason: unknown = "the job was aborted"): void {
@@ -98,6 +109,7 @@ export class ClusterMaster implements Master {
       journal,
       output: typeof output === "function" ? output(step, steps) : output,
       clock: this.#clock,
+      operations: new TaskOperations(this.#settings.job, this.#operation),
       onOutcome: (outcome) => this.#onOutcome(outcome),
       onBroken: (error) => this.#shutDown(error),
     });

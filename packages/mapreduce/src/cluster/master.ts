@@ -1,7 +1,10 @@
 import type { Clock } from "@quorate/runtime";
 import { is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import { MapReduceError, validate } from "../mapreduce-error.ts";
+import type { JobMetrics } from "../metrics.ts";
+import { JOB } from "../tracing.ts";
 import type { TrackerState } from "../tracker/index.ts";
 import { ClusterMaster } from "./cluster-master.ts";
 import type { JobJournal } from "./job-journal.ts";
@@ -54,6 +57,11 @@ export interface Master {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
+/** The master that `startMaster` returns. */
+export interface RunningMaster extends Master {
+  metrics(): JobMetrics;
+}
+
 /**
  * Runs a job on the workers that join, or resumes it from the journal.
  *
@@ -67,9 +75,10 @@ export interface Master {
 export async function startMaster(
   options: MasterOptions,
   dependencies: MasterDependencies,
-): Promise<Master> {
+): Promise<RunningMaster> {
   const settings = validatedMaster(options);
   const { journal } = validate.options("startMaster", dependencies, DEPENDENCY_RULES);
+  const operation = JOB.start({ job: settings.job });
   try {
     const { epoch, records } = await withJournalError(journal.open());
     const job = journaledJob(records) ?? (await planAndJournal(settings, journal));
@@ -85,10 +94,17 @@ export async function startMaster(
         "the output of a chain must be a function of the step",
       );
     }
-    const master = new ClusterMaster(settings, dependencies, epoch, job);
-    await master.begin(job);
+    const master = new ClusterMaster(settings, dependencies, epoch, job, operation);
+    await outsideTraces(() => master.begin(job));
+    if (operation) {
+      master.result.then(
+        () => JOB.end(operation),
+        (error: unknown) => JOB.fail(operation, error),
+      );
+    }
     return master;
   } catch (error) {
+    JOB.fail(operation, error);
     await journal.close().catch(() => {}); // The original error matters more.
     throw error;
   }

@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "@quorate/runtime";
+import { type Clock, type Timer, tryToLog } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -22,6 +22,7 @@ import type { MasterSettings } from "./master-options.ts";
 import { decode, encode } from "./json-bytes.ts";
 import { SYNC_REQUEST } from "./message-rules.ts";
 import { NUDGE, nodeOf, type Run, SYNC, type Sync, type SyncResponse } from "./protocol.ts";
+import type { TaskOperations } from "./task-operations.ts";
 import { workFor } from "./work-for.ts";
 import { WorkerRoster } from "./worker-roster.ts";
 
@@ -33,6 +34,7 @@ export interface StepMasterDependencies {
   readonly journal: JobJournal;
   readonly output: JobOutput;
   readonly clock: Clock;
+  readonly operations: TaskOperations;
   /** Called when the journal records that all tasks are committed or that the job has failed. */
   readonly onOutcome: (outcome: JobOutcome) => void;
   /** Called after this master has stopped because a journal write failed or it was replaced. */
@@ -120,12 +122,14 @@ export class StepMaster {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#unsubscribe();
+    this.#dependencies.operations.close();
   }
 
   /** Applies an input immediately, and executes its effects after it is journaled. */
   #apply(input: TrackerInput): void {
     if (this.#isStopped || this.state.outcome) return;
     const effects = this.#tracker.apply(input, this.#dependencies.clock.now());
+    this.#dependencies.operations.update(this.#tracker, input, effects);
     this.#journaled = this.#dependencies.journal.append(encode(input));
     this.#journaled.then(
       () => {
@@ -253,7 +257,13 @@ export class StepMaster {
   #tick(): void {
     const nowMs = this.#dependencies.clock.now();
     const { deadAfterMs, withoutWorkersMs } = this.#dependencies.settings;
-    for (const worker of this.#roster.silentFor(deadAfterMs)) this.#declareLost(worker);
+    for (const worker of this.#roster.silentFor(deadAfterMs)) {
+      this.#declareLost(worker);
+      // The job recovers on its own, so this is not worth a process warning.
+      const { job } = this.#dependencies.run;
+      const problem = `worker ${worker} sent no heartbeat for ${deadAfterMs} ms, so its tasks run again`;
+      tryToLog("warn", "QUORATE_MAPREDUCE_WORKER_LOST", problem, { job, worker });
+    }
     for (const input of this.#tracker.due(nowMs)) this.#apply(input);
     if (this.#roster.emptyForMs() < withoutWorkersMs) return;
     const message = `no worker has been connected for ${withoutWorkersMs} ms (withoutWorkersMs)`;

@@ -1,4 +1,5 @@
 import type { JobReference } from "../executors/job-reference.ts";
+import { ThreadLogs } from "../executors/thread-logs.ts";
 import { ThreadWorker } from "../executors/thread-worker.ts";
 import type { Worker as Runner } from "../executors/worker.ts";
 import { MapReduceError } from "../mapreduce-error.ts";
@@ -35,6 +36,7 @@ class TaskThreads implements ThreadTasks {
   /** Idle threads, keyed by the JSON of their startup data. */
   readonly #idle = new Map<string, Runner[]>();
   readonly #busy = new Set<Runner>();
+  #logs: readonly [key: string, logs: ThreadLogs] | undefined;
 
   readonly runTask: RunTask = (request, environment) => this.#run(request, environment);
 
@@ -92,9 +94,14 @@ class TaskThreads implements ThreadTasks {
       this.#idle.delete(other);
       await Promise.all(runners.map((runner) => runner.stop()));
     }
-    const runner = this.#idle.get(key)?.pop() ?? new ThreadWorker(data);
+    const runner = this.#idle.get(key)?.pop() ?? new ThreadWorker(data, this.#logsOf(key));
     this.#busy.add(runner);
     return runner;
+  }
+
+  #logsOf(key: string): ThreadLogs {
+    if (this.#logs?.[0] !== key) this.#logs = [key, new ThreadLogs()];
+    return this.#logs[1];
   }
 
   #release(key: string, runner: Runner): void {

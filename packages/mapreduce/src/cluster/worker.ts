@@ -1,9 +1,11 @@
 import { type Clock, pause, type Random, systemClock, systemRandom } from "@quorate/runtime";
 import { CLOCK_AND_RANDOM, is, type OptionRules, required } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import type { Disk } from "../disk/disk.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import { validate } from "../mapreduce-error.ts";
+import { type WorkerMetrics, workerMetrics } from "../metrics.ts";
 import { type AttemptId, attemptName } from "../tracker/index.ts";
 import { decode, encode } from "./json-bytes.ts";
 import { LiveWorkers } from "./live-workers.ts";
@@ -63,6 +65,11 @@ export interface Worker {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
+/** The worker that `startWorker` returns. */
+export interface RunningWorker extends Worker {
+  metrics(): WorkerMetrics;
+}
+
 /**
  * Starts a worker, which finds a master and joins it. If the worker's process dies, the master
  * detects that by the missing heartbeats.
@@ -73,11 +80,11 @@ export interface Worker {
 export async function startWorker(
   options: WorkerOptions,
   dependencies: WorkerDependencies,
-): Promise<Worker> {
+): Promise<RunningWorker> {
   const { transport } = validate.options("startWorker", dependencies, DEPENDENCY_RULES);
   const settings = validatedWorker(options, transport.nodeId);
   const worker = new ClusterWorker(settings, dependencies);
-  worker.begin();
+  outsideTraces(() => worker.begin());
   return worker;
 }
 
@@ -95,7 +102,7 @@ interface Run {
   hasProgressed: boolean;
 }
 
-class ClusterWorker implements Worker {
+class ClusterWorker implements RunningWorker {
   readonly #firstId: string;
   readonly #settings: WorkerSettings;
   readonly #transport: Transport;
@@ -108,6 +115,8 @@ class ClusterWorker implements Worker {
   readonly #attemptDependencies: Omit<AttemptDependencies, "of" | "worker">;
   /** Job steps whose attempts and map outputs were discarded under the current ID. */
   readonly #discardedSteps = new Set<string>();
+  readonly #counts = { completedAttempts: 0, failedAttempts: 0 };
+  #hasMaster = false;
   #rejoins = 0;
   #ended: Ended[] = [];
   #job: string | undefined;
@@ -152,6 +161,15 @@ class ClusterWorker implements Worker {
 
   get id(): string {
     return this.#rejoins === 0 ? this.#firstId : `${this.#firstId}.${this.#rejoins}`;
+  }
+
+  metrics(): WorkerMetrics {
+    return workerMetrics({
+      hasMaster: this.#hasMaster && !this.#stopped.signal.aborted,
+      slots: this.#settings.slots,
+      runningAttempts: this.#running.size,
+      ...this.#counts,
+    });
   }
 
   begin(): void {
@@ -200,6 +218,7 @@ class ClusterWorker implements Worker {
     while (!signal.aborted) {
       this.#isSyncDue = false;
       const hasResponded = await this.#sync();
+      this.#hasMaster = hasResponded;
       if (!hasResponded) this.#master = (this.#master + 1) % masters.length;
       if (this.#isSyncDue && hasResponded) continue;
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
@@ -330,7 +349,10 @@ class ClusterWorker implements Worker {
     const ended = runAttempt(assignment, place, dependencies).then((end) => {
       this.#running.delete(name);
       const isWanted = end && !controller.signal.aborted;
-      if (isWanted) this.#ended.push(end);
+      if (isWanted) {
+        this.#ended.push(end);
+        this.#counts[end.kind === "attempt-finished" ? "completedAttempts" : "failedAttempts"]++;
+      }
       if (!isWanted || attempt.kind === "reduce" || end.kind !== "attempt-finished") {
         this.#outputs.remove(attempt);
         this.#remove(attempt);

@@ -7,6 +7,7 @@ import type { OutputCommitter } from "../output/committer.ts";
 import { tooManyBadRecords } from "../task/bad-records.ts";
 import { isPermanentFailure, taskError } from "../task/task-error.ts";
 import type { MapReport, MapWork, ReduceWork, TaskProgress, TaskReport } from "../task/task.ts";
+import { TASK, taskDetails } from "../tracing.ts";
 import { type AttemptId, attemptName } from "../tracker/attempt.ts";
 import { Tracker } from "../tracker/tracker.ts";
 import type { TrackerEffect } from "../tracker/tracker-effect.ts";
@@ -15,6 +16,8 @@ import type { JobPlan } from "./job-plan.ts";
 import type { Worker } from "./worker.ts";
 
 export interface DriverOptions {
+  /** The name of the job. */
+  readonly job: string;
   readonly plan: JobPlan;
   readonly workers: readonly Worker[];
   /** Runs the splits that only this thread can read, in place of the assigned worker. */
@@ -123,7 +126,8 @@ export class JobDriver {
   async #start(worker: string, attempt: AttemptId): Promise<void> {
     const startedAtMs = this.#options.clock.now();
     try {
-      const report = await this.#run(worker, attempt);
+      const details = taskDetails(this.#options.job, attempt, undefined);
+      const report = await TASK.trace(details, () => this.#run(worker, attempt));
       const tookMs = this.#options.clock.now() - startedAtMs;
       this.#apply({ kind: "attempt-finished", worker, attempt, report, tookMs });
       if (attempt.kind === "map") this.#onMapFinished(report);

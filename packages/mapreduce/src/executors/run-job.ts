@@ -7,16 +7,18 @@ import { systemDisk } from "../disk/system-disk.ts";
 import { type Chain, isChain } from "../job/chain.ts";
 import { isJob, type Job } from "../job/job.ts";
 import { validate } from "../mapreduce-error.ts";
+import { type JobMetrics, jobMetrics } from "../metrics.ts";
 import { copyToDfs, requireDfsOutput } from "../output/dfs-output.ts";
 import { warnOfBadRecords } from "../task/bad-records.ts";
 import { taskError } from "../task/task-error.ts";
 import type { BadRecord } from "../task/task.ts";
+import { JOB } from "../tracing.ts";
 import { type JobStep, jobOfStep, loadJobModule } from "./job-reference.ts";
 import type { JobResult } from "./job-result.ts";
 import { removeLeftovers } from "./killed-runs.ts";
 import { nextStep, stepsAfter } from "./next-step.ts";
 import { type RunOptions, type RunSettings, validated } from "./run-options.ts";
-import { runStep } from "./run-step.ts";
+import { runStep, type StepJob } from "./run-step.ts";
 import { makeScratchDirectory } from "./scratch-directory.ts";
 
 /** Replaceable dependencies of `runJob`, for tests. */
@@ -24,6 +26,16 @@ export interface RunDependencies {
   /** @default systemClock */
   readonly clock?: Clock;
 }
+
+/** A job that `startJob` has started. */
+export interface JobRun {
+  /** Same as the result of `runJob`. */
+  readonly result: Promise<JobResult>;
+  /** Returns the current metrics, or the final ones after the job has ended. */
+  metrics(): JobMetrics;
+}
+
+type OnPlanned = StepJob["onPlanned"];
 
 const DEPENDENCY_RULES: OptionRules<RunDependencies> = { clock: is.clock("now") };
 const MODULE_RULE: Rule = {
@@ -41,20 +53,64 @@ const MODULE_RULE: Rule = {
  *
  * @throws {MapReduceError} Any code except `worker-lost` and `journal-failed`.
  */
-export async function runJob(
+export function runJob(
   job: Job | Chain | URL | string,
   options: RunOptions,
   dependencies?: RunDependencies,
+): Promise<JobResult> {
+  return startJob(job, options, dependencies).result;
+}
+
+/** Same as `runJob`, but returns a handle that has the job's metrics while it runs. */
+export function startJob(
+  job: Job | Chain | URL | string,
+  options: RunOptions,
+  dependencies?: RunDependencies,
+): JobRun {
+  let isRunning = true;
+  let current: Parameters<OnPlanned> | undefined;
+  const result = loadAndRun(
+    job,
+    options,
+    dependencies,
+    (...planned) => (current = planned),
+  ).finally(() => (isRunning = false));
+  return { result, metrics: () => jobMetrics(isRunning, current?.[0] ?? 0, current?.[1]) };
+}
+
+async function loadAndRun(
+  job: Job | Chain | URL | string,
+  options: RunOptions,
+  dependencies: RunDependencies | undefined,
+  onPlanned: OnPlanned,
 ): Promise<JobResult> {
   const isObject = isJob(job) || isChain(job);
   const module = isObject ? undefined : moduleUrl(job);
   const settings = validated(options, isObject);
   const { clock = systemClock } = validate.options("runJob", dependencies, DEPENDENCY_RULES);
   const loaded = isObject ? job : await loadJobModule(module!, settings.args);
+  return JOB.trace({ job: loaded.name }, () =>
+    runLoaded(loaded, module, settings, clock, onPlanned),
+  );
+}
+
+async function runLoaded(
+  job: Job | Chain,
+  module: string | undefined,
+  settings: RunSettings,
+  clock: Clock,
+  onPlanned: OnPlanned,
+): Promise<JobResult> {
   const scratchDirectory = makeScratchDirectory(systemDisk, settings.scratchDirectory);
   try {
     const result = await runToOutput(settings, scratchDirectory, (output) =>
-      runSteps(loaded, module, { ...withScratch(settings, scratchDirectory), output }, clock),
+      runSteps(
+        job,
+        module,
+        { ...withScratch(settings, scratchDirectory), output },
+        clock,
+        onPlanned,
+      ),
     );
     if (settings.warnsOfBadRecords) reportBadRecords(result);
     return result;
@@ -100,6 +156,7 @@ async function runSteps(
   module: string | undefined,
   settings: RunSettings,
   clock: Clock,
+  onPlanned: OnPlanned,
 ): Promise<JobResult> {
   const { input, args, scratchDirectory } = settings;
   const results: JobResult[] = [];
@@ -114,6 +171,7 @@ async function runSteps(
         number,
         reference: module === undefined ? undefined : { module, args, step },
         earlierBadRecords,
+        onPlanned,
       },
       { ...settings, output, scratchDirectory: join(scratchDirectory, `job-${number}`) },
       clock,

@@ -8,6 +8,7 @@ import { OutputCommitter } from "../output/committer.ts";
 import { outputNames } from "../output/output-names.ts";
 import { commitBadRecords } from "../task/bad-records.ts";
 import type { BadRecord } from "../task/task.ts";
+import type { TrackerState } from "../tracker/tracker-state.ts";
 import { InProcessWorker } from "./in-process-worker.ts";
 import { inputSummaries } from "./input-summary.ts";
 import { JobDriver } from "./job-driver.ts";
@@ -17,6 +18,7 @@ import type { JobReference } from "./job-reference.ts";
 import { type JobResult, resultOf } from "./job-result.ts";
 import { leftByKilledRuns, newRunId, removeLeftovers } from "./killed-runs.ts";
 import type { RunSettings } from "./run-options.ts";
+import { ThreadLogs } from "./thread-logs.ts";
 import { ThreadWorker } from "./thread-worker.ts";
 import type { Worker } from "./worker.ts";
 
@@ -29,6 +31,8 @@ export interface StepJob {
   readonly reference: JobReference | undefined;
   /** The bad records of earlier steps, which this step's `_bad-records.jsonl` also lists. */
   readonly earlierBadRecords: readonly BadRecord[];
+  /** Called with the live state of the tasks, once they are planned. */
+  readonly onPlanned: (step: number, state: TrackerState) => void;
 }
 
 export interface StepResult {
@@ -98,6 +102,7 @@ async function runTasks(
     const plannedAtMs = clock.now();
     driver = new JobDriver({
       ...settings,
+      job: step.job.name,
       plan,
       workers: workers.slice(0, Math.max(plan.maps.length, plan.reduces, 1)),
       inThisThread,
@@ -105,6 +110,7 @@ async function runTasks(
       clock,
       onProgress: progressReporter(plan, step.number, settings.onProgress, clock),
     });
+    step.onPlanned(step.number, driver.tracker.state);
     await driver.run();
     return { driver, plannedAtMs };
   } finally {
@@ -123,7 +129,8 @@ function startWorkers({ job, reference }: StepJob, settings: RunSettings): Worke
   const inThisThread = new InProcessWorker(job, taskBytes, options);
   if (!reference) return { workers: [inThisThread], inThisThread };
   const data = { job: reference, memoryBytes: taskBytes, options };
-  const workers = Array.from({ length: settings.workers }, () => new ThreadWorker(data));
+  const logs = new ThreadLogs();
+  const workers = Array.from({ length: settings.workers }, () => new ThreadWorker(data, logs));
   const needed = job.kind === "reduce" ? settings.partitions : 1;
   for (const worker of workers.slice(0, needed)) worker.start();
   return { workers, inThisThread };

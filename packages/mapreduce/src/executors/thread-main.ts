@@ -10,6 +10,7 @@ import { taskError } from "../task/task-error.ts";
 import type { TaskProgress } from "../task/task.ts";
 import { assignmentRunner } from "./assignment-runner.ts";
 import { loadReferenced } from "./job-reference.ts";
+import { forwardLogs } from "./thread-logs.ts";
 import { sentError, type ThreadData, type ThreadMessage } from "./thread-messages.ts";
 import type { Assignment } from "./worker.ts";
 
@@ -17,9 +18,19 @@ import type { Assignment } from "./worker.ts";
 const PROGRESS_INTERVAL_MS = 100;
 
 /** Loads the job immediately, and then runs the assignments that arrive on the port. */
-function serve(port: MessagePort, { job, memoryBytes, options }: ThreadData): void {
+function serve(port: MessagePort, { job, memoryBytes, options, forwardsLogs }: ThreadData): void {
   const send = (message: ThreadMessage): void => port.postMessage(message);
-  const runner = loadReferenced(job).then(assignmentRunner);
+  let isLoaded = false;
+  if (forwardsLogs) {
+    forwardLogs((line) => {
+      // The process that runs the job has loaded the module too, and has logged these.
+      if (isLoaded || line.fields.code !== "QUORATE_UNKNOWN_OPTION") send({ kind: "log", line });
+    });
+  }
+  const runner = loadReferenced(job).then((loaded) => {
+    isLoaded = true;
+    return assignmentRunner(loaded);
+  });
   runner.catch(() => {}); // The first assignment reports the error.
   const run = async (assignment: Assignment): Promise<void> => {
     try {

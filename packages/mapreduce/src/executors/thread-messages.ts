@@ -6,18 +6,22 @@ import {
 } from "../mapreduce-error.ts";
 import type { MapReport, TaskOptions, TaskProgress, TaskReport } from "../task/task.ts";
 import type { JobReference } from "./job-reference.ts";
+import type { LogLine } from "./thread-logs.ts";
 
 /** The `workerData` of a thread. */
 export interface ThreadData {
   readonly job: JobReference;
   readonly memoryBytes: number;
   readonly options: TaskOptions;
+  /** Whether the thread sends its warnings to its parent. */
+  readonly forwardsLogs?: boolean;
 }
 
 /** A message from a thread about its current assignment. */
 export type ThreadMessage =
   | { readonly kind: "progress"; readonly done: TaskProgress }
   | { readonly kind: "large-group"; readonly key: string | undefined }
+  | { readonly kind: "log"; readonly line: LogLine }
   | { readonly kind: "done"; readonly report: MapReport | TaskReport }
   | { readonly kind: "failed"; readonly error: SentError };
 

@@ -1,9 +1,11 @@
 import { Worker as Thread } from "node:worker_threads";
 import { messageOf } from "@quorate/runtime/options";
 import { threadProgram } from "@quorate/runtime/threads";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { isOutOfMemory } from "../task/task-error.ts";
 import type { MapReport, TaskProgress, TaskReport } from "../task/task.ts";
+import { hasLogger, type ThreadLogs } from "./thread-logs.ts";
 import { receivedError, type ThreadData, type ThreadMessage } from "./thread-messages.ts";
 import type { Assignment, Worker } from "./worker.ts";
 
@@ -31,12 +33,14 @@ export class ThreadWorker implements Worker {
     createError: (message) => new MapReduceError("invalid-job", message),
   });
   readonly #data: ThreadData;
+  readonly #logs: ThreadLogs;
   readonly #heapMb: number;
   #thread: Thread | undefined;
   #running: Running | undefined;
 
   /** @throws {MapReduceError} `invalid-job` if a bundler left out the thread's program. */
-  constructor(data: ThreadData) {
+  constructor(data: ThreadData, logs: ThreadLogs) {
+    this.#logs = logs;
     this.#data = data;
     // The job's own objects may use as much memory as the task's buffers.
     this.#heapMb = BASE_OLD_GENERATION_MB + Math.ceil(data.memoryBytes / 2 ** 20);
@@ -44,7 +48,7 @@ export class ThreadWorker implements Worker {
 
   /** Starts the thread ahead of its first assignment. Otherwise, `run` starts it. */
   start(): void {
-    this.#thread ??= this.#createThread();
+    this.#thread ??= outsideTraces(() => this.#createThread());
   }
 
   run(
@@ -53,7 +57,7 @@ export class ThreadWorker implements Worker {
   ): Promise<MapReport | TaskReport> {
     return new Promise((resolve, reject) => {
       this.#running = { work: assignment.work, onProgress, resolve, reject };
-      const port = (this.#thread ??= this.#createThread());
+      const port = (this.#thread ??= outsideTraces(() => this.#createThread()));
       port.postMessage(assignment);
     });
   }
@@ -66,7 +70,7 @@ export class ThreadWorker implements Worker {
     const { program, options } = this.#program;
     const thread = new Thread(program, {
       ...options,
-      workerData: this.#data,
+      workerData: { ...this.#data, forwardsLogs: hasLogger() },
       resourceLimits: {
         maxYoungGenerationSizeMb: YOUNG_GENERATION_MB,
         maxOldGenerationSizeMb: this.#heapMb,
@@ -105,6 +109,8 @@ export class ThreadWorker implements Worker {
       case "large-group":
         if (this.#running) this.#running.largeGroup = message.key;
         return;
+      case "log":
+        return this.#logs.log(message.line);
       case "done":
         return this.#takeRunning()?.resolve(message.report);
       case "failed":

@@ -51,6 +51,6 @@ export class MistakeWatch {
 
   #warn(problem: string): void {
     const message = `${this.#role} of job "${this.#job.name}" ${problem}`;
-    warnOnce(this.#job, "QUORATE_JOB_MISTAKE", message);
+    warnOnce(this.#job, "QUORATE_JOB_MISTAKE", message, { job: this.#job.name });
   }
 }

@@ -81,7 +81,10 @@ export function tooManyBadRecords(skipped: number, limit: number): MapReduceErro
 /** Emits the process warning for a finished job that skipped records, which `file` lists. */
 export function warnOfBadRecords(job: string, count: number, file: string): void {
   const records = count === 1 ? "1 bad record" : `${count} bad records`;
-  emitWarning("QUORATE_BAD_RECORDS", `job "${job}" skipped ${records}; see ${file}`);
+  emitWarning("QUORATE_BAD_RECORDS", `job "${job}" skipped ${records}; see ${file}`, {
+    job,
+    count,
+  });
 }
 
 /**
