@@ -28,6 +28,7 @@ export async function warnOfFileLoops(graph: readonly GraphNode[]): Promise<void
         "QUORATE_FILES_LOOP",
         `${reader.id} reads the files that ${writer.id} writes, so the output becomes input ` +
           "again. Write to another directory, or exclude the output with the matches option",
+        { source: reader.id, sink: writer.id },
       );
     }
   }

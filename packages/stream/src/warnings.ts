@@ -13,6 +13,7 @@ export function warnNoSink(id: string): void {
   emitWarning(
     "QUORATE_STREAM_NO_SINK",
     `the output of ${id} reaches no sink and is discarded; end the stream with .to(sink, id)`,
+    { operator: id },
   );
 }
 
@@ -21,6 +22,7 @@ export function warnNoEventTime(id: string, source: string): void {
     "QUORATE_STREAM_EVENT_TIME",
     `${id} uses event time, but all records of ${source} have the timestamp 0; ` +
       "pass { watermarks: boundedDisorder(timestampOf, boundMs) } to from()",
+    { operator: id, source },
   );
 }
 
@@ -32,6 +34,7 @@ export function warnIfNotMilliseconds(id: string, timeMs: number): void {
     "QUORATE_STREAM_EVENT_TIME",
     `${id} reached the event time ${timeMs}, which looks like ` +
       `${isSeconds ? "seconds" : "microseconds or nanoseconds"}; timestamps must be milliseconds`,
+    { operator: id },
   );
 }
 
@@ -42,6 +45,7 @@ export function warnFutureTime(id: string, watermarkMs: number, maxAheadMs: numb
       `${maxAheadMs} ms ahead of the clock. Such records are processed but do not advance it, ` +
       "unless the limit is the default and they continue for days at the source's pace; " +
       "if their timestamps are right, raise maxAheadMs in the watermark options",
+    { operator: id },
   );
 }
 
@@ -55,6 +59,7 @@ export function warnIfPromise(name: string, returned: unknown): void {
   emitWarning(
     "QUORATE_STREAM_RETURN_VALUE",
     `${name} returned a promise, which is not awaited; use asyncMap to await calls`,
+    { operator: name },
   );
 }
 
@@ -86,6 +91,7 @@ export function warnLateRejection(callback: string, error: unknown): void {
   emitWarning(
     "QUORATE_STREAM_CALLBACK",
     `${callback} rejected after the run had ended: ${messageOf(error)}`,
+    { callback, err: error },
   );
 }
 
@@ -94,6 +100,7 @@ export function warnIgnoredRecords(id: string): void {
     "QUORATE_STREAM_RETURN_VALUE",
     `${id} returned records, which are ignored because its function has the second parameter ` +
       "emit; call emit, or remove that parameter",
+    { operator: id },
   );
 }
 
@@ -102,6 +109,7 @@ export function warnOpenWindows(id: string, keys: number): void {
     "QUORATE_STREAM_OPEN_WINDOWS",
     `the input ended while ${id} had open processing-time windows for ${keys} key(s), so this ` +
       "run does not emit their results; use event-time windows for input that ends",
+    { operator: id },
   );
 }
 
@@ -111,6 +119,7 @@ export function warnIncompleteCounts(id: string, keys: number): void {
     `the input ended while ${id} had incomplete count windows for ${keys} key(s), so this run ` +
       "does not emit their records; countWindow(size, { emitsRest: true }) emits the windows " +
       "that get a record while it is set",
+    { operator: id },
   );
 }
 
@@ -139,6 +148,7 @@ export function comparingKeyTypes<K, Left, Right>(
         "QUORATE_STREAM_KEY_TYPES",
         `${kind} has ${types.left} keys on the left and ${types.right} keys on the right, which ` +
           "never match; convert one side in keyBy",
+        { operator: kind },
       );
     }
     return key;

@@ -279,6 +279,7 @@ export class AsyncMapOperator<In, Out> implements Channel<In>, Deferred {
       "QUORATE_STREAM_SLOW_CALL",
       `${this.#context.id} has waited ${Math.round(waitedMs / 1_000)} s for a call (attempt ` +
         `${oldest?.attempts}), which delays later output; set timeoutMs to limit each attempt`,
+      { operator: this.#context.id },
     );
   }
 

@@ -94,6 +94,7 @@ export async function decodeAll<Raw, T>(
     emitWarning(
       "QUORATE_STREAM_SLOW_CALL",
       `decode has not settled for two minutes at ${placeOf(current)}; give its calls a timeout`,
+      { place: placeOf(current) },
     );
   try {
     for (current of raws) {

@@ -1,5 +1,11 @@
-import { type Abortable, type Clock, pause, type Timer } from "@quorate/runtime";
+import { type Abortable, type Clock, emitWarning, pause, type Timer } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
+import {
+  inScopeOf,
+  type Operation,
+  OperationChannel,
+  type OperationDetails,
+} from "@quorate/runtime/tracing";
 import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { bytesById } from "../checkpoint/layer-bytes.ts";
 import { layerOfSubtasks } from "../checkpoint/merge-layers.ts";
@@ -48,6 +54,8 @@ interface Pending {
   readonly timeout: Timer;
 }
 
+const CHECKPOINT = new OperationChannel("stream:checkpoint");
+
 /** Longest delay before a requested checkpoint that could not be stored is retried. */
 const RETRY_MS = 10_000;
 
@@ -76,6 +84,8 @@ export class Checkpointing {
   #unstoredTransactions: ReadonlyMap<string, readonly unknown[]> = new Map();
   #failedInARow = 0;
   #pending: Pending | undefined;
+  /** The operation of the pending checkpoint, until it has ended. */
+  #operation: Operation<OperationDetails["stream:checkpoint"]> | undefined;
   #timer: Timer | undefined;
   /** Settles when the store operation in progress has succeeded or failed. */
   #storing: Promise<unknown> = Promise.resolve();
@@ -126,6 +136,7 @@ export class Checkpointing {
    */
   async close(signal: Abortable): Promise<void> {
     this.#isClosed = true;
+    CHECKPOINT.end(this.#takeOperation(), "cancelled");
     this.#timer?.cancel();
     this.#pending?.timeout.cancel();
     const { clock, checkpointTimeoutMs: timeoutMs } = this.#options;
@@ -149,6 +160,7 @@ export class Checkpointing {
     const { clock, checkpointTimeoutMs } = this.#options;
     const id = this.#ledger.nextId++;
     const request = this.#requests.shift();
+    this.#operation = CHECKPOINT.start({ id }, {});
     this.#pending = {
       id,
       startedAtMs: clock.now(),
@@ -179,6 +191,7 @@ export class Checkpointing {
     if (bytes !== undefined) await Promise.all(this.#subtasks.map((subtask) => subtask.commit(id)));
     if (this.#isClosed) return;
     timeout.cancel();
+    CHECKPOINT.end(this.#takeOperation(), bytes === undefined ? "checkpoint-failed" : undefined);
     const { clock, checkpointIntervalMs, minPauseMs } = this.#options;
     const tookMs = clock.now() - startedAtMs;
     if (bytes === undefined) {
@@ -206,7 +219,8 @@ export class Checkpointing {
       return 0;
     }
     try {
-      const { bytes } = await checkpoints.save({ id, base: this.#base, layers, transactions });
+      const checkpoint = { id, base: this.#base, layers, transactions };
+      const { bytes } = await inScopeOf(this.#operation, () => checkpoints.save(checkpoint));
       this.#ledger.dropped = dropped;
       if (transactions.size > 0) await checkpoints.committing(id);
       this.#base = id;
@@ -221,9 +235,14 @@ export class Checkpointing {
       const { metrics } = this.#ledger;
       this.#ledger.metrics = { ...metrics, failed: metrics.failed + 1 };
       this.#failedInARow++;
-      if (!isFinal && this.#failedInARow <= maxFailedCheckpoints) return undefined;
       const message = `checkpoint ${id} could not be stored: ${messageOf(cause)}`;
-      throw new StreamError("checkpoint-failed", message, { cause });
+      if (isFinal || this.#failedInARow > maxFailedCheckpoints)
+        throw new StreamError("checkpoint-failed", message, { cause });
+      if (this.#failedInARow === 1) {
+        const warning = `${message}. The run continues, and commits no output until one is stored`;
+        emitWarning("QUORATE_STREAM_CHECKPOINT", warning, { checkpoint: id, err: cause });
+      }
+      return undefined;
     }
   }
 
@@ -240,7 +259,14 @@ export class Checkpointing {
     this.#ledger.onCompleted();
   }
 
+  #takeOperation(): Operation<OperationDetails["stream:checkpoint"]> | undefined {
+    const operation = this.#operation;
+    this.#operation = undefined;
+    return operation;
+  }
+
   #fail(error: unknown): void {
+    CHECKPOINT.fail(this.#takeOperation(), error);
     if (!this.#isClosed) this.#onFailed(error);
   }
 }

@@ -56,5 +56,8 @@ export function warnOfDropped({ total, operators }: DropReport): void {
     return `${kinds.map((kind) => `${drops[kind]} ${kind}`).join(" and ")} in ${id}${time}${example}`;
   });
   const records = total === 1 ? "1 record" : `${total} records`;
-  emitWarning("QUORATE_RECORDS_DROPPED", `the pipeline dropped ${records}: ${details.join("; ")}`);
+  emitWarning("QUORATE_RECORDS_DROPPED", `the pipeline dropped ${records}: ${details.join("; ")}`, {
+    count: total,
+    operators: [...operators.keys()],
+  });
 }

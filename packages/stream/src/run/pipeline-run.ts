@@ -1,5 +1,7 @@
 import { type Abortable, pause, type Timer } from "@quorate/runtime";
+import { describeMetrics } from "@quorate/runtime/metrics";
 import { is, messageOf } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { StoredCheckpoint } from "../checkpoint/checkpoint.ts";
 import { bytesById } from "../checkpoint/layer-bytes.ts";
 import type { SavepointDirectory } from "../checkpoint/savepoint-directory.ts";
@@ -11,6 +13,7 @@ import { Attempt, type AttemptEnd, type SubtaskFactory } from "./attempt.ts";
 import type { CheckpointLedger } from "./checkpointing.ts";
 import { DropReporter } from "./drop-reporter.ts";
 import { type DropReport, dropReport } from "./dropped-records.ts";
+import { writePipelineMetrics } from "./metric-tables.ts";
 import { type PipelineMetrics, pipelineMetrics, type SubtaskMetrics } from "./metrics.ts";
 import { isPermanentFailure } from "./permanent-failure.ts";
 import type { CheckedRunOptions } from "./run-options.ts";
@@ -73,7 +76,7 @@ export class PipelineRun implements AsyncDisposable {
       if (this.#isSettled) warnLateRejection("onDropped", error);
       else this.#dropFailure ??= { error };
     });
-    this.done = this.#run();
+    this.done = outsideTraces(() => this.#run());
   }
 
   /**
@@ -143,7 +146,8 @@ export class PipelineRun implements AsyncDisposable {
     const { metrics: checkpoints, stateBytes, dropped } = this.#ledger;
     const nowMs = this.#options.clock.wallTime();
     const ofRun = { checkpoints, restarts: this.#restarts, dropped };
-    return pipelineMetrics(this.#graph, subtasks, nowMs, stateBytes, ofRun);
+    const metrics = pipelineMetrics(this.#graph, subtasks, nowMs, stateBytes, ofRun);
+    return describeMetrics(metrics, writePipelineMetrics);
   }
 
   /** Same as `cancel()`. To commit the work in flight, await `stop()` or `done` first. */

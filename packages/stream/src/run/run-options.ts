@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import { type Clock, systemClock, tryToLog } from "@quorate/runtime";
 import { critical, is, messageOf, type OptionRules, type Rule } from "@quorate/runtime/options";
 import type { CheckpointStore } from "../checkpoint/checkpoint-store.ts";
 import { memoryCheckpoints } from "../checkpoint/memory-checkpoints.ts";
@@ -210,9 +210,8 @@ function restartWarner(clock: Clock): (failure: unknown) => void {
     if (clock.now() - warnedAtMs < RESTART_WARNING_INTERVAL_MS) return;
     warnedAtMs = clock.now();
     const count = restarts > 1 ? ` (restart ${restarts})` : "";
-    process.emitWarning(
-      `a pipeline failed and resumes from its last checkpoint${count}: ${messageOf(failure)}`,
-      "StreamWarning",
-    );
+    const message = `a pipeline failed and resumes from its last checkpoint${count}: ${messageOf(failure)}`;
+    if (!tryToLog("warn", "QUORATE_STREAM_RESTART", message, { restarts, err: failure }))
+      process.emitWarning(message, "StreamWarning");
   };
 }

@@ -141,7 +141,7 @@ export class FileChanges {
       const message =
         `${this.#listing.path(name)} was replaced by a file with the same first 4 KiB, which is ` +
         "read from its start. Records that are in both files are read twice";
-      emitWarning("QUORATE_FILES_REPLACED", message);
+      emitWarning("QUORATE_FILES_REPLACED", message, { path: this.#listing.path(name) });
       return;
     }
     const cause = isTruncated
@@ -246,7 +246,7 @@ export class FileChanges {
     const message =
       `${this.#listing.path(name)} is a copy of ${log}, so its records are not read again. ` +
       "If it is not a rotated log, give it another name";
-    emitWarning("QUORATE_FILES_COPY", message);
+    emitWarning("QUORATE_FILES_COPY", message, { path: this.#listing.path(name) });
   }
 
   /** logrotate writes `app.log.1.gz` before it removes `app.log.1`. Until then, it is a copy. */

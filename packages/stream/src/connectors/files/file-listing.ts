@@ -148,6 +148,7 @@ export class FileListing {
     emitWarning(
       "QUORATE_FILES_NOT_RECURSIVE",
       `${directory} contains only subdirectories. ${advice}`,
+      { directory },
     );
   }
 

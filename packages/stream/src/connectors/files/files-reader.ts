@@ -322,6 +322,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
         "bound. Each is read twice, and keeps all windows from its oldest record on in memory " +
         "until it has been read. Sort the files, raise the bound, or throw from timestampOf for " +
         "wrong timestamps",
+      { path: this.#listing.path(name) },
     );
   }
 

@@ -124,6 +124,7 @@ export function filesSink<T>(
         `${id} found ${files.path(ahead)}, which no checkpoint covers. If the checkpoints were lost ` +
           "or restored from a copy, the run writes those records again. In that case, stop it, " +
           "and put back the latest checkpoints or move the repeated output aside",
+        { sink: id, path: files.path(ahead) },
       );
     },
     open: ({ id, subtask }) => {

@@ -57,6 +57,7 @@ export class QuietDirectory {
       `source ${id} has new files after a pause of all sources that it is joined with. Joins and ` +
         `windows wait up to ${RESUME_WAIT_HOURS} hours for the others to resume. To choose how ` +
         "long they wait, set idleAfterMs in the watermark options of each source",
+      { source: id, directory: this.#directory },
     );
     return true;
   }
@@ -81,6 +82,7 @@ export class QuietDirectory {
         "QUORATE_FILES_QUIET",
         `${subject} ${MAX_QUIET_HOURS} hours, so joins and windows continue without it, and its ` +
           "next records may be late. To wait longer, set idleAfterMs in its watermark options",
+        { source: id, directory: this.#directory },
       );
       return true;
     }
@@ -92,6 +94,7 @@ export class QuietDirectory {
         `${subject} over a minute, and joins and windows wait for its next file` +
           `${isLimited ? ` for up to ${hours} hours` : ""}. To choose how long they ` +
           "wait, set idleAfterMs in its watermark options",
+        { source: id, directory: this.#directory },
       );
     }
     return false;

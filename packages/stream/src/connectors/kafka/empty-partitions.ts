@@ -77,6 +77,7 @@ export class EmptyPartitions {
       `event time has waited a minute for topic ${topic}, which has never had a record, and no ` +
         "window that depends on it closes until it has one. To limit the wait, set idleAfterMs " +
         "in the watermark options",
+      { topic },
     );
   }
 
@@ -87,6 +88,7 @@ export class EmptyPartitions {
       `${splitName(cursor)} got its first record after event time had stopped waiting for it, so ` +
         "records that are older than those of the other partitions may be late. To wait longer " +
         "for empty partitions, set idleAfterMs in the watermark options",
+      { split: splitName(cursor) },
     );
   }
 

@@ -128,7 +128,9 @@ export class KafkaClient {
         if (waitMs === BACKOFF.maxBackoffMs && !this.#hasWarned) {
           this.#hasWarned = true;
           const { message } = kafkaError(action, error);
-          emitWarning("QUORATE_KAFKA_RETRY", `${message}. Retrying for ${this.#retryForMs} ms`);
+          emitWarning("QUORATE_KAFKA_RETRY", `${message}. Retrying for ${this.#retryForMs} ms`, {
+            err: error,
+          });
         }
         await pause(this.#clock, waitMs, [this.#closed.signal]);
       }

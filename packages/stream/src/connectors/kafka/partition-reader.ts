@@ -172,7 +172,11 @@ export class PartitionReader {
     }
     const isLatest = afterLoss === "latest";
     const next = isLatest ? await offsetAt(this.#client, cursor, LATEST, isReadCommitted) : first;
-    emitWarning("QUORATE_KAFKA_LOSS", `${problem}. Resuming at offset ${next}`);
+    emitWarning("QUORATE_KAFKA_LOSS", `${problem}. Resuming at offset ${next}`, {
+      topic: cursor.topic,
+      partition: cursor.partition,
+      offset: next,
+    });
     const dropped = { skipped: Math.max(0, next - Number(cursor.offset)), reason: problem };
     return { cursor, fromOffset: BigInt(next), nextOffset: BigInt(next), batches: [], dropped };
   }

@@ -52,7 +52,7 @@ export async function recoverTransactions(
     } catch (error) {
       const isLost = error instanceof StreamError && error.code === "transaction-lost";
       if (!isLost || afterLoss === "fail") throw error;
-      emitWarning("QUORATE_KAFKA_LOSS", `continuing although ${error.message}`);
+      emitWarning("QUORATE_KAFKA_LOSS", `continuing although ${error.message}`, { err: error });
     }
   }
   const ids = new Set(await transactionalIds(client, prefix));

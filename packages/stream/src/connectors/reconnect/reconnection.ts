@@ -91,7 +91,9 @@ export class Reconnection {
       throw new StreamError("unavailable", text, { cause });
     if (this.#shouldWarn) {
       this.#shouldWarn = false;
-      emitWarning("QUORATE_SOURCE_RETRY", `${text}. Retrying for ${this.#retryForMs} ms`);
+      emitWarning("QUORATE_SOURCE_RETRY", `${text}. Retrying for ${this.#retryForMs} ms`, {
+        err: cause,
+      });
     }
     await pause(this.#clock, Math.max(this.#minDelayMs, this.#backoff.next()), [this.#signal]);
   }

@@ -132,6 +132,7 @@ function warnOfUnusedMigrations<K>({ id, names, migrations }: KeyedRows<K>): voi
     emitWarning(
       "QUORATE_UNKNOWN_OPTION",
       `operator ${id} ignores migrateState for the unknown state ${name}; its states are: ${names.join(", ")}`,
+      { operator: id, state: name },
     );
   }
 }

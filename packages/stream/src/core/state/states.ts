@@ -211,5 +211,5 @@ function reportLateState(name: string, isRestored: boolean): void {
     `state ${name} is declared too late to be restored from a checkpoint; ` +
     "declare it in the function passed to process, before that returns";
   if (isRestored) throw new StreamError("invalid-option", message);
-  emitWarning("QUORATE_STREAM_LATE_STATE", message);
+  emitWarning("QUORATE_STREAM_LATE_STATE", message, { state: name });
 }

@@ -16,6 +16,7 @@ import {
 import { alignmentMemory } from "../watermark-alignment.ts";
 import { loadProgram } from "./load-program.ts";
 import { ThreadHandle } from "./thread-handle.ts";
+import { hasLogger, ThreadLogs } from "./thread-logs.ts";
 import type { ThreadOptions } from "./thread-messages.ts";
 import { threadProgram } from "./thread-program.ts";
 
@@ -73,6 +74,7 @@ export async function runProgram(
   const { keyGroups } = checked;
   validate.argument("parallelism", parallelism, is.integer({ min: 1, max: keyGroups }));
   const threadOptions = { ...threadOptionsOf(checked), batchRecords, credits };
+  const logs = new ThreadLogs(checked.clock);
   const createSubtasks: SubtaskFactory = (restored, events) => {
     const peers = meshOf(parallelism);
     const alignment = alignmentMemory(parallelism);
@@ -86,9 +88,10 @@ export async function runProgram(
         restored: [],
         alignment,
         options: threadOptions,
+        forwardsLogs: hasLogger(),
       };
       const layers = partOf(restored, keyGroups, subtask, parallelism);
-      return new ThreadHandle(data, layers, ports, checked.clock, events(subtask));
+      return new ThreadHandle(data, layers, ports, checked.clock, events(subtask), logs);
     });
   };
   return new PipelineRun(pipeline.checkedGraph(), checked, createSubtasks);

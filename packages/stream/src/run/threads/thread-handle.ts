@@ -6,6 +6,7 @@ import type { StoredLayer } from "../../core/state/layer.ts";
 import { StreamError } from "../../stream-error.ts";
 import type { SubtaskMetrics } from "../metrics.ts";
 import type { SubtaskEvents, SubtaskHandle } from "../subtask-handle.ts";
+import type { ThreadLogs } from "./thread-logs.ts";
 import {
   receivedError,
   type RowsPlace,
@@ -26,6 +27,7 @@ export class ThreadHandle implements SubtaskHandle {
   readonly #restored: readonly StoredLayer[];
   readonly #clock: Clock;
   readonly #events: SubtaskEvents;
+  readonly #logs: ThreadLogs;
   readonly #starting: Waiter<void> = new Waiter();
   readonly #closing: Waiter<void> = new Waiter();
   readonly #committing = new Map<number, Waiter<void>>();
@@ -40,11 +42,13 @@ export class ThreadHandle implements SubtaskHandle {
     peers: readonly (MessagePort | null)[],
     clock: Clock,
     events: SubtaskEvents,
+    logs: ThreadLogs,
   ) {
     const { program, options } = threadProgram();
     this.#restored = restored;
     this.#clock = clock;
     this.#events = events;
+    this.#logs = logs;
     this.#thread = new Thread(program, {
       ...options,
       workerData: { ...data, restored: restored.map(toSentLayer), peers },
@@ -115,6 +119,8 @@ export class ThreadHandle implements SubtaskHandle {
       case "metrics":
         this.#measuring?.resolve(event.metrics);
         return void (this.#measuring = undefined);
+      case "log":
+        return this.#logs.log(event.line);
       case "failed":
         return this.#fail(receivedError(event.error));
     }

@@ -11,6 +11,7 @@ import type { StoredLayer } from "../../core/state/layer.ts";
 import { SubtaskLoop } from "../subtask-loop.ts";
 import { WatermarkAlignment } from "../watermark-alignment.ts";
 import { loadProgram, loadState } from "./load-program.ts";
+import { forwardLogs } from "./thread-logs.ts";
 import {
   type PeerMessage,
   receivedError,
@@ -21,6 +22,9 @@ import {
   type ThreadData,
   type ThreadEvent,
 } from "./thread-messages.ts";
+
+/** The main thread builds the same pipeline, so it has already logged the warnings about that. */
+const BUILD_WARNING = /^QUORATE_(STREAM_|UNKNOWN_OPTION)/;
 
 /**
  * Runs one subtask in a worker thread. It follows the main thread's commands and exchanges batches
@@ -82,7 +86,14 @@ class ThreadSubtask {
 
   async #start(): Promise<void> {
     const { program, argument, subtask, subtasks, restored, alignment, options } = this.#data;
+    let isLoaded = false;
+    if (this.#data.forwardsLogs) {
+      forwardLogs((line) => {
+        if (isLoaded || !BUILD_WARNING.test(line.fields.code)) this.#report({ kind: "log", line });
+      });
+    }
     const { pipeline, codec } = await loadProgram(program, argument);
+    isLoaded = true;
     const { batchRecords, credits, state, ...rest } = options;
     const loop = new SubtaskLoop(
       pipeline.graph,

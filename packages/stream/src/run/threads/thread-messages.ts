@@ -7,6 +7,7 @@ import { StreamError, type StreamErrorCode } from "../../stream-error.ts";
 import type { SubtaskMetrics } from "../metrics.ts";
 import { MAX_CAUSES } from "../permanent-failure.ts";
 import type { CheckpointPart } from "../subtask.ts";
+import type { LogLine } from "./thread-logs.ts";
 
 /** The `workerData` of a subtask's thread. */
 export interface ThreadData {
@@ -21,6 +22,8 @@ export interface ThreadData {
   /** The result of `alignmentMemory`. */
   readonly alignment: SharedArrayBuffer;
   readonly options: ThreadOptions;
+  /** Whether the thread sends its warnings to its parent. */
+  readonly forwardsLogs: boolean;
 }
 
 /** A layer as sent to a thread. A key group that is null is requested on demand. */
@@ -69,6 +72,7 @@ export type ThreadEvent =
   | { readonly kind: "part"; readonly part: CheckpointPart }
   | { readonly kind: "committed"; readonly id: number }
   | { readonly kind: "metrics"; readonly metrics: SubtaskMetrics }
+  | { readonly kind: "log"; readonly line: LogLine }
   | { readonly kind: "failed"; readonly error: SentError };
 
 /** A message between workers: a batch for an edge, or credit for processed batches. */

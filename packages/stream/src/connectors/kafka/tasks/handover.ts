@@ -141,7 +141,7 @@ export class Handover {
       const message =
         `partition ${partition} waits for the state of ${plan.partitions - ends.size} others. ` +
         "It continues when all processes of the application run this version";
-      emitWarning("QUORATE_KAFKA_HANDOVER", message);
+      emitWarning("QUORATE_KAFKA_HANDOVER", message, { partition });
     }
     return undefined;
   }

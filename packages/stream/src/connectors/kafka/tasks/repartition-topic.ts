@@ -106,7 +106,7 @@ export class RepartitionTopic implements TaskLink {
       const message =
         `partition ${task} has records for operator ${operatorOf(unknown.edge)}, which is not in ` +
         "this pipeline. It waits for a version that has the operator, or lists it in allowDropped";
-      emitWarning("QUORATE_KAFKA_VERSION", message);
+      emitWarning("QUORATE_KAFKA_VERSION", message, { partition: task });
       if (!signal.aborted) await once(signal, "abort");
       return;
     }
@@ -126,7 +126,7 @@ export class RepartitionTopic implements TaskLink {
       if (isRetriable(error)) return;
       this.#deleteAtMs = Infinity;
       const { message } = kafkaError(`delete the processed records of ${this.#split}`, error);
-      emitWarning("QUORATE_KAFKA_DELETE", message);
+      emitWarning("QUORATE_KAFKA_DELETE", message, { split: this.#split, err: error });
     }
   }
 }

@@ -99,6 +99,7 @@ function repartitionNode(
       "QUORATE_KAFKA_WATERMARK",
       `the event time of operator ${operator} has waited a minute for partition ${slowest} of its ` +
         "input, whose task is down or behind, or has no new records. For that case, set idleAfterMs",
+      { operator, partition: slowest },
     );
   const options = { ...place, exchange: input.exchange as Exchange, onHeld };
   return {

@@ -16,7 +16,7 @@ import { checkPartitionCounts, createInternalTopic } from "./internal-topics.ts"
 import { lastCommit } from "./logged-rows.ts";
 import { Membership } from "./membership.ts";
 import { edgeId, RECEIVED_ID } from "./repartitioned-graph.ts";
-import { type KafkaProgram, RunningProgram } from "./running-program.ts";
+import { type RunningKafkaProgram, RunningProgram } from "./running-program.ts";
 import { inputTopics, planTasks, type TaskPlan } from "./task-plan.ts";
 
 /** Options for `runOnKafka`. */
@@ -113,7 +113,7 @@ export async function runOnKafka(
   pipeline: Pipeline,
   options: KafkaProgramOptions<BrokerAddress>,
   dependencies?: { readonly clock?: Clock },
-): Promise<KafkaProgram> {
+): Promise<RunningKafkaProgram> {
   validate.argument("pipeline", pipeline, is.object("a pipeline from createPipeline()", ["from"]));
   const settings = settingsOf(options);
   const clock = clockOf("runOnKafka", dependencies) ?? systemClock;
@@ -204,7 +204,7 @@ function localOperators(
       const message =
         `each task of operator ${id} receives only one partition of its broadcast stream, as it ` +
         `did when its state was stored. If that is intended, set perPartition: [${name}]`;
-      emitWarning("QUORATE_KAFKA_BROADCAST", message);
+      emitWarning("QUORATE_KAFKA_BROADCAST", message, { operator: id });
       return [id];
     }
     // Without a repartition topic so far, a handover moves the state.

@@ -1,10 +1,13 @@
 import { emitWarning, pause } from "@quorate/runtime";
+import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { DropReporter } from "../../../run/drop-reporter.ts";
 import {
   type DroppedByOperator,
   type DropReport,
   dropReport,
 } from "../../../run/dropped-records.ts";
+import { writeDropped } from "../../../run/metric-tables.ts";
 import { warnLateRejection } from "../../../warnings.ts";
 import type { Membership } from "./membership.ts";
 import { isFenced, Task, type TaskOptions } from "./task.ts";
@@ -29,6 +32,32 @@ export interface KafkaProgram {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
+/** The metrics of one process of `runOnKafka`. Counters start with the process. */
+export interface KafkaProgramMetrics {
+  /** False once the process has been stopped or a task has failed. */
+  readonly isRunning: boolean;
+  /** The number of partitions that this process works on. */
+  readonly partitions: number;
+  /** Transactions that its tasks have committed. */
+  readonly commits: number;
+  /** Times that a task was fenced and lost its uncommitted work. */
+  readonly fencings: number;
+  /** Same as `KafkaProgram.dropped`. */
+  readonly dropped: DropReport;
+}
+
+/** The program that `runOnKafka` returns. */
+export interface RunningKafkaProgram extends KafkaProgram {
+  metrics(): KafkaProgramMetrics;
+}
+
+const METRICS: MetricTable<KafkaProgramMetrics> = {
+  isRunning: ["gauge", "Whether the process has neither stopped nor failed."],
+  partitions: ["gauge", "Partitions that this process works on."],
+  commits: ["counter", "Transactions that were committed."],
+  fencings: ["counter", "Times that a task was fenced and lost its uncommitted work."],
+};
+
 export interface ProgramParts {
   readonly membership: Membership;
   readonly taskOptions: Omit<TaskOptions, "partition" | "onCommitting" | "onCommitted">;
@@ -46,7 +75,7 @@ interface RunningTask {
 }
 
 /** Starts and stops tasks as the consumer group assigns partitions to this process. */
-export class RunningProgram implements KafkaProgram {
+export class RunningProgram implements RunningKafkaProgram {
   readonly done: Promise<void>;
   readonly #parts: ProgramParts;
   readonly #tasks = new Map<number, RunningTask>();
@@ -54,6 +83,7 @@ export class RunningProgram implements KafkaProgram {
   /** The counts of the tasks that have ended. */
   #droppedEarlier: DroppedByOperator = new Map();
   readonly #drops: DropReporter;
+  readonly #counts = { commits: 0, fencings: 0 };
   #isSettled = false;
   /** The first failure. Wrapped, because a user's function can throw `undefined`. */
   #failure: { readonly error: unknown } | undefined;
@@ -82,10 +112,26 @@ export class RunningProgram implements KafkaProgram {
     return dropReport([this.#droppedEarlier, ...this.#droppedByTask.values()]);
   }
 
+  metrics(): KafkaProgramMetrics {
+    const { dropped } = this;
+    const metrics = {
+      isRunning: !this.#stopping,
+      partitions: this.#tasks.size,
+      ...this.#counts,
+      dropped,
+    };
+    return describeMetrics(metrics, (writer) => {
+      writer.table("quorate_stream_kafka", METRICS, metrics);
+      writeDropped(writer, dropped);
+    });
+  }
+
   start(): Promise<void> {
-    return this.#parts.membership.join(
-      (partitions) => this.#assign(partitions),
-      (error) => this.#fail(error),
+    return outsideTraces(() =>
+      this.#parts.membership.join(
+        (partitions) => this.#assign(partitions),
+        (error) => this.#fail(error),
+      ),
     );
   }
 
@@ -127,6 +173,7 @@ export class RunningProgram implements KafkaProgram {
         return await this.#runCounted(partition, signal);
       } catch (error) {
         if (!isFenced(error)) return this.#fail(error);
+        this.#counts.fencings++;
         // The group is about to revoke the partition, or the other owner had it only briefly.
         await pause(taskOptions.clock, fencedDelayMs, [signal]);
       }
@@ -135,7 +182,7 @@ export class RunningProgram implements KafkaProgram {
         `partition ${partition} was fenced ${fencings} times while this process owned it, and ` +
         "repeated its uncommitted work. A transaction probably took longer than " +
         `transactionTimeoutMs (${taskOptions.transactionTimeoutMs})`;
-      emitWarning("QUORATE_KAFKA_FENCED", message);
+      emitWarning("QUORATE_KAFKA_FENCED", message, { partition });
     }
   }
 
@@ -149,7 +196,10 @@ export class RunningProgram implements KafkaProgram {
         const byTask = new Map(this.#droppedByTask).set(task, dropped);
         this.#drops.update(dropReport([this.#droppedEarlier, ...byTask.values()]));
       },
-      onCommitted: (dropped) => void this.#droppedByTask.set(task, dropped),
+      onCommitted: (dropped) => {
+        this.#counts.commits++;
+        this.#droppedByTask.set(task, dropped);
+      },
     });
     try {
       await task.run(signal);

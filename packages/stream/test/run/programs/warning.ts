@@ -1,0 +1,14 @@
+import { emitWarning } from "@quorate/runtime";
+import { createPipeline, fromArray, MemorySink, type Pipeline } from "../../../src/index.ts";
+
+/** Causes one warning while it is built, and another in each thread while it runs. */
+export default function program(): Pipeline {
+  emitWarning("QUORATE_UNKNOWN_OPTION", "built");
+  const pipeline = createPipeline();
+  pipeline
+    .from(fromArray(Array.from({ length: 50 }, (_, at) => `word ${at % 25}`)))
+    .keyBy((word) => word)
+    .reduce((word) => (emitWarning("QUORATE_TEST", "ran", { err: new Error("cause") }), word))
+    .to(new MemorySink(), "sink");
+  return pipeline;
+}
