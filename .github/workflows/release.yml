@@ -30,16 +30,17 @@ jobs:
     permissions:
       contents: write # the tags and the branch with the new versions
       pull-requests: write # the request that collects the changesets
-      id-token: write # npm's provenance
+      id-token: write # npm's trusted publishing and provenance
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      # Without registry-url, which would configure a placeholder as the registry's token.
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-          registry-url: https://registry.npmjs.org
-      # changesets/action calls pnpm by its name.
+      # changesets calls pnpm by its name. pnpm exchanges the job's ID token for one of npm, which
+      # trusts this file by its name: see "Releases" in CONTRIBUTING.md before you rename it.
       - run: npm install --global pnpm@12
       - run: pnpm install --frozen-lockfile
       - uses: changesets/action@v1
@@ -50,5 +51,3 @@ jobs:
           commit: Release
         env:
           GITHUB_TOKEN: ${{ secrets.GITHUB_TOKEN }}
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
-          NPM_CONFIG_PROVENANCE: true
