@@ -25,6 +25,7 @@ import { FileHeader } from "./file-header.ts";
 import { rotateFile } from "./key-rotation.ts";
 import { KEY_SERVICE, type KeyService, requireAesWrap } from "./key-service.ts";
 import { isTruncatedSlot } from "./key-slots.ts";
+import { type EncryptionMetrics, encryptionMetrics } from "./metrics.ts";
 import { PathLocks } from "./path-locks.ts";
 import { recoverFile } from "./recovery.ts";
 import { validate } from "./validate.ts";
@@ -105,6 +106,12 @@ export class EncryptedFileSystem implements FileSystem {
   /** The file system that stores the encrypted files. */
   get underlying(): FileSystem {
     return this.#disk;
+  }
+
+  /** Returns the number of open files and of failed rotations. */
+  metrics(): EncryptionMetrics {
+    const failedRotations = this.#failedRotations.size;
+    return encryptionMetrics({ openFiles: this.#open.size, failedRotations });
   }
 
   /** Opens or creates a file. Opening and reading never modify the stored file. */

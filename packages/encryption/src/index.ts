@@ -12,4 +12,5 @@ export {
 export { type EncryptedObjects, encryptedObjects, type ObjectStore } from "./encrypted-objects.ts";
 export { createKey, KeyDirectory } from "./key-directory.ts";
 export { type KeyService, rsaKeys, secretKey, type WrappedKey } from "./key-service.ts";
+export type { EncryptionMetrics } from "./metrics.ts";
 export { KeyFolder, type Objects } from "./deprecated.ts";

@@ -85,6 +85,7 @@ async function addDataKey(
   emitWarning(
     "QUORATE_DATA_KEYS_FULL",
     `${path} has no room for another data key, so later writes use the previous one; copy the file to give it new keys`,
+    { path },
   );
   return rewrapped;
 }

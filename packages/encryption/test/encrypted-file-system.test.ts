@@ -1,6 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { FileSystemError } from "@quorate/runtime";
 import { fileSystemCompliance } from "@quorate/runtime/compliance";
+import { renderMetrics } from "@quorate/runtime/metrics";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { EncryptedFileSystem, isEncrypted, rsaKeys, secretKey } from "../src/index.ts";
@@ -25,6 +26,12 @@ async function textOf(file) {
 fileSystemCompliance("EncryptedFileSystem", setUp);
 
 describe("EncryptedFileSystem", () => {
+  it("counts its open files for Prometheus", async () => {
+    const { fileSystem: files } = await setUp();
+    await files.open("/folder/a", { create: "new" });
+    expect(await renderMetrics({ files })).toContain('encryption_open_files{name="files"} 1\n');
+  });
+
   it("stores no plaintext, and reads the file back with the key", async () => {
     const { disk, fileSystem } = await setUp();
     const file = await fileSystem.open("/folder/a", { create: "new" });

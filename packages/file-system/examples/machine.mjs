@@ -6,6 +6,7 @@ import { createServer } from "node:http";
 import { startFileSystemNode } from "quorate/file-system";
 import { serveWebHdfs } from "quorate/file-system/webhdfs";
 import { leaveRoomForBuffers } from "quorate/runtime/heap";
+import { renderMetrics } from "quorate/runtime/metrics";
 
 leaveRoomForBuffers();
 
@@ -20,17 +21,23 @@ const node = await startFileSystemNode({
 });
 
 const probe = (isPassing) => (isPassing ? [200, ["ok"]] : [503, node.explain()]);
+// For dashboards that query the fields of metrics() by name.
 const line = ([metric, value]) => `quorate{metric="${metric}"} ${value}`;
 const routes = {
   "/alive": () => probe(node.health().isAlive),
   "/caught-up": () => probe(node.health().isCaughtUp),
-  "/metrics": () => [200, Object.entries(node.metrics()).map(line)],
+  "/metrics": async () => [
+    200,
+    [await renderMetrics({ node }), ...Object.entries(node.metrics()).map(line)],
+  ],
 };
+async function respond(request, response) {
+  const [status, lines] = (await routes[request.url]?.()) ?? [404, Object.keys(routes)];
+  response.writeHead(status, { "content-type": "text/plain" }).end(`${lines.join("\n")}\n`);
+}
 if (probesPort) {
-  createServer((request, response) => {
-    const [status, lines] = routes[request.url]?.() ?? [404, Object.keys(routes)];
-    response.writeHead(status, { "content-type": "text/plain" }).end(`${lines.join("\n")}\n`);
-  }).listen(Number(probesPort), "127.0.0.1");
+  const server = createServer((request, response) => void respond(request, response));
+  server.listen(Number(probesPort), "127.0.0.1");
 }
 
 await node.ready();

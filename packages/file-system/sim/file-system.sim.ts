@@ -120,7 +120,7 @@ class FilesRun implements SwarmRun<Machine> {
     const dependencies = dependenciesOf(environment);
     const { fileSystem } = environment;
     const disk = this.#isEncrypted ? encryptedDisk(fileSystem) : fileSystem;
-    const node = createStorageNode(OPTIONS, { ...dependencies, fileSystem: disk });
+    const node = createStorageNode(OPTIONS, { ...dependencies, fileSystem: disk, warn: () => {} });
     await node.start();
     const client = createFileSystem(OPTIONS, { ...dependencies, kv: this.#stalling(dependencies) });
     const store = new Store(OPTIONS, dependencies);

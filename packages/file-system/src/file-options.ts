@@ -116,6 +116,7 @@ export function withoutEncoding<Options>(options: Options | undefined): Options 
     emitWarning(
       "QUORATE_UNKNOWN_OPTION",
       `the file system ignores the encoding ${describeValue(options)}; it writes strings as UTF-8 and reads bytes`,
+      { encoding: options },
     );
   }
   return undefined;

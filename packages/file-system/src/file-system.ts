@@ -17,6 +17,7 @@ import {
 } from "./file-options.ts";
 import { complete, FileWriter, type Writing } from "./file-writer.ts";
 import { drain, type Health, healthOf, purgeOrphans } from "./health.ts";
+import { clientMetrics, type FileSystemMetrics } from "./metrics.ts";
 import { alreadyExists, entryAt, fileAt, Names, requireParent } from "./names.ts";
 import { NodeCalls } from "./node-calls.ts";
 import type { StorageNodeOptions } from "./node/storage-node.ts";
@@ -99,6 +100,11 @@ export class DistributedFileSystem {
     this.#names = new Names(store);
     this.#calls = new NodeCalls(store);
     this.#writer = new FileWriter(store, this.#names, this.#calls);
+  }
+
+  /** Returns this client's counters. `health` reports the state of the whole file system. */
+  metrics(): FileSystemMetrics {
+    return clientMetrics(this.#calls.counts);
   }
 
   /**

@@ -15,6 +15,7 @@ export {
 } from "./file-system.ts";
 export type { ByteRange, Content, Layout, RenameOptions, WriteOptions } from "./file-options.ts";
 export type { Health, NodeHealth } from "./health.ts";
+export type { FileSystemMetrics, StorageMetrics } from "./metrics.ts";
 export {
   createStorageNode,
   type StorageNode,

@@ -23,6 +23,7 @@ const MAX_RELOCATIONS = 16;
 
 /** Sends requests to storage nodes. Used by clients and by the nodes themselves. */
 export class NodeCalls {
+  readonly counts = { nodeRequests: 0, failedNodeRequests: 0, corruptReads: 0 };
   readonly #store: Store;
   readonly #protocol: string;
   readonly #avoidUntilMs = new Map<string, number>();
@@ -37,11 +38,13 @@ export class NodeCalls {
     const { transport, clock } = this.#store.dependencies;
     const message = Buffer.isBuffer(request) ? request : encodeRequest(request);
     const timeoutMs = this.#store.options.timeoutMs + workBytes / BYTES_PER_MS;
+    this.counts.nodeRequests++;
     try {
       const response = await transport.request(node, this.#protocol, message, { timeoutMs });
       this.#avoidUntilMs.delete(node);
       return asBuffer(response);
     } catch (cause) {
+      this.counts.failedNodeRequests++;
       this.#avoidUntilMs.set(node, clock.now() + AVOID_MS);
       throw new DfsError("unavailable", `${node}: ${messageOf(cause)}`, { cause });
     }
@@ -129,6 +132,7 @@ export class NodeCalls {
         const frames = await this.call(node, { kind: "read", block, token, chunk, chunks });
         const intact = intactPrefix(block, chunk, frames);
         if (intact.length > 0) return intact;
+        this.counts.corruptReads++;
         if (!isDamaged) this.hint([node], [block], true);
       } catch (error) {
         failures.push(messageOf(error));

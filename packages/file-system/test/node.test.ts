@@ -1,3 +1,5 @@
+import { setLogger } from "@quorate/runtime";
+import { renderMetrics } from "@quorate/runtime/metrics";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import { beforeEach, expect, it, onTestFinished, vi } from "vitest";
@@ -89,6 +91,23 @@ it("a node that cannot re-create its replicas is not caught up, and says why", a
   await clock.advance(25_000);
   expect(a.metrics()).toMatchObject({ isCaughtUp: 0, isFull: 1, lackingReplicas: 5 });
   expect(a.explain().join()).toContain("a:1 lacks 5 replica(s)");
+});
+
+it("a node whose disk fails warns once, and shows it in its metrics for Prometheus", async () => {
+  const warn = vi.fn<(fields: { task: string }) => void>();
+  setLogger({ warn, error: warn });
+  onTestFinished(() => setLogger(undefined));
+  const [a] = await startCluster();
+  await run(a.files.writeFile("/f", CONTENT));
+  expect(warn).not.toHaveBeenCalled();
+  for (const name of await a.disk.list("/data/blocks")) await a.disk.remove(`/data/blocks/${name}`);
+  await clock.advance(25_000);
+  expect(
+    warn.mock.calls.map(([fields]) => fields).filter(({ task }) => task === "store replicas"),
+  ).toMatchObject([{ code: "QUORATE_STORAGE_NODE", node: "a:1" }]);
+  const text = await renderMetrics({ a });
+  expect(text).toContain('quorate_files_is_full{name="a"} 1\n');
+  expect(text).toMatch(/^quorate_files_node_requests_total\{name="a"\} [1-9]/m);
 });
 
 it("a learner stores blocks, and stops entirely when it is drained and leaves", async () => {

@@ -191,7 +191,8 @@ async function send(
   clock: Clock,
   timeoutMs: number,
 ): Promise<void> {
-  for (const warning of warnings) emitWarning("QUORATE_KEEPER_RESTORE", `${path}: ${warning}`);
+  for (const warning of warnings)
+    emitWarning("QUORATE_KEEPER_RESTORE", `${path}: ${warning}`, { path });
   for (const [step, nodes] of steps.entries()) {
     steps[step] = [];
     const applied = log.machine.state.restore;

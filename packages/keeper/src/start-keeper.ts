@@ -11,12 +11,14 @@ import {
 } from "@quorate/replication/member";
 import { systemClock, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { critical, is, type OptionRules, secret } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { formatAddress, isLoopback, type NetworkAddress } from "@quorate/transport/tcp";
 import { randomBytes } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { backUp, restore, restoreOnce, takeBackup } from "./backups.ts";
 import { KeeperMachine } from "./core/keeper-machine.ts";
 import { KeeperError, validate } from "./keeper-error.ts";
+import { clientErrorLog, keeperMetrics, logExpiry } from "./reports.ts";
 import type { KeeperClient, SessionExpiry } from "./server/clients.ts";
 import { KeeperServer, type ServerMetrics } from "./server/keeper-server.ts";
 import { listen, type Listener } from "./server/listen.ts";
@@ -170,8 +172,8 @@ export async function launchKeeper(
     containerIntervalMs = 1_000,
     maxRequestBytes = MIB - 1,
     restore: source,
-    onClientError = () => {},
-    onSessionExpired = () => {},
+    onClientError = clientErrorLog(),
+    onSessionExpired = logExpiry,
     ...memberOptions
   } = checked;
   if (minSessionTimeoutMs > maxSessionTimeoutMs)
@@ -205,13 +207,13 @@ export async function launchKeeper(
     consensus,
     machine: new KeeperMachine(),
     beforeStart(log, transport) {
-      server = new KeeperServer(log, transport, settings, env);
+      server = outsideTraces(() => new KeeperServer(log, transport, settings, env));
       server.acceptsSessions = source === undefined;
     },
     beforeStop: stopServing,
   });
   try {
-    listener = await listen(server, { host, port }, clientTls);
+    listener = await outsideTraces(() => listen(server, { host, port }, clientTls));
   } catch (error) {
     await member.stop();
     throw error;
@@ -226,7 +228,7 @@ export async function launchKeeper(
   const keeper = Object.assign(member, {
     clientAddress: formatAddress({ host, port: listener.port }),
     port: listener.port,
-    metrics: () => ({ ...memberMetrics(), ...server.metrics() }),
+    metrics: () => keeperMetrics(memberMetrics(), server.metrics()),
     health() {
       const health = memberHealth();
       return { ...health, isCaughtUp: health.isCaughtUp && server.isRestored };

@@ -1,5 +1,7 @@
+import { setLogger } from "@quorate/runtime";
+import { renderMetrics } from "@quorate/runtime/metrics";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { OPCODE } from "../src/protocol/codes.ts";
 import { create, FLAG, RawClient, request } from "./raw-client.ts";
 import { sendText, settledRequests, stallableDisk, startTestKeeper } from "./test-keeper.ts";
@@ -63,4 +65,19 @@ it("reports latency and waiting requests in mntr, srvr and stat", async () => {
   });
   for (const command of ["srvr", "stat"])
     expect(await sendText(keeper, command)).toContain("Latency min/avg/max: 0/15/30\n");
+});
+
+it("renders its metrics for Prometheus, and logs a closed connection without a callback", async () => {
+  const warn = vi.fn<(fields: object) => void>();
+  setLogger({ warn, error: warn });
+  onTestFinished(() => setLogger(undefined));
+  const keeper = await startTestKeeper();
+  const client = await RawClient.open(keeper.port);
+  const text = await renderMetrics({ keeper });
+  expect(text).toContain('quorate_keeper_connections{name="keeper"} 1\n');
+  expect(text).toContain("# TYPE quorate_keeper_latency_seconds_total counter\n");
+  const fields = { code: "QUORATE_KEEPER_CLIENT", ...identify(client) };
+  client.socket.write(Buffer.alloc(4, 0x7f));
+  await client.closed;
+  expect(warn.mock.calls.map(([given]) => given)).toMatchObject([fields]);
 });

@@ -178,7 +178,7 @@ export class AntiEntropy {
     if (isInterrupted || isNetwork || this.#signal.aborted || this.#hasWarned) return;
     this.#hasWarned = true;
     const message = `a leaderless node failed to sync and will retry: ${messageOf(error)}`;
-    emitWarning("QUORATE_LEADERLESS_SYNC", message);
+    emitWarning("QUORATE_LEADERLESS_SYNC", message, { err: error });
   }
 }
 

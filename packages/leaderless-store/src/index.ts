@@ -27,5 +27,6 @@ export {
   type UpdatedSet,
 } from "./leaderless-sets.ts";
 export type { ListeningLeaderlessNode, ListeningLeaderlessNodeOptions } from "./listening-node.ts";
+export type { LeaderlessClientMetrics, LeaderlessNodeMetrics } from "./metrics.ts";
 export { startLeaderlessNode } from "./start-leaderless-node.ts";
 export type { Found, Written } from "./deprecated.ts";

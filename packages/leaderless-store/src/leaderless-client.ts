@@ -13,6 +13,7 @@ import { type Context, contextOf, find, merge, NO_VERSIONS } from "./core/versio
 import { CONTEXT } from "./encoded-changes.ts";
 import { LeaderlessError, UnavailableError, validate } from "./leaderless-error.ts";
 import { mergeKeyPages, readKeyPage } from "./list-keys.ts";
+import { clientMetrics, type LeaderlessClientMetrics } from "./metrics.ts";
 import type { WriteRequest } from "./protocol.ts";
 import { NODES, RemoteNodes } from "./remote-nodes.ts";
 
@@ -154,6 +155,7 @@ export class LeaderlessClient {
   /** Nodes whose last request failed. Writes try them last. */
   readonly #unresponsive = new Set<string>();
   readonly #warnings = new Set<string>();
+  readonly #counts = { reads: 0, failedReads: 0, writes: 0, unknownWrites: 0, rejectedWrites: 0 };
 
   constructor(
     options: LeaderlessClientOptions,
@@ -243,6 +245,11 @@ export class LeaderlessClient {
     return this.#write(key, undefined, checked);
   }
 
+  /** Returns this client's counters. */
+  metrics(): LeaderlessClientMetrics {
+    return clientMetrics(this.#counts);
+  }
+
   /**
    * Sends a request to all nodes, and resolves when the responses form a read quorum.
    *
@@ -253,6 +260,7 @@ export class LeaderlessClient {
     request: (node: string) => Promise<Response>,
   ): Promise<readonly From<Response>[]> {
     copies = this.#atLeastOne(copies);
+    this.#counts.reads++;
     const deadline = this.#clock.now() + this.#options.timeoutMs;
     for (;;) {
       const nodes = this.remote.names;
@@ -260,12 +268,14 @@ export class LeaderlessClient {
       if (isReadQuorum(responses, copies, nodes.length)) return responses;
       if (responses.length < copies) {
         const count = `${responses.length} of the required ${copies} nodes responded in time`;
+        this.#counts.failedReads++;
         throw new UnavailableError(failure ? `${count}; ${failure}` : count);
       }
       // A read from a minority prefers availability, so it accepts recovering nodes in the end.
       if (copies < majorityOf(nodes.length)) return responses;
       if (this.#clock.now() + RECOVERY_POLL_MS >= deadline) {
         const names = responses.flatMap(({ node, recovering }) => (recovering ? [node] : []));
+        this.#counts.failedReads++;
         throw new UnavailableError(
           `${responses.length - names.length} of the required ${copies} nodes are ready; ` +
             `${names.join(", ")} started with an empty disk and must first reach the other nodes`,
@@ -309,7 +319,7 @@ export class LeaderlessClient {
   #warnOnce(message: string): void {
     if (this.#warnings.has(message)) return;
     this.#warnings.add(message);
-    emitWarning("QUORATE_LEADERLESS_MISTAKE", message);
+    emitWarning("QUORATE_LEADERLESS_MISTAKE", message, { store: this.#options.name ?? "store" });
   }
 
   get #defaultCopies(): number {
@@ -330,7 +340,7 @@ export class LeaderlessClient {
       timeoutMs: this.#options.timeoutMs,
     };
     if (value && value.length > this.remote.maxMessageBytes) {
-      return { kind: "rejected", reason: "too-large" };
+      return this.#counted({ kind: "rejected", reason: "too-large" });
     }
     const rank = (node: string): number => Number(this.#unresponsive.has(node));
     for (const node of this.remote.names.toSorted((a, b) => rank(a) - rank(b))) {
@@ -338,22 +348,32 @@ export class LeaderlessClient {
         const response = await this.remote.write(node, request);
         this.#unresponsive.delete(node);
         if (response.kind === "full") {
-          return { kind: "rejected", reason: response.isTooLarge ? "too-large" : "full" };
+          return this.#counted({
+            kind: "rejected",
+            reason: response.isTooLarge ? "too-large" : "full",
+          });
         }
         const isWritten = response.copies >= this.#atLeastOne(copies);
         // This is no error, because the client may list only some of the nodes.
         if (!isWritten && copies > this.remote.names.length) {
           this.#warnOnce("a write is unknown because copies exceeds the number of nodes; lower it");
         }
-        return { kind: isWritten ? "written" : "unknown", copies: response.copies };
+        return this.#counted({ kind: isWritten ? "written" : "unknown", copies: response.copies });
       } catch (error) {
         const code = error instanceof TransportError ? error.code : "";
-        if (code === "too-large") return { kind: "rejected", reason: code };
+        if (code === "too-large") return this.#counted({ kind: "rejected", reason: code });
         this.#unresponsive.add(node);
-        if (!NOT_SENT.has(code)) return { kind: "unknown", copies: 0 };
+        if (!NOT_SENT.has(code)) return this.#counted({ kind: "unknown", copies: 0 });
       }
     }
-    return { kind: "rejected", reason: "unavailable" };
+    return this.#counted({ kind: "rejected", reason: "unavailable" });
+  }
+
+  #counted(outcome: WriteOutcome): WriteOutcome {
+    this.#counts.writes++;
+    if (outcome.kind === "unknown") this.#counts.unknownWrites++;
+    if (outcome.kind === "rejected") this.#counts.rejectedWrites++;
+    return outcome;
   }
 }
 

@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import {
   CleanupStack,
   type Clock,
-  emitWarning,
+  emitFailure,
   type FileSystem,
   Listeners,
   makeDurableDirectory,
@@ -14,9 +14,12 @@ import {
 } from "@quorate/runtime";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import { AntiEntropy } from "./anti-entropy.ts";
 import { validate } from "./leaderless-error.ts";
+import type { LeaderlessNodeMetrics } from "./metrics.ts";
+import { reportsOf } from "./node-reports.ts";
 import { protocolOf } from "./protocol.ts";
 import { NODES, RemoteNodes } from "./remote-nodes.ts";
 import { RequestHandler } from "./request-handler.ts";
@@ -121,7 +124,7 @@ export interface RunningReplica {
 export async function startOnTransport(
   options: LeaderlessNodeOptions,
   dependencies: LeaderlessNodeDependencies,
-): Promise<LeaderlessNode> {
+): Promise<LeaderlessNode & { metrics(): LeaderlessNodeMetrics }> {
   const [checked, injected] = validate.withDependencies(
     "startLeaderlessNode",
     options,
@@ -131,7 +134,9 @@ export async function startOnTransport(
   );
   const cleanup = new CleanupStack();
   try {
-    return (await startReplica(checked, injected, cleanup)).node;
+    const replica = await startReplica(checked, injected, cleanup);
+    const { metrics } = reportsOf(injected.transport.nodeId, replica);
+    return Object.assign(replica.node, { metrics });
   } catch (error) {
     await cleanup.run();
     throw error;
@@ -154,7 +159,8 @@ export async function startReplica(
     ...options,
     onFailure(error: Error) {
       stopReason = `${stopped}, because it cannot write to ${options.directory}: ${error.message}; free space or replace the disk, then restart it`;
-      if (!options.onFailure) emitWarning("QUORATE_NODE_FAILED", stopReason);
+      const fields = { node: dependencies.transport.nodeId, err: error };
+      if (!options.onFailure) emitFailure("QUORATE_NODE_FAILED", stopReason, fields);
       return options.onFailure?.(error);
     },
   };
@@ -219,7 +225,7 @@ async function start(
     stopping.abort();
     failureListeners.emit(error);
   };
-  const syncing = antiEntropy.run(options.syncEveryMs);
+  const syncing = outsideTraces(() => antiEntropy.run(options.syncEveryMs));
   cleanup.add(async () => {
     unsubscribe();
     await pause(clock, DRAIN_TIMEOUT_MS, [], Promise.allSettled([...inFlight, stored.compaction]));

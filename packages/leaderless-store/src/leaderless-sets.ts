@@ -1,4 +1,5 @@
 import { describeValue, is, isProgrammingError } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { mergeSets, type StoredSet } from "./core/stored-set.ts";
 import type { LeaderlessClient, WriteOutcome } from "./leaderless-client.ts";
 import { LeaderlessError, UnavailableError, validate } from "./leaderless-error.ts";
@@ -102,7 +103,10 @@ export class LeaderlessSets<T> {
   /** Writes one batch at a time. Concurrent writes would each add the whole set as a sibling. */
   async #drain(key: string, queue: Update<T>[]): Promise<void> {
     this.#queues.set(key, queue);
-    while (queue.length > 0) await this.#settle(key, queue.splice(0, MAX_BATCH_UPDATES));
+    const settleNext = (): Promise<void> => this.#settle(key, queue.splice(0, MAX_BATCH_UPDATES));
+    await settleNext();
+    // Only the first batch belongs to the caller that started this loop.
+    while (queue.length > 0) await outsideTraces(settleNext);
     this.#queues.delete(key);
   }
 

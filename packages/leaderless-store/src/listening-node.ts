@@ -13,7 +13,6 @@ import {
   describeWrongName,
   formatAddress,
   type NetworkAddress,
-  type TcpTransport,
   type TlsOptions,
   toTcpAddress,
 } from "@quorate/transport/tcp";
@@ -29,6 +28,8 @@ import {
   type RunningReplica,
   startReplica,
 } from "./leaderless-node.ts";
+import type { LeaderlessNodeMetrics } from "./metrics.ts";
+import { reportsOf } from "./node-reports.ts";
 
 /** Options for a node that opens its own TCP transport. */
 export interface ListeningLeaderlessNodeOptions extends Omit<LeaderlessNodeOptions, "nodes"> {
@@ -68,18 +69,7 @@ export interface ListeningLeaderlessNode extends LeaderlessNode {
    * disk has failed. `isCaughtUp` also requires that the node is not recovering.
    */
   health(): { readonly isAlive: boolean; readonly isCaughtUp: boolean };
-  /** Gauges. A name that starts with `is` is 0 or 1. */
-  metrics(): {
-    readonly isAlive: number;
-    readonly isCaughtUp: number;
-    readonly keys: number;
-    /** The number that `maxValues` limits. */
-    readonly values: number;
-    /** The number that `maxBytes` limits. */
-    readonly bytes: number;
-    /** The number of lines that `explain` returns. */
-    readonly problems: number;
-  };
+  metrics(): LeaderlessNodeMetrics;
   /** Describes each problem of the node and its connections. Empty if healthy. */
   explain(): string[];
   /**
@@ -161,7 +151,7 @@ export async function startListeningNode(
     { transport, clock },
   );
   const backups = leaderlessBackup(client);
-  return Object.assign(replica.node, reportsOf(replica, transport), {
+  return Object.assign(replica.node, reportsOf(address, replica, { transport, client }), {
     address,
     client,
     reloadTls: (renewed: TlsOptions) => transport.reloadTls(renewed),
@@ -174,38 +164,6 @@ export async function startListeningNode(
       await backups.import([() => chunksOf(fileSystem, path)]);
     },
   });
-}
-
-function reportsOf(
-  { stored, stopReason }: RunningReplica,
-  transport: TcpTransport,
-): Pick<ListeningLeaderlessNode, "health" | "explain" | "metrics"> {
-  const health: ListeningLeaderlessNode["health"] = () => {
-    const isAlive = stopReason() === undefined;
-    return { isAlive, isCaughtUp: isAlive && !stored.isRecovering };
-  };
-  const explain = (): string[] => {
-    const reason = stopReason();
-    if (reason !== undefined) return [reason];
-    const recovering = `${transport.nodeId} started with an empty directory, and has not caught up`;
-    return [...(stored.isRecovering ? [recovering] : []), ...transport.explain()];
-  };
-  return {
-    health,
-    explain,
-    metrics() {
-      const { isAlive, isCaughtUp } = health();
-      const { size, valueCount, bytes } = stored.replica;
-      return {
-        isAlive: Number(isAlive),
-        isCaughtUp: Number(isCaughtUp),
-        keys: size,
-        values: valueCount,
-        bytes,
-        problems: explain().length,
-      };
-    },
-  };
 }
 
 /** Returns the canonical form of an address that can be dialed, which is the name of its node. */

@@ -1,4 +1,5 @@
 import { FileSystemError } from "@quorate/runtime";
+import { renderMetrics } from "@quorate/runtime/metrics";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { freePort } from "@quorate/servers";
 import { createClientId, createTcpTransport } from "@quorate/transport/tcp";
@@ -47,6 +48,22 @@ it("nodes start from addresses, and serve their own clients and remote ones", as
   });
   await nodes[1].stop();
   expect(nodes[1].health()).toEqual({ isAlive: false, isCaughtUp: false });
+});
+
+it("a node renders its own metrics and those of its client for Prometheus", async () => {
+  const node = await start({ listen: await freeAddress() });
+  await node.client.put("cart", "soup");
+  await node.stop();
+  await node.client.put("cart", "tea");
+  await expect(node.client.get("cart")).rejects.toThrow("responded in time");
+  expect((await renderMetrics({ node })).replaceAll('{name="node"}', "").split("\n")).toEqual(
+    expect.arrayContaining([
+      "quorate_node_is_alive 0",
+      "quorate_leaderless_keys 1",
+      "quorate_leaderless_writes_total 2",
+      "quorate_leaderless_failed_reads_total 1",
+    ]),
+  );
 });
 
 it("an empty node that reaches no peer is alive but not caught up", async () => {

@@ -13,18 +13,20 @@ import {
 import {
   CleanupStack,
   createFile,
-  emitWarning,
+  emitFailure,
   type FileSystem,
   systemClock,
   systemFileSystem,
   systemRandom,
 } from "@quorate/runtime";
+import { describeMetrics } from "@quorate/runtime/metrics";
 import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
 import { type NetworkAddress, parseAddress } from "@quorate/transport/tcp";
 import { filesBackup } from "../backup/files-backup.ts";
 import { validate } from "../dfs-error.ts";
 import { type Layout, LAYOUT_RULES } from "../file-options.ts";
 import { createFileSystem, type DistributedFileSystem } from "../file-system.ts";
+import type { StorageMetrics } from "../metrics.ts";
 import { type Dependencies, SHARED_RULES, type SharedOptions, Store } from "../store.ts";
 import {
   createStorageNode,
@@ -67,16 +69,7 @@ export interface FileSystemNode extends Member {
    */
   health(): MemberHealth;
   /** The metrics of the metadata replica, and gauges of the storage node. */
-  metrics(): MemberMetrics & {
-    /** 1 while the node cannot store replicas. */
-    readonly isFull: number;
-    /** Replicas that the metadata lists on this node, and that still have to be re-created. */
-    readonly lackingReplicas: number;
-    /** Blocks on this node that the metadata does not list. */
-    readonly orphans: number;
-    /** Blocks that wait for a check or a repair on this node. */
-    readonly queuedBlocks: number;
-  };
+  metrics(): MemberMetrics & StorageMetrics;
   /**
    * Writes all names, attributes and contents to a new local file, atomically and durably. The file
    * holds the file system as of the call. Works on any node, while writes continue.
@@ -154,7 +147,7 @@ export async function startFileSystemNode(
   // The member calls its own `stop` when it leaves or is removed, which then stops all parts.
   return Object.assign(
     member,
-    startStorage(storage, member, cleanup),
+    startStorage(storage, files, member, cleanup),
     backups(only(checked, SHARED_RULES), files, parts),
     { files, stop: () => cleanup.run() },
   );
@@ -163,6 +156,7 @@ export async function startFileSystemNode(
 /** Starts the storage node in the background, and adds its state to the member's reports. */
 function startStorage(
   storage: StorageNode,
+  files: DistributedFileSystem,
   member: Member,
   cleanup: CleanupStack,
 ): Pick<FileSystemNode, "ready" | "explain" | "health" | "metrics"> {
@@ -179,7 +173,7 @@ function startStorage(
   starting.catch((error: unknown) => {
     if (isStopping) return;
     failure = `${member.address} cannot store blocks: ${messageOf(error)}`;
-    emitWarning("QUORATE_NODE_FAILED", failure);
+    emitFailure("QUORATE_NODE_FAILED", failure, { node: member.address, err: error });
   });
   return {
     ready: () => starting,
@@ -193,8 +187,10 @@ function startStorage(
       };
     },
     metrics() {
-      const { isFull, lackingReplicas, orphans, queuedBlocks } = gaugesOf(storage);
-      return { ...metrics(), isFull: Number(isFull), lackingReplicas, orphans, queuedBlocks };
+      const [replica, own, client] = [metrics(), storage.metrics(), files.metrics()];
+      return describeMetrics({ ...replica, ...own }, (writer) => {
+        for (const part of [replica, own, client]) writer.include(part);
+      });
     },
   };
 }

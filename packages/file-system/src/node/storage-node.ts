@@ -1,15 +1,19 @@
 import type { Compare } from "@quorate/kv";
 import {
   CleanupStack,
+  emitWarning,
   type FileSystem,
+  FileSystemError,
   makeDurableDirectory,
   pause,
   systemFileSystem,
 } from "@quorate/runtime";
 import { lockDataDirectory } from "@quorate/runtime/directory-lock";
 import { critical, is, messageOf, type OptionRules, required } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import { hasCode, validate } from "../dfs-error.ts";
 import type { Layout } from "../file-options.ts";
+import { type StorageMetrics, storageMetrics } from "../metrics.ts";
 import { NodeCalls } from "../node-calls.ts";
 import { decodeRequest, type NodeStatus, protocolOf } from "../node-protocol.ts";
 import {
@@ -47,6 +51,8 @@ export interface StorageNodeOptions extends SharedOptions {
 export interface StorageNodeDependencies extends Dependencies {
   /** The directory is locked only on the real disk, encrypted or not. @default systemFileSystem */
   readonly fileSystem?: FileSystem;
+  /** The simulation breaks disks on purpose, and discards the warnings. @internal */
+  readonly warn?: typeof emitWarning;
 }
 
 /** The state of a storage node, for probes and metrics. */
@@ -87,6 +93,7 @@ const NODE_DEPENDENCY_RULES: OptionRules<StorageNodeDependencies> = {
   ...DEPENDENCY_RULES,
   transport: required(is.transport("request", "onRequest")),
   fileSystem: is.fileSystem(),
+  warn: is.function,
 };
 /**
  * A peer is declared dead after more than this many failed probes in a row. Counting probes instead
@@ -124,11 +131,14 @@ export class StorageNode implements AsyncDisposable {
   readonly #store: Store;
   readonly #calls: NodeCalls;
   readonly #fileSystem: FileSystem;
+  readonly #emitWarning: typeof emitWarning;
   readonly #stopping = new AbortController();
   readonly #cleanup = new CleanupStack();
   readonly #inFlight = new Set<Promise<unknown>>();
   /** The last error of each background task that is failing. */
   readonly #failures = new Map<string, string>();
+  /** The failing tasks that have caused a warning. */
+  readonly #warned = new Set<string>();
   /** Consecutive failed probes, by node. */
   #missedProbes = new Map<string, number>();
   /** Blocks queued for repair, each with whether this node's replica must be verified. */
@@ -157,6 +167,7 @@ export class StorageNode implements AsyncDisposable {
     this.#options = { directory, host, zone, deadAfterMs, scrubEveryMs };
     this.#calls = new NodeCalls(this.#store);
     this.#fileSystem = fileSystem;
+    this.#emitWarning = dependencies.warn ?? emitWarning;
   }
 
   /**
@@ -168,7 +179,7 @@ export class StorageNode implements AsyncDisposable {
    * directory is encrypted and `fileSystem` does not decrypt it.
    */
   start(): Promise<void> {
-    return (this.#starting ??= this.#start().catch(async (error: unknown) => {
+    return (this.#starting ??= outsideTraces(() => this.#start()).catch(async (error: unknown) => {
       await this.#cleanup.run();
       throw error;
     }));
@@ -195,6 +206,12 @@ export class StorageNode implements AsyncDisposable {
       );
     }
     return problems;
+  }
+
+  /** Returns the node's gauges. */
+  metrics(): StorageMetrics {
+    const { isFull, lackingReplicas, orphans, queuedBlocks } = this.#gauges();
+    return storageMetrics({ isFull: Number(isFull), lackingReplicas, orphans, queuedBlocks });
   }
 
   /** Stops accepting requests, waits for those in flight, and releases the directory. */
@@ -451,9 +468,22 @@ export class StorageNode implements AsyncDisposable {
     try {
       await work();
       this.#failures.delete(task);
+      this.#warned.delete(task);
     } catch (error) {
       this.#failures.set(task, messageOf(error));
+      // Other failures, such as those during a failover, end without an operator.
+      if (error instanceof FileSystemError || hasCode(error, "damaged")) this.#warn(task, error);
     }
+    const problem = this.#parts?.files.problem;
+    if (problem) this.#warn("store replicas", new Error(problem));
+    else this.#warned.delete("store replicas");
+  }
+
+  #warn(task: string, err: unknown): void {
+    if (this.#warned.has(task) || this.#stopping.signal.aborted) return;
+    this.#warned.add(task);
+    const message = `${this.#name} cannot ${task}: ${messageOf(err)}`;
+    this.#emitWarning("QUORATE_STORAGE_NODE", message, { node: this.#name, task, err });
   }
 
   /** Retries a step of joining while the metadata store is unavailable, until the node stops. */
