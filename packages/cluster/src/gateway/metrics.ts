@@ -3,7 +3,8 @@
  *
  * @packageDocumentation
  */
-import { Counter, Gauge, Registry } from "prom-client";
+import { Exposition } from "@quorate/runtime/metrics";
+import { ClusterError } from "../cluster-error.ts";
 import type { NodeStatus, ShardReport } from "../nodes/index.ts";
 import type { BackgroundStatus } from "./core/availability.ts";
 import type { ServiceStatus } from "./services.ts";
@@ -15,6 +16,9 @@ export { LatencyRecorder } from "./latency-recorder.ts";
 type Labels = Readonly<Record<string, string>>;
 type Numbers = Readonly<Record<string, number>>;
 
+const METRIC_NAME = /^[a-z_:][\w:]*$/i;
+const LABEL_NAME = /^[a-z_]\w*$/i;
+
 /**
  * Converts plain numbers, such as the `metrics()` of Quorate's packages, to Prometheus metrics.
  * Create one per scrape, so that removed nodes leave no stale series.
@@ -23,27 +27,23 @@ type Numbers = Readonly<Record<string, number>>;
  * `quorate_process_resident_bytes`.
  */
 export class MetricsSnapshot {
-  readonly #registry = new Registry();
+  readonly #exposition = new Exposition();
+  /** By name and labels, whatever their order. */
+  readonly #series = new Map<string, { readonly labels: Labels; value: number }>();
 
   /** Adds a gauge for each field of `values`. */
   gauges(prefix: string, labels: Labels, values: Numbers): void {
     for (const [field, value] of Object.entries(values)) {
       const name = `${prefix}_${snakeCase(field)}`;
-      const known = this.#registry.getSingleMetric(name) as Gauge | undefined;
-      const help = `${field}, current value`;
-      const gauge = known ?? new Gauge({ name, help, ...this.#forLabels(labels) });
-      gauge.set(labels, value);
+      this.#set(name, "gauge", `${field}, current value`, labels, value);
     }
   }
 
-  /** Adds a counter for each field of `values`. The names end in `_total`. */
+  /** Adds each field of `values` to a counter. The names end in `_total`. */
   counters(prefix: string, labels: Labels, values: Numbers): void {
     for (const [field, value] of Object.entries(values)) {
       const name = `${prefix}_${snakeCase(field)}_total`;
-      const known = this.#registry.getSingleMetric(name) as Counter | undefined;
-      const help = `${field}, total since the process started`;
-      const counter = known ?? new Counter({ name, help, ...this.#forLabels(labels) });
-      counter.inc(labels, value);
+      this.#set(name, "counter", `${field}, total since the process started`, labels, value);
     }
   }
 
@@ -117,11 +117,28 @@ export class MetricsSnapshot {
 
   /** Returns all metrics in the Prometheus text format. */
   text(): Promise<string> {
-    return this.#registry.metrics();
+    return Promise.resolve(this.#exposition.text());
   }
 
-  #forLabels(labels: Labels): { labelNames: string[]; registers: Registry[] } {
-    return { labelNames: Object.keys(labels), registers: [this.#registry] };
+  #set(name: string, type: "counter" | "gauge", help: string, labels: Labels, value: number): void {
+    // Prometheus would reject the whole scrape.
+    const names = Object.keys(labels);
+    if (!METRIC_NAME.test(name) || !names.every((label) => LABEL_NAME.test(label))) {
+      const message = `the names in ${name}{${names.join()}} may have only letters, digits and underscores`;
+      throw new ClusterError("invalid-option", message);
+    }
+    if (typeof value !== "number") {
+      throw new ClusterError("invalid-option", `the value of ${name} must be a number`);
+    }
+    // JavaScript programs also pass numbers as label values.
+    const pairs = Object.entries<unknown>(labels).map(
+      ([label, text]) => [label, String(text)] as const,
+    );
+    const key = JSON.stringify([name, pairs.toSorted(([a], [b]) => (a < b ? -1 : 1))]);
+    const series = this.#series.get(key) ?? { labels: Object.fromEntries(pairs), value: 0 };
+    series.value = type === "counter" ? series.value + value : value;
+    this.#series.set(key, series);
+    this.#exposition.set(name, type, help, series.labels, series.value);
   }
 }
 

@@ -7,6 +7,7 @@ import {
   type Pick as Picked,
 } from "@quorate/load-balancer";
 import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
 
 export type FailureReason = (Outcome & { readonly kind: "failure" })["reason"];
 
@@ -67,7 +68,8 @@ export class RepeatGuard {
 
   #returnOf(id: string): Promise<void> {
     const pending =
-      this.#returns.get(id) ?? this.#waitFor(id).finally(() => this.#returns.delete(id));
+      this.#returns.get(id) ??
+      outsideTraces(() => this.#waitFor(id)).finally(() => this.#returns.delete(id));
     this.#returns.set(id, pending);
     return pending;
   }

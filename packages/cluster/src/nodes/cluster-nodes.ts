@@ -181,7 +181,7 @@ function repairWarnings(): Pick<Log, "info" | "warn"> {
     },
     warn: (message, { error }: { readonly error?: unknown } = {}) => {
       const warning = `${message}: ${messageOf(error)}`;
-      if (!reported.has(warning)) emitWarning("QUORATE_NOT_REPAIRED", warning);
+      if (!reported.has(warning)) emitWarning("QUORATE_NOT_REPAIRED", warning, { err: error });
       reported.add(warning);
     },
   };

@@ -1,7 +1,6 @@
 import { type Clock, systemClock } from "@quorate/runtime";
 import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
 import type { FastifyInstance } from "fastify";
-import { Histogram, Registry } from "prom-client";
 import { validate } from "../../cluster-error.ts";
 import { Access, type KnownToken, type Role } from "../../nodes/machines/access.ts";
 import { type BackgroundStatus, unavailableServices } from "../core/availability.ts";
@@ -16,6 +15,7 @@ import { OutageLog } from "../outage-log.ts";
 import type { BalancedServices, ServiceProcess } from "../services.ts";
 import { SupervisedProcess } from "../../supervisor/supervised-process.ts";
 import { ADMIN_PATH, withoutAdminPath } from "../http/service-protocol.ts";
+import { excludeFromTraces } from "../http/request-tracing.ts";
 import { backupRoutes } from "./backup-routes.ts";
 import { guard, rejectCrossSite } from "./guard.ts";
 import type { HealthSummary } from "./health-summary.ts";
@@ -23,6 +23,7 @@ import { drillRoutes, PAGE, type PageOptions, pageRoutes } from "./page-routes.t
 import { PageStates } from "./page-state.ts";
 import type { AdministeredStatus } from "./status.ts";
 import { limitRate, RATE_LIMIT_RULES, type RateLimitOptions } from "./rate-limit.ts";
+import { RequestDurations } from "./request-durations.ts";
 import { ROUTE_ROLES_RULE } from "./route-roles.ts";
 import {
   type ChangedNodes,
@@ -123,13 +124,6 @@ const RULES: OptionRules<AdministrationOptions<never>> = {
   isPrefixed: is.boolean,
 };
 
-const DURATION = {
-  name: "quorate_http_request_duration_seconds",
-  help: "Time from receiving a request to finishing its response",
-  labelNames: ["method", "route", "status"],
-  buckets: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5],
-};
-
 /**
  * Adds the status, metrics, admin and dashboard routes to a gateway. The constructor adds the
  * routes, and the caller makes the server listen.
@@ -203,6 +197,7 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     });
     const durations = this.#recordResponses(gateway);
     const routes = async (scope: FastifyInstance): Promise<void> => {
+      excludeFromTraces(scope);
       statusRoutes(scope, {
         status: this.#status,
         backgroundProcesses: () => this.#backgroundProcesses(),
@@ -304,26 +299,25 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
     for (const process of this.#processes()) this.#outages.watch(process);
   }
 
-  /** Records every response, and returns the registry of their durations. */
-  #recordResponses(gateway: FastifyInstance): Registry {
-    const registry = new Registry();
-    const duration = new Histogram({ ...DURATION, registers: [registry] });
+  /** Records every response, and returns the histogram of their durations. */
+  #recordResponses(gateway: FastifyInstance): RequestDurations {
+    const durations = new RequestDurations();
     gateway.addHook("onResponse", (request, reply, done) => {
       done();
       const { method, routeOptions } = request;
       const { elapsedTime: ms, statusCode: status } = reply;
       // Label by route pattern, because paths would create an unbounded number of series.
       const { url: route = "unknown" } = routeOptions;
-      duration.observe({ method, route, status }, ms / 1_000);
+      durations.record(method, route, status, ms);
       if (withoutAdminPath(route).startsWith(PAGE)) return;
       this.traffic.record(ms, status);
       const location = status === 201 ? reply.getHeader("location") : undefined;
       if (typeof location === "string") this.#audit?.acknowledged(location);
     });
-    return registry;
+    return durations;
   }
 
-  #addMetrics(gateway: FastifyInstance, registry: Registry): void {
+  #addMetrics(gateway: FastifyInstance, durations: RequestDurations): void {
     gateway.get("/metrics", async (_request, reply) => {
       const status = await this.#status();
       // A new snapshot per request drops removed nodes and keeps concurrent scrapes apart.
@@ -332,8 +326,8 @@ export class Administration<S extends AdministeredStatus = AdministeredStatus> {
       for (const service of status.services) snapshot.service(service);
       for (const process of this.#backgroundProcesses()) snapshot.backgroundProcess(process);
       this.#options.metrics?.(snapshot, status);
-      void reply.type(registry.contentType);
-      return `${await registry.metrics()}\n${await snapshot.text()}`;
+      void reply.type("text/plain; version=0.0.4; charset=utf-8");
+      return durations.text() + (await snapshot.text());
     });
   }
 }

@@ -15,6 +15,7 @@ import {
   timedOut,
 } from "./answers.ts";
 import { SERVER_RULES, type ServerOptions } from "./problem-server.ts";
+import { HTTP_REQUEST, traceForwarded } from "./request-tracing.ts";
 import { isReadMethod, parseRouteName } from "./route-name.ts";
 import { compileSchema, type RequestPart, type SchemaCheck } from "./schema-check.ts";
 
@@ -151,10 +152,16 @@ export class Api {
     const request = { params: head.params, query: head.query, headers: head.headers, body };
     const encode = ({ status, headers, body: sent }: ApiResponse): Uint8Array =>
       encodeMessage({ status, headers, workedMs: this.#clock.now() - startMs }, sent);
-    const response = encode(await this.#handleInTime(head.name, request));
+    const response = encode(await this.#handleForwarded(head.name, request));
     if (response.length <= MAX_RESPONSE_BYTES) return response;
     const size = `${response.length} bytes, and the limit is ${MAX_RESPONSE_BYTES}`;
     return encode(problem(502, `the handler has finished, but its response has ${size}`));
+  }
+
+  #handleForwarded(name: string, request: ApiRequest): Promise<ApiResponse> {
+    const route = HTTP_REQUEST.hasSubscribers && this.#routes.get(name);
+    if (!route) return this.#handleInTime(name, request);
+    return traceForwarded(route, request.params, () => this.#handleInTime(name, request));
   }
 
   #handleInTime(name: string, request: ApiRequest): Promise<ApiResponse> {

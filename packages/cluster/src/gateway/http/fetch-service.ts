@@ -11,6 +11,7 @@ import { READY_PATH, SERVED_BY, WORKED_MS } from "./service-protocol.ts";
 import { trackConnections } from "./connections.ts";
 import { type ApiResponse, errorResponse, pathForLog, problem, timedOut } from "./answers.ts";
 import type { ListeningInstance } from "./registration.ts";
+import { HTTP_REQUEST, traceRequest } from "./request-tracing.ts";
 
 /** Where an instance listens. With `tls`, it accepts only the cluster's own certificates. */
 export interface ServiceAddress {
@@ -37,7 +38,11 @@ export async function serveFetch(
   server.keepAliveTimeout = 0;
   server.on("request", (incoming: IncomingMessage, outgoing: ServerResponse) => {
     if (incoming.url === READY_PATH) outgoing.writeHead(isReady ? 204 : 503).end();
-    else void respond(service, incoming, outgoing, clock);
+    else if (!HTTP_REQUEST.hasSubscribers) void respond(service, incoming, outgoing, clock);
+    else {
+      const handle = (): void => void respond(service, incoming, outgoing, clock);
+      traceRequest(incoming, outgoing, undefined, handle);
+    }
   });
   const endConnections = trackConnections(server);
   await once(server.listen(port, host), "listening");

@@ -12,6 +12,7 @@ import type { Log } from "../../supervisor/log.ts";
 import { problem, responseToError, sendAnswer, sendProblem } from "./answers.ts";
 import { trackConnections } from "./connections.ts";
 import { forwardingOf } from "./forwarded-route.ts";
+import { traceRequests } from "./request-tracing.ts";
 import { REQUEST_TIMEOUT_MS, RESPONSE_GRACE_MS } from "./service-protocol.ts";
 import { ajv, describeSchemaErrors } from "./schemas.ts";
 
@@ -89,6 +90,7 @@ export function createProblemServer(
       new Error(describeSchemaErrors(errors as never, part === "querystring" ? "query" : part)),
   );
   server.setErrorHandler(sendError);
+  traceRequests(server);
   handleUnknownRoutes(server, routes);
   rejectOtherEncodings(server);
   return server;

@@ -1,0 +1,92 @@
+/** Publishes the application requests that a gateway or a service receives as `http:request`. */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import {
+  type Operation,
+  OperationChannel,
+  type OperationDetails,
+  type TraceHeaders,
+} from "@quorate/runtime/tracing";
+import type { FastifyInstance } from "fastify";
+import type { ApiResponse } from "./answers.ts";
+import { ADMIN_PATH } from "./service-protocol.ts";
+
+export const HTTP_REQUEST: OperationChannel<"http:request"> = new OperationChannel("http:request");
+
+/** The health checks of a service with routes. */
+const PROBES = new Set(["/health", "/health/ready", "/health/live"]);
+/** Subscribers need no credentials to continue a trace. */
+const SECRET_HEADERS = new Set(["authorization", "cookie", "proxy-authorization"]);
+const PARAMETER = /:(\w+)(?:\(.*?\))?|\*/g;
+
+/** Runs `handle` in an operation that lasts until the response has ended. */
+export function traceRequest(
+  incoming: IncomingMessage,
+  outgoing: ServerResponse,
+  route: string | undefined,
+  handle: () => void,
+): void {
+  const { method = "GET", url = "/", socket } = incoming;
+  const scheme = "encrypted" in socket ? "https" : "http";
+  const details = { method, scheme, path: url.split("?", 1)[0]!, ...(route && { route }) };
+  const work = (operation: Operation<OperationDetails["http:request"]>): Promise<void> => {
+    const closed = new Promise((resolve) => outgoing.once("close", resolve));
+    handle();
+    return closed.then(() => {
+      if (outgoing.headersSent) recordStatus(operation, outgoing.statusCode);
+      else operation.failure = "aborted";
+    });
+  };
+  void HTTP_REQUEST.trace(details, work, headersOf(incoming));
+}
+
+/** Traces the requests of a server, except probes and the routes of the cluster itself. */
+export function traceRequests(server: FastifyInstance): void {
+  server.addHook("onRequest", (request, reply, done) => {
+    if (!HTTP_REQUEST.hasSubscribers) return done();
+    const { url: route, config } = request.routeOptions;
+    const isOwn = request.url.startsWith(`${ADMIN_PATH}/`) || "isUntraced" in Object(config);
+    if (isOwn || PROBES.has(route ?? "")) done();
+    else traceRequest(request.raw, reply.raw, route, done);
+  });
+}
+
+/** Excludes the routes that are added to `scope` from now on. */
+export function excludeFromTraces(scope: FastifyInstance): void {
+  scope.addHook("onRoute", (route) => {
+    route.config = Object.assign({ isUntraced: true }, route.config);
+  });
+}
+
+/**
+ * Traces a request that a gateway forwarded over the transport, which has already continued the
+ * gateway's trace. The request's own headers are the client's, and would skip the gateway.
+ */
+export function traceForwarded(
+  { method, url: route }: { readonly method: string; readonly url: string },
+  params: Readonly<Record<string, string | undefined>> | undefined,
+  handle: () => Promise<ApiResponse>,
+): Promise<ApiResponse> {
+  if (PROBES.has(route)) return handle();
+  const path = route.replaceAll(PARAMETER, (_, name: string = "*") => params?.[name] ?? "");
+  return HTTP_REQUEST.trace({ method, scheme: "http", path, route }, async (operation) => {
+    const response = await handle();
+    recordStatus(operation, response.status);
+    return response;
+  });
+}
+
+function recordStatus(
+  operation: Operation<OperationDetails["http:request"]>,
+  status: number,
+): void {
+  operation.details.status = status;
+  if (status >= 500) operation.failure = String(status);
+}
+
+function headersOf({ headers }: IncomingMessage): TraceHeaders {
+  return Object.fromEntries(
+    Object.entries(headers).flatMap(([name, value]) =>
+      typeof value === "string" && !SECRET_HEADERS.has(name) ? [[name, value]] : [],
+    ),
+  );
+}
