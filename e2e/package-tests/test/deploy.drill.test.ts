@@ -37,6 +37,39 @@ it.for([
   expect(ran.exitCode, ran.report).toBe(0);
 });
 
+it("the guide's MajorityLost fires without a leader or without nodes, and not for one node", async ({
+  skip,
+}) => {
+  skip(!hasProgram("promtool"), "promtool is not installed");
+  const testOf = (hasLeader: number[], isFiring: boolean) => ({
+    interval: "1m",
+    input_series: hasLeader.map((value, at) => ({
+      series: `quorate_node_has_leader{job="orders",instance="${at}"}`,
+      values: `${value}+0x2`,
+    })),
+    promql_expr_test: [
+      {
+        expr: 'count(ALERTS{alertname="MajorityLost",alertstate="firing"})',
+        eval_time: "2m",
+        exp_samples: isFiring ? [{ labels: "{}", value: 1 }] : [],
+      },
+    ],
+  });
+  const tests = [
+    testOf([1, 1, 0], false),
+    testOf([1, 1], false),
+    testOf([0], true),
+    testOf([], true),
+  ];
+  writeFileSync(join(sources, "rules.yaml"), ALERTS);
+  writeFileSync(join(sources, "test.json"), JSON.stringify({ rule_files: ["rules.yaml"], tests }));
+  const ran = await run("promtool", ["test", "rules", "test.json"], {
+    cwd: sources,
+    timeoutMs: WAIT.timeout,
+  });
+  expect(ran.exitCode, ran.report).toBe(0);
+});
+
 /** Plays the orchestrator. Each start of a pod has a new network namespace and IP address. */
 class Pods {
   directory = mkdtempSync(join(tmpdir(), "quorate-deploy-"));
@@ -122,7 +155,7 @@ class Pods {
 
   async metric(name, metric) {
     return Number(
-      new RegExp(`"${metric}"} (\\d+)`).exec(await this.call(name, "GET", "/metrics"))[1],
+      new RegExp(`^${metric}{.*} (\\d+)`, "m").exec(await this.call(name, "GET", "/metrics"))[1],
     );
   }
 
@@ -174,14 +207,16 @@ it.for(["raft", "paxos"])(
       await pods.start(name);
     }
 
-    const isLeader = await Promise.all(first.map((name) => pods.metric(name, "isLeader")));
+    const isLeader = await Promise.all(
+      first.map((name) => pods.metric(name, "quorate_log_is_leader")),
+    );
     const leader = first.at(isLeader.indexOf(1));
     await pods.stop(leader, "SIGKILL");
     rmSync(join(pods.directory, leader), { recursive: true });
     await pods.start(leader);
 
     await pods.start("orders-3", "orders-4");
-    await expect.poll(() => pods.metric(leader, "voters"), WAIT).toBe(5);
+    await expect.poll(() => pods.metric(leader, "quorate_node_voters"), WAIT).toBe(5);
     const backup = join(pods.directory, "orders.backup");
     const beforeBackup = [...placed];
     expect(await pods.admin("orders-4", `/backup?${backup}`)).toMatch(/^200/);
@@ -191,7 +226,7 @@ it.for(["raft", "paxos"])(
       expect(await pods.admin("orders-0", `/remove?${name}:7000`)).toMatch(/^200/);
       expect(await pods.stop(name)).toBe(1);
     }
-    await expect.poll(() => pods.metric(leader, "voters"), WAIT).toBe(3);
+    await expect.poll(() => pods.metric(leader, "quorate_node_voters"), WAIT).toBe(3);
     load.abort();
     await Promise.all(clients);
     expect(failures).toEqual([]);
