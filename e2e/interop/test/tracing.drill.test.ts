@@ -29,9 +29,10 @@ function createProject() {
     expect(source).toContain(from);
     writeFileSync(join(project, file), source.replace(from, to));
   };
-  const imports = 'import "./telemetry.ts";\nimport * as route from "./route.js";\n';
+  const imports = 'import { sdk } from "./telemetry.ts";\nimport * as route from "./route.js";\n';
   edit("cluster.ts", "import ", `${imports}route.addRoute(api);\nimport `);
   edit("cluster.ts", "stores: SHARDS", "stores: () => ({ shards: SHARDS, queue: true })");
+  edit("cluster.ts", "  services:", "  beforeExit: () => sdk.shutdown(),\n  services:");
   edit("cluster.ts", "processes: {", "processes: { welcomer: { run: route.welcomeGuests },");
   edit("replicas.ts", "shards: SHARDS,", "shards: SHARDS, queue: true,");
   return project;
@@ -76,57 +77,76 @@ async function startRecipe(collector) {
   const options = { cwd: createProject(), env, stdio: ["ignore", "pipe", "inherit"] };
   const child = spawn(process.execPath, ["app.ts", "up", "--port", "0"], options);
   const exited = once(child, "exit");
-  onTestFinished(() => (child.kill(), exited), WAIT.timeout);
+  const stop = () => (child.kill(), exited);
+  onTestFinished(stop, WAIT.timeout);
   for await (const line of createInterface(child.stdout)) {
     const [url] = /http:\S+/.exec(line) ?? [];
-    if (url) return (child.stdout.resume(), url);
+    if (url) return (child.stdout.resume(), { gateway: url, stop });
   }
   throw new Error("the recipe did not start");
 }
 
-it("a request is one trace from the gateway through a lock and a write, linked to its job", { timeout: 600_000 }, async () => {
-  const { spans, url: collector } = await startCollector();
-  const gateway = await startRecipe(collector);
-  const traceIdOf = (guest) => String(guest).padStart(32, "0");
-  const put = async (guest) => {
-    const headers = { traceparent: `00-${traceIdOf(guest)}-${"1".repeat(16)}-01` };
-    const url = new URL(`/guests/ada${guest}`, gateway);
-    return (await fetch(url, { method: "PUT", headers })).text();
-  };
-  const rowsOf = (span, depth = 0) => [
-    { depth, span },
-    ...spans
-      .filter(({ parentSpanId }) => parentSpanId === span.spanId)
-      .toSorted((a, b) => a.startMs - b.startMs)
-      .flatMap((child) => rowsOf(child, depth + 1)),
-  ];
-  const rowsOfGuest = (guest) => {
-    const traceId = traceIdOf(guest);
-    const isRequest = (span) => span.traceId === traceId && span.parentSpanId === "1".repeat(16);
-    const isJob = ({ links }) => links.some((link) => link.traceId === traceId);
-    return [...spans.filter(isRequest), ...spans.filter(isJob)].flatMap((span) => rowsOf(span));
-  };
-  const outline = (guest) => rowsOfGuest(guest).map(({ depth, span }) => " ".repeat(depth) + span.name);
+it(
+  "a request is one trace from the gateway through a lock and a write, linked to its job",
+  { timeout: 600_000 },
+  async () => {
+    const { spans, url: collector } = await startCollector();
+    const { gateway, stop } = await startRecipe(collector);
+    const traceIdOf = (guest) => String(guest).padStart(32, "0");
+    const put = async (guest) => {
+      const headers = { traceparent: `00-${traceIdOf(guest)}-${"1".repeat(16)}-01` };
+      const url = new URL(`/guests/ada${guest}`, gateway);
+      return (await fetch(url, { method: "PUT", headers })).text();
+    };
+    const rowsOf = (span, depth = 0) => [
+      { depth, span },
+      ...spans
+        .filter(({ parentSpanId }) => parentSpanId === span.spanId)
+        .toSorted((a, b) => a.startMs - b.startMs)
+        .flatMap((child) => rowsOf(child, depth + 1)),
+    ];
+    const rowsOfGuest = (guest) => {
+      const traceId = traceIdOf(guest);
+      const isRequest = (span) => span.traceId === traceId && span.parentSpanId === "1".repeat(16);
+      const isJob = ({ links }) => links.some((link) => link.traceId === traceId);
+      return [...spans.filter(isRequest), ...spans.filter(isJob)].flatMap((span) => rowsOf(span));
+    };
+    const outline = (guest) =>
+      rowsOfGuest(guest).map(({ depth, span }) => " ".repeat(depth) + span.name);
 
-  // Concurrent requests share batches. The first ones also open sessions and connections.
-  const guests = Array.from({ length: GUESTS }, (_, at) => at + 1);
-  await expect.poll(() => put(1_000), WAIT).toBe('["committed","committed"]');
-  await Promise.all(guests.map(put));
-  const expected = ["TODO"];
-  for (const guest of guests) await expect.poll(() => outline(guest), {timeout: 15000}).toEqual(expected);
+    // Concurrent requests share batches. The first ones also open sessions and connections.
+    const guests = Array.from({ length: GUESTS }, (_, at) => at + 1);
+    await expect.poll(() => put(1_000), WAIT).toBe('["committed","committed"]');
+    await Promise.all(guests.map(put));
+    const expected = ["TODO"];
+    for (const guest of guests)
+      await expect.poll(() => outline(guest), { timeout: 15000 }).toEqual(expected);
 
-  const rows = rowsOfGuest(1);
-  expect(new Set(rows.map(({ span }) => span.pid)).size).toBeGreaterThanOrEqual(4);
-  for (const { span } of rows.filter((row) => row.span.name === "log write")) {
-    expect(span.attributes["quorate.write.replication_ms"]).toBeGreaterThan(0);
-  }
-  expect(JSON.stringify(spans.map(({ name, attributes }) => [name, attributes]))).not.toMatch(/ada|secret/);
+    const rows = rowsOfGuest(1);
+    expect(new Set(rows.map(({ span }) => span.pid)).size).toBeGreaterThanOrEqual(4);
+    for (const { span } of rows.filter((row) => row.span.name === "log write")) {
+      expect(span.attributes["quorate.write.replication_ms"]).toBeGreaterThan(0);
+    }
+    expect(JSON.stringify(spans.map(({ name, attributes }) => [name, attributes]))).not.toMatch(
+      /ada|secret/,
+    );
 
-  if (!process.env.QUORATE_REDRAW) return;
-  for (let guest = 101; guest <= 400; guest++) await put(guest);
-  await expect.poll(() => outline(400), WAIT).toEqual(expected);
-  const status = await (await fetch(new URL("/_cluster/status", gateway))).json();
-  const processes = Object.values(status).flatMap((value) => (Array.isArray(value) ? value : []));
-  for (const span of spans) span.process = processes.find(({ pid }) => pid === span.pid)?.id ?? "gateway";
-  writeFileSync(join(ROOT, "docs/images/trace.svg"), drawTrace(rowsOfGuest(400)));
-});
+    if (process.env.QUORATE_REDRAW) {
+      for (let guest = 101; guest <= 400; guest++) await put(guest);
+      await expect.poll(() => outline(400), WAIT).toEqual(expected);
+    }
+    const status = await (await fetch(new URL("/_cluster/status", gateway))).json();
+
+    // Every process exports its last spans when the cluster stops.
+    await put(500);
+    await stop();
+    const ofRequest = expected.slice(0, expected.indexOf("process mail"));
+    expect(outline(500).slice(0, ofRequest.length)).toEqual(ofRequest);
+
+    if (!process.env.QUORATE_REDRAW) return;
+    const processes = Object.values(status).flatMap((value) => (Array.isArray(value) ? value : []));
+    for (const span of spans)
+      span.process = processes.find(({ pid }) => pid === span.pid)?.id ?? "gateway";
+    writeFileSync(join(ROOT, "docs/images/trace.svg"), drawTrace(rowsOfGuest(400)));
+  },
+);

@@ -84,7 +84,10 @@ export const CONVENTIONS: {
     kind: SpanKind.INTERNAL,
     name: ({ kind }) => `wait for ${kind}`,
     metric: ["quorate.lock.wait.duration", "Time spent waiting for a lock."],
-    attributes: ({ kind, isBusy }) => ({ "quorate.lock.kind": kind, "quorate.lock.is_busy": isBusy }),
+    attributes: ({ kind, isBusy }) => ({
+      "quorate.lock.kind": kind,
+      "quorate.lock.is_busy": isBusy,
+    }),
     keys: ({ name }) => ({ "quorate.lock.name": keyText(name) }),
   },
   "lock:hold": {
@@ -98,7 +101,10 @@ export const CONVENTIONS: {
     kind: SpanKind.CLIENT,
     name: () => "balancer attempt",
     metric: ["quorate.balancer.attempt.duration", "Duration of one attempt on an endpoint."],
-    attributes: ({ isHedge, isCancelled }) => ({ "quorate.balancer.is_hedge": isHedge, "quorate.balancer.is_cancelled": isCancelled }),
+    attributes: ({ isHedge, isCancelled }) => ({
+      "quorate.balancer.is_hedge": isHedge,
+      "quorate.balancer.is_cancelled": isCancelled,
+    }),
     spanAttributes: ({ endpoint, host, port, attempt }) => ({
       "server.address": host,
       "server.port": port,

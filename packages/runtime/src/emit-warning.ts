@@ -68,6 +68,11 @@ export function tryToLog(
   }
 }
 
+/** Whether `setLogger` has set a logger. @internal */
+export function hasLogger(): boolean {
+  return (globalThis as unknown as Host)[LOGGER] !== undefined;
+}
+
 function warnProcess(code: string, message: string): void {
   const { process, console } = globalThis as unknown as Host;
   if (process?.emitWarning) process.emitWarning(message, { type: "QuorateWarning", code });

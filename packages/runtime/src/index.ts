@@ -20,7 +20,14 @@ export { CleanupStack } from "./cleanup-stack.ts";
 export type { Clock, Timer } from "./clock.ts";
 export { inTime } from "./deprecated.ts";
 export { makeDurableDirectory } from "./durable-directory.ts";
-export { emitFailure, emitWarning, type LogFields, type Logger, tryToLog } from "./emit-warning.ts";
+export {
+  emitFailure,
+  emitWarning,
+  hasLogger,
+  type LogFields,
+  type Logger,
+  tryToLog,
+} from "./emit-warning.ts";
 export { ENCRYPTED_HEAD_BYTES, rejectEncrypted, usesSystemPaths } from "./layered-files.ts";
 export { Listeners } from "./listeners.ts";
 export { setLogger } from "./logger.ts";

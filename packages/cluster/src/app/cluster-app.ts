@@ -11,6 +11,7 @@ import type { AppGateway } from "./gateway-context.ts";
 import { ClusterPlan, invalid } from "./cluster-plan.ts";
 import type { AnyDeclaration, StartOptions } from "./declaration.ts";
 import type { LocalCluster } from "./local-cluster.ts";
+import { runBeforeExit, setBeforeExit } from "../supervisor/before-exit.ts";
 
 /**
  * Declares a cluster. The cluster's child processes run the same module: in those, this call runs
@@ -73,7 +74,9 @@ export class ClusterApp<
   /** Runs the command line, such as `up` or `status`, and sets `process.exitCode`. */
   async run(argv: readonly string[] = process.argv): Promise<void> {
     const { runCommandLine } = await import("./command-line.ts");
+    setBeforeExit(this.#plan.declaration.beforeExit);
     await runCommandLine(this, argv);
+    await runBeforeExit();
   }
 
   /**
@@ -99,6 +102,7 @@ export class ClusterApp<
    * @throws {ClusterError} `invalid-option` for an invalid file, name or certificate.
    */
   async runOnMachine(name: string, options: MachineOptions): Promise<void> {
+    setBeforeExit(this.#plan.declaration.beforeExit);
     const { runOnMachine } = await import("./on-machine.ts");
     await runOnMachine(this.#plan, name, options);
   }
@@ -109,6 +113,7 @@ export class ClusterApp<
    * @param args `process.argv.slice(2)`
    */
   async runChild([name = "", json = ""]: readonly string[]): Promise<void> {
+    setBeforeExit(this.#plan.declaration.beforeExit);
     if (name !== "node") {
       const { runPart } = await import("../nodes/parts.ts");
       return runPart(this.part(name), JSON.parse(json) as PartStart<Settings>);

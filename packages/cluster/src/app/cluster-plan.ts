@@ -99,6 +99,7 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
     create: required(is.function),
     check: is.function,
   }),
+  beforeExit: is.function,
   node: is.function,
   gateway: is.function,
 };

@@ -57,6 +57,11 @@ export interface ClusterDeclaration<
    * @default 7_000
    */
   readonly requestTimeoutMs?: number;
+  /**
+   * Called in each process after a graceful stop, for example to flush traces. It may take 2 s.
+   * Processes end with `process.exit`, so Node.js emits no `beforeExit` event.
+   */
+  readonly beforeExit?: () => unknown;
   /** Options for `context.locks`. With `false`, the lock package is not loaded. @default {} */
   readonly locks?: LocksOptions | false;
   /** Settings that are fixed when the cluster is created, such as a hash ring. */

@@ -1,6 +1,7 @@
 import { QuorateError } from "@quorate/runtime/errors";
 import { is, messageOf } from "@quorate/runtime/options";
 import { ClusterError, validate } from "../cluster-error.ts";
+import { runBeforeExit } from "./before-exit.ts";
 
 /** The environment variable that a `SupervisedProcess` sets for its child. */
 export const SUPERVISED_VARIABLE = "QUORATE_SUPERVISED";
@@ -110,6 +111,7 @@ export async function runSupervised(
   void send("ready");
   if ((await stopped) === "signal") await program.drain?.();
   await program.stop();
+  await runBeforeExit();
   process.exit(0);
 }
 

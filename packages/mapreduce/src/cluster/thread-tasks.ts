@@ -1,5 +1,5 @@
+import { ThreadLogs } from "@quorate/runtime/threads";
 import type { JobReference } from "../executors/job-reference.ts";
-import { ThreadLogs } from "../executors/thread-logs.ts";
 import { ThreadWorker } from "../executors/thread-worker.ts";
 import type { Worker as Runner } from "../executors/worker.ts";
 import { MapReduceError } from "../mapreduce-error.ts";

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import type { Clock } from "@quorate/runtime";
+import { ThreadLogs } from "@quorate/runtime/threads";
 import { checkAborted } from "../check-aborted.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import type { Job } from "../job/job.ts";
@@ -18,7 +19,6 @@ import type { JobReference } from "./job-reference.ts";
 import { type JobResult, resultOf } from "./job-result.ts";
 import { leftByKilledRuns, newRunId, removeLeftovers } from "./killed-runs.ts";
 import type { RunSettings } from "./run-options.ts";
-import { ThreadLogs } from "./thread-logs.ts";
 import { ThreadWorker } from "./thread-worker.ts";
 import type { Worker } from "./worker.ts";
 

@@ -6,11 +6,11 @@
  */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "@quorate/runtime";
+import { forwardLogs } from "@quorate/runtime/threads";
 import { taskError } from "../task/task-error.ts";
 import type { TaskProgress } from "../task/task.ts";
 import { assignmentRunner } from "./assignment-runner.ts";
 import { loadReferenced } from "./job-reference.ts";
-import { forwardLogs } from "./thread-logs.ts";
 import { sentError, type ThreadData, type ThreadMessage } from "./thread-messages.ts";
 import type { Assignment } from "./worker.ts";
 

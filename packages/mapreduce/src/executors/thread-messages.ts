@@ -1,4 +1,5 @@
 import { messageOf } from "@quorate/runtime/options";
+import type { LogLine } from "@quorate/runtime/threads";
 import {
   MapReduceError,
   type MapReduceErrorCode,
@@ -6,7 +7,6 @@ import {
 } from "../mapreduce-error.ts";
 import type { MapReport, TaskOptions, TaskProgress, TaskReport } from "../task/task.ts";
 import type { JobReference } from "./job-reference.ts";
-import type { LogLine } from "./thread-logs.ts";
 
 /** The `workerData` of a thread. */
 export interface ThreadData {

@@ -1,11 +1,11 @@
 import { Worker as Thread } from "node:worker_threads";
 import { messageOf } from "@quorate/runtime/options";
-import { threadProgram } from "@quorate/runtime/threads";
+import { threadProgram, type ThreadLogs } from "@quorate/runtime/threads";
 import { outsideTraces } from "@quorate/runtime/tracing";
+import { hasLogger } from "@quorate/runtime";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { isOutOfMemory } from "../task/task-error.ts";
 import type { MapReport, TaskProgress, TaskReport } from "../task/task.ts";
-import { hasLogger, type ThreadLogs } from "./thread-logs.ts";
 import { receivedError, type ThreadData, type ThreadMessage } from "./thread-messages.ts";
 import type { Assignment, Worker } from "./worker.ts";
 

@@ -1,8 +1,5 @@
-import { type LogFields, setLogger } from "@quorate/runtime";
+import { hasLogger, type LogFields, setLogger } from "@quorate/runtime";
 import type { Log } from "../../supervisor/log.ts";
-
-/** The global in which `setLogger` stores its argument. */
-const LOGGER = Symbol.for("quorate.logger");
 
 /**
  * Writes each process warning to `log`, and each warning of Quorate's packages with its fields,
@@ -15,7 +12,7 @@ export function logWarnings(log: Log): void {
   process.on("warning", (error) => {
     if (!logged.has(error)) log.warn(error.message, { error });
   });
-  if (Reflect.get(globalThis, LOGGER)) return;
+  if (hasLogger()) return;
   const method =
     (level: "warn" | "error") =>
     (fields: LogFields, message: string): void => {

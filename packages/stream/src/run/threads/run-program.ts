@@ -2,6 +2,8 @@ import { existsSync, statSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { MessageChannel, type MessagePort } from "node:worker_threads";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { hasLogger } from "@quorate/runtime";
+import { ThreadLogs } from "@quorate/runtime/threads";
 import type { StoredLayer } from "../../core/state/layer.ts";
 import { layerOfSubtask } from "../../core/state/restored-layers.ts";
 import { validate } from "../../stream-error.ts";
@@ -16,7 +18,6 @@ import {
 import { alignmentMemory } from "../watermark-alignment.ts";
 import { loadProgram } from "./load-program.ts";
 import { ThreadHandle } from "./thread-handle.ts";
-import { hasLogger, ThreadLogs } from "./thread-logs.ts";
 import type { ThreadOptions } from "./thread-messages.ts";
 import { threadProgram } from "./thread-program.ts";
 

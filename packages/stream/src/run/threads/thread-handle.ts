@@ -1,12 +1,12 @@
 import type { MessagePort } from "node:worker_threads";
 import { Worker as Thread } from "node:worker_threads";
 import { type Clock, pause } from "@quorate/runtime";
+import type { ThreadLogs } from "@quorate/runtime/threads";
 import { readBytes } from "../../checkpoint/read-layers.ts";
 import type { StoredLayer } from "../../core/state/layer.ts";
 import { StreamError } from "../../stream-error.ts";
 import type { SubtaskMetrics } from "../metrics.ts";
 import type { SubtaskEvents, SubtaskHandle } from "../subtask-handle.ts";
-import type { ThreadLogs } from "./thread-logs.ts";
 import {
   receivedError,
   type RowsPlace,

@@ -6,12 +6,12 @@
  */
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "@quorate/runtime";
+import { forwardLogs } from "@quorate/runtime/threads";
 import type { ExchangeBatch } from "../../core/exchange/exchange-batch.ts";
 import type { StoredLayer } from "../../core/state/layer.ts";
 import { SubtaskLoop } from "../subtask-loop.ts";
 import { WatermarkAlignment } from "../watermark-alignment.ts";
 import { loadProgram, loadState } from "./load-program.ts";
-import { forwardLogs } from "./thread-logs.ts";
 import {
   type PeerMessage,
   receivedError,

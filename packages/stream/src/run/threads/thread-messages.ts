@@ -1,5 +1,6 @@
 import type { MessagePort } from "node:worker_threads";
 import { messageOf } from "@quorate/runtime/options";
+import type { LogLine } from "@quorate/runtime/threads";
 import type { ExchangeBatch } from "../../core/exchange/exchange-batch.ts";
 import type { ErrorPolicy, RecordLocation } from "../../core/record-location.ts";
 import type { StateBackend } from "../../core/state/state-backend.ts";
@@ -7,7 +8,6 @@ import { StreamError, type StreamErrorCode } from "../../stream-error.ts";
 import type { SubtaskMetrics } from "../metrics.ts";
 import { MAX_CAUSES } from "../permanent-failure.ts";
 import type { CheckpointPart } from "../subtask.ts";
-import type { LogLine } from "./thread-logs.ts";
 
 /** The `workerData` of a subtask's thread. */
 export interface ThreadData {

@@ -1,13 +1,10 @@
 // Passes the warnings of worker threads to the logger of the thread that started them.
-import {
-  type Clock,
-  emitFailure,
-  emitWarning,
-  type LogFields,
-  type Logger,
-  setLogger,
-} from "@quorate/runtime";
+import type { Clock } from "../clock.ts";
+import { emitFailure, emitWarning, type LogFields, type Logger } from "../emit-warning.ts";
+import { setLogger } from "../logger.ts";
+import { systemClock } from "../system-clock.ts";
 
+/** @internal */
 export interface LogLine {
   readonly level: keyof Logger;
   readonly fields: LogFields;
@@ -19,12 +16,7 @@ const MAX_REMEMBERED_LINES = 1_000;
 /** The same line is logged again after this time, because it then reports a new event. */
 const COPY_WINDOW_MS = 60_000;
 
-/** Without a logger, each thread emits its own process warnings. */
-export function hasLogger(): boolean {
-  return Reflect.get(globalThis, Symbol.for("quorate.logger")) !== undefined;
-}
-
-/** Makes `send` this thread's logger. */
+/** Makes `send` this thread's logger. Use it only if the parent has a logger. @internal */
 export function forwardLogs(send: (line: LogLine) => void): void {
   const forward = (level: keyof Logger) => (fields: LogFields, message: string) => {
     try {
@@ -36,12 +28,12 @@ export function forwardLogs(send: (line: LogLine) => void): void {
   setLogger({ warn: forward("warn"), error: forward("error") });
 }
 
-/** Logs the lines of one run's threads. They all run the same code, so copies are dropped. */
+/** Logs the lines of one run's threads. They all run the same code, so copies are dropped. @internal */
 export class ThreadLogs {
   readonly #clock: Clock;
   readonly #loggedAtMs = new Map<string, number>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock = systemClock) {
     this.#clock = clock;
   }
 
