@@ -22,7 +22,7 @@ export const HANDLERS: OperationChannel<"transport:handle"> = new OperationChann
 );
 
 /** A symbol, so that it passes through validation and through other transports unnoticed. */
-const TRACES = Symbol.for("quorate.request-traces");
+const TRACES: unique symbol = Symbol.for("quorate.request-traces");
 
 type TracedOptions = RequestOptions & { readonly [TRACES]?: RequestTraces };
 
