@@ -13,6 +13,22 @@ import { drawTrace } from "./draw-trace.ts";
 const PAGE = readFileSync(join(ROOT, "docs/observability.md"), "utf8");
 const WAIT = { timeout: 120_000, interval: 200 };
 const GUESTS = 20;
+/** The spans of a request and of its job, indented by depth. */
+const OUTLINE = `PUT /*
+ balancer attempt
+  PUT
+   wait for mutex
+    transaction coordination
+     log write
+   hold mutex
+    put a
+     log write
+   transaction coordination
+    log write
+   publish mail
+process mail
+ put b
+  log write`.split("\n");
 
 /** The recipe, with the page's `telemetry.ts`, a queue, and a route that uses a lock and a job. */
 function createProject() {
@@ -118,9 +134,7 @@ it(
     const guests = Array.from({ length: GUESTS }, (_, at) => at + 1);
     await expect.poll(() => put(1_000), WAIT).toBe('["committed","committed"]');
     await Promise.all(guests.map(put));
-    const expected = ["TODO"];
-    for (const guest of guests)
-      await expect.poll(() => outline(guest), { timeout: 15000 }).toEqual(expected);
+    for (const guest of guests) await expect.poll(() => outline(guest), WAIT).toEqual(OUTLINE);
 
     const rows = rowsOfGuest(1);
     expect(new Set(rows.map(({ span }) => span.pid)).size).toBeGreaterThanOrEqual(4);
@@ -133,20 +147,21 @@ it(
 
     if (process.env.QUORATE_REDRAW) {
       for (let guest = 101; guest <= 400; guest++) await put(guest);
-      await expect.poll(() => outline(400), WAIT).toEqual(expected);
+      await expect.poll(() => outline(400), WAIT).toEqual(OUTLINE);
     }
     const status = await (await fetch(new URL("/_cluster/status", gateway))).json();
 
     // Every process exports its last spans when the cluster stops.
     await put(500);
     await stop();
-    const ofRequest = expected.slice(0, expected.indexOf("process mail"));
+    const ofRequest = OUTLINE.slice(0, OUTLINE.indexOf("process mail"));
     expect(outline(500).slice(0, ofRequest.length)).toEqual(ofRequest);
 
     if (!process.env.QUORATE_REDRAW) return;
     const processes = Object.values(status).flatMap((value) => (Array.isArray(value) ? value : []));
-    for (const span of spans)
-      span.process = processes.find(({ pid }) => pid === span.pid)?.id ?? "gateway";
+    const names = new Map(processes.map(({ pid, id }) => [pid, id]));
+    names.set(rows[0].span.pid, "gateway");
+    for (const span of spans) span.process = names.get(span.pid) ?? "welcomer-1";
     writeFileSync(join(ROOT, "docs/images/trace.svg"), drawTrace(rowsOfGuest(400)));
   },
 );
