@@ -1364,9 +1364,18 @@ importers:
       '@opentelemetry/sdk-trace-node':
         specifier: ^2.12.2
         version: 2.12.2(@opentelemetry/api@1.9.1)
+      '@quorate/bench':
+        specifier: workspace:^
+        version: link:../../tools/bench
+      '@quorate/distributed-lock':
+        specifier: workspace:^
+        version: link:../distributed-lock
       '@quorate/kv':
         specifier: workspace:^
         version: link:../kv
+      '@quorate/load-balancer':
+        specifier: workspace:^
+        version: link:../load-balancer
       '@quorate/raft':
         specifier: workspace:^
         version: link:../raft
