@@ -33,6 +33,9 @@ publicHoistPattern:
   - zod
   # For the site, whose pages stand beside what they describe.
   - vue
+overrides:
+  # Otherwise there is a copy of vitest, with incompatible types, for each version of this peer.
+  vitest>@opentelemetry/api: "-"
 allowBuilds:
   "@prisma/engines": false
   classic-level: false

@@ -60,7 +60,7 @@ const byKey = (attributes = []) =>
 /** Receives spans over OTLP. */
 async function startCollector() {
   const spans = [];
-  const server = createServer(async (request, response) => {
+  const receive = async (request, response) => {
     const { resourceSpans } = await json(request);
     for (const { resource, scopeSpans } of resourceSpans) {
       for (const span of scopeSpans.flatMap((scope) => scope.spans)) {
@@ -75,7 +75,8 @@ async function startCollector() {
       }
     }
     response.end("{}");
-  }).listen(0, "127.0.0.1");
+  };
+  const server = createServer((...exchange) => void receive(...exchange)).listen(0, "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
   return { spans, url: `http://127.0.0.1:${server.address().port}` };

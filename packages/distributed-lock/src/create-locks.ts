@@ -6,7 +6,7 @@ import type { LockKind } from "./acquire/lock-operations.ts";
 import { DEADLOCK_ADVICE } from "./acquire/long-waits.ts";
 import { createLockEnv, type LockEnv } from "./lock-env.ts";
 import type { LockMetrics } from "./lock-metrics.ts";
-import type { MeteredLocks, ReadWriteLock } from "./locks.ts";
+import type { Locks, ReadWriteLock } from "./locks.ts";
 import { PendingTicks } from "./once/pending-ticks.ts";
 import {
   type OnceBody,
@@ -18,7 +18,7 @@ import {
 import { resolveTick, type Tick } from "./once/tick.ts";
 import { checkedName, checkStore, type LocksOptions, resolveOptions, validate } from "./options.ts";
 import { type Barrier, QueueBarrier } from "./recipes/barrier.ts";
-import { type MeteredElection, QueueElection } from "./recipes/election.ts";
+import { type Election, QueueElection } from "./recipes/election.ts";
 import type { ListOptions, Lock, Semaphore } from "./recipes/lock.ts";
 import type { Mutexes } from "./recipes/mutexes.ts";
 import { QueueLock } from "./recipes/queue-lock.ts";
@@ -57,7 +57,7 @@ export function createLocks(
   store: CoordinationStore,
   options?: LocksOptions,
   dependencies?: LocksDependencies,
-): MeteredLocks {
+): Locks {
   checkStore(store);
   const resolved = resolveOptions(options);
   const given = validate.options("createLocks", dependencies, DEPENDENCY_RULES);
@@ -65,7 +65,7 @@ export function createLocks(
   return new StoreLocks(createLockEnv(store, resolved, clock, random.fork("locks")), resolved);
 }
 
-class StoreLocks implements MeteredLocks {
+class StoreLocks implements Locks {
   readonly #acquirer: Acquirer;
   readonly #pendingTicks = new PendingTicks();
 
@@ -94,7 +94,7 @@ class StoreLocks implements MeteredLocks {
     return new QueueSemaphore(this.#acquirer, checkedName(name), total);
   }
 
-  election(name: string): MeteredElection {
+  election(name: string): Election {
     const mutex = new QueueLock(this.#acquirer, checkedName(name), "election");
     return new QueueElection(this.#acquirer, mutex);
   }

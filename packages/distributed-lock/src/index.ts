@@ -17,7 +17,7 @@
  */
 export { createLocks, type LocksDependencies } from "./create-locks.ts";
 export type { LocksOptions } from "./options.ts";
-export type { Locks, MeteredLocks, ReadWriteLock } from "./locks.ts";
+export type { Locks, ReadWriteLock } from "./locks.ts";
 export type { ElectionMetrics, LockMetrics } from "./lock-metrics.ts";
 export type {
   ForceOptions,
@@ -28,7 +28,7 @@ export type {
   Semaphore,
 } from "./recipes/lock.ts";
 export type { HeldMutexes, Mutexes } from "./recipes/mutexes.ts";
-export type { Election, MeteredElection } from "./recipes/election.ts";
+export type { Election } from "./recipes/election.ts";
 export type { OnceBody, OnceOptions, OnceResult } from "./once/run-once.ts";
 export type { Tick } from "./once/tick.ts";
 export type { Barrier } from "./recipes/barrier.ts";

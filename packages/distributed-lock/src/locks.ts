@@ -3,7 +3,7 @@ import type { LockMetrics } from "./lock-metrics.ts";
 import type { OnceBody, OnceOptions, OnceResult } from "./once/run-once.ts";
 import type { Tick } from "./once/tick.ts";
 import type { Barrier } from "./recipes/barrier.ts";
-import type { Election, MeteredElection } from "./recipes/election.ts";
+import type { Election } from "./recipes/election.ts";
 import type { ListOptions, Lock, Semaphore } from "./recipes/lock.ts";
 import type { Mutexes } from "./recipes/mutexes.ts";
 import type { LockSession } from "./session/lock-session.ts";
@@ -90,14 +90,8 @@ export interface Locks extends AsyncDisposable {
    * A body that awaits `stop()` waits for itself until step 4, so call it there without `await`.
    */
   stop(): Promise<void>;
-}
-
-/** The locks that `createLocks` returns, which `renderMetrics` accepts. */
-export interface MeteredLocks extends Locks {
-  /** Returns a leader election. */
-  election(name: string): MeteredElection;
   /** Returns the metrics of all locks of this object. Does not contact the store. */
-  metrics(): LockMetrics;
+  metrics?(): LockMetrics;
 }
 
 /** The two sides of a read-write lock. */

@@ -88,6 +88,7 @@ export interface LeaderlessNode extends AsyncDisposable {
    * does not count toward a majority read.
    */
   readonly isRecovering?: boolean;
+  metrics?(): LeaderlessNodeMetrics;
   /** Waits up to 5 s for work in flight, then closes the log and unlocks the directory. */
   stop(): Promise<void>;
 }
@@ -124,7 +125,7 @@ export interface RunningReplica {
 export async function startOnTransport(
   options: LeaderlessNodeOptions,
   dependencies: LeaderlessNodeDependencies,
-): Promise<LeaderlessNode & { metrics(): LeaderlessNodeMetrics }> {
+): Promise<LeaderlessNode> {
   const [checked, injected] = validate.withDependencies(
     "startLeaderlessNode",
     options,

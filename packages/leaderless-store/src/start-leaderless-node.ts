@@ -10,7 +10,6 @@ import {
   type ListeningLeaderlessNodeOptions,
   startListeningNode,
 } from "./listening-node.ts";
-import type { LeaderlessNodeMetrics } from "./metrics.ts";
 
 /**
  * Starts a node that listens on an address. Resolves when it has loaded its log and serves
@@ -35,7 +34,7 @@ export function startLeaderlessNode(
 export function startLeaderlessNode(
   options: LeaderlessNodeOptions,
   dependencies: LeaderlessNodeDependencies,
-): Promise<LeaderlessNode & { metrics(): LeaderlessNodeMetrics }>;
+): Promise<LeaderlessNode>;
 export async function startLeaderlessNode(
   options: Partial<LeaderlessNodeOptions & ListeningLeaderlessNodeOptions> | undefined,
   dependencies?: Partial<LeaderlessNodeDependencies> & ListeningDependencies,

@@ -43,7 +43,7 @@ export type {
 export type { StandardSchema } from "./client/schema-codec.ts";
 export type { CommitOutcome, MessageBatch, SubscribeOptions } from "./client/subscription.ts";
 export type { ReadOptions, Topic } from "./client/topic.ts";
-export type { Job, RunningWorker, Worker, WorkOptions } from "./client/worker.ts";
+export type { Job, Worker, WorkOptions } from "./client/worker.ts";
 export type { GroupInfo, PartitionLag, TopicInfo } from "./core/queries.ts";
 export type { Retention, TopicSettings } from "./core/state.ts";
 export type { JobCounts } from "./jobs/job-lookup.ts";

@@ -73,6 +73,24 @@ test("trace headers replace no header, and make no message or batch too large", 
   expect(headers).toEqual([{ traceparent: "own" }, ...upTo(20).map(() => TRACE), {}]);
 });
 
+test("a job that forwards its headers links the next job to its own publish", async () => {
+  let publishes = 0;
+  listen("tracing:quorate:queue:publish:start", (operation) => {
+    operation.headers = { traceparent: `publish ${++publishes}` };
+  });
+  listen("tracing:quorate:queue:job:start", () => {});
+  const { clock, connect, publish } = await virtualQueue();
+  const app = await connect();
+  const received = [];
+  await publish([1], { headers: { own: "x" } });
+  app.work({}, async ({ value, headers }) => {
+    received.push(headers);
+    if (value === 1) await app.client.topic("t").publish({ value: 2, headers });
+  });
+  await clock.advance(2_000);
+  expect(received).toEqual([1, 2].map((at) => ({ traceparent: `publish ${at}`, own: "x" })));
+});
+
 test("batches, heartbeats and fetches belong to no trace", async () => {
   const { current } = tracer();
   const { clock, connect, run } = await virtualQueue();

@@ -68,6 +68,14 @@ test.each([
   expect([await stored(), await valuesOf(topic.read())]).toEqual([["x"], ["x"]]);
 });
 
+test.each([z.preprocess(String, z.string()), z.any()])(
+  "publishing JSON with a schema that may take bytes names the remedy",
+  async (schema) => {
+    const { topic } = await topicWith(schema);
+    await expect(topic.publish({ value: "x" })).rejects.toThrow('pass { "~standard"');
+  },
+);
+
 test("a Zod schema that may take bytes validates JSON if only its ~standard is passed", async () => {
   const schema = z.preprocess(String, z.string());
   const { topic } = await topicWith({ "~standard": schema["~standard"] });

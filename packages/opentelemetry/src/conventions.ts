@@ -14,7 +14,6 @@ export interface Convention<Details> {
   readonly spanAttributes?: (details: Details) => Attributes;
   /** Recorded only with `recordKeys`. */
   readonly keys?: (details: Details) => Attributes;
-  readonly failureOf?: (details: Details) => string | undefined;
   /** Gets a span even without a parent. */
   readonly startsTraces?: true;
   /** Continues in another process. */
@@ -54,7 +53,7 @@ export const CONVENTIONS: {
     kind: SpanKind.INTERNAL,
     name: () => "log write",
     metric: ["quorate.log.write.duration", "Time from a proposal until its outcome."],
-    attributes: () => ({}),
+    attributes: ({ isRedirected }) => ({ "quorate.write.is_redirected": isRedirected }),
     spanAttributes: (write) => ({
       "quorate.node": write.node,
       "quorate.log.group": write.group,
@@ -72,10 +71,11 @@ export const CONVENTIONS: {
     kind: SpanKind.CLIENT,
     name: ({ operation, store }) => (store === undefined ? operation : `${operation} ${store}`),
     metric: ["db.client.operation.duration", "Duration of a call of a key-value store."],
-    attributes: ({ operation, store }) => ({
+    attributes: ({ operation, store, isCancelled }) => ({
       "db.system.name": "quorate",
       "db.operation.name": operation,
       "db.namespace": store,
+      "quorate.is_cancelled": isCancelled,
     }),
     keys: ({ key }) => ({ "quorate.key": keyText(key) }),
     propagates: true,
@@ -103,7 +103,7 @@ export const CONVENTIONS: {
     metric: ["quorate.balancer.attempt.duration", "Duration of one attempt on an endpoint."],
     attributes: ({ isHedge, isCancelled }) => ({
       "quorate.balancer.is_hedge": isHedge,
-      "quorate.balancer.is_cancelled": isCancelled,
+      "quorate.is_cancelled": isCancelled,
     }),
     spanAttributes: ({ endpoint, host, port, attempt }) => ({
       "server.address": host,
@@ -127,7 +127,6 @@ export const CONVENTIONS: {
       "http.response.status_code": status,
     }),
     keys: ({ path }) => ({ "url.path": keyText(path) }),
-    failureOf: ({ status = 0 }) => (status >= 500 ? String(status) : undefined),
     startsTraces: true,
     mayBeInstrumented: true,
   },

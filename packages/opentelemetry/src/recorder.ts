@@ -70,7 +70,7 @@ export class Recorder<Details> {
     if (!recording) return; // It started before `instrument` was called.
     const { span, startedMs } = recording;
     const attributes = this.#convention.attributes(operation.details);
-    const errorType = errorTypeOf(operation) ?? this.#convention.failureOf?.(operation.details);
+    const errorType = errorTypeOf(operation);
     if (errorType !== undefined) attributes["error.type"] = errorType;
     if (startedMs !== undefined) {
       this.#durations().record(
@@ -141,6 +141,7 @@ function hasOpenLocalSpan(active: Context): boolean {
 }
 
 function errorTypeOf(operation: Operation<unknown>): string | undefined {
+  if ((operation.details as { isCancelled?: boolean }).isCancelled) return undefined;
   if (operation.failure !== undefined || !("error" in operation)) return operation.failure;
   const { code, name } = Object(operation.error) as { code?: unknown; name?: unknown };
   if (typeof code === "string") return code;

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { instrument } from "../src/index.ts";
 import { ownSpan, startSdk } from "./sdk.ts";
 
-const run = (name, details, work = async () => {}, receivedHeaders = undefined) =>
+const run = (name, details, work = async () => {}, receivedHeaders?) =>
   new OperationChannel(name).trace(details, work, receivedHeaders);
 const GET = { operation: "get", store: undefined, key: "user/ada" };
 const JOB = { topic: "mail", group: "mailers", partition: 0, offset: 7, attempt: 1 };
@@ -67,8 +67,10 @@ it("each attempt of a job is its own trace, linked to the publish", async () => 
 
 it("an HTTP request has one server span and one measurement, even if HTTP is instrumented", async () => {
   const sdk = startSdk();
-  const serve = async ({ details }) =>
-    void Object.assign(details, { route: "/a/:id", status: 503 });
+  const serve = async (operation) => {
+    Object.assign(operation.details, { route: "/a/:id", status: 503 });
+    operation.failure = "503";
+  };
   const request = () =>
     run("http:request", { method: "PUT", scheme: "http", path: "/a/1" }, serve, {});
   await request();

@@ -1,4 +1,6 @@
 import { context, propagation } from "@opentelemetry/api";
+import { createLocks } from "@quorate/distributed-lock";
+import { createMemoryStore } from "@quorate/distributed-lock/memory";
 import { connectKv, startKvNode } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
 import { replicate } from "@quorate/raft";
@@ -86,6 +88,29 @@ it("a write that is not committed marks its span as failed", async () => {
   const kv = await store.client();
   await sdk.request(() => kv.put("key", "value", { lease: 12_345 }));
   expect(sdk.named("put")[0].attributes["error.type"]).toBe("rejected:lease-not-found");
+});
+
+it("a read that its caller aborts is no failure", async () => {
+  const sdk = startSdk();
+  await using store = await startLocalKv();
+  const kv = await store.client();
+  await sdk.request(() => kv.get("key", { signal: AbortSignal.abort() }).catch(() => {}));
+  const [{ attributes }] = sdk.named("get");
+  expect([attributes["quorate.is_cancelled"], attributes["error.type"]]).toEqual([true, undefined]);
+  expect(kv.metrics().failedReads).toBe(0);
+});
+
+it("a lock's hold fails with the error of its body", async () => {
+  const sdk = startSdk();
+  await using locks = createLocks(createMemoryStore());
+  const body = () => Promise.reject(new RangeError("failed"));
+  await sdk.request(() =>
+    locks
+      .mutex("a")
+      .run(body)
+      .catch(() => {}),
+  );
+  expect(sdk.named("hold mutex")[0].attributes["error.type"]).toBe("RangeError");
 });
 
 it("replicated calls that share a batch each have their phases, and the action no caller's trace", async () => {

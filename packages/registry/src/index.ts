@@ -24,7 +24,6 @@
  */
 export {
   createRegistry,
-  type MeteredRegistry,
   type Registry,
   type RegistryDependencies,
   type RegistryOptions,

@@ -87,12 +87,8 @@ export interface Registry {
    * @throws The same errors as `watch`.
    */
   endpoints(service: string, options?: EndpointsOptions): RegistryWatch<readonly ServiceEndpoint[]>;
-}
-
-/** The registry that `createRegistry` returns, which `renderMetrics` accepts. */
-export interface MeteredRegistry extends Registry {
   /** Returns the metrics of its registrations and watches. Does not contact the store. */
-  metrics(): RegistryMetrics;
+  metrics?(): RegistryMetrics;
 }
 
 interface ReadOptions {
@@ -122,7 +118,7 @@ export function createRegistry(
   store: RegistryStore,
   options?: RegistryOptions,
   dependencies?: RegistryDependencies,
-): MeteredRegistry {
+): Registry {
   validate.argument("store", store, STORE);
   const [{ prefix = "registry/" }, { clock = systemClock, random = systemRandom }] =
     validate.withDependencies("createRegistry", options, RULES, dependencies, CLOCK_AND_RANDOM);

@@ -61,7 +61,8 @@ export function tryToLog(
   const logger = (globalThis as unknown as Host)[LOGGER];
   if (!logger) return false;
   try {
-    logger[level]({ ...details, code }, message);
+    const logged: unknown = logger[level]({ ...details, code }, message);
+    if (logged instanceof Promise) logged.catch(() => warnProcess(code, message));
     return true;
   } catch {
     return false;

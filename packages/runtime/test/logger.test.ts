@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { emitFailure, emitWarning, setLogger } from "../src/index.ts";
+import { emitFailure, emitWarning, type Logger, setLogger } from "../src/index.ts";
 
 afterEach(() => {
   setLogger(undefined);
@@ -20,7 +20,7 @@ it("without a logger, both levels are process warnings with only a type and a co
 
 it("a logger gets the level, the code and the fields, and nothing is printed twice", () => {
   const warned = processWarnings();
-  const logger = { warn: vi.fn(), error: vi.fn() };
+  const logger = { warn: vi.fn<Logger["warn"]>(), error: vi.fn<Logger["warn"]>() };
   const err = new Error("cause");
   setLogger(logger);
   emitWarning("QUORATE_A", "first", { lock: "x" });
@@ -41,8 +41,16 @@ it("a logger that throws loses no warning, and does not disturb the caller", () 
   expect(warned).toHaveBeenCalledOnce();
 });
 
+it("a logger that rejects loses no warning, and does not end the process", async () => {
+  const warned = new Promise((resolve) => processWarnings().mockImplementation(resolve));
+  const broken = () => Promise.reject(new Error("the log service is down"));
+  setLogger({ warn: broken as never, error: broken as never });
+  emitWarning("QUORATE_A", "first");
+  expect(await warned).toBe("first");
+});
+
 it("a second copy of the package uses the same logger", async () => {
-  const logger = { warn: vi.fn(), error: vi.fn() };
+  const logger = { warn: vi.fn<Logger["warn"]>(), error: vi.fn<Logger["warn"]>() };
   setLogger(logger);
   const copy = await import("../src/emit-warning.ts?copy");
   expect(copy.emitWarning).not.toBe(emitWarning);

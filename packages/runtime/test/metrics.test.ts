@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { setLogger } from "../src/index.ts";
+import { type Logger, setLogger } from "../src/index.ts";
 import { describeMetrics, DurationHistogram, renderMetrics } from "../src/metrics/index.ts";
 import { VirtualClock } from "../src/testing/index.ts";
 
@@ -59,7 +59,7 @@ it("a bucket counts the durations up to and including its bound, in seconds", as
 });
 
 it("a source that fails or hangs affects only itself, and is logged once per outage", async () => {
-  const logger = { warn: vi.fn(), error: vi.fn() };
+  const logger = { warn: vi.fn<Logger["warn"]>(), error: vi.fn<Logger["warn"]>() };
   setLogger(logger);
   const clock = new VirtualClock();
   const sources = {

@@ -54,7 +54,6 @@ export { DECISIONS_TABLE, postgresDecisions } from "./postgres/postgres-decision
 export type { DeliveryContext, OutboxMessage } from "./postgres/outbox-batch.ts";
 export type { OutboxMetrics } from "./postgres/outbox-metrics.ts";
 export {
-  type MeteredOutbox,
   type Outbox,
   OUTBOX_TABLE,
   type OutboxOptions,

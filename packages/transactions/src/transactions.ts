@@ -77,7 +77,7 @@ export class Transactions<P extends Participants = Participants> implements Asyn
   readonly #decisions: Decisions;
   /** The same store, for calls that no prepared branch is waiting for. */
   readonly #queued: Decisions;
-  readonly #report: (error: unknown) => void;
+  readonly #report: (error: unknown, logFields?: object) => void;
   readonly #recovery: Recovery;
   readonly #sagas: Sagas;
   readonly #meter: TransactionsMeter;
@@ -97,10 +97,15 @@ export class Transactions<P extends Participants = Participants> implements Asyn
     this.#decisions = decisionsOf(name, settings.decisions, this.#deadline);
     this.#queued = queuedDecisions(this.#decisions);
     this.#meter = new TransactionsMeter(clock);
-    const report = failureReporter(settings.onFailure, clock, { coordinator: name });
-    this.#report = (error) => {
+    const { onFailure } = settings;
+    const report = failureReporter<[logFields: object | undefined]>(
+      onFailure && ((error) => onFailure(error)),
+      clock,
+      (fields) => ({ coordinator: name, ...fields }),
+    );
+    this.#report = (error, logFields) => {
       this.#meter.backgroundFailures++;
-      report(error);
+      report(error, logFields);
     };
     this.#recovery = new Recovery({
       ...settings,

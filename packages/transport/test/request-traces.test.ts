@@ -18,7 +18,7 @@ it.each([
   onStart("transport:request", (operation) => (operation.headers = { traceparent: "t" }));
   const alice = tcpNode("alice");
   await alice.start();
-  const socket = await rawSocket(alice.address!);
+  const socket = await rawSocket(alice.address);
   socket.write(greeting("bob", "alice", fields));
   await answer(socket);
 
@@ -40,7 +40,7 @@ it("a context applies to one request, and an unreadable one to none", async () =
     alice.onRequest("m", (_from, message) => (message.length > 0 && resolve(), message));
   });
   await alice.start();
-  const socket = await greeted(alice.address!, "bob", "alice");
+  const socket = await greeted(alice.address, "bob", "alice");
   const trace = (json: string) => frame(FRAME.TRACE, 0, 0, bytes(json));
   const frames = [
     [frame(FRAME.NAME, 0, 0, bytes("m"))],

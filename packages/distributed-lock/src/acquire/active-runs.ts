@@ -3,7 +3,7 @@ import { inScopeOf } from "@quorate/runtime/tracing";
 import type { DrivenSession } from "../session/driven-session.ts";
 import type { HeldLock } from "./held-lock.ts";
 import type { Hold } from "./hold.ts";
-import { type LockKind, traceHold } from "./lock-operations.ts";
+import { type LockKind, type Scoped, traceHold } from "./lock-operations.ts";
 
 /** Time that a body gets to return after `stop` has aborted its signal. */
 const ABORT_GRACE_MS = 1_000;
@@ -42,15 +42,19 @@ export class ActiveRuns {
   ): Promise<R> {
     const run: Run = { holds: [] };
     let held: Held | undefined;
+    let operation: Scoped | undefined;
     this.#runs.add(run);
     try {
       ({ holds: run.holds, held } = await acquire());
-      const operation = traceHold(kind, run.holds);
+      operation = traceHold(kind, run.holds);
       const result = await (operation
         ? inScopeOf(operation, body.bind(undefined, held))
         : body(held));
       if (!held.isValid) held.signal.throwIfAborted();
       return result;
+    } catch (error) {
+      if (operation) operation.error ??= error;
+      throw error;
     } finally {
       run.holds = [];
       await held?.[Symbol.asyncDispose]();

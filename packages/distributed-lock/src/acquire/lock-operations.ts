@@ -13,7 +13,7 @@ export type LockKind =
   | "once";
 
 /** An operation that other work can run inside. */
-export type Scoped = Pick<Operation<unknown>, "scope">;
+export type Scoped = Pick<Operation<unknown>, "scope" | "error">;
 
 export const WAIT: OperationChannel<"lock:wait"> = new OperationChannel("lock:wait");
 const HOLD = new OperationChannel("lock:hold");

@@ -47,17 +47,13 @@ export interface Election {
    * @throws {LockError} `refused`, `invalid-option`.
    */
   observe(options?: { readonly signal?: AbortSignal }): AsyncIterable<LockContender | undefined>;
-}
-
-/** An election that `renderMetrics` accepts. */
-export interface MeteredElection extends Election {
-  metrics(): ElectionMetrics;
+  metrics?(): ElectionMetrics;
 }
 
 const LEADERSHIP = is.object("the result of campaign()", ["release"]);
 
 /** The leader is the holder of a mutex. */
-export class QueueElection implements MeteredElection {
+export class QueueElection implements Election {
   readonly name: string;
   readonly #acquirer: Acquirer;
   readonly #mutex: QueueLock;

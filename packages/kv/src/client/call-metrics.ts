@@ -11,7 +11,7 @@ export interface KvClientMetrics {
   readonly inFlight: number;
   /** Calls rejected because of `maxInflight`. */
   readonly overloaded: number;
-  /** Reads that threw. */
+  /** Reads that threw, unless their caller aborted them. */
   readonly failedReads: number;
   /** Writes that were sent or waited for a node, and ended as `rejected`. */
   readonly rejectedWrites: number;

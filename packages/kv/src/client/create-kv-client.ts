@@ -330,7 +330,12 @@ class RetryingKvClient implements ExtendedKvClient {
   #read<T>(read: Range | Transaction, options: ReadCallOptions, pick: ResultPicker<T>): Promise<T> {
     if (!CALLS.hasSubscribers) return this.#startRead(read, options, pick);
     const name = read.kind === "transaction" ? "read" : pick === firstEntry ? "get" : "range";
-    return CALLS.trace(this.#detailsOf(name, read), () => this.#startRead(read, options, pick));
+    return CALLS.trace(this.#detailsOf(name, read), ({ details }) =>
+      this.#startRead(read, options, pick).catch((error: unknown) => {
+        if (options.signal?.aborted) details.isCancelled = true;
+        throw error;
+      }),
+    );
   }
 
   #detailsOf(operation: string, command: Command): OperationDetails["kv:call"] {

@@ -35,7 +35,7 @@ export class ReadCall<T> implements Caller<CommandResult> {
     try {
       this.#resolve(this.#pick(unwrapRead(result, this.#deadline.signal)));
     } catch (error) {
-      this.#limits.counters.failedReads++;
+      if (!this.#deadline.signal?.aborted) this.#limits.counters.failedReads++;
       this.#reject(error);
     }
   }

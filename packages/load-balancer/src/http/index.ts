@@ -24,10 +24,9 @@ export type { UpstreamRequest, UpstreamResponse } from "./hooks.ts";
 export type { ForwardingOptions, ProxyHandlerOptions } from "./options.ts";
 export {
   createProxyHandler,
-  type MeteredProxy,
+  type ReverseProxy,
   type ProxyHandler,
   type ProxyHandlerDependencies,
-  type ReverseProxy,
 } from "./proxy-handler.ts";
 export type { SessionAffinity } from "./session-affinity.ts";
 export { routeUpgrades, type RouteUpgradesOptions } from "./upgrade.ts";

@@ -41,12 +41,8 @@ export interface ProxyHandler {
 export interface ReverseProxy extends ProxyHandler, AsyncDisposable {
   /** Same as `close`. */
   stop(): Promise<void>;
-}
-
-/** A reverse proxy that `renderMetrics` accepts. */
-export interface MeteredProxy extends ReverseProxy {
   /** Returns the metrics of the balancer, which include its other users. */
-  metrics(): BalancerMetrics;
+  metrics?(): BalancerMetrics;
 }
 
 const BALANCER = is.object("a LoadBalancer", ["pick", "onChange"]);
@@ -68,7 +64,7 @@ export function createProxyHandler(
   balancer: LoadBalancer,
   options: ProxyHandlerOptions = {},
   dependencies: ProxyHandlerDependencies = {},
-): MeteredProxy {
+): ReverseProxy {
   validate.argument("balancer", balancer, BALANCER);
   const { clock } = validate.options("createProxyHandler", dependencies, DEPENDENCY_RULES);
   const handler = (request: IncomingMessage, response: ServerResponse): unknown =>

@@ -46,12 +46,8 @@ export interface BalancedDispatcher extends Dispatcher {
   stop(options?: { readonly timeoutMs?: number }): Promise<void>;
   /** Same as `stop()`. */
   [Symbol.asyncDispose](): Promise<void>;
-}
-
-/** The dispatcher that `createBalancedDispatcher` returns, which `renderMetrics` accepts. */
-export interface MeteredDispatcher extends BalancedDispatcher {
   /** Returns the metrics of the balancer, which include its other users. */
-  metrics(): BalancerMetrics;
+  metrics?(): BalancerMetrics;
 }
 
 const DEFAULT_STOP_TIMEOUT_MS = 10_000;
@@ -76,7 +72,7 @@ export function createBalancedDispatcher(
   balancer: LoadBalancer,
   options?: BalancedDispatcherOptions,
   dependencies?: BalanceDependencies,
-): MeteredDispatcher {
+): BalancedDispatcher {
   validate.argument("balancer", balancer, BALANCER);
   return new PooledDispatcher(
     balancer,
@@ -90,7 +86,7 @@ export function createBalancedDispatcher(
   );
 }
 
-class PooledDispatcher extends Dispatcher implements MeteredDispatcher {
+class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   readonly #balancing: Balancing;
   readonly #options: BalancedDispatcherOptions;
   /** Pools that accept new requests, by endpoint ID. */

@@ -29,7 +29,6 @@ import { checkPeerVersion } from "@quorate/runtime/peer-version";
 export {
   type BalancedDispatcher,
   createBalancedDispatcher,
-  type MeteredDispatcher,
   type BalancedDispatcherOptions,
 } from "./balanced-dispatcher.ts";
 export { balance } from "./balance.ts";

@@ -10,13 +10,13 @@ import type { JobPlan } from "./job-plan.ts";
 import type { JobReport } from "./job-report.ts";
 import type { JournaledJob, JournaledStep } from "./journaled-job.ts";
 import { encode } from "./json-bytes.ts";
-import type { MasterDependencies, RunningMaster } from "./master.ts";
+import type { MasterDependencies, Master } from "./master.ts";
 import { type MasterSettings, planStep } from "./master-options.ts";
 import { replayBadRecords, StepMaster } from "./step-master.ts";
 import { type JobOperation, TaskOperations } from "./task-operations.ts";
 
 /** Runs the steps of a chain in order. A single job is a chain with one step. */
-export class ClusterMaster implements RunningMaster {
+export class ClusterMaster implements Master {
   readonly result: Promise<JobReport>;
   readonly #settings: MasterSettings;
   readonly #dependencies: MasterDependencies;

@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-export { type Master, type MasterDependencies, type RunningMaster, startMaster } from "./master.ts";
+export { type Master, type MasterDependencies, startMaster } from "./master.ts";
 export type { MasterOptions } from "./master-options.ts";
 export type { JobReport } from "./job-report.ts";
 export type { JobOutput, JobPlan, PlannedSplit, StepOutputs } from "./job-plan.ts";
@@ -15,7 +15,7 @@ export type { JobJournal, OpenedJournal } from "./job-journal.ts";
 export { fileJournal, type FileJournalDependencies } from "./file-journal.ts";
 export { ReplicatedJournal } from "./replicated-journal.ts";
 export { JournalMachine } from "./journal-machine.ts";
-export { type RunningWorker, startWorker, type Worker, type WorkerDependencies } from "./worker.ts";
+export { type Worker, startWorker, type WorkerDependencies } from "./worker.ts";
 export type { JobMetrics, WorkerMetrics } from "../metrics.ts";
 export type { WorkerOptions } from "./worker-options.ts";
 export type {

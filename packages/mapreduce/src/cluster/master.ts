@@ -55,11 +55,7 @@ export interface Master {
   /** Stops this master and closes its journal. Another master can resume an unfinished job. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
-}
-
-/** The master that `startMaster` returns. */
-export interface RunningMaster extends Master {
-  metrics(): JobMetrics;
+  metrics?(): JobMetrics;
 }
 
 /**
@@ -75,7 +71,7 @@ export interface RunningMaster extends Master {
 export async function startMaster(
   options: MasterOptions,
   dependencies: MasterDependencies,
-): Promise<RunningMaster> {
+): Promise<Master> {
   const settings = validatedMaster(options);
   const { journal } = validate.options("startMaster", dependencies, DEPENDENCY_RULES);
   const operation = JOB.start({ job: settings.job });

@@ -63,11 +63,7 @@ export interface Worker {
    */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
-}
-
-/** The worker that `startWorker` returns. */
-export interface RunningWorker extends Worker {
-  metrics(): WorkerMetrics;
+  metrics?(): WorkerMetrics;
 }
 
 /**
@@ -80,7 +76,7 @@ export interface RunningWorker extends Worker {
 export async function startWorker(
   options: WorkerOptions,
   dependencies: WorkerDependencies,
-): Promise<RunningWorker> {
+): Promise<Worker> {
   const { transport } = validate.options("startWorker", dependencies, DEPENDENCY_RULES);
   const settings = validatedWorker(options, transport.nodeId);
   const worker = new ClusterWorker(settings, dependencies);
@@ -102,7 +98,7 @@ interface Run {
   hasProgressed: boolean;
 }
 
-class ClusterWorker implements RunningWorker {
+class ClusterWorker implements Worker {
   readonly #firstId: string;
   readonly #settings: WorkerSettings;
   readonly #transport: Transport;

@@ -159,6 +159,19 @@ export function encodeHeaders(headers: Readonly<Record<string, string>>): NewRec
   ]);
 }
 
+const SCHEMA_ADVICE =
+  'this schema may take bytes, so it is used as a codec. To validate JSON with it, pass { "~standard": schema["~standard"] }';
+
+function encode<T>(codec: Codec<T>, value: T): ReturnType<Codec<T>["encode"]> {
+  try {
+    return codec.encode(value);
+  } catch (cause) {
+    // Zod throws this for a schema with `preprocess`, which can never encode.
+    if ((cause as Error | undefined)?.name !== "ZodEncodeError") throw cause;
+    throw new QueueError("invalid-option", SCHEMA_ADVICE, { cause });
+  }
+}
+
 /** Validates a message and encodes it. @throws {QueueError} `invalid-option`. */
 export function recordOf<T>(message: NewMessage<T>, codec: Codec<T>, nowMs: number): NewRecord {
   if (!isValidPlainObject(message)) {
@@ -168,10 +181,13 @@ export function recordOf<T>(message: NewMessage<T>, codec: Codec<T>, nowMs: numb
   if (message.deduplicateForMs !== undefined && message.jobId === undefined)
     throw new QueueError("invalid-option", "deduplicateForMs has no effect without a jobId");
   const { key = null, timestampMs = Math.max(0, nowMs) } = message;
-  const value = codec.encode(message.value) ?? null;
+  const value = encode(codec, message.value) ?? null;
   if (value !== null && !is.bytes.accepts(value)) {
     const problem = `the codec's encode must return a Uint8Array or null, not ${describeKind(value)}`;
-    throw new QueueError("invalid-option", problem);
+    throw new QueueError(
+      "invalid-option",
+      "~standard" in codec ? `${problem}; ${SCHEMA_ADVICE}` : problem,
+    );
   }
   const headers = encodeHeaders(headersToStore(message, nowMs));
   const isPinned = typeof message.partition === "number";

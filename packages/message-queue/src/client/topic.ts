@@ -12,7 +12,7 @@ import { type Codec, type Message, messageOf, type NewMessage, recordOf } from "
 import type { Publisher, PublishOutcome } from "./publisher.ts";
 import { type MessageBatch, subscribe, type SubscribeOptions } from "./subscription.ts";
 import { PUBLISH, tracePublish } from "./tracing.ts";
-import { type Job, type RunningWorker, startWorker, type WorkOptions } from "./worker.ts";
+import { type Job, type Worker, startWorker, type WorkOptions } from "./worker.ts";
 
 /** Options for `Topic.read`. */
 export interface ReadOptions {
@@ -102,7 +102,7 @@ export class Topic<T, Input = T> {
    * same `key` or the same explicit `partition` go to one worker at a time, where they may overlap.
    * Others run in no fixed order, and a delayed job does not block any.
    */
-  work(options: WorkOptions, handle: (job: Job<T>) => unknown): RunningWorker {
+  work(options: WorkOptions, handle: (job: Job<T>) => unknown): Worker {
     return startWorker(this.#link, this.name, this.#codec, options, handle);
   }
 

@@ -11,6 +11,12 @@ import type { PublishOutcome } from "./publisher.ts";
 export const PUBLISH: OperationChannel<"queue:publish"> = new OperationChannel("queue:publish");
 export const JOB: OperationChannel<"queue:job"> = new OperationChannel("queue:job");
 
+/**
+ * The number of running jobs that received each `traceparent`. A handler that publishes its job's
+ * headers does not mean to link the new job to the publisher of the old one.
+ */
+const receivedByJobs = new Map<string | undefined, number>();
+
 /** @param message May be invalid, which `publish` then reports. */
 export function tracePublish(
   topic: string,
@@ -24,8 +30,13 @@ export function tracePublish(
   });
 }
 
-/** Returns `record` with those of the trace's headers that it does not have yet. */
-export function withTraceHeaders(record: NewRecord, trace: TraceHeaders): NewRecord {
+/** Returns `record` with those of the trace's headers that its publisher has not set. */
+export function withTraceHeaders(given: NewRecord, trace: TraceHeaders): NewRecord {
+  const isForwarded = trace["traceparent"] && receivedByJobs.has(headersOf(given)["traceparent"]);
+  const isOld = (name: string): boolean => name === "traceparent" || name === "tracestate";
+  const record = isForwarded
+    ? { ...given, headers: given.headers.filter(([name]) => !isOld(asBuffer(name).toString())) }
+    : given;
   const own = new Set(Object.keys(headersOf(record)));
   // A `tracestate` describes the `traceparent` that it came with.
   if (own.has("traceparent")) own.add("tracestate");
@@ -52,17 +63,29 @@ export function traceJob(
     partition: splitKey(key)[1],
     offset: record.offset,
   };
-  const headers = record.headers.filter(([, value]) => value !== null);
+  const headers = headersOf({
+    ...record,
+    headers: record.headers.filter(([, value]) => value !== null),
+  });
   let returned!: Promise<void>;
   JOB.trace(
     details,
     async (operation) => {
+      countReceived(headers["traceparent"], 1);
       returned = start();
       const outcome = await run.outcome;
+      countReceived(headers["traceparent"], -1);
       if (outcome.kind === "failed") throw outcome.error;
       if (outcome.kind !== "succeeded") operation.failure = outcome.kind;
     },
-    headersOf({ ...record, headers }),
+    headers,
   ).catch(() => {}); // The runner handles the outcome.
   return returned;
+}
+
+function countReceived(traceparent: string | undefined, change: 1 | -1): void {
+  if (traceparent === undefined) return;
+  const count = (receivedByJobs.get(traceparent) ?? 0) + change;
+  if (count > 0) receivedByJobs.set(traceparent, count);
+  else receivedByJobs.delete(traceparent);
 }

@@ -82,11 +82,7 @@ export interface Worker extends AsyncDisposable {
    * Never rejects.
    */
   stop(): Promise<void>;
-}
-
-/** The worker that `Topic.work` returns. */
-export interface RunningWorker extends Worker {
-  metrics(): WorkerMetrics;
+  metrics?(): WorkerMetrics;
 }
 
 const MAX_CONCURRENCY = 10_000;
@@ -143,7 +139,7 @@ export function startWorker<T>(
   codec: Codec<T>,
   options: WorkOptions,
   handle: (job: Job<T>) => unknown,
-): RunningWorker {
+): Worker {
   const settings = settingsOf(topic, options);
   validate.argument("the job handler", handle, is.function);
   const stopping = sharedController();

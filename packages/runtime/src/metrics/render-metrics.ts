@@ -10,7 +10,11 @@ import { type MetricTable, MetricWriter } from "./metric-writer.ts";
 
 /** A node, client, lock manager, worker or other long-lived object of a Quorate package. */
 export interface MetricsSource {
-  metrics(): object | Promise<object>;
+  /**
+   * Required at run time. Many interfaces declare it as optional, so that wrappers and test doubles
+   * need not implement it.
+   */
+  metrics?(): object | Promise<object>;
 }
 
 /** Options for `renderMetrics`. */
@@ -29,7 +33,7 @@ const SOURCES = is.object("an object such as { node, locks }");
 const SOURCE: Rule = {
   expected: "an object with a metrics() method",
   // A request handler is a function with methods.
-  accepts: (value) => typeof (value as Partial<MetricsSource> | null)?.metrics === "function",
+  accepts: (value) => typeof (value as MetricsSource | null)?.metrics === "function",
 };
 const RULES: OptionRules<RenderMetricsOptions> = {
   timeoutMs: is.number({ min: 1 }),
@@ -89,7 +93,7 @@ async function snapshotOf(
   timeoutMs: number,
 ): Promise<object | typeof FAILED> {
   try {
-    const read = async (): Promise<object> => source.metrics();
+    const read = async (): Promise<object> => source.metrics!();
     const snapshot = await withTimeout(clock, timeoutMs, new AbortController(), read);
     failing.delete(source);
     return snapshot;

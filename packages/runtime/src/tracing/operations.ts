@@ -16,7 +16,12 @@ export interface OperationDetails {
   "transport:request": { readonly peer: string; readonly protocol: string };
   "transport:handle": { readonly peer: string; readonly protocol: string };
   /** A call of `propose` on a Raft or Paxos log. */
-  "log:write": WritePhases & { readonly node: string; readonly group: string | undefined };
+  "log:write": WritePhases & {
+    readonly node: string;
+    readonly group: string | undefined;
+    /** Set if this node is not the leader, so that the caller must try another. */
+    isRedirected?: boolean;
+  };
   /** A call of an action of `replicate()`. */
   "replicate:call": WritePhases & { readonly action: string };
   "kv:call": {
@@ -24,6 +29,8 @@ export interface OperationDetails {
     readonly operation: string;
     readonly store: string | undefined;
     readonly key: string | Uint8Array | undefined;
+    /** Set if the caller aborted a read. */
+    isCancelled?: boolean;
   };
   "lock:wait": {
     /** For `mutexes`, the first name in sorted order. */

@@ -85,12 +85,8 @@ export interface Outbox extends AsyncDisposable {
    * or may still do so. No later batch delivers it.
    */
   remove(id: string): Promise<boolean>;
-}
-
-/** The outbox that `postgresOutbox` returns, which `renderMetrics` accepts. */
-export interface MeteredOutbox extends Outbox {
   /** Does not contact the database. */
-  metrics(): OutboxMetrics;
+  metrics?(): OutboxMetrics;
 }
 
 /**
@@ -146,7 +142,7 @@ export function postgresOutbox(
   pool: PostgresPool,
   options: OutboxOptions,
   { clock = systemClock }: { readonly clock?: Clock } = {},
-): MeteredOutbox {
+): Outbox {
   validatePool(pool);
   const checked = validate.options("postgresOutbox", options, RULES);
   const loop = new DeliveryLoop(pool, checked, clock);

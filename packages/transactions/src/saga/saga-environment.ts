@@ -38,7 +38,7 @@ export class SagaEnvironment {
   readonly decisions: Decisions;
   readonly clock: Clock;
   readonly overdueMs: number;
-  readonly report: (thrown: unknown) => void;
+  readonly report: (thrown: unknown, logFields?: object) => void;
   readonly warn: WarnOnce = createWarnOnce();
   readonly takeovers: SagaTakeovers;
   readonly #random: Random;

@@ -184,7 +184,7 @@ export class SagaExecution {
       } catch (error) {
         this.#throwIfAborted();
         if (isUnstoredResult(error)) throw await this.#stuck(name, error);
-        environment.report(error);
+        environment.report(error, { saga: this.#saga.ref.saga, step: name });
         await this.#storeError(name, error, false);
         beforeRetry?.(error);
         backoff ??= environment.backoff();

@@ -12,7 +12,6 @@ import {
 } from "../../supervisor/supervised-program.ts";
 import type { TlsFiles } from "./certificates.ts";
 import type { ClusterFile, FileFormat, Place, ReachedBy } from "./cluster-file.ts";
-import { logWarnings } from "./log-warnings.ts";
 
 /** Selects the process of a cluster file to run. */
 export interface MachineOptions {
@@ -143,7 +142,9 @@ export async function runOwn(
     process.exit(EXIT_FAILED);
   };
   failOnUncaught(fail);
-  logWarnings(log);
+  // The default listener writes lines that are not JSON.
+  process.removeAllListeners("warning");
+  process.on("warning", (error) => log.warn(error.message, { error }));
   await runSupervised(async () => {
     const program = await start(fail).catch(fail);
     log.info("started");

@@ -29,7 +29,7 @@ import type { ExtendedKvWatch } from "../watch/kv-watch.ts";
 import { CacheView, toKeyValue } from "./cache-view.ts";
 import type { CacheChange, CacheOptions, CacheState, KvCache } from "./kv-cache.ts";
 
-type CacheMetrics = ReturnType<KvCache["metrics"]>;
+type CacheMetrics = ReturnType<Required<KvCache>["metrics"]>;
 
 const METRICS: MetricTable<CacheMetrics> = {
   revision: ["gauge", "The store revision that the cache reflects."],

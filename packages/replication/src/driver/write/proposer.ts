@@ -74,7 +74,10 @@ export class Proposer {
     const timing = new WriteTiming(details, clock);
     return WRITES.trace(details, async (operation) => {
       const outcome = await this.#propose(command, options, timing);
-      if (outcome.kind !== "committed") operation.failure = `${outcome.kind}:${outcome.reason}`;
+      if (outcome.kind === "rejected" && outcome.reason === "not-leader")
+        details.isRedirected = true;
+      else if (outcome.kind !== "committed")
+        operation.failure = `${outcome.kind}:${outcome.reason}`;
       // The phases of a forwarded write are those of the leader's operation.
       else if (details.replicationMs !== undefined) timing.end("applyMs");
       return outcome;

@@ -13,10 +13,6 @@ export { kafkaSink, type KafkaSinkOptions } from "./kafka-sink.ts";
 export { kafkaSource, type KafkaSourceOptions } from "./kafka-source.ts";
 export type { KafkaMessage } from "./outgoing.ts";
 export { type KafkaProgramOptions, runOnKafka } from "./tasks/run-on-kafka.ts";
-export type {
-  KafkaProgram,
-  KafkaProgramMetrics,
-  RunningKafkaProgram,
-} from "./tasks/running-program.ts";
+export type { KafkaProgram, KafkaProgramMetrics } from "./tasks/running-program.ts";
 
 checkPeerVersion("@platformatic/kafka", import.meta.url);

@@ -16,7 +16,7 @@ import { checkPartitionCounts, createInternalTopic } from "./internal-topics.ts"
 import { lastCommit } from "./logged-rows.ts";
 import { Membership } from "./membership.ts";
 import { edgeId, RECEIVED_ID } from "./repartitioned-graph.ts";
-import { type RunningKafkaProgram, RunningProgram } from "./running-program.ts";
+import { type KafkaProgram, RunningProgram } from "./running-program.ts";
 import { inputTopics, planTasks, type TaskPlan } from "./task-plan.ts";
 
 /** Options for `runOnKafka`. */
@@ -113,7 +113,7 @@ export async function runOnKafka(
   pipeline: Pipeline,
   options: KafkaProgramOptions<BrokerAddress>,
   dependencies?: { readonly clock?: Clock },
-): Promise<RunningKafkaProgram> {
+): Promise<KafkaProgram> {
   validate.argument("pipeline", pipeline, is.object("a pipeline from createPipeline()", ["from"]));
   const settings = settingsOf(options);
   const clock = clockOf("runOnKafka", dependencies) ?? systemClock;

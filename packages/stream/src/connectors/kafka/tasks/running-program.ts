@@ -30,6 +30,7 @@ export interface KafkaProgram {
   stop(): Promise<void>;
   /** Same as `stop`. */
   [Symbol.asyncDispose](): Promise<void>;
+  metrics?(): KafkaProgramMetrics;
 }
 
 /** The metrics of one process of `runOnKafka`. Counters start with the process. */
@@ -44,11 +45,6 @@ export interface KafkaProgramMetrics {
   readonly fencings: number;
   /** Same as `KafkaProgram.dropped`. */
   readonly dropped: DropReport;
-}
-
-/** The program that `runOnKafka` returns. */
-export interface RunningKafkaProgram extends KafkaProgram {
-  metrics(): KafkaProgramMetrics;
 }
 
 const METRICS: MetricTable<KafkaProgramMetrics> = {
@@ -75,7 +71,7 @@ interface RunningTask {
 }
 
 /** Starts and stops tasks as the consumer group assigns partitions to this process. */
-export class RunningProgram implements RunningKafkaProgram {
+export class RunningProgram implements KafkaProgram {
   readonly done: Promise<void>;
   readonly #parts: ProgramParts;
   readonly #tasks = new Map<number, RunningTask>();
