@@ -6,13 +6,16 @@
  */
 export { replicate, replicateInMemory } from "./log/replicate.ts";
 export { ReplicationError } from "@quorate/replication";
-export { deepCopy } from "@quorate/replication/replicate";
+export { connect, deepCopy, defineState } from "@quorate/replication/replicate";
 export type {
   ActionContext,
+  ActionEvent,
   Actions,
   Replicated,
+  ReplicatedClient,
   ReplicateOptions,
   TestCluster,
+  TimerContext,
 } from "@quorate/replication/replicate";
 export { PaxosError, type PaxosErrorCode } from "./paxos-error.ts";
 export { AcceptCount } from "./core/accept-count.ts";

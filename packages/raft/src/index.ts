@@ -6,13 +6,16 @@
  */
 export { replicate, replicateInMemory } from "./replicate.ts";
 export { ReplicationError } from "@quorate/replication";
-export { deepCopy } from "@quorate/replication/replicate";
+export { connect, deepCopy, defineState } from "@quorate/replication/replicate";
 export type {
   ActionContext,
+  ActionEvent,
   Actions,
   Replicated,
+  ReplicatedClient,
   ReplicateOptions,
   TestCluster,
+  TimerContext,
 } from "@quorate/replication/replicate";
 export { raftConsensus } from "./consensus.ts";
 export { createRaftNode } from "./driver/create-raft-node.ts";

@@ -1,6 +1,7 @@
 import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
+  type TimerContext,
   type Replicated,
   replicateInMemoryWith,
   type ReplicateOptions,
@@ -17,7 +18,7 @@ import { raftConsensus } from "./consensus.ts";
  *
  * @throws {ReplicationError} `invalid-option`, `not-storable`, and the errors of `startMember`.
  */
-export function replicate<State extends object, A extends Actions<State>>(
+export function replicate<State extends object, A extends Actions<State, TimerContext>>(
   options: ReplicateOptions<State, A, NetworkAddress>,
   dependencies?: MemberDependencies,
 ): Promise<Replicated<State, A>> {
@@ -25,7 +26,7 @@ export function replicate<State extends object, A extends Actions<State>>(
 }
 
 /** Starts three Raft nodes with an in-memory network and disks, for tests of your actions. */
-export function replicateInMemory<State extends object, A extends Actions<State>>(
+export function replicateInMemory<State extends object, A extends Actions<State, TimerContext>>(
   options: TestClusterOptions<State, A>,
 ): Promise<TestCluster<State, A>> {
   return replicateInMemoryWith(raftConsensus, options);

@@ -3,6 +3,7 @@ import type { Durations, MetricTable } from "@quorate/runtime/metrics";
 import type { NodeMetrics } from "./driver/consensus-node.ts";
 import type { MemberMetrics } from "./member/member.ts";
 import type { ReplicatedMetrics } from "./replicate/replicated.ts";
+import type { CallMetrics } from "./replicate/pending-calls.ts";
 
 export const LOG_METRICS: MetricTable<NodeMetrics & { diskWrite: Durations }> = {
   proposals: ["counter", "Proposals that this node appended as leader."],
@@ -48,16 +49,22 @@ export const MEMBER_METRICS: MetricTable<
   problems: ["gauge", "Lines that explain() returns."],
 };
 
+export const CALL_METRICS: MetricTable<CallMetrics & { call: Durations }> = {
+  calls: ["counter", "Calls made on this node or client."],
+  failedCalls: ["counter", "Calls that the cluster could not serve."],
+  pendingCalls: ["gauge", "Calls that wait for their result."],
+  call: ["histogram", "Time from a call until its result or failure."],
+};
+
 export const REPLICATE_METRICS: MetricTable<
   Omit<ReplicatedMetrics, keyof MemberMetrics> & { call: Durations }
 > = {
-  calls: ["counter", "Calls made on this node."],
-  failedCalls: ["counter", "Calls that the cluster could not serve."],
-  pendingCalls: ["gauge", "Calls that wait for their result."],
+  ...CALL_METRICS,
   isReady: ["gauge", "Whether calls and reads are served."],
   stateVersion: ["gauge", "Version of the replicated state."],
   codeVersion: ["gauge", "This node's version option."],
   divergences: ["counter", "Times that this replica went out of sync."],
   clockSkewMs: ["gauge", "How far this node's clock is ahead of the other members."],
-  call: ["histogram", "Time from a call until its result or failure."],
+  timers: ["gauge", "Pending timers."],
+  clients: ["gauge", "Clients that this node serves."],
 };

@@ -2,18 +2,15 @@ import type { File, FileSystem } from "@quorate/runtime";
 import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { VersionedState } from "./migration.ts";
+import type { FrozenReplica } from "./replica.ts";
 import { decodeImage, encodeImage } from "./state-image.ts";
 
-/**
- * Serializes the state before it returns, so that a slow disk does not delay later calls. The
- * returned function writes the backup to an empty file.
- */
-export function encodeBackup({ state, version }: VersionedState): (file: File) => Promise<void> {
-  const chunks = [...encodeImage("backup", { header: { version }, state })];
-  const stream = async function* (): AsyncIterable<Uint8Array> {
-    yield* chunks;
+/** Writes a backup to an empty file. */
+export function writeBackup(file: File, { version, ...contents }: FrozenReplica): Promise<void> {
+  const chunks = async function* (): AsyncIterable<Uint8Array> {
+    yield* encodeImage("backup", { ...contents, header: { version } });
   };
-  return (file) => SnapshotFile.write(file, stream());
+  return SnapshotFile.write(file, chunks());
 }
 
 /** @throws {ReplicationError} `corrupt`. */
@@ -22,8 +19,8 @@ export async function readBackup(fileSystem: FileSystem, path: string): Promise<
   try {
     const body = await SnapshotFile.open(path, file);
     await body.verify();
-    const { header, state } = await decodeImage("backup", body.read());
-    return { state, version: (header as { version: number }).version };
+    const { header, state, timers } = await decodeImage("backup", body.read());
+    return { state, timers, version: (header as { version: number }).version };
   } catch (cause) {
     if (!(cause instanceof ReplicationError)) throw cause;
     const message = `${path} is truncated, corrupt, or not a backup of replicate()`;

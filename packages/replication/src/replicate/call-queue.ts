@@ -1,27 +1,25 @@
 import { type Clock, pause } from "@quorate/runtime";
 import { DurationHistogram } from "@quorate/runtime/metrics";
-import {
-  OperationChannel,
-  type OperationDetails,
-  outsideTraces,
-  type WritePhases,
-} from "@quorate/runtime/tracing";
+import { type OperationDetails, outsideTraces, type WritePhases } from "@quorate/runtime/tracing";
 import { WriteTiming } from "../driver/write/write-timing.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { ReplicationError } from "../replication-error.ts";
 import { type Call, encodeEntry } from "./entry.ts";
+import { type CallMetrics, CALLS, copyCall, requireRoom, takeBatch } from "./pending-calls.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
 import type { CallResult } from "./run-action.ts";
 import type { StateSender, TransferOutcome } from "./state-sender.ts";
-import { ValueCopier } from "./state/value-copier.ts";
+import type { ScheduledCall } from "./timers.ts";
 
 interface PendingCall {
   readonly call: Call;
   readonly bytes: number;
   readonly deadlineMs: number;
   readonly resolve: (result: unknown) => void;
+  /** Called with what the action threw. */
+  readonly threw: (error: unknown) => void;
   readonly reject: (error: unknown) => void;
   readonly timing: WriteTiming | undefined;
   isSettled: boolean;
@@ -39,26 +37,11 @@ interface Parts {
   readonly clock: Clock;
 }
 
-const MAX_PENDING_CALLS = 100_000;
-const MAX_PENDING_BYTES = 64 * 1024 * 1024;
-/** A larger call travels alone, so that only that call can be too large for the log. */
-const MAX_BATCH_BYTES = 128 * 1024;
 /** A batch is proposed again after this long without an outcome. */
 const ATTEMPT_TIMEOUT_MS = 3_000;
 const RETRY_MS = 20;
 /** Delay before calls are sent as a state, in which other nodes retry their suspended batches. */
 const YIELD_MS = 2 * RETRY_MS;
-
-const CALLS = new OperationChannel("replicate:call");
-
-/** Counters since the node started, and one gauge. */
-export interface CallMetrics {
-  /** Calls made on this node. */
-  readonly calls: number;
-  /** Calls that the cluster could not serve. An error thrown by an action does not count. */
-  readonly failedCalls: number;
-  readonly pendingCalls: number;
-}
 
 /**
  * Sends this node's calls to the log, in batches and in order.
@@ -100,35 +83,60 @@ export class CallQueue {
     return CALLS.trace(details, () => this.#enqueue(action, given, timing));
   }
 
+  /** Proposes a timer. Resolves to undefined if the cluster could not serve the call. */
+  fire({ name, action }: ScheduledCall): Promise<Pick<CallResult, "threw" | "value"> | undefined> {
+    return new Promise<Pick<CallResult, "threw" | "value">>((done, reject) => {
+      const resolve = (value: unknown): void => done({ threw: false, value });
+      const threw = (value: unknown): void => done({ threw: true, value });
+      this.#parts.readiness.requireRunning();
+      this.#calls++;
+      const { bytes } = copyCall(action, [name]);
+      this.#add([action, [], name], bytes, { resolve, threw, reject, timing: undefined });
+    }).catch(() => undefined);
+  }
+
   #enqueue(
     action: string,
     given: readonly unknown[],
     timing: WriteTiming | undefined,
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const { clock, timeoutMs, readiness } = this.#parts;
-      readiness.requireRunning();
+      this.#parts.readiness.requireRunning();
       this.#calls++;
-      const copier = new ValueCopier();
-      const args = given.map((arg, at) => copier.copy(arg, () => `${action}(): arguments[${at}]`));
-      const bytes = copier.bytes + action.length + 10;
-      const isFull = this.#pendingBytes + bytes > MAX_PENDING_BYTES && this.#pendingCalls > 0;
-      if (isFull || this.#pendingCalls >= MAX_PENDING_CALLS) {
-        this.#failedCalls++;
-        const pending = `${this.#pendingCalls} calls with about ${this.#pendingBytes} bytes`;
-        throw new ReplicationError(
-          "overloaded",
-          `${pending} are pending; await some of them first`,
-        );
-      }
-      this.#pendingCalls++;
-      this.#pendingBytes += bytes;
-      const deadlineMs = clock.now() + timeoutMs;
-      const call: Call = [action, args];
-      this.#waiting.push({ call, bytes, deadlineMs, resolve, reject, timing, isSettled: false });
-      this.#sending ??= outsideTraces(() => this.#sendAll());
+      const { call, bytes } = copyCall(action, given);
+      this.#add(call, bytes, { resolve, threw: reject, reject, timing });
     });
   }
+
+  #add(
+    call: Call,
+    bytes: number,
+    {
+      resolve,
+      threw,
+      reject,
+      timing,
+    }: Pick<PendingCall, "resolve" | "threw" | "reject" | "timing">,
+  ): void {
+    const { clock, timeoutMs } = this.#parts;
+    requireRoom(this.#pendingCalls, this.#pendingBytes, bytes, this.#countFailure);
+    this.#pendingCalls++;
+    this.#pendingBytes += bytes;
+    const deadlineMs = clock.now() + timeoutMs;
+    this.#waiting.push({
+      call,
+      bytes,
+      deadlineMs,
+      resolve,
+      threw,
+      reject,
+      timing,
+      isSettled: false,
+    });
+    this.#sending ??= outsideTraces(() => this.#sendAll());
+  }
+
+  readonly #countFailure = (): void => void this.#failedCalls++;
 
   /** Reports that the local replica is about to run a batch. */
   applying(sequence: number): void {
@@ -148,7 +156,7 @@ export class CallQueue {
     const nowMs = this.#parts.clock.now();
     for (const [at, pending] of batch.entries()) {
       const { threw, value } = results[at]!;
-      this.#settle(pending, threw ? pending.reject : pending.resolve, value, nowMs);
+      this.#settle(pending, threw ? pending.threw : pending.resolve, value, nowMs);
     }
   }
 
@@ -163,7 +171,7 @@ export class CallQueue {
         this.#rejectUnsent();
         continue;
       }
-      const batch = this.#takeBatch();
+      const batch = takeBatch(this.#waiting);
       const { missingActions } = peers;
       if (batch.some(({ call }) => missingActions.includes(call[0])))
         await this.#sendAsState(batch);
@@ -217,12 +225,12 @@ export class CallQueue {
     if (readiness.isReady && replica.lastSequenceOf(caller) === sequence) {
       const sending = sender.send(() => {
         if (attempt.isOver || !readiness.isReadable) return undefined;
-        const { state, results, changedBy } = replica.preview(
+        const { state, timers, results, changedBy } = replica.preview(
           sequence,
           batch.map(({ call }) => call),
         );
         attempt.results = results;
-        if (changedBy.length > 0) return { state, changedBy, version: replica.version };
+        if (changedBy.length > 0) return { state, timers, changedBy, version: replica.version };
         attempt.outcome = "installed"; // All replicas already have this state.
         return undefined;
       });
@@ -245,17 +253,6 @@ export class CallQueue {
       const error = this.#outcomeUnknown();
       for (const pending of batch) this.#fail(pending, error);
     }
-  }
-
-  #takeBatch(): PendingCall[] {
-    let count = 0;
-    let bytes = 0;
-    for (const pending of this.#waiting) {
-      bytes += pending.bytes;
-      if (bytes > MAX_BATCH_BYTES && count > 0) break;
-      count++;
-    }
-    return this.#waiting.splice(0, count);
   }
 
   /** Makes one attempt. Returns the reason if this attempt definitely did not reach the log. */

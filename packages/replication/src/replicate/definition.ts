@@ -19,19 +19,37 @@ export interface ActionContext {
   randomUUID(): string;
 }
 
+/** The value of `this` in an action, with the functions that change timers. */
+export interface TimerContext extends ActionContext {
+  /**
+   * Runs `action` with `args` exactly once, at or after the time `at`. This replaces a pending timer
+   * of the same name. If the calling action throws, nothing is scheduled.
+   *
+   * @param at Milliseconds since 1970, such as `this.now + 60_000`, or a Date.
+   * @throws {ReplicationError} `invalid-option`, `not-storable`; `overloaded` if 1,000,000 timers
+   * are pending.
+   */
+  schedule(name: string, at: number | Date, action: string, ...args: unknown[]): void;
+  /** Cancels a timer, and returns whether it was pending. */
+  cancel(name: string): boolean;
+}
+
 /**
  * Functions that change the state. Each receives the state and then the caller's arguments. An
  * action must be synchronous, and may depend only on the state, its arguments and `this`.
  */
-export type Actions<State> = Record<
+export type Actions<State, Context = ActionContext> = Record<
   string,
-  (this: ActionContext, state: State, ...args: any[]) => unknown
+  (this: Context, state: State, ...args: any[]) => unknown
 >;
+
+/** Synchronous functions that read the state. Each receives it and then the client's arguments. */
+export type Queries<State> = Record<string, (state: State, ...args: any[]) => unknown>;
 
 /** The actions as a caller sees them: without the state parameter, and asynchronous. */
 export type ActionCalls<A> = {
   readonly [Name in keyof A]: A[Name] extends (
-    this: ActionContext,
+    this: TimerContext,
     state: never,
     ...args: infer Args
   ) => infer Result
@@ -40,7 +58,7 @@ export type ActionCalls<A> = {
 };
 
 /** The state and the code that changes it. Every node of a cluster is given the same definition. */
-export interface Definition<State extends object, A extends Actions<State>> {
+export interface Definition<State extends object, A extends Actions<State, TimerContext>> {
   /**
    * The state of a new cluster: an object, array, Map or Set. It is copied, and is ignored once the
    * cluster has a state. A new cluster adopts that of an arbitrary node, and a node with a
@@ -49,6 +67,8 @@ export interface Definition<State extends object, A extends Actions<State>> {
   readonly state: State;
   /** The functions that change the state, which must be synchronous and deterministic. */
   readonly actions: A;
+  /** The reads that clients can make by name. */
+  readonly queries?: Queries<NoInfer<State>> | undefined;
   /**
    * The version of the state's shape. Increase it when the stored state needs `migrate`.
    *
@@ -63,10 +83,25 @@ export interface Definition<State extends object, A extends Actions<State>> {
   readonly migrate?: ((state: any, fromVersion: number) => NoInfer<State>) | undefined;
 }
 
+/**
+ * Returns its argument, with inferred types. Spread the result into the options of `replicate`, and
+ * pass its type to `connect`.
+ */
+export function defineState<
+  State extends object,
+  A extends Actions<State, TimerContext>,
+  Q extends Queries<State> = Record<never, never>,
+>(
+  definition: Omit<Definition<State, A>, "queries"> & { readonly queries?: Q },
+): Omit<Definition<State, A>, "queries"> & { readonly queries?: Q } {
+  return definition;
+}
+
 /** A validated definition with its defaults, without the user's types. */
 export interface Program {
   readonly state: object;
-  readonly actions: ReadonlyMap<string, Actions<object>[string]>;
+  readonly actions: ReadonlyMap<string, Actions<object, TimerContext>[string]>;
+  readonly queries: ReadonlyMap<string, Queries<object>[string]>;
   readonly version: number;
   readonly migrate: ((state: object, fromVersion: number) => unknown) | undefined;
 }
@@ -74,29 +109,38 @@ export interface Program {
 export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> = {
   state: required(critical(is.anything, ["initialState", "initial"])),
   actions: required(critical(is.object("an object of functions"), ["methods", "reducers"])),
+  queries: is.object("an object of functions"),
   version: critical(is.integer({ min: 1 })),
   migrate: critical(is.function, ["migration", "migrations"]),
 };
 
 /** @throws {ReplicationError} `invalid-option`, `not-storable`. */
 export function toProgram<State extends object>(
-  definition: Definition<State, Actions<State>>,
+  definition: Definition<State, Actions<State, TimerContext>>,
 ): Program {
-  const { state, actions, version = 1, migrate } = definition;
-  const isPlain = kindOf(actions) === "object";
+  const { state, actions, queries = {}, version = 1, migrate } = definition;
+  return {
+    actions: functionsByName("actions", actions) as Program["actions"],
+    queries: functionsByName("queries", queries) as Program["queries"],
+    state: copyState(state, "state"),
+    version,
+    migrate,
+  };
+}
+
+function functionsByName(option: string, functions: object): ReadonlyMap<string, unknown> {
   requireThat(
-    isPlain,
-    "actions must be a plain object of functions, not an array or a class instance",
+    kindOf(functions) === "object",
+    `${option} must be a plain object of functions, not an array or a class instance`,
   );
-  for (const [name, action] of Object.entries(actions)) {
-    validate.argument(`actions.${name}`, action, is.function);
+  for (const [name, given] of Object.entries(functions)) {
+    validate.argument(`${option}.${name}`, given, is.function);
     requireThat(
-      !types.isAsyncFunction(action) && !types.isGeneratorFunction(action),
-      `actions.${name} must be synchronous; do the I/O first and pass its result as an argument`,
+      !types.isAsyncFunction(given) && !types.isGeneratorFunction(given),
+      `${option}.${name} must be synchronous; do the I/O first and pass its result as an argument`,
     );
   }
-  const byName = new Map(Object.entries(actions as Actions<object>));
-  return { state: copyState(state, "state"), actions: byName, version, migrate };
+  return new Map(Object.entries(functions));
 }
 
 /** @throws {ReplicationError} `invalid-option`, `not-storable`. */

@@ -1,10 +1,10 @@
 import { ReplicationError } from "../replication-error.ts";
 import { decodeValue, encodeState } from "./state/state-codec.ts";
 
-/** The name of an action and its arguments. */
-export type Call = readonly [action: string, args: unknown[]];
+/** The name of an action and its arguments. A call of a timer gets those from the timer. */
+export type Call = readonly [action: string, args: unknown[], timer?: string];
 
-/** Calls that were made on one node, in their order. */
+/** Calls that were made on one node or client, in their order. */
 export interface Batch {
   readonly kind: "batch";
   /** Random ID of one run of that node. It also seeds the actions' random numbers. */
@@ -16,6 +16,8 @@ export interface Batch {
   /** The caller's wall clock, or that of the other members if it disagrees with them. */
   readonly timeMs: number;
   readonly calls: readonly Call[];
+  /** For a client's batch, the `caller` of the node that proposed it. */
+  readonly via?: string;
 }
 
 /** The digests of the calls from number `from` on, as computed by a replica that was in sync. */
@@ -45,6 +47,8 @@ export interface Install extends InstallEffects {
   readonly kind: "install";
   readonly id: string;
   readonly parts: number;
+  /** The number of the first frame that holds timers instead of the state, if there are any. */
+  readonly timersFrom?: number;
 }
 
 /** The steps by which one replica sends a complete state to all replicas, through the log. */

@@ -4,7 +4,18 @@
  *
  * @packageDocumentation
  */
-export type { ActionCalls, ActionContext, Actions, Definition } from "./definition.ts";
+export type { ActionEvent } from "./action-history.ts";
+export type { ClientLimits } from "./client/client-server.ts";
+export { connect, type ConnectDependencies, type ConnectOptions } from "./client/connect.ts";
+export type { ReplicatedClient } from "./client/replicated-client.ts";
+export {
+  type ActionCalls,
+  type ActionContext,
+  type Actions,
+  type Definition,
+  defineState,
+  type TimerContext,
+} from "./definition.ts";
 export { type ReplicateOptions, replicateWith } from "./replicate.ts";
 export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
 export { deepCopy } from "./state/value-copier.ts";

@@ -17,6 +17,8 @@ interface Profile {
   readonly version: number;
   readonly actions?: readonly string[];
   readonly timeMs?: number;
+  /** Whether its release of Quorate has timers. */
+  readonly hasTimers?: boolean;
 }
 
 interface Peer {
@@ -44,6 +46,8 @@ export class Peers {
   readonly #peers = new Map<string, Peer>();
   /** By member. Retained while it is silent, because it may return with the same code. */
   readonly #missingActions = new Map<string, readonly string[]>();
+  /** Also retained while they are silent. */
+  readonly #withoutTimers = new Set<string>();
   #hasResponse = false;
   #nextPollMs = 0;
   /** The value of `#ownOffsetMs` at the last poll. */
@@ -127,6 +131,11 @@ export class Peers {
     return [...this.#missingActions.values()].flat();
   }
 
+  /** A member whose release of Quorate has no timers, if any is known. */
+  get memberWithoutTimers(): string | undefined {
+    return this.#withoutTimers.values().next().value;
+  }
+
   pollIfDue(): void {
     if (this.#parts.clock.now() >= this.#nextPollMs) void this.poll();
   }
@@ -173,13 +182,17 @@ export class Peers {
       ? [...program.actions.keys()].filter((name) => !present.has(name))
       : [];
     this.#missingActions.set(node, missingActions);
+    if (profile.hasTimers) this.#withoutTimers.delete(node);
+    else this.#withoutTimers.add(node);
     this.#peers.set(node, { version: profile.version, offset, lastContactMs: clock.now() });
   }
 
   #prune(): void {
     const members = this.#others;
     for (const node of this.#missingActions.keys()) {
-      if (!members.includes(node)) this.#missingActions.delete(node);
+      if (members.includes(node)) continue;
+      this.#missingActions.delete(node);
+      this.#withoutTimers.delete(node);
     }
     for (const [node, { lastContactMs }] of this.#peers) {
       if (this.#parts.clock.now() - lastContactMs > SILENCE_MS) this.#peers.delete(node);
@@ -215,7 +228,12 @@ export class Peers {
   #encodeProfile(): Uint8Array {
     const { program, clock } = this.#parts;
     const actions = [...program.actions.keys()];
-    const profile: Profile = { version: program.version, actions, timeMs: clock.wallTime() };
+    const profile: Profile = {
+      version: program.version,
+      actions,
+      timeMs: clock.wallTime(),
+      hasTimers: true,
+    };
     return Buffer.from(JSON.stringify(profile));
   }
 }

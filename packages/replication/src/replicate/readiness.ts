@@ -49,15 +49,22 @@ export class Readiness {
     return this.#stopped !== undefined;
   }
 
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
   get hasMigrationFailed(): boolean {
     return this.#migrationFailure !== undefined && this.#isOlder;
   }
 
   /** Whether the state is in sync and has the version that this node's code expects. */
-  get isReadable(): boolean {
+  get isUsable(): boolean {
     const { replica, program } = this.#parts;
-    const isUsable = replica.isTrusted && replica.version === program.version;
-    return isUsable && this.#isCaughtUp && !this.#stopped;
+    return replica.isTrusted && replica.version === program.version && !this.#stopped;
+  }
+
+  get isReadable(): boolean {
+    return this.isUsable && this.#isCaughtUp;
   }
 
   /** Whether a batch that is proposed now is likely to be applied. */
@@ -121,6 +128,7 @@ export class Readiness {
   /** Rejects new calls and reads, while those in flight continue. */
   beginStop(): void {
     this.#isStopping = true;
+    this.notify();
   }
 
   stop(cause?: Error): void {

@@ -13,6 +13,7 @@
  * replicas.
  */
 import type { Committed, StateMachine } from "../state-machine.ts";
+import type { AppliedAction, AppliedBatch } from "./action-history.ts";
 import { copyState, type Program } from "./definition.ts";
 import type { Divergence } from "./divergence.ts";
 import {
@@ -23,11 +24,15 @@ import {
   type Install,
   type TransferEntry,
 } from "./entry.ts";
-import { type CallResult, createContext, runAction } from "./run-action.ts";
+import { copyCall } from "./pending-calls.ts";
+import type { CallResult } from "./run-action.ts";
+import { type BatchScope, runCall, timerOf } from "./run-call.ts";
 import { decodeImage, encodeImage } from "./state-image.ts";
 import { isSameEffect } from "./state/effect.ts";
 import { encodeState, StateDecoder } from "./state/state-codec.ts";
 import { UNCHANGED } from "./state/transaction.ts";
+import { FrozenState } from "./state/frozen-state.ts";
+import { type ScheduledCall, Timers } from "./timers.ts";
 
 /** A transfer in progress. Batches are skipped until it is installed or aborted. */
 export interface Transfer {
@@ -74,14 +79,29 @@ interface AcceptedBatch {
   readonly timeMs: number;
 }
 
+/** A replica as it was at one moment. It remains valid until `release` is called. */
+export interface FrozenReplica {
+  readonly state: object;
+  readonly frozen: FrozenState;
+  readonly timers: readonly ScheduledCall[];
+  readonly version: number;
+  readonly release: () => void;
+}
+
 /** Receives a replica's events. Its methods are called during `apply` and must not throw. */
 export interface ReplicaObserver {
   /** The ID in this node's own batches. */
   readonly caller: string;
   /** Called before the calls of an own batch run. */
-  applying?(sequence: number): void;
-  /** Called when an own batch was applied while the replica was in sync. */
-  applied(sequence: number, results: readonly CallResult[]): void;
+  applying(sequence: number): void;
+  /** Whether `applied` is called for the batches of this caller. */
+  wantsResultsOf(caller: string): boolean;
+  /** Called when a batch was applied while the replica was in sync. */
+  applied(batch: Batch, results: readonly CallResult[]): void;
+  /** Whether `ran` is called. */
+  wantsActions(): boolean;
+  /** Called with the actions of a batch that did not throw, while the replica is in sync. */
+  ran(batch: AppliedBatch): void;
   /** Called with the actions that changed the state, or with none if the state was replaced. */
   changed(index: number, actions: readonly string[]): void;
   diverged(divergence: Divergence): void;
@@ -96,12 +116,20 @@ export interface ReplicaObserver {
 /** A retry could be applied twice only if this many other runs of nodes made calls in between. */
 const MAX_CALLERS = 10_000;
 const MAX_CHECKPOINT_CALLS = 10_000;
+/** Estimated memory of an `AppliedAction` without its arguments. */
+const ACTION_BYTES = 200;
 const NO_RESULT = new Uint8Array(0);
 
 export class Replica implements StateMachine {
+  readonly concurrentSnapshots = true;
+  /** Size of the last snapshot that this replica wrote. */
+  snapshotBytes = 0;
   readonly #program: Program;
   readonly #observer: ReplicaObserver;
   #state: object = {};
+  #timers: Timers;
+  /** The states that snapshots and backups are reading. */
+  readonly #frozen = new Set<FrozenState>();
   #progress: Progress = {
     index: 0,
     version: 0,
@@ -122,6 +150,11 @@ export class Replica implements StateMachine {
   constructor(program: Program, observer: ReplicaObserver) {
     this.#program = program;
     this.#observer = observer;
+    this.#timers = new Timers(program);
+  }
+
+  get timers(): Timers {
+    return this.#timers;
   }
 
   get state(): object {
@@ -172,10 +205,10 @@ export class Replica implements StateMachine {
     return this.#lostCall;
   }
 
-  /** The callers of the deferred batches, if `state` is still the one at `intactIndex`. */
+  /** The nodes that proposed the deferred batches, if `state` is still the one at `intactIndex`. */
   get deferredCallers(): string[] | undefined {
     if (!this.#isIntact) return undefined;
-    return [...new Set(this.#deferred.map(({ batch }) => batch.caller))];
+    return [...new Set(this.#deferred.map(({ batch }) => batch.via ?? batch.caller))];
   }
 
   /** Whether the state would be trusted without the batches that were deferred up to `index`. */
@@ -212,18 +245,33 @@ export class Replica implements StateMachine {
   preview(
     sequence: number,
     calls: readonly Call[],
-  ): { state: object; results: CallResult[]; changedBy: string[] } {
+  ): { state: object; timers: ScheduledCall[]; results: CallResult[]; changedBy: string[] } {
+    const program = this.#program;
     const state = copyState(this.#state, "the state");
+    const timers = new Timers(program, this.#timers.all());
+    const seed = `${this.#observer.caller}/${sequence}`;
+    const scope = { program, state, timers, timeMs: this.timeMs, seed, wantsResults: true };
     const changedBy: string[] = [];
     // An action may change its arguments, and the calls may have to run again.
-    const results = (copyState(calls, "the calls") as Call[]).map(([name, args], position) => {
-      const action = this.#program.actions.get(name)!;
-      const context = createContext(this.timeMs, `${this.#observer.caller}/${sequence}`, position);
-      const result = runAction(state, (view) => action.call(context, view, ...args), true);
-      if (result.digest !== UNCHANGED) changedBy.push(name);
+    const results = (copyState(calls, "the calls") as Call[]).map((call, position) => {
+      const result = runCall(scope, call, position);
+      if (result.digest !== UNCHANGED) changedBy.push(call[0]);
       return result;
     });
-    return { state, results, changedBy };
+    return { state, timers: timers.all(), results, changedBy };
+  }
+
+  freeze(): FrozenReplica {
+    const frozen = new FrozenState();
+    this.#frozen.add(frozen);
+    const release = (): void => void this.#frozen.delete(frozen);
+    return {
+      state: this.#state,
+      frozen,
+      timers: this.#timers.all(),
+      version: this.version,
+      release,
+    };
   }
 
   /** Runs deferred batches with this node's code, until `calls` unverified calls have run. */
@@ -245,17 +293,31 @@ export class Replica implements StateMachine {
     return entries.map(() => NO_RESULT);
   }
 
-  /** Reads the live state, so it relies on the log to pause `apply` in the meantime. */
-  async *snapshot(): AsyncIterable<Uint8Array> {
+  snapshot(): AsyncIterable<Uint8Array> {
     this.runDeferred();
+    const contents = this.freeze();
     const header = [this.#progress, this.#verification];
-    yield* encodeImage("snapshot", { header, state: this.#state });
+    return this.#stream(encodeImage("snapshot", { ...contents, header }), contents.release);
+  }
+
+  async *#stream(chunks: Iterable<Uint8Array>, release: () => void): AsyncIterable<Uint8Array> {
+    try {
+      let bytes = 0;
+      for (const chunk of chunks) {
+        bytes += chunk.length;
+        yield chunk;
+      }
+      this.snapshotBytes = bytes;
+    } finally {
+      release();
+    }
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const { header, state } = await decodeImage("snapshot", chunks);
+    const { header, state, timers } = await decodeImage("snapshot", chunks);
     const [progress, verification] = header as [Progress, Verification];
     this.#state = state;
+    this.#timers = new Timers(this.#program, timers);
     this.#progress = progress;
     this.#deferred = [];
     this.#lostCall = undefined;
@@ -285,27 +347,59 @@ export class Replica implements StateMachine {
 
   #run({ batch, index, timeMs }: AcceptedBatch, isForeign: boolean): void {
     const { caller, sequence } = batch;
-    const isOwn = caller === this.#observer.caller;
-    if (isOwn) this.#observer.applying?.(sequence);
+    const observer = this.#observer;
+    if (caller === observer.caller) observer.applying(sequence);
     this.#hasForeignCalls ||= isForeign;
-    const seed = `${caller}/${sequence}`;
+    const scope: BatchScope = {
+      program: this.#program,
+      state: this.#state,
+      timers: this.#timers,
+      timeMs,
+      seed: `${caller}/${sequence}`,
+      wantsResults: !isForeign && observer.wantsResultsOf(caller),
+      onTouch: this.#frozen.size > 0 ? this.#preserve : undefined,
+    };
+    const ran =
+      !isForeign && observer.wantsActions()
+        ? { index, actions: [] as AppliedAction[], bytes: 0 }
+        : undefined;
     const changedBy: string[] = [];
-    const results = batch.calls.map(([name, args], position) => {
-      const action = this.#program.actions.get(name);
-      if (!action) this.#diverge({ kind: "unknown-action", action: name, index });
-      const context = createContext(timeMs, seed, position);
-      const result = runAction(this.#state, (view) => action?.call(context, view, ...args), isOwn);
+    const results = batch.calls.map((given, position) => {
+      const [name, , timer] = given;
+      const isKnown = this.#program.actions.has(name);
+      if (!isKnown) this.#diverge({ kind: "unknown-action", action: name, index });
+      const args = ran && (timer === undefined ? given[1] : timerOf(scope, given)?.args);
+      // The action may change its arguments.
+      const copy = args && copyCall(name, args);
+      const result = runCall(scope, given, position);
       const { digest, effect } = result;
       const call = { action: name, index, digest, effect, isForeign };
       this.#verification.calls.push(call);
-      if (isForeign && (result.threw || !action)) this.#failedCalls.add(call);
-      if (result.digest !== UNCHANGED) changedBy.push(name);
+      if (isForeign && (result.threw || !isKnown)) this.#failedCalls.add(call);
+      const hasChanged = digest !== UNCHANGED;
+      if (hasChanged) changedBy.push(name);
+      if (ran && copy && !result.isRolledBack) {
+        ran.actions.push({
+          kind: "action",
+          index,
+          action: name,
+          args: copy.call[1],
+          hasChanged,
+          timer,
+        });
+        ran.bytes += copy.bytes + ACTION_BYTES;
+      }
       return result;
     });
     if (this.divergence) return;
-    if (isOwn) this.#observer.applied(sequence, results);
-    if (changedBy.length > 0) this.#observer.changed(index, changedBy);
+    if (scope.wantsResults) observer.applied(batch, results);
+    if (ran && ran.actions.length > 0) observer.ran(ran);
+    if (changedBy.length > 0) observer.changed(index, changedBy);
   }
+
+  readonly #preserve = (object: object): void => {
+    for (const frozen of this.#frozen) frozen.preserve(object);
+  };
 
   #verify({ from, digests, effects }: Checkpoint): void {
     if (from !== this.#progress.verified) return;
@@ -356,11 +450,11 @@ export class Replica implements StateMachine {
 
   #install(
     { frames }: Transfer,
-    { id, version, isRestored, changedBy = [], timeMs }: Install,
+    { id, version, isRestored, changedBy = [], timeMs, timersFrom }: Install,
   ): void {
-    const decoder = new StateDecoder();
-    for (const parts of frames) decoder.add(Buffer.concat(parts));
-    this.#state = decoder.finish();
+    this.#state = decodeFrames(frames.slice(0, timersFrom));
+    const timers = timersFrom === undefined ? [] : decodeFrames(frames.slice(timersFrom));
+    this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
     if (this.version === 0 && version === this.#program.version) {
       const own = Buffer.concat([...encodeState(this.#program.state)]);
       if (!own.equals(Buffer.concat(frames.flat()))) this.#observer.initialStateIgnored();
@@ -376,4 +470,10 @@ export class Replica implements StateMachine {
     this.#observer.replaced(id);
     this.#observer.changed(this.index, changedBy);
   }
+}
+
+function decodeFrames(frames: Transfer["frames"]): object {
+  const decoder = new StateDecoder();
+  for (const parts of frames) decoder.add(Buffer.concat(parts));
+  return decoder.finish();
 }

@@ -12,7 +12,14 @@ import {
 } from "../member/member-options.ts";
 import { startMember } from "../member/start-member.ts";
 import { validate } from "../replication-error.ts";
-import { type Actions, type Definition, DEFINITION_RULES, toProgram } from "./definition.ts";
+import { CLIENT_LIMITS_RULE, type ClientLimits } from "./client/client-server.ts";
+import {
+  type Actions,
+  type Definition,
+  DEFINITION_RULES,
+  type TimerContext,
+  toProgram,
+} from "./definition.ts";
 import type { Replicated } from "./replicated.ts";
 import { ReplicatedNode } from "./replicated-node.ts";
 import { PART_BYTES } from "./state-sender.ts";
@@ -20,18 +27,33 @@ import { PART_BYTES } from "./state-sender.ts";
 /** The definition of the state, and where this node stores it and finds its cluster. */
 export interface ReplicateOptions<
   State extends object,
-  A extends Actions<State>,
+  A extends Actions<State, TimerContext>,
   Address extends NetworkAddress = any,
 >
   extends Definition<State, A>, MemberOptions<Address> {
   /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Whether the node serves the clients of `connect`, or its limits for them. Set it on all nodes.
+   *
+   * @default false
+   */
+  readonly serveClients?: boolean | ClientLimits | undefined;
+  /**
+   * Whether `readLocal` serves the state on this node's disk before the node has reached a majority.
+   * That state has only committed calls, but may lack some that this node has acknowledged.
+   *
+   * @default false
+   */
+  readonly readLocalBeforeReady?: boolean | undefined;
 }
 
 const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddress>> = {
   ...MEMBER_OPTION_RULES,
   ...DEFINITION_RULES,
   timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
+  serveClients: is.either(is.boolean, CLIENT_LIMITS_RULE),
+  readLocalBeforeReady: is.boolean,
 };
 const MIN_COMMAND_BYTES = 2 * PART_BYTES;
 
@@ -41,7 +63,7 @@ const MIN_COMMAND_BYTES = 2 * PART_BYTES;
  *
  * @internal
  */
-export async function replicateWith<State extends object, A extends Actions<State>>(
+export async function replicateWith<State extends object, A extends Actions<State, TimerContext>>(
   consensus: Consensus,
   options: ReplicateOptions<State, A, NetworkAddress>,
   dependencies?: MemberDependencies,
@@ -53,8 +75,15 @@ export async function replicateWith<State extends object, A extends Actions<Stat
     dependencies,
     MEMBER_DEPENDENCY_RULES,
   );
-  const { state, actions, version, migrate, timeoutMs = 10_000, ...memberOptions } = checked;
-  const program = toProgram({ state, actions, version, migrate });
+  const { state, actions, queries, version, migrate, ...nodeOptions } = checked;
+  const {
+    timeoutMs = 10_000,
+    serveClients = false,
+    readLocalBeforeReady = false,
+    ...memberOptions
+  } = nodeOptions;
+  const program = toProgram({ state, actions, queries, version, migrate });
+  const clientLimits = serveClients === true ? {} : serveClients || undefined;
   const { maxCommandBytes = MIN_COMMAND_BYTES } = memberOptions.log ?? {};
   requireThat(
     maxCommandBytes >= MIN_COMMAND_BYTES,
@@ -65,7 +94,16 @@ export async function replicateWith<State extends object, A extends Actions<Stat
   // the last.
   const log = { snapshotAfterPercent: 100, ...memberOptions.log };
   const { directory } = memberOptions;
-  const settings = { program, directory, timeoutMs, clock, random, fileSystem };
+  const settings = {
+    program,
+    directory,
+    timeoutMs,
+    clientLimits,
+    readLocalBeforeReady,
+    clock,
+    random,
+    fileSystem,
+  };
   const node = new ReplicatedNode<State, A>(settings);
   return outsideTraces(() =>
     node.start((machine) =>

@@ -17,10 +17,16 @@ import { randomName } from "../core/random-id.ts";
 import type { Member, MemberHealth, RemoveOptions } from "../member/member.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
-import { encodeBackup, readBackup } from "./backup-file.ts";
+import type { ActionEvent } from "./action-history.ts";
+import { ActionListeners, wantsEachAction } from "./action-listeners.ts";
+import { readBackup, writeBackup } from "./backup-file.ts";
 import { CallQueue } from "./call-queue.ts";
+import { ClientResults } from "./client/client-results.ts";
+import { type ClientLimits, ClientServer } from "./client/client-server.ts";
+import { CLIENT_PREFIX } from "./client/protocol.ts";
 import type { ActionCalls, Program } from "./definition.ts";
 import { describeDivergence, type Divergence } from "./divergence.ts";
+import { TimerFiring } from "./fire-timers.ts";
 import { migrate } from "./migration.ts";
 import { Peers } from "./peers.ts";
 import { Readiness } from "./readiness.ts";
@@ -30,6 +36,7 @@ import { requireOutsideAction, runQuery } from "./run-action.ts";
 import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
+import { describeOrphan } from "./timers.ts";
 import { Upkeep } from "./upkeep.ts";
 import { MEMBER_METRICS, REPLICATE_METRICS } from "../metric-tables.ts";
 
@@ -37,6 +44,9 @@ interface Settings {
   readonly program: Program;
   readonly directory: string;
   readonly timeoutMs: number;
+  /** Undefined if the node serves no clients. */
+  readonly clientLimits: ClientLimits | undefined;
+  readonly readLocalBeforeReady: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly fileSystem: FileSystem;
@@ -50,6 +60,7 @@ interface Running {
   readonly sender: StateSender;
   readonly sync: StateSync;
   readonly upkeep: Upkeep;
+  readonly server: ClientServer | undefined;
 }
 
 type StartMember = (machine: Replica) => Promise<Member<Replica>>;
@@ -65,6 +76,11 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   readonly #readiness: Readiness;
   readonly #stopFile: StopRecordFile;
   readonly #changeListeners = new Listeners<[StateChange]>();
+  readonly #actionListeners = new ActionListeners({
+    index: () => this.#replica.index,
+    whenReadable: (callback) => this.#whenReadable(callback),
+  });
+  readonly #clientResults = new ClientResults();
   readonly #errorListeners = new Listeners<[ReplicationError]>();
   /** Actions for which a warning was emitted, so that a busy action warns only once. */
   readonly #warnedActions = new Set<string>();
@@ -74,18 +90,26 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   #stopping: Promise<void> | undefined;
 
   constructor(settings: Settings) {
-    const { program, clock, random } = settings;
+    const { program, clock, random, clientLimits } = settings;
     this.#settings = settings;
     this.#caller = randomName(random);
     this.#stopFile = new StopRecordFile(settings.fileSystem, settings.directory);
     this.#replica = new Replica(program, {
       caller: this.#caller,
       applying: (sequence) => this.#running.calls.applying(sequence),
-      applied: (sequence, results) => this.#running.calls.applied(sequence, results),
+      wantsResultsOf: (caller) =>
+        caller === this.#caller || (clientLimits !== undefined && caller.startsWith(CLIENT_PREFIX)),
+      applied: ({ caller, sequence }, results) => {
+        if (caller === this.#caller) this.#running.calls.applied(sequence, results);
+        else this.#clientResults.set(caller, sequence, results);
+      },
+      wantsActions: () => clientLimits !== undefined || this.#actionListeners.size > 0,
+      ran: (batch) => this.#actionListeners.applied(batch),
       changed: (index, actions) => this.#changed(index, actions),
       diverged: (divergence) => this.#diverged(divergence),
       // The log replays entries before `start` has finished.
       replaced: (transferId) => {
+        this.#actionListeners.replaced();
         this.#running?.sender.replaced(transferId);
         this.#running?.sync.tryMigration();
       },
@@ -112,8 +136,15 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   }
 
   async start(startMember: StartMember): Promise<this> {
-    const { program, timeoutMs, clock } = this.#settings;
+    const {
+      program,
+      timeoutMs,
+      clock,
+      clientLimits: limits,
+      readLocalBeforeReady,
+    } = this.#settings;
     const member = await startMember(this.#replica);
+    if (readLocalBeforeReady) await this.#openStopFile(member);
     const { log, transport } = member;
     const peers = new Peers({ program, log, transport, clock });
     const shared = { log, peers, clock, caller: this.#caller, readiness: this.#readiness };
@@ -128,8 +159,20 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     const stopFile = this.#stopFile;
     const sync = new StateSync({ ...shared, program, transport, sender, stopFile });
     const beforeServing = (): Promise<void> => stopFile.open(program.version);
-    const upkeep = new Upkeep({ ...shared, sync, beforeServing });
-    this.#running = { member, calls, peers, sender, sync, upkeep };
+    const timers = new TimerFiring({ ...shared, calls });
+    const upkeep = new Upkeep({ ...shared, sync, timers, beforeServing });
+    const server =
+      limits &&
+      new ClientServer({
+        ...shared,
+        program,
+        limits,
+        transport,
+        results: this.#clientResults,
+        history: this.#actionListeners.history,
+        read: (use, readMs) => this.#read(use, { timeoutMs: readMs }),
+      });
+    this.#running = { member, calls, peers, sender, sync, upkeep, server };
     member.onError((error) => this.#failed(error));
     upkeep.run().catch((cause: unknown) => {
       const code = cause instanceof FileSystemError ? "storage-failed" : "invariant-broken";
@@ -139,6 +182,16 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     // Nodes that were upgraded earlier reject calls until they know of this one.
     if (program.version > 1) await peers.poll();
     return this;
+  }
+
+  /** A local read may show entries that follow the record of the last stop, so that must go first. */
+  async #openStopFile(member: Member<Replica>): Promise<void> {
+    try {
+      await this.#stopFile.open(this.#settings.program.version);
+    } catch (error) {
+      await member.stop();
+      throw error;
+    }
   }
 
   get address(): string {
@@ -187,7 +240,9 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
 
   readLocal<Result>(query: (state: State) => Result): Result {
     validate.argument("query", query, is.function);
-    if (!this.#readiness.isReadable) throw this.#readiness.unavailable("cannot read the state");
+    const { isReadable, isUsable } = this.#readiness;
+    const mayRead = this.#settings.readLocalBeforeReady ? isUsable : isReadable;
+    if (!mayRead) throw this.#readiness.unavailable("cannot read the state");
     return runQuery(this.#replica.state, query as (view: object) => Result);
   }
 
@@ -199,8 +254,10 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     );
   }
 
-  onChange(listener: (change: StateChange) => void): () => void {
-    return this.#changeListeners.add(listener);
+  onChange(listener: (event: never) => void, options?: { readonly eachAction: true }): () => void {
+    return wantsEachAction(listener, options)
+      ? this.#actionListeners.subscribe(listener as (event: ActionEvent) => void)
+      : this.#changeListeners.add(listener as (change: StateChange) => void);
   }
 
   onLeader(listener: (leader: string | undefined) => void): () => void {
@@ -238,7 +295,7 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   }
 
   metrics(): ReplicatedMetrics {
-    const { member, calls, peers } = this.#running;
+    const { member, calls, peers, server } = this.#running;
     const { isAlive, isCaughtUp } = this.health();
     const ofMember = member.metrics();
     const metrics = {
@@ -252,6 +309,8 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
       codeVersion: this.#settings.program.version,
       divergences: this.#divergences,
       clockSkewMs: peers.clockSkewMs,
+      timers: this.#replica.timers.size,
+      clients: server?.clients ?? 0,
     };
     return describeMetrics(metrics, (writer) => {
       writer.include(ofMember);
@@ -262,7 +321,20 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   }
 
   explain(): string[] {
-    return [...this.#readiness.explain(), ...this.#running.peers.explain()];
+    return [
+      ...this.#readiness.explain(),
+      ...this.#running.peers.explain(),
+      ...this.#explainTimers(),
+    ];
+  }
+
+  #explainTimers(): string[] {
+    const { orphan, size } = this.#replica.timers;
+    const earlier = size > 0 && this.#running.peers.memberWithoutTimers;
+    return [
+      ...(orphan ? [describeOrphan(orphan)] : []),
+      ...(earlier ? [`${earlier} runs a release of Quorate that has no timers; upgrade it`] : []),
+    ];
   }
 
   async leave(options?: WaitOptions): Promise<void> {
@@ -278,8 +350,12 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   async backup(path: string): Promise<void> {
     validate.argument("path", path, is.nonEmptyString);
     const { fileSystem, random } = this.#settings;
-    const write = await this.#read(() => encodeBackup(this.#replica));
-    await createFile(fileSystem, path, write, random);
+    const contents = await this.#read(() => this.#replica.freeze());
+    try {
+      await createFile(fileSystem, path, (file) => writeBackup(file, contents), random);
+    } finally {
+      contents.release();
+    }
   }
 
   async restore(path: string): Promise<void> {
@@ -315,13 +391,14 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   }
 
   async #stop(): Promise<void> {
-    const { member, calls, peers, sync, upkeep } = this.#running;
+    const { member, calls, peers, sync, upkeep, server } = this.#running;
     this.#readiness.beginStop();
     await this.#drain();
     const record = this.#stopRecord();
     this.#readiness.stop();
     await upkeep.snapshot();
     if (record) await this.#stopFile.write(record);
+    server?.stop();
     sync.stop();
     peers.stop();
     await member.stop();
@@ -338,11 +415,11 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
 
   async #drain(): Promise<void> {
     const { clock } = this.#settings;
-    const { calls, sender } = this.#running;
+    const { calls, sender, server } = this.#running;
     const deadlineMs = clock.now() + DRAIN_MS;
     await pause(clock, DRAIN_MS, [], calls.drained);
     // An unfinished transfer would suspend the calls of the other nodes.
-    await this.#readiness.until(() => !sender.isSending, deadlineMs);
+    await this.#readiness.until(() => !sender.isSending && (server?.isIdle ?? true), deadlineMs);
   }
 
   #failed(error: ReplicationError): void {
@@ -352,6 +429,7 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
   }
 
   #diverged(divergence: Divergence): void {
+    this.#clientResults.clear();
     const { program } = this.#settings;
     // Old calls and calls of an older version are expected to replay differently after a deployment.
     if (!this.#readiness.isCaughtUp || this.#replica.version !== program.version) return;

@@ -2,8 +2,9 @@ import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import type { MemberHealth, MemberMetrics, RemoveOptions } from "../member/member.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import type { ReplicationError } from "../replication-error.ts";
-import type { CallMetrics } from "./call-queue.ts";
+import type { ActionEvent } from "./action-history.ts";
 import type { ActionCalls } from "./definition.ts";
+import type { CallMetrics } from "./pending-calls.ts";
 
 /** One node's replica of a state. Returned by `replicate`. */
 export interface Replicated<State, A> extends AsyncDisposable {
@@ -29,11 +30,21 @@ export interface Replicated<State, A> extends AsyncDisposable {
    * Same as `read`, but synchronous and without contacting other nodes. The state includes this
    * node's own resolved calls, and may lag behind the others without bound.
    *
-   * @throws {ReplicationError} `unavailable` until `ready` has resolved, and while out of sync.
+   * @throws {ReplicationError} `unavailable` while out of sync, and until `ready` has resolved
+   * unless the node has `readLocalBeforeReady`.
    */
   readLocal<Result>(query: (state: State) => Result): Result;
   /** Resolves once a majority is reachable and this node can serve. Calls and reads wait anyway. */
   ready(options?: WaitOptions): Promise<void>;
+  /**
+   * Subscribes to each action that this node applies, with its arguments and in order. The first
+   * event is a gap, and another follows whenever actions are unknown, as after a repair. On a gap,
+   * `readLocal` in the listener returns the state at its index.
+   */
+  onChange(
+    listener: (event: ActionEvent<A>) => void,
+    options: { readonly eachAction: true },
+  ): () => void;
   /**
    * Subscribes to changes of this node's state. Several changes may share one call. The listener
    * can use `readLocal`.
@@ -64,7 +75,7 @@ export interface Replicated<State, A> extends AsyncDisposable {
   /** Removes another node, for example one whose machine is lost. */
   remove(address: NetworkAddress, options?: RemoveOptions): Promise<void>;
   /**
-   * Writes the state to a new file, atomically and durably. It includes every call that has
+   * Writes the state and its timers to a new file, atomically and durably. It includes every call that has
    * resolved on any node.
    *
    * @throws {ReplicationError} Same as `read`.
@@ -120,6 +131,10 @@ export interface ReplicatedMetrics extends MemberMetrics, CallMetrics {
   readonly divergences: number;
   /** How far this node's clock is ahead of the other members. 0 if it is within a second. */
   readonly clockSkewMs: number;
+  /** Pending timers. */
+  readonly timers?: number;
+  /** The clients of `connect` that this node serves. */
+  readonly clients?: number;
 }
 
 export interface ReplicatedStatus {

@@ -1,7 +1,5 @@
 import { types } from "node:util";
-import { type Random, seededRandom } from "@quorate/runtime";
 import { ReplicationError } from "../replication-error.ts";
-import type { ActionContext } from "./definition.ts";
 import { NO_EFFECT } from "./state/effect.ts";
 import { QueryScope } from "./state/query-scope.ts";
 import { type Hashes, Transaction, UNCHANGED } from "./state/transaction.ts";
@@ -11,6 +9,8 @@ import { isObject } from "./state/value-kind.ts";
 export interface CallResult extends Hashes {
   readonly threw: boolean;
   readonly value: unknown;
+  /** Whether its changes were undone. A result that cannot be copied also counts as thrown. */
+  readonly isRolledBack?: true;
 }
 
 let isActionRunning = false;
@@ -26,15 +26,16 @@ export function requireOutsideAction(name: string): void {
 }
 
 /**
- * Runs an action, and commits its changes unless it throws. Only the caller's node passes
- * `wantsResult`, so the other replicas do not pay for copying the result.
+ * Runs an action, and commits its changes unless it throws. Without `wantsResult`,
+ * the replica does not pay for copying the result.
  */
 export function runAction(
   state: object,
   action: (view: object) => unknown,
   wantsResult: boolean,
+  onTouch?: (object: object) => void,
 ): CallResult {
-  const transaction = new Transaction(state);
+  const transaction = new Transaction(state, onTouch);
   let result: CallResult;
   isActionRunning = true;
   try {
@@ -44,7 +45,7 @@ export function runAction(
   } catch (error) {
     const value = wantsResult ? detachThrown(transaction, error) : undefined;
     transaction.rollback();
-    return { threw: true, value, digest: UNCHANGED, effect: NO_EFFECT };
+    return { threw: true, value, digest: UNCHANGED, effect: NO_EFFECT, isRolledBack: true };
   } finally {
     isActionRunning = false;
   }
@@ -93,16 +94,4 @@ export function requireSynchronous<Result>(result: Result, subject: string): Res
   const ignore = (): void => {};
   Promise.resolve(result).then(ignore, ignore);
   throw new ReplicationError("invalid-option", `${subject} must not be async or return a promise`);
-}
-
-/** The context of call number `position` in the batch that `seed` identifies. */
-export function createContext(now: number, seed: string, position: number): ActionContext {
-  let stream: Random | undefined;
-  const random = (): number => (stream ??= seededRandom(`${seed}/${position}`)).next();
-  const digit = (placeholder: string): string => {
-    const value = placeholder === "x" ? 16 * random() : 8 + 4 * random();
-    return Math.floor(value).toString(16);
-  };
-  const randomUUID = (): string => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, digit);
-  return { now, random, randomUUID };
 }

@@ -1,29 +1,41 @@
 import { ChunkSource } from "../chunk-source.ts";
 import { ReplicationError } from "../replication-error.ts";
+import type { FrozenState } from "./state/frozen-state.ts";
 import { decodeValue, encodeState, StateDecoder } from "./state/state-codec.ts";
+import type { ScheduledCall } from "./timers.ts";
 
 /** The contents of a snapshot or a backup. */
 export interface StateImage {
   readonly header: object;
   readonly state: object;
+  readonly timers: readonly ScheduledCall[];
 }
 
 type ImageKind = "snapshot" | "backup";
 
-const MAGIC: Record<ImageKind, Buffer> = {
-  snapshot: Buffer.from("quorate-replica-1"),
-  backup: Buffer.from("quorate-replica-backup-1"),
+/** Followed by the format's number: 2 with timers, and otherwise 1. */
+const MAGIC: Record<ImageKind, string> = {
+  snapshot: "quorate-replica-",
+  backup: "quorate-replica-backup-",
 };
 
-/** The state must not change until the iteration has finished. */
-export function* encodeImage(
+/**
+ * Encodes the header before it returns. Timers have another text at the start, so that a release
+ * without them rejects the image instead of losing them.
+ */
+export function encodeImage(
   kind: ImageKind,
-  { header, state }: StateImage,
-): Generator<Uint8Array> {
-  yield MAGIC[kind];
-  yield lengthPrefixed(Buffer.concat([...encodeState(header)]));
-  for (const frame of encodeState(state)) yield lengthPrefixed(frame);
-  yield lengthPrefixed(new Uint8Array(0));
+  { header, state, timers, frozen }: StateImage & { readonly frozen: FrozenState },
+): Iterable<Uint8Array> {
+  const encodedHeader = Buffer.concat([...encodeState(header)]);
+  return (function* () {
+    yield Buffer.from(`${MAGIC[kind]}${timers.length > 0 ? 2 : 1}`);
+    yield lengthPrefixed(encodedHeader);
+    for (const root of timers.length > 0 ? [state, timers] : [state]) {
+      for (const frame of encodeState(root, frozen)) yield lengthPrefixed(frame);
+      yield lengthPrefixed(new Uint8Array(0));
+    }
+  })();
 }
 
 /** @throws {ReplicationError} `corrupt`. */
@@ -32,19 +44,26 @@ export async function decodeImage(
   chunks: AsyncIterable<Uint8Array>,
 ): Promise<StateImage> {
   const source = new ChunkSource(chunks);
-  if (!MAGIC[kind].equals(await source.take(MAGIC[kind].length))) {
+  const start = Buffer.from(await source.take(MAGIC[kind].length + 1)).toString("latin1");
+  const hasTimers = start === `${MAGIC[kind]}2`;
+  if (!hasTimers && start !== `${MAGIC[kind]}1`) {
     const message = `the ${kind} was not written by this version of replicate()`;
     throw new ReplicationError("corrupt", message);
   }
   const next = async (): Promise<Uint8Array> =>
     source.take(Buffer.from(await source.take(4)).readUInt32LE());
   const header = decodeValue(await next());
-  const decoder = new StateDecoder();
-  for (let frame = await next(); frame.length > 0; frame = await next()) decoder.add(frame);
+  const decodeFrames = async (): Promise<object> => {
+    const decoder = new StateDecoder();
+    for (let frame = await next(); frame.length > 0; frame = await next()) decoder.add(frame);
+    return decoder.finish();
+  };
+  const state = await decodeFrames();
+  const timers = hasTimers ? ((await decodeFrames()) as ScheduledCall[]) : [];
   for await (const rest of source.rest()) {
     if (rest.length > 0) throw new ReplicationError("corrupt", `the ${kind} has extra bytes`);
   }
-  return { header, state: decoder.finish() };
+  return { header, state, timers };
 }
 
 function lengthPrefixed(frame: Uint8Array): Uint8Array {

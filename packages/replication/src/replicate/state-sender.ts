@@ -1,13 +1,16 @@
 import type { Clock } from "@quorate/runtime";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { encodeEntry, type InstallEffects, type TransferEntry } from "./entry.ts";
+import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
 import { encodeState } from "./state/state-codec.ts";
+import type { ScheduledCall } from "./timers.ts";
 
 /** The state that a transfer installs on all replicas. */
 export interface StateToSend extends InstallEffects {
   readonly state: object;
+  readonly timers: readonly ScheduledCall[];
 }
 
 export type TransferOutcome = "installed" | "not-installed" | "unknown";
@@ -16,6 +19,7 @@ interface Parts {
   readonly caller: string;
   readonly log: ReplicatedLog<Replica>;
   readonly readiness: Readiness;
+  readonly peers: Peers;
   readonly clock: Clock;
 }
 
@@ -65,7 +69,10 @@ export class StateSender {
       const replaces = transfer?.isHeld ? transfer.id : undefined;
       await this.#commit({ kind: "begin", id, replaces });
       const chosen = this.#isOpen(id) ? choose() : undefined;
-      const mayBeInstalled = chosen !== undefined && (await this.#sendParts(id, chosen));
+      // A release without timers would stop at an installation that has some.
+      const isUnderstood = chosen?.timers.length === 0 || !this.#parts.peers.memberWithoutTimers;
+      const mayBeInstalled =
+        chosen !== undefined && isUnderstood && (await this.#sendParts(id, chosen));
       for (let attempt = 0; attempt < MAX_ABORT_ATTEMPTS && this.#isOpen(id); attempt++) {
         await this.#commit({ kind: "abort", id });
       }
@@ -99,10 +106,17 @@ export class StateSender {
   }
 
   /** Resolves to whether it got as far as proposing the installation. */
-  async #sendParts(id: string, { state, ...effects }: StateToSend): Promise<boolean> {
+  async #sendParts(id: string, { state, timers, ...effects }: StateToSend): Promise<boolean> {
     let part = 0;
     let frame = 0;
-    for (const encoded of encodeState(state)) {
+    let timersFrom: number | undefined;
+    function* frames(): Generator<Uint8Array> {
+      yield* encodeState(state);
+      if (timers.length === 0) return;
+      timersFrom = frame;
+      yield* encodeState(timers);
+    }
+    for (const encoded of frames()) {
       for (let at = 0; at < encoded.length; at += PART_BYTES) {
         const bytes = encoded.subarray(at, at + PART_BYTES);
         const isSent = await this.#commit({ kind: "part", id, part: part++, frame, bytes });
@@ -111,7 +125,13 @@ export class StateSender {
       }
       frame++;
     }
-    await this.#commit({ kind: "install", id, parts: part, ...effects });
+    await this.#commit({
+      kind: "install",
+      id,
+      parts: part,
+      ...effects,
+      ...(timersFrom && { timersFrom }),
+    });
     return true;
   }
 

@@ -70,7 +70,7 @@ export class StateSync {
     await sender.abortIfAbandoned();
     if (sender.isSending || replica.transfer?.isHeld === false) return;
     if (replica.version === 0) {
-      const initial = { state: program.state, version: program.version };
+      const initial = { state: program.state, version: program.version, timers: [] };
       return void (await sender.send(() => (replica.version === 0 ? initial : undefined)));
     }
     if (readiness.isReadable || readiness.hasMigrationFailed) return;
@@ -156,18 +156,19 @@ export class StateSync {
   }
 
   #own(hold: boolean): StateToSend {
-    return { state: this.#replica.state, version: this.#replica.version, hold };
+    const { state, version, timers } = this.#replica;
+    return { state, version, timers: timers.all(), hold };
   }
 
   /** @param discardedIndex The log index up to which deferred calls are left out. */
   #migrated(discardedIndex: number = 0): StateToSend | undefined {
     const { program, readiness } = this.#parts;
-    const { state, version } = this.#replica;
+    const { state, version, timers } = this.#replica;
     if (!this.#replica.isTrustedWithout(discardedIndex) || version >= program.version) {
       return undefined;
     }
     try {
-      return migrate(program, { state, version });
+      return migrate(program, { state, version, timers: timers.all() });
     } catch (error) {
       emitFailure("QUORATE_MIGRATION_FAILED", (error as ReplicationError).message, { err: error });
       readiness.migrationFailed(error as ReplicationError);

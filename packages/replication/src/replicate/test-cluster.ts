@@ -4,7 +4,12 @@ import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import type { Consensus } from "../member/consensus.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
-import { type Actions, type Definition, DEFINITION_RULES } from "./definition.ts";
+import {
+  type Actions,
+  type TimerContext,
+  type Definition,
+  DEFINITION_RULES,
+} from "./definition.ts";
 import { Replica } from "./replica.ts";
 import { replicateWith } from "./replicate.ts";
 import type { Replicated } from "./replicated.ts";
@@ -30,7 +35,7 @@ export interface TestCluster<State, A> extends AsyncDisposable {
 
 export interface TestClusterOptions<
   State extends object,
-  A extends Actions<State>,
+  A extends Actions<State, TimerContext>,
 > extends Definition<State, A> {
   /** Same as in `replicate`. */
   readonly timeoutMs?: number | undefined;
@@ -52,10 +57,10 @@ const CATCH_UP_MS = 500;
  *
  * @internal
  */
-export async function replicateInMemoryWith<State extends object, A extends Actions<State>>(
-  consensus: Consensus,
-  options: TestClusterOptions<State, A>,
-): Promise<TestCluster<State, A>> {
+export async function replicateInMemoryWith<
+  State extends object,
+  A extends Actions<State, TimerContext>,
+>(consensus: Consensus, options: TestClusterOptions<State, A>): Promise<TestCluster<State, A>> {
   const definition = validate.options("replicateInMemory", options, RULES);
   const network = createMemoryNetwork();
   const disks = ADDRESSES.map(() => new MemoryFileSystem());

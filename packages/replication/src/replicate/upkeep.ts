@@ -2,6 +2,7 @@ import { type Clock, emitWarning } from "@quorate/runtime";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../replication-error.ts";
 import { encodeEntry } from "./entry.ts";
+import type { TimerFiring } from "./fire-timers.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
@@ -12,6 +13,7 @@ interface Parts {
   readonly readiness: Readiness;
   readonly peers: Peers;
   readonly sync: StateSync;
+  readonly timers: TimerFiring;
   /** Called once the log has caught up. The node serves when it has resolved. */
   readonly beforeServing: () => Promise<void>;
   readonly clock: Clock;
@@ -29,10 +31,13 @@ const CLOCK_WARNING_INTERVAL_MS = 3_600_000;
 const IDLE_MS = 200;
 /** The interval between idle snapshots, as a multiple of the last snapshot's duration. */
 const SNAPSHOT_REST_FACTOR = 50;
+/** Idle snapshots write no more than this on average, apart from the first bytes of each. */
+const SNAPSHOT_BYTES_PER_MS = 40;
+const UNLIMITED_SNAPSHOT_BYTES = 256 * 1024;
 
 /**
- * A node's background loop: catches up, synchronizes the state, writes checkpoints and takes
- * snapshots.
+ * A node's background loop: catches up, synchronizes the state, fires timers, writes
+ * checkpoints and takes snapshots.
  *
  * A restart replays the calls since the last snapshot with the code that is deployed by then.
  * Snapshots at idle moments and at a stop usually leave nothing to replay, so actions can be
@@ -44,6 +49,7 @@ export class Upkeep {
   #unverifiedSinceMs: number | undefined;
   #lastEntry = { index: 0, atMs: 0 };
   #nextSnapshotMs = 0;
+  #isSnapshotting = false;
   #nextClockWarningMs = 0;
 
   constructor(parts: Parts) {
@@ -73,7 +79,10 @@ export class Upkeep {
     const startedMs = clock.now();
     try {
       await log.takeSnapshot();
-      this.#nextSnapshotMs = clock.now() + SNAPSHOT_REST_FACTOR * (clock.now() - startedMs);
+      const forTimeMs = SNAPSHOT_REST_FACTOR * (clock.now() - startedMs);
+      const forSizeMs =
+        (this.#replica.snapshotBytes - UNLIMITED_SNAPSHOT_BYTES) / SNAPSHOT_BYTES_PER_MS;
+      this.#nextSnapshotMs = clock.now() + Math.max(forTimeMs, forSizeMs);
     } catch (error) {
       if (isTransient(error)) return;
       // The log still has every call. It takes its own snapshots and reports their failures.
@@ -98,8 +107,12 @@ export class Upkeep {
     this.#parts.peers.pollIfDue();
     this.#warnAboutClocks();
     await this.#parts.sync.step();
+    this.#parts.timers.step();
     if (this.#isCheckpointDue()) await this.#checkpoint();
-    if (this.#isSnapshotDue()) await this.snapshot();
+    if (!this.#isSnapshotDue() || this.#isSnapshotting) return;
+    // Calls continue during a snapshot, so their checkpoints must too.
+    this.#isSnapshotting = true;
+    void this.snapshot().then(() => (this.#isSnapshotting = false));
   }
 
   #warnAboutClocks(): void {

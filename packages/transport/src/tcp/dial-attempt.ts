@@ -54,6 +54,7 @@ export class DialAttempt {
     };
     // The socket comes first, so that no timer is left running if creating it throws.
     this.#socket = dial(address, identity.credentials, lookup, () => this.#greet());
+    if (identity.options.unref) this.#socket.unref();
     this.#socket.on("error", (cause) => this.#socketFailed(cause));
     this.#timer = this.#failAfter(identity.options.connectTimeoutMs, "was not reached");
   }

@@ -68,6 +68,8 @@ export interface TcpTransportOptions<
    * @default 5_000
    */
   readonly keepAliveMs?: number;
+  /** Whether the process may exit while dialed connections are open. @default false @internal */
+  readonly unref?: boolean;
   /**
    * Longest time that `stop()` waits for queued messages to reach their peers, measured on the
    * system clock. 0 closes the connections without waiting.
@@ -95,6 +97,7 @@ export interface CheckedTcpOptions {
   readonly maxHandshakes: number;
   readonly reconnectBackoffMs: { readonly min: number; readonly max: number };
   readonly keepAliveMs: number;
+  readonly unref: boolean;
   readonly flushTimeoutMs: number;
   readonly tls: TlsOptions | undefined;
 }
@@ -121,6 +124,7 @@ export const TCP_OPTION_RULES: OptionRules<TcpTransportOptions> = {
     max: required(DURATION),
   }),
   keepAliveMs: DURATION,
+  unref: is.boolean,
   flushTimeoutMs: is.integer({ min: 0, max: MAX_TIMEOUT_MS }),
   tls: critical(TLS_RULE, ["ssl", "mtls", "tlsOptions", "secure", "ca", "cert", "key"]),
 };
@@ -151,6 +155,7 @@ export function checkedTcpOptions(options: TcpTransportOptions<NetworkAddress>):
     maxHandshakes: options.maxHandshakes ?? 128,
     reconnectBackoffMs: { min, max },
     keepAliveMs: options.keepAliveMs ?? 5_000,
+    unref: options.unref ?? false,
     flushTimeoutMs: options.flushTimeoutMs ?? DEFAULT_FLUSH_TIMEOUT_MS,
     tls: options.tls,
   };

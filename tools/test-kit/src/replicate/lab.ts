@@ -1,6 +1,9 @@
 import type { Consensus } from "@quorate/replication/member";
 import {
+  type ActionCalls,
+  connect,
   type Replicated,
+  type ReplicatedClient,
   type ReplicateOptions,
   replicateWith,
 } from "@quorate/replication/replicate";
@@ -14,6 +17,8 @@ export type Options = Partial<ReplicateOptions<any, any>>;
 export type Node = Replicated<any, any> & {
   actions: Record<"buy" | "run", (...args: any[]) => Promise<any>>;
 };
+
+type Client = ReplicatedClient<{ actions: any }> & { actions: any; queries: any };
 
 export class SoldOut extends Error {}
 
@@ -35,22 +40,24 @@ export const second: Options = {
 };
 
 /** Nodes on a virtual clock, with an in-memory network and disks. */
-export function createLab(consensus: Consensus, defaults: Options = {}) {
+export function createLab<A = object>(consensus: Consensus, defaults: Options = {}) {
+  type LabNode = Node & { actions: ActionCalls<A> };
   const clock = new VirtualClock();
   const random = seededRandom("replicate");
   const network = createMemoryNetwork({ latencyMs: { min: 1, max: 5 } }, { clock, random });
   const disks = new Map([...PEERS, D].map((address) => [address, new MemoryFileSystem()]));
-  const nodes = new Map<string, Node>();
+  const nodes = new Map<string, LabNode>();
   /** The error of each node's wall clock. */
   const skewsMs = new Map<string, number>();
   const errors: Error[] = [];
+  let clients = 0;
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   onTestFinished(() =>
     clock.until(Promise.all([...nodes.values()].map((node) => node.stop()))).then(),
   );
 
-  async function start(listen: string, options: Options = {}): Promise<Node> {
+  async function start(listen: string, options: Options = {}): Promise<LabNode> {
     await clock.until(nodes.get(listen)?.stop() ?? Promise.resolve());
     const shop = {
       directory: "/data",
@@ -70,7 +77,7 @@ export function createLab(consensus: Consensus, defaults: Options = {}) {
         { ...shop, ...defaults, ...options },
         { ...dependencies, createTransport: (address) => network.transport(address) },
       ),
-    )) as Node;
+    )) as LabNode;
     node.onError((error) => errors.push(error));
     nodes.set(listen, node);
     return node;
@@ -84,10 +91,20 @@ export function createLab(consensus: Consensus, defaults: Options = {}) {
     warn,
     warnings: (code: string): unknown[] =>
       warn.mock.calls.filter(([, options]) => options?.code === code).map(([message]) => message),
+    network,
     start,
+    /** The clients are named `client-1`, `client-2` and so on. */
+    connect: async (addresses: readonly string[] = PEERS): Promise<Client> => {
+      const createTransport = () => network.transport(`client-${++clients}`);
+      const client = await clock.until(
+        connect({ nodes: addresses }, { clock, random, createTransport }),
+      );
+      onTestFinished(() => clock.until(client.stop()));
+      return client as Client;
+    },
     done: <T>(promise: Promise<T>): Promise<T> => clock.until(promise),
-    startAll: async (options?: Options): Promise<[Node, Node, Node]> => {
-      const started: [Node, Node, Node] = [
+    startAll: async (options?: Options): Promise<[LabNode, LabNode, LabNode]> => {
+      const started: [LabNode, LabNode, LabNode] = [
         await start(A, options),
         await start(B, options),
         await start(C, options),

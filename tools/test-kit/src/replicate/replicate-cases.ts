@@ -2,10 +2,12 @@ import type { Consensus } from "@quorate/replication/member";
 import { replicateInMemoryWith } from "@quorate/replication/replicate";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { backupCases } from "./backup-cases.ts";
+import { clientCases, listenerCases, localReadCases } from "./client-cases.ts";
 import { clockCases } from "./clock-cases.ts";
 import { deploymentCases } from "./deployment-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
 import { restartCases } from "./restart-cases.ts";
+import { timerCases } from "./timer-cases.ts";
 
 /** Declares the tests of `replicate()` on one algorithm. */
 export function replicateCases(consensus: Consensus): void {
@@ -29,6 +31,18 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("backups", () => {
     backupCases(consensus);
+  });
+  describe("clients", () => {
+    clientCases(consensus);
+  });
+  describe("timers", () => {
+    timerCases(consensus);
+  });
+  describe("listeners of each action", () => {
+    listenerCases(consensus);
+  });
+  describe("local reads", () => {
+    localReadCases(consensus);
   });
   describe("lifecycle", () => {
     lifecycleCases(consensus);

@@ -27,6 +27,11 @@ export function isSameEffect(a: number | undefined, b: number | undefined): bool
 /** The effect of an action that left the state as it was. */
 export const NO_EFFECT = 1;
 
+/** Adds the hash of a call's changes to timers to the half of its effect that is always known. */
+export function withTimerHash(effect: number, hash: number): number {
+  return ((Math.floor(effect / HALF) + (hash >>> 0)) % HALF) * HALF + (effect % HALF);
+}
+
 /** An object that the action changed, created, or referred to in a changed entry. */
 interface Involved {
   readonly place: number | undefined;

@@ -6,6 +6,7 @@
 import { ByteReader } from "../../core/byte-reader.ts";
 import { ByteWriter } from "../../core/byte-writer.ts";
 import { ReplicationError } from "../../replication-error.ts";
+import { copyContents, type FrozenState } from "./frozen-state.ts";
 import { possiblyShared } from "./object-facts.ts";
 import { isObject, kindOf, setProperty } from "./value-kind.ts";
 
@@ -32,14 +33,16 @@ const NEEDS_UTF16 = /[\ud800-\udfff\ufeff]/;
 /** A frame ends after the first value that takes it past this size. */
 const FRAME_BYTES = 192 * 1024;
 
-/** The state must not change until the iteration has finished. */
-export function* encodeState(state: object): Generator<Uint8Array> {
+/** Without `frozen`, the state must not change until the iteration has finished. */
+export function* encodeState(state: object, frozen?: FrozenState): Generator<Uint8Array> {
   const ids = new Map<object, number>();
   let writer = new ByteWriter();
-  writeValue(writer, state, ids);
+  writeValue(writer, state, ids, frozen);
   for (const object of ids.keys()) {
-    for (const value of contentsOf(object)) {
-      writeValue(writer, value, ids);
+    const { keys, values } = frozen ? frozen.contentsOf(object) : copyContents(object);
+    for (let at = 0; at < values.length; at++) {
+      if (keys) writeValue(writer, keys[at], ids, frozen);
+      writeValue(writer, values[at], ids, frozen);
       if (writer.length < FRAME_BYTES) continue;
       yield writer.finish();
       writer = new ByteWriter();
@@ -56,7 +59,12 @@ export function decodeValue(bytes: Uint8Array): object {
   return decoder.finish();
 }
 
-function writeValue(writer: ByteWriter, value: unknown, ids: Map<object, number>): void {
+function writeValue(
+  writer: ByteWriter,
+  value: unknown,
+  ids: Map<object, number>,
+  frozen: FrozenState | undefined,
+): void {
   if (typeof value === "number") writer.byte(TAG.number).number(value);
   else if (typeof value === "bigint") writer.byte(TAG.bigint).text(String(value));
   else if (typeof value === "string") {
@@ -69,26 +77,9 @@ function writeValue(writer: ByteWriter, value: unknown, ids: Map<object, number>
     const kind = kindOf(value)!;
     if (Object.getPrototypeOf(value) === null) writer.byte(TAG.objectWithoutPrototype);
     else writer.byte(Buffer.isBuffer(value) ? TAG.buffer : TAG[kind]);
-    if (kind === "date") writer.number((value as Date).getTime());
-    else if (kind === "bytes") writer.bytes(value as Uint8Array);
-  }
-}
-
-/** The elements of an array or Set, or the alternating keys and values of an object or Map. */
-function contentsOf(object: object): Iterable<unknown> {
-  const kind = kindOf(object);
-  if (kind === "array" || kind === "set") return object as Iterable<unknown>;
-  if (kind === "map") return alternating(object as Map<unknown, unknown>);
-  if (kind !== "object") return [];
-  const contents: unknown[] = [];
-  for (const key of Object.keys(object)) contents.push(key, Reflect.get(object, key));
-  return contents;
-}
-
-function* alternating(map: Map<unknown, unknown>): Generator {
-  for (const [key, value] of map) {
-    yield key;
-    yield value;
+    const leaf = frozen?.leafOf(value) ?? value;
+    if (kind === "date") writer.number((leaf as Date).getTime());
+    else if (kind === "bytes") writer.bytes(leaf as Uint8Array);
   }
 }
 

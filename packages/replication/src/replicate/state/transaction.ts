@@ -43,10 +43,13 @@ export class Transaction implements DraftScope {
   readonly #drafts: Draft[] = [];
   /** Each draft, by its base and by its view. */
   readonly #draftOf = new Map<object, Draft>();
+  readonly #onTouch: ((object: object) => void) | undefined;
   #created: Set<unknown> | undefined;
   #isOpen = true;
 
-  constructor(state: object) {
+  /** @param onTouch Called with each object of the state before the action can change it. */
+  constructor(state: object, onTouch?: (object: object) => void) {
+    this.#onTouch = onTouch;
     this.root = this.#createDraft(state, ROOT).view;
   }
 
@@ -109,6 +112,7 @@ export class Transaction implements DraftScope {
   }
 
   #createDraft(base: object, route: Route): Draft {
+    this.#onTouch?.(base);
     const kind = kindOf(base);
     let draft: Draft;
     if (kind === "object") draft = new ObjectDraft(base, route, this);

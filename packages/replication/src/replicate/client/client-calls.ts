@@ -1,0 +1,183 @@
+import type { Clock, Timer } from "@quorate/runtime";
+import { DurationHistogram } from "@quorate/runtime/metrics";
+import { outsideTraces } from "@quorate/runtime/tracing";
+import { ReplicationError } from "../../replication-error.ts";
+import { type CallMetrics, copyCall, requireRoom, takeBatch } from "../pending-calls.ts";
+import type { Call } from "../entry.ts";
+import { decodeValue } from "../state/state-codec.ts";
+import type { NodeLink } from "./node-link.ts";
+import { encode, type Problem, type SentResult, unwrap } from "./protocol.ts";
+
+interface Pending {
+  readonly call: Call;
+  readonly bytes: number;
+  readonly startedMs: number;
+  readonly timer: Timer;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  mayBeApplied: boolean;
+}
+
+interface Parts {
+  readonly caller: string;
+  readonly timeoutMs: number;
+  readonly link: NodeLink;
+  /** Its timers keep the process alive while a call is pending. */
+  readonly clock: Clock;
+}
+
+/**
+ * A client's pending actions and queries. Actions are sent in order, one batch at a time. Once a
+ * batch may be in the log, it is repeated unchanged, and replicas skip its duplicates.
+ */
+export class ClientCalls {
+  /** The time from each call until it settled. */
+  readonly durations: DurationHistogram = new DurationHistogram();
+  readonly #parts: Parts;
+  readonly #pending = new Set<Pending>();
+  #waiting: Pending[] = [];
+  #pendingBytes = 0;
+  #sequence = 0;
+  #calls = 0;
+  #failedCalls = 0;
+  #isSending = false;
+  #onDrained: (() => void) | undefined;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  metrics(): CallMetrics {
+    return { calls: this.#calls, failedCalls: this.#failedCalls, pendingCalls: this.#pending.size };
+  }
+
+  call(action: string, args: readonly unknown[]): Promise<unknown> {
+    return this.#start(action, args, (pending) => {
+      this.#waiting.push(pending);
+      if (!this.#isSending) void this.#sendAll();
+    });
+  }
+
+  query(query: string, args: readonly unknown[]): Promise<unknown> {
+    return this.#start(query, args, (pending) => void this.#sendQuery(pending));
+  }
+
+  /** Resolves when no call is pending. */
+  drained(): Promise<void> {
+    return new Promise((resolve) =>
+      this.#pending.size === 0 ? resolve() : (this.#onDrained = resolve),
+    );
+  }
+
+  stop(): void {
+    for (const pending of this.#pending)
+      this.#fail(pending, { code: "stopped", message: "the client was stopped" });
+  }
+
+  #start(
+    name: string,
+    args: readonly unknown[],
+    send: (pending: Pending) => void,
+  ): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { clock, timeoutMs, link } = this.#parts;
+      this.#calls++;
+      const { call, bytes } = copyCall(name, args);
+      requireRoom(this.#pending.size, this.#pendingBytes, bytes, () => this.#failedCalls++);
+      const timer = clock.setTimer(timeoutMs, () => this.#fail(pending, link.problem));
+      const pending: Pending = {
+        call,
+        bytes,
+        startedMs: clock.now(),
+        timer,
+        resolve,
+        reject,
+        mayBeApplied: false,
+      };
+      this.#pending.add(pending);
+      this.#pendingBytes += bytes;
+      outsideTraces(() => send(pending));
+    });
+  }
+
+  async #sendQuery(pending: Pending): Promise<void> {
+    const { link } = this.#parts;
+    const [query, args] = pending.call;
+    const request = encode({ kind: "query", query, args });
+    for (const wait = link.retries(); this.#pending.has(pending); await wait()) {
+      const reply = await link.send(request);
+      if (reply.kind === "results") return this.#deliver(pending, reply.results[0]!);
+      if (reply.kind === "rejected") return this.#fail(pending, reply.problem);
+    }
+  }
+
+  async #sendAll(): Promise<void> {
+    this.#isSending = true;
+    // Calls that are made in the same tick share a batch.
+    await Promise.resolve();
+    let wait = this.#parts.link.retries();
+    while (this.#waiting.length > 0) {
+      const batch = takeBatch(this.#waiting).filter((pending) => this.#pending.has(pending));
+      const isDone = batch.length === 0 || (await this.#sendBatch(batch, wait));
+      if (isDone) wait = this.#parts.link.retries();
+      else this.#waiting = [...batch, ...this.#waiting];
+    }
+    this.#isSending = false;
+  }
+
+  /** Resolves to false if the batch was not applied, so that its calls can form another. */
+  async #sendBatch(batch: readonly Pending[], wait: () => Promise<void>): Promise<boolean> {
+    const { caller, link } = this.#parts;
+    const calls = batch.map(({ call }) => call);
+    const request = encode({ kind: "calls", caller, sequence: ++this.#sequence, calls });
+    let mayBeApplied = false;
+    for (const pending of batch) pending.mayBeApplied = true;
+    do {
+      const reply = await link.send(request);
+      if (reply.kind === "results") {
+        for (const [at, pending] of batch.entries()) this.#deliver(pending, reply.results[at]!);
+        return true;
+      }
+      mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;
+      if (!mayBeApplied) for (const pending of batch) pending.mayBeApplied = false;
+      // A rejection says nothing about an earlier attempt, which another node may have accepted.
+      if (!mayBeApplied && reply.kind === "rejected") {
+        const rejected = batch.filter(({ call }) => reply.actions?.includes(call[0]) ?? true);
+        for (const pending of rejected) this.#fail(pending, reply.problem);
+      } else await wait();
+    } while (mayBeApplied && batch.some((pending) => this.#pending.has(pending)));
+    return mayBeApplied;
+  }
+
+  #deliver(pending: Pending, result: Uint8Array): void {
+    if (!this.#settle(pending)) return;
+    try {
+      pending.resolve(unwrap(decodeValue(result) as SentResult));
+    } catch (error) {
+      pending.reject(error);
+    }
+  }
+
+  #fail(pending: Pending, { code, message }: Problem): void {
+    if (!this.#settle(pending)) return;
+    this.#failedCalls++;
+    pending.reject(
+      pending.mayBeApplied
+        ? new ReplicationError(
+            "outcome-unknown",
+            `the action may or may not be applied: ${message}`,
+          )
+        : new ReplicationError(code === "outcome-unknown" ? "unavailable" : code, message),
+    );
+  }
+
+  /** Returns false if the call has already settled. */
+  #settle(pending: Pending): boolean {
+    if (!this.#pending.delete(pending)) return false;
+    pending.timer.cancel();
+    this.#pendingBytes -= pending.bytes;
+    this.durations.record(this.#parts.clock.now() - pending.startedMs);
+    if (this.#pending.size === 0) this.#onDrained?.();
+    return true;
+  }
+}

@@ -1,0 +1,256 @@
+import type { Clock } from "@quorate/runtime";
+import { describeValue, is, type Rule } from "@quorate/runtime/options";
+import type { Transport, Unsubscribe } from "@quorate/transport";
+import type { ReplicatedLog } from "../../replicated-log.ts";
+import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
+import type { ActionHistory } from "../action-history.ts";
+import type { Program } from "../definition.ts";
+import { encodeEntry } from "../entry.ts";
+import type { Peers } from "../peers.ts";
+import type { Readiness } from "../readiness.ts";
+import type { Replica } from "../replica.ts";
+import { runQuery } from "../run-action.ts";
+import { decodeValue } from "../state/state-codec.ts";
+import { type ClientResults, MAX_RESULT_BYTES } from "./client-results.ts";
+import {
+  ATTEMPT_MS,
+  type CallsRequest,
+  CLIENT_PREFIX,
+  CLIENT_PROTOCOL,
+  type Cursor,
+  encode,
+  encodeResult,
+  type Reply,
+  type Request,
+} from "./protocol.ts";
+
+/** Limits on the clients of one node. */
+export interface ClientLimits {
+  /**
+   * Connected clients that have sent a request. A further one tries another node.
+   *
+   * @default 1_000
+   */
+  readonly maxClients?: number | undefined;
+  /**
+   * Size of the arguments of a call or a query, from 256 KiB to 8 MiB. A larger one is rejected
+   * as `too-large`.
+   *
+   * @default 1_048_576
+   */
+  readonly maxRequestBytes?: number | undefined;
+}
+
+/** The minimum leaves room for a batch of small calls. */
+export const CLIENT_LIMITS_RULE: Rule = is.options<ClientLimits>({
+  maxClients: is.integer({ min: 1, max: 10_000 }),
+  maxRequestBytes: is.integer({ min: 256 * 1024, max: 8 * 1024 * 1024 }),
+});
+
+interface Parts {
+  readonly program: Program;
+  readonly limits: ClientLimits;
+  /** The ID in this node's own batches. */
+  readonly caller: string;
+  readonly log: ReplicatedLog<Replica>;
+  readonly transport: Transport;
+  readonly readiness: Readiness;
+  readonly peers: Peers;
+  readonly results: ClientResults;
+  readonly history: ActionHistory;
+  readonly clock: Clock;
+  /** Calls `use` when the state has every acknowledged call. */
+  readonly read: (use: () => Reply, timeoutMs: number) => Promise<Reply>;
+}
+
+const MAX_CHANGES_BYTES = 1024 * 1024;
+
+/** Serves the clients of `connect()`. It makes one attempt per request, and the client retries. */
+export class ClientServer {
+  readonly #parts: Parts;
+  readonly #clients = new Set<string>();
+  readonly #subscriptions: Unsubscribe[];
+  #batchesInFlight = 0;
+
+  constructor(parts: Parts) {
+    const { transport } = parts;
+    this.#parts = parts;
+    this.#subscriptions = [
+      transport.onRequest(CLIENT_PROTOCOL, async (from, bytes) =>
+        encode(await this.#serve(from, bytes)),
+      ),
+      transport.onPeer(({ peer, state }) => state === "down" && this.#clients.delete(peer)),
+    ];
+  }
+
+  get clients(): number {
+    return this.#clients.size;
+  }
+
+  get isIdle(): boolean {
+    return this.#batchesInFlight === 0;
+  }
+
+  stop(): void {
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
+  }
+
+  async #serve(from: string, bytes: Uint8Array): Promise<Reply> {
+    const { maxClients = 1_000, maxRequestBytes = 1024 * 1024 } = this.#parts.limits;
+    if (!this.#clients.has(from) && this.#clients.size >= maxClients) {
+      return retry("overloaded", `it already has ${maxClients} clients (maxClients)`);
+    }
+    this.#clients.add(from);
+    if (bytes.length > maxRequestBytes) {
+      const message = `the request takes ${bytes.length} bytes, and maxRequestBytes is ${maxRequestBytes}`;
+      return { kind: "rejected", problem: { code: "too-large", message } };
+    }
+    const request = decodeValue(bytes) as Request;
+    if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request);
+    if (request.kind === "query")
+      return this.#obstacle() ?? this.#query(request.query, request.args);
+    if (request.kind === "changes") return this.#obstacle() ?? this.#changes(request.after);
+    return retry("unavailable", "it does not understand the request");
+  }
+
+  /** A node that cannot serve says so at once, because another one may. */
+  #obstacle(): Reply | undefined {
+    const { readiness, log } = this.#parts;
+    if (readiness.isStopping) return retry("unavailable", "it is stopping");
+    if (readiness.isReadable && log.status().leader !== undefined) return undefined;
+    const { code, message } = readiness.unavailable("it cannot serve");
+    return retry(code === "stopped" ? "unavailable" : code, message);
+  }
+
+  async #serveCalls(request: CallsRequest): Promise<Reply> {
+    const reply =
+      this.#earlierOutcome(request) ?? this.#obstacle() ?? this.#missingActions(request);
+    if (reply) return reply;
+    this.#batchesInFlight++;
+    try {
+      return await this.#propose(request);
+    } finally {
+      this.#batchesInFlight--;
+      this.#parts.readiness.notify();
+    }
+  }
+
+  async #propose(request: CallsRequest): Promise<Reply> {
+    const { program, log, peers, readiness, clock, caller: via } = this.#parts;
+    const { caller, sequence, calls } = request;
+    const deadlineMs = clock.now() + ATTEMPT_MS;
+    if (peers.hasOwnClockJumped) await peers.poll();
+    if (!(await readiness.wait(deadlineMs))) return retry("unavailable", readiness.describe());
+    const { version } = program;
+    const entry = encodeEntry({
+      kind: "batch",
+      caller,
+      sequence,
+      version,
+      timeMs: peers.timeMs,
+      calls,
+      via,
+    });
+    const timeoutMs = Math.max(1, deadlineMs - clock.now());
+    const outcome = await log.propose(entry, { forward: true, timeoutMs });
+    if (outcome.kind === "rejected" && outcome.reason === "too-large") {
+      const message = `the call takes ${entry.length} bytes, which exceeds log.maxCommandBytes`;
+      return { kind: "rejected", problem: { code: "too-large", message } };
+    }
+    const isApplied = (): boolean =>
+      outcome.kind === "committed" && log.machine.index >= outcome.index;
+    if (outcome.kind === "committed") await readiness.until(isApplied, deadlineMs);
+    // Replicas skip a batch during a transfer and after a migration.
+    const isSkipped = isApplied() && log.machine.lastSequenceOf(caller) < sequence;
+    const mayBeApplied = outcome.kind !== "rejected" && !isSkipped;
+    return (
+      this.#earlierOutcome(request) ?? retry("unavailable", readiness.describe(), mayBeApplied)
+    );
+  }
+
+  /** Returns the reply to a batch that this replica has applied. */
+  #earlierOutcome({ caller, sequence }: CallsRequest): Reply | undefined {
+    const { log, readiness, results: stored } = this.#parts;
+    if (log.machine.lastSequenceOf(caller) < sequence) return undefined;
+    // A later version may discard the calls that follow this node's `StopRecord`.
+    const results = readiness.isCaughtUp && !readiness.isStopped && stored.get(caller, sequence);
+    if (results) return { kind: "results", results };
+    return retry(
+      "outcome-unknown",
+      "it has applied the action, but does not have its result",
+      true,
+    );
+  }
+
+  /** Such a call would put a member out of sync. */
+  #missingActions({ calls }: CallsRequest): Reply | undefined {
+    const { program, peers } = this.#parts;
+    const { missingActions } = peers;
+    const isMissing = (name: string): boolean =>
+      !program.actions.has(name) || missingActions.includes(name);
+    const actions = [...new Set(calls.map(([name]) => name))].filter(isMissing);
+    if (actions.length === 0) return undefined;
+    const message = `not every member has the action ${actions.map(describeValue).join(" or ")}; deploy an action to all members before clients call it`;
+    return { kind: "rejected", problem: { code: "unavailable", message }, actions };
+  }
+
+  async #query(name: string, args: readonly unknown[]): Promise<Reply> {
+    const { program, log, read } = this.#parts;
+    const query = program.queries.get(name);
+    if (!query) return retry("unavailable", `it has no query ${describeValue(name)}`);
+    const run = (): Reply => {
+      const result = resultOf(() => runQuery(log.machine.state, (view) => query(view, ...args)));
+      if (result.length <= MAX_RESULT_BYTES) return { kind: "results", results: [result] };
+      const message = `the result takes ${result.length} bytes, and the limit is ${MAX_RESULT_BYTES}`;
+      return { kind: "rejected", problem: { code: "too-large", message } };
+    };
+    try {
+      return await read(run, ATTEMPT_MS);
+    } catch (error) {
+      if (!(error instanceof ReplicationError)) throw error;
+      if (error.code !== "not-storable") return retry("unavailable", error.message);
+      return { kind: "rejected", problem: { code: error.code, message: error.message } };
+    }
+  }
+
+  async #changes(cursor: Cursor | undefined): Promise<Reply> {
+    const { log, history, readiness, clock } = this.#parts;
+    // A cluster that replaces another one reuses its indices.
+    const { clusterId } = log.status();
+    const after = cursor && cursor.clusterId === clusterId ? cursor.index : -1;
+    const hasNews = (): boolean => history.lastIndex > after || readiness.isStopping;
+    await readiness.until(hasNews, clock.now() + ATTEMPT_MS);
+    const obstacle = this.#obstacle();
+    if (obstacle) return obstacle;
+    const events = history.after(after, MAX_CHANGES_BYTES) ?? [
+      { kind: "gap", index: log.machine.index },
+    ];
+    const index = events.at(-1)?.index ?? Math.max(after, log.machine.index);
+    return { kind: "changes", events, upTo: { clusterId, index } };
+  }
+}
+
+function retry(code: ReplicationErrorCode, message: string, mayBeApplied: boolean = false): Reply {
+  return { kind: "retry", problem: { code, message }, mayBeApplied };
+}
+
+function resultOf(query: () => unknown): Uint8Array {
+  let value: unknown;
+  try {
+    value = query();
+  } catch (error) {
+    return encodeResult(true, error);
+  }
+  return encodeResult(false, value);
+}
+
+/** A batch of another shape would stop every replica. */
+function isWellFormed({ caller, sequence, calls }: CallsRequest): boolean {
+  const isCall = (call: unknown): boolean =>
+    Array.isArray(call) &&
+    call.length === 2 &&
+    typeof call[0] === "string" &&
+    Array.isArray(call[1]);
+  const isClient = typeof caller === "string" && caller.startsWith(CLIENT_PREFIX);
+  return isClient && Number.isSafeInteger(sequence) && Array.isArray(calls) && calls.every(isCall);
+}

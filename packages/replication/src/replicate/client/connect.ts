@@ -1,0 +1,235 @@
+import { setMaxListeners } from "node:events";
+import {
+  CleanupStack,
+  type Clock,
+  pause,
+  type Random,
+  systemClock,
+  systemRandom,
+} from "@quorate/runtime";
+import { describeMetrics } from "@quorate/runtime/metrics";
+import { is, type OptionRules, required } from "@quorate/runtime/options";
+import {
+  createClientId,
+  createTcpTransport,
+  type NetworkAddress,
+  type TlsOptions,
+} from "@quorate/transport/tcp";
+import { randomName } from "../../core/random-id.ts";
+import { requireThat } from "../../driver/node-options.ts";
+import { MemberList } from "../../member/member-list.ts";
+import {
+  ADDRESSES_RULE,
+  canonicalAddresses,
+  DEFAULT_CLUSTER_NAME,
+  MEMBER_DEPENDENCY_RULES,
+  MEMBER_OPTION_RULES,
+} from "../../member/member-options.ts";
+import type { MemberTransport } from "../../member/member-transport.ts";
+import { CALL_METRICS } from "../../metric-tables.ts";
+import { ReplicationError, validate } from "../../replication-error.ts";
+import type { ActionEvent } from "../action-history.ts";
+import { wantsEachAction } from "../action-listeners.ts";
+import { CALLS } from "../pending-calls.ts";
+import { requireOutsideAction } from "../run-action.ts";
+import { ChangeFeed } from "./change-feed.ts";
+import { ClientCalls } from "./client-calls.ts";
+import { NodeLink } from "./node-link.ts";
+import { CLIENT_PREFIX } from "./protocol.ts";
+import type { ClientDefinition, ReplicatedClient } from "./replicated-client.ts";
+
+/** Options for `connect`. */
+export interface ConnectOptions {
+  /** The address of any node, or several. The client discovers the others. */
+  readonly nodes: NetworkAddress | readonly NetworkAddress[];
+  /** Must match the nodes' `clusterName`. @default "quorate" */
+  readonly clusterName?: string | undefined;
+  /** Required if the nodes use TLS. Any certificate that their CA signed is accepted. */
+  readonly tls?: TlsOptions | undefined;
+  /** Time after which `connect`, a call or a query times out, in milliseconds. @default 10_000 */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Replacements for the operating system, for tests and simulation. */
+export interface ConnectDependencies {
+  /** @default systemClock */
+  readonly clock?: Clock;
+  /** @default systemRandom */
+  readonly random?: Random;
+  /** Creates a transport with a unique node ID, which the client starts and stops. @default TCP */
+  readonly createTransport?: () => MemberTransport;
+}
+
+const RULES: OptionRules<ConnectOptions> = {
+  nodes: required(ADDRESSES_RULE),
+  clusterName: MEMBER_OPTION_RULES.clusterName,
+  tls: MEMBER_OPTION_RULES.tls,
+  timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
+};
+const DEPENDENCY_RULES: OptionRules<ConnectDependencies> = {
+  clock: MEMBER_DEPENDENCY_RULES.clock,
+  random: MEMBER_DEPENDENCY_RULES.random,
+  createTransport: MEMBER_DEPENDENCY_RULES.createTransport,
+};
+const DRAIN_MS = 2_000;
+
+/**
+ * Connects to nodes of `replicate()` that have `serveClients`, and resolves once one responds.
+ *
+ * @typeParam D The type of the nodes' definition, such as `typeof booking`.
+ * @throws {ReplicationError} `invalid-option`; `unavailable`, with the reason for each node.
+ */
+export async function connect<D extends ClientDefinition>(
+  options: ConnectOptions,
+  dependencies?: ConnectDependencies,
+): Promise<ReplicatedClient<D>> {
+  const [checked, injected] = validate.withDependencies(
+    "connect",
+    options,
+    RULES,
+    dependencies,
+    DEPENDENCY_RULES,
+  );
+  const { nodes, clusterName: clusterId = DEFAULT_CLUSTER_NAME, tls, timeoutMs = 10_000 } = checked;
+  const { clock = systemClock, random = systemRandom, createTransport } = injected;
+  const seeds = canonicalAddresses("nodes", nodes);
+  const background = withBackgroundTimers(clock);
+  const transport: MemberTransport =
+    createTransport?.() ??
+    createTcpTransport(
+      { nodeId: createClientId(), clusterId, unref: true, ...(tls && { tls }) },
+      { clock: background, random },
+    );
+  const members = await keepingAlive(clock, async () => {
+    try {
+      await transport.start();
+      return await MemberList.connect(transport, seeds, { clock: background, timeoutMs });
+    } catch (error) {
+      await transport.stop();
+      throw error;
+    }
+  });
+  return createClient({
+    transport,
+    members,
+    timeoutMs,
+    clock,
+    background,
+    random,
+  }) as ReplicatedClient<D>;
+}
+
+interface Parts {
+  readonly transport: MemberTransport;
+  readonly members: MemberList;
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly background: Clock;
+  readonly random: Random;
+}
+
+function createClient({
+  transport,
+  members,
+  timeoutMs,
+  clock,
+  background,
+  random,
+}: Parts): ReplicatedClient<ClientDefinition> {
+  const stopping = new AbortController();
+  // Each query that waits for a retry adds a listener.
+  setMaxListeners(0, stopping.signal);
+  const link = new NodeLink(members, background, random, stopping.signal);
+  const calls = new ClientCalls({
+    caller: CLIENT_PREFIX + randomName(random),
+    timeoutMs,
+    link,
+    clock,
+  });
+  const feed = new ChangeFeed(link, clock);
+  const cleanup = new CleanupStack();
+  cleanup.add(() => transport.stop());
+  cleanup.add(() => members.stop());
+  cleanup.add(() => stopping.abort());
+  cleanup.add(() => calls.stop());
+  cleanup.add(() => pause(clock, DRAIN_MS, [], calls.drained()));
+  let stopped: Promise<void> | undefined;
+  const stop = (): Promise<void> => {
+    feed.stop();
+    return (stopped ??= keepingAlive(clock, () => cleanup.run()));
+  };
+  const stoppedError = (): Error => new ReplicationError("stopped", "the client was stopped");
+  return {
+    actions: functionsBy((action, args) => {
+      requireOutsideAction(action);
+      if (stopped) return Promise.reject(stoppedError());
+      return CALLS.trace({ action }, () => calls.call(action, args));
+    }),
+    queries: functionsBy((query, args) =>
+      stopped ? Promise.reject(stoppedError()) : calls.query(query, args),
+    ),
+    onChange(listener: (event: never) => void, options?: { readonly eachAction: true }) {
+      const isDetailed = wantsEachAction(listener, options);
+      if (stopped) throw stoppedError();
+      const notify = listener as (event: object) => void;
+      const summarize = ({ index, ...event }: ActionEvent): void => {
+        if (event.kind === "gap") notify({ index, actions: [] });
+        else if (event.hasChanged) notify({ index, actions: [event.action] });
+      };
+      return feed.subscribe(isDetailed ? notify : summarize);
+    },
+    metrics: () =>
+      describeMetrics(calls.metrics(), (writer, metrics) => {
+        writer.table("quorate_replicate", CALL_METRICS, {
+          ...metrics,
+          call: calls.durations.snapshot(),
+        });
+      }),
+    explain: () => [...members.explain(), ...(transport.explain?.() ?? []), ...link.explain()],
+    reloadTls(tls) {
+      requireThat(
+        transport.reloadTls !== undefined,
+        "this client's transport does not support TLS",
+      );
+      transport.reloadTls?.(tls);
+    },
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
+}
+
+/** The client has only the type of the definition, so every name is a function. */
+function functionsBy(call: (name: string, args: unknown[]) => Promise<unknown>): object {
+  return new Proxy(
+    {},
+    {
+      // `await` and `JSON.stringify` must not make a call.
+      get: (target, name) =>
+        typeof name === "symbol" || name === "then" || name === "toJSON"
+          ? Reflect.get(target, name)
+          : (...args: unknown[]) => call(name, args),
+    },
+  );
+}
+
+/** Returns a clock whose timers let the process exit. */
+function withBackgroundTimers(clock: Clock): Clock {
+  return {
+    now: () => clock.now(),
+    wallTime: () => clock.wallTime(),
+    setTimer(delayMs, fire) {
+      const timer = clock.setTimer(delayMs, fire);
+      timer.setKeepsAlive?.(false);
+      return timer;
+    },
+  };
+}
+
+async function keepingAlive<T>(clock: Clock, work: () => Promise<T>): Promise<T> {
+  const timer = clock.setTimer(Infinity, () => {});
+  try {
+    return await work();
+  } finally {
+    timer.cancel();
+  }
+}

@@ -1,0 +1,83 @@
+/** The requests of `connect()` and the replies of a node. Both are encoded like the state. */
+import { types } from "node:util";
+import { messageOf } from "@quorate/runtime/options";
+import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
+import type { ActionEvent } from "../action-history.ts";
+import type { Call } from "../entry.ts";
+import { encodeState } from "../state/state-codec.ts";
+import { ValueCopier } from "../state/value-copier.ts";
+
+export const CLIENT_PROTOCOL = "quorate.replicate/client";
+/** Starts the `caller` of a client's batches. Those of nodes have no slash. */
+export const CLIENT_PREFIX = "client/";
+/** The longest time for which a node works on one request. */
+export const ATTEMPT_MS = 2_000;
+
+/** A place in the actions of one cluster. */
+export interface Cursor {
+  readonly clusterId: string | undefined;
+  readonly index: number;
+}
+
+export interface CallsRequest {
+  readonly kind: "calls";
+  readonly caller: string;
+  /** A retry has the same number and the same calls. */
+  readonly sequence: number;
+  readonly calls: readonly Call[];
+}
+
+export type Request =
+  | CallsRequest
+  | { readonly kind: "query"; readonly query: string; readonly args: readonly unknown[] }
+  /** Waits for the actions after the cursor. */
+  | { readonly kind: "changes"; readonly after: Cursor | undefined };
+
+export type Reply =
+  /** One encoded `SentResult` for each call, or for the query. */
+  | { readonly kind: "results"; readonly results: readonly Uint8Array[] }
+  | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }
+  /** Another attempt, on any node, may succeed. */
+  | { readonly kind: "retry"; readonly problem: Problem; readonly mayBeApplied: boolean }
+  /** This attempt applied nothing, and no attempt can apply the calls of `actions`, or else any. */
+  | { readonly kind: "rejected"; readonly problem: Problem; readonly actions?: readonly string[] };
+
+export interface Problem {
+  readonly code: ReplicationErrorCode;
+  readonly message: string;
+}
+
+/** How an action or a query ended. */
+export type SentResult =
+  | { readonly kind: "returned" | "thrown"; readonly value: unknown }
+  | {
+      readonly kind: "error";
+      readonly name: string;
+      readonly message: string;
+      readonly code: unknown;
+    };
+
+export function encode(message: Request | Reply | SentResult): Uint8Array {
+  return Buffer.concat([...encodeState(message)]);
+}
+
+/** @throws {ReplicationError} `not-storable`. */
+export function encodeResult(threw: boolean, value: unknown): Uint8Array {
+  if (threw && (types.isNativeError(value) || value instanceof Error)) {
+    const { name, code } = value as { readonly name: unknown; readonly code?: unknown };
+    const sentCode = typeof code === "string" || typeof code === "number" ? code : undefined;
+    return encode({ kind: "error", name: String(name), message: messageOf(value), code: sentCode });
+  }
+  const copy = new ValueCopier().copy(value, threw ? "the thrown value" : "the result");
+  return encode({ kind: threw ? "thrown" : "returned", value: copy });
+}
+
+/** Returns the value, or throws as the function did. */
+export function unwrap(result: SentResult): unknown {
+  if (result.kind === "returned") return result.value;
+  if (result.kind !== "error") throw result.value;
+  const { name, message, code } = result;
+  if (name === "ReplicationError")
+    throw new ReplicationError(code as ReplicationErrorCode, message);
+  throw Object.assign(new Error(message), { name }, code === undefined ? {} : { code });
+}

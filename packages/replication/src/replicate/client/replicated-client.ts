@@ -1,0 +1,48 @@
+import type { TlsOptions } from "@quorate/transport/tcp";
+import type { ActionEvent } from "../action-history.ts";
+import type { ActionCalls } from "../definition.ts";
+import type { CallMetrics } from "../pending-calls.ts";
+import type { StateChange } from "../replicated.ts";
+
+/** The part of a definition's type that a client uses. */
+export interface ClientDefinition {
+  readonly actions: object;
+  readonly queries?: object | undefined;
+}
+
+/** A process that uses a replicated state without being a member. Returned by `connect`. */
+export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDisposable {
+  /**
+   * Runs an action exactly once, even if nodes fail in the meantime. The calls of one client are
+   * applied in their order.
+   *
+   * A call rejects with a copy of what the action threw, which for an error has its `name`,
+   * `message` and `code`, or with a `ReplicationError`. The state is then unchanged, except with
+   * the code `outcome-unknown`.
+   */
+  readonly actions: ActionCalls<D["actions"]>;
+  /** Runs a query on a state that includes every call that has resolved anywhere. */
+  readonly queries: ActionCalls<NonNullable<D["queries"]>>;
+  /**
+   * Subscribes to each applied action, in order and through failovers. The first event is a gap.
+   * A query that follows a gap may already include the next actions. The process stays alive until
+   * you unsubscribe.
+   */
+  onChange(
+    listener: (event: ActionEvent<D["actions"]>) => void,
+    options: { readonly eachAction: true },
+  ): () => void;
+  /** Same, but reports only the name of each action that changed something, or none for a gap. */
+  onChange(listener: (change: StateChange) => void): () => void;
+  /** Counts both actions and queries. */
+  metrics(): CallMetrics;
+  /** Describes each node that the client cannot reach or that cannot serve it. */
+  explain(): string[];
+  /** Uses new certificates for future connections. */
+  reloadTls(tls: TlsOptions): void;
+  /**
+   * Lets pending calls finish for up to two seconds, and closes the connections. A process without
+   * pending calls or listeners exits even without this.
+   */
+  stop(): Promise<void>;
+}

@@ -1,0 +1,94 @@
+import { type Random, seededRandom } from "@quorate/runtime";
+import { ReplicationError } from "../replication-error.ts";
+import type { Program, TimerContext } from "./definition.ts";
+import type { Call } from "./entry.ts";
+import { type CallResult, runAction } from "./run-action.ts";
+import { mix } from "./state/digest.ts";
+import { NO_EFFECT, withTimerHash } from "./state/effect.ts";
+import { UNCHANGED } from "./state/transaction.ts";
+import { ValueCopier } from "./state/value-copier.ts";
+import { type ScheduledCall, TimerChanges, type Timers } from "./timers.ts";
+
+/** What the calls of one batch run on. */
+export interface BatchScope {
+  readonly program: Program;
+  readonly state: object;
+  readonly timers: Timers;
+  readonly timeMs: number;
+  /** Identifies the batch. */
+  readonly seed: string;
+  readonly wantsResults: boolean;
+  /** Called with each object of the state before an action can change it. */
+  readonly onTouch?: ((object: object) => void) | undefined;
+}
+
+const SKIPPED: CallResult = {
+  threw: false,
+  value: undefined,
+  digest: UNCHANGED,
+  effect: NO_EFFECT,
+};
+
+/** Returns the timer that a call fires, unless it has run, or was cancelled or postponed. */
+export function timerOf(
+  { timers, timeMs }: BatchScope,
+  [action, , name]: Call,
+): ScheduledCall | undefined {
+  const timer = name === undefined ? undefined : timers.get(name);
+  return timer?.action === action && timer.atMs <= timeMs ? timer : undefined;
+}
+
+/** Runs call number `position` of a batch. A timer is used up even if its action throws. */
+export function runCall(scope: BatchScope, call: Call, position: number): CallResult {
+  const timer = timerOf(scope, call);
+  if (call[2] !== undefined && !timer) return SKIPPED;
+  if (timer) scope.timers.set(timer.name, undefined);
+  // A snapshot that is being written may still have the timer, and the action may change them.
+  const args = timer ? new ValueCopier().copy(timer.args, "the arguments") : call[1];
+  const action = scope.program.actions.get(call[0]);
+  const { context, finish } = createContext(scope, position);
+  const run = (view: object): unknown => action?.call(context, view, ...args);
+  const result = runAction(scope.state, run, scope.wantsResults, scope.onTouch);
+  const changes = finish();
+  const scheduled = result.isRolledBack ? 0 : (changes?.commit() ?? 0);
+  const hash = timer ? mix(scheduled, timer.name) : scheduled;
+  if (hash === 0) return result;
+  return {
+    ...result,
+    digest: mix(result.digest, hash),
+    effect: withTimerHash(result.effect, hash),
+  };
+}
+
+function createContext(
+  { program, timers, timeMs: now, seed }: BatchScope,
+  position: number,
+): { context: TimerContext; finish: () => TimerChanges | undefined } {
+  let stream: Random | undefined;
+  let changes: TimerChanges | undefined;
+  let isFinished = false;
+  const random = (): number => (stream ??= seededRandom(`${seed}/${position}`)).next();
+  const digit = (placeholder: string): string => {
+    const value = placeholder === "x" ? 16 * random() : 8 + 4 * random();
+    return Math.floor(value).toString(16);
+  };
+  const changeTimers = (): TimerChanges => {
+    if (!isFinished) return (changes ??= new TimerChanges(timers, program));
+    throw new ReplicationError(
+      "invalid-option",
+      "timers cannot change after the action has returned",
+    );
+  };
+  const context: TimerContext = {
+    now,
+    random,
+    randomUUID: () => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, digit),
+    schedule: (name, at, action, ...args) => changeTimers().schedule(name, at, action, args),
+    cancel: (name) => changeTimers().cancel(name),
+  };
+  const finish = (): TimerChanges | undefined => {
+    isFinished = true;
+    return changes;
+  };
+  return { context, finish };
+}

@@ -1,0 +1,146 @@
+import type { Consensus } from "@quorate/replication/member";
+import { expect, test } from "vitest";
+import { booking, expiredSeats, HOLD_MS } from "./booking.ts";
+import { A, B, C, createLab, D, type Options } from "./lab.ts";
+
+const renamed: Options = {
+  version: 2,
+  actions: { hold: booking.actions.hold, release: booking.actions.expire },
+  migrate: (state: any) => state,
+};
+
+export function timerCases(consensus: Consensus): void {
+  const createBooking = () => createLab<typeof booking.actions>(consensus, booking);
+
+  test("a timer runs once on every replica, not before its time, and the earliest first", async () => {
+    const { startAll, done, clock, errors } = createBooking();
+    const nodes = await startAll();
+    const dueMs = await done(
+      Promise.all([
+        nodes[0].actions.hold("late", "ada", 2_000),
+        nodes[1].actions.hold("early", "bob", 1_000),
+      ]),
+    );
+    await clock.advance(900);
+    expect(nodes[2].readLocal(expiredSeats)).toEqual([]);
+    await clock.advance(5_000);
+    for (const node of nodes) expect(node.readLocal(expiredSeats)).toEqual(["early", "late"]);
+    const [, [, lateMs]] = nodes[0].readLocal((state) => state.expired);
+    expect(lateMs).toBeGreaterThanOrEqual(dueMs[0]);
+    expect([errors, nodes[0].metrics().timers]).toEqual([[], 0]);
+  });
+
+  test("a timer can be replaced and cancelled, but not by an action that throws", async () => {
+    const { startAll, done, clock } = createBooking();
+    const [a] = await startAll();
+    for (const seat of ["kept", "postponed", "bought"]) await done(a.actions.hold(seat, "ada"));
+    await expect(done(a.actions.hold("kept", "bob", 1e9))).rejects.toThrow("kept");
+    await done(a.actions.hold("postponed", "ada", 1e9));
+    expect(await done(Promise.all([a.actions.buy("bought"), a.actions.buy("bought")]))).toEqual([
+      true,
+      false,
+    ]);
+    await clock.advance(2 * HOLD_MS);
+    expect([a.readLocal(expiredSeats), a.metrics().timers]).toEqual([["kept"], 1]);
+  });
+
+  test("a timer whose action throws is used up and reported, and the others run", async () => {
+    const { startAll, done, clock, warnings } = createBooking();
+    const [a] = await startAll();
+    await done(Promise.all(["broken", "sound"].map((seat) => a.actions.hold(seat, "ada"))));
+    await clock.advance(3 * HOLD_MS);
+    expect([a.readLocal(expiredSeats), a.metrics().timers]).toEqual([["sound"], 0]);
+    expect(warnings("QUORATE_TIMER_FAILED")).toEqual([expect.stringContaining('"broken" threw')]);
+  });
+
+  test.each([
+    ["an unknown action", ["t", 1, "missing"], "unknown action"],
+    ["a time that is not a number", ["t", Number.NaN, "run"], "the time of the timer"],
+    [
+      "an argument that cannot be stored",
+      ["t", 1, "run", new URL("a:b")],
+      "the arguments of the timer",
+    ],
+  ])("scheduling %s fails the action", async (_name, args, message) => {
+    const run = function (this: any): void {
+      this.schedule(...args);
+    };
+    const { startAll, done } = createLab(consensus, { actions: { run } });
+    const [a] = await startAll();
+    await expect(done(a.actions.run())).rejects.toThrow(message);
+  });
+
+  test("timers survive a crash, a restart of all nodes, and a migration", async () => {
+    const { startAll, start, kill, done, clock } = createBooking();
+    const [a] = await startAll();
+    await done(a.actions.hold("first", "ada", 60_000));
+    await kill(A);
+    await start(A);
+    const [, b] = await startAll();
+    await done(b.actions.hold("second", "ada", 60_000));
+    const nodes = await startAll({ version: 2, migrate: (state: any) => state });
+    await clock.advance(90_000);
+    for (const node of nodes) expect(node.readLocal(expiredSeats)).toEqual(["first", "second"]);
+  });
+
+  test("a version without the action of a pending timer stops its own deployment", async () => {
+    const { startAll, start, done, clock, warnings } = createBooking();
+    const [a] = await startAll();
+    await done(a.actions.hold("seat", "ada", 60_000));
+    const c = await start(C, renamed);
+    await clock.advance(3_000);
+    expect(c.health().isCaughtUp).toBe(false);
+    expect(warnings("QUORATE_MIGRATION_FAILED")).toEqual([
+      expect.stringContaining('needs the action "expire"'),
+    ]);
+  });
+
+  test("a timer whose action was removed waits for its return, and is reported", async () => {
+    const { startAll, done, clock, warnings } = createBooking();
+    const [a] = await startAll();
+    await done(a.actions.hold("seat", "ada", 20_000));
+    const [without] = await startAll({ ...renamed, version: 1 });
+    await clock.advance(30_000);
+    expect(without.explain()).toEqual([expect.stringContaining('needs the action "expire"')]);
+    expect(warnings("QUORATE_TIMER_FAILED")).toHaveLength(3);
+    const [again] = await startAll();
+    await clock.advance(5_000);
+    expect(again.readLocal(expiredSeats)).toEqual(["seat"]);
+  });
+
+  test("a backup has the timers, and those that are overdue run after the restore", async () => {
+    const { start, done, clock } = createBooking();
+    const original = await start(D, { peers: [D] });
+    await done(original.actions.hold("seat", "ada"));
+    await done(original.backup("/backup"));
+    await done(original.stop());
+    await clock.advance(2 * HOLD_MS);
+    const restored = await start(D, { peers: [D], directory: "/restored" });
+    await done(restored.restore("/backup"));
+    await clock.advance(1_000);
+    expect(restored.readLocal(expiredSeats)).toEqual(["seat"]);
+  });
+
+  test("replicas that schedule different timers notice, and a repair restores the timers", async () => {
+    const { startAll, start, done, clock, errors } = createBooking();
+    const [a] = await startAll();
+    const hold = function (this: any, state: any, seat: string, holder: string): void {
+      booking.actions.hold.call(this, state, seat, holder, HOLD_MS + 1);
+    };
+    const b = await start(B, { actions: { ...booking.actions, hold } });
+    await done(b.ready());
+    await done(a.actions.hold("seat", "ada"));
+    await clock.advance(3 * HOLD_MS);
+    expect(errors.length).toBeGreaterThan(0);
+    for (const node of [a, b]) expect(node.readLocal(expiredSeats)).toEqual(["seat"]);
+  });
+
+  test("a backlog of timers runs in full, each once", async () => {
+    const { start, done, clock } = createBooking();
+    const node = await start(D, { peers: [D] });
+    const seats = Array.from({ length: 2_500 }, (_, at) => `seat ${at}`);
+    await done(Promise.all(seats.map((seat) => node.actions.hold(seat, "ada"))));
+    await clock.advance(HOLD_MS + 500);
+    expect(node.readLocal(expiredSeats).toSorted()).toEqual(seats.toSorted());
+  });
+}
