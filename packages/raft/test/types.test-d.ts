@@ -1,5 +1,12 @@
 import { expectTypeOf } from "vitest";
-import { replicate } from "../src/index.ts";
+import {
+  type ActionContext,
+  type Actions,
+  connect,
+  defineState,
+  replicate,
+  type Replicated,
+} from "../src/index.ts";
 
 const shop = await replicate({
   directory: "data",
@@ -27,3 +34,56 @@ await shop.read((state) => state.bread);
 await replicate({ state: {}, actions: {} });
 // @ts-expect-error: a port alone is not an address.
 await replicate({ directory: "data", listen: 7_001, state: {}, actions: {} });
+
+const booking = defineState({
+  state: { holders: new Map<string, string>() },
+  actions: {
+    hold(state, seat: string, holder: string) {
+      this.schedule(seat, this.now + 60_000, "release", seat);
+      return state.holders.set(seat, holder).size;
+    },
+    release: (state, seat: string) => state.holders.delete(seat),
+  },
+  queries: { holderOf: (state, seat: string) => state.holders.get(seat) },
+});
+const node = await replicate({ ...booking, directory: "data", serveClients: { maxClients: 10 } });
+const client = await connect<typeof booking>({ nodes: "127.0.0.1:7001" });
+
+expectTypeOf(client.actions).toEqualTypeOf(node.actions);
+expectTypeOf(client.actions.hold("1A", "ada")).toEqualTypeOf<Promise<number>>();
+expectTypeOf(client.queries.holderOf("1A")).toEqualTypeOf<Promise<string | undefined>>();
+// @ts-expect-error: a query has the arguments that it declares.
+await client.queries.holderOf(1);
+// @ts-expect-error: only the declared queries exist.
+await client.queries.priceOf("1A");
+
+for (const source of [node, client] as const) {
+  source.onChange((change) => expectTypeOf(change.actions).toEqualTypeOf<readonly string[]>());
+}
+client.onChange(
+  (event) => {
+    if (event.kind === "gap" || event.action !== "hold") return;
+    expectTypeOf(event.args).toEqualTypeOf<[seat: string, holder: string]>();
+  },
+  { eachAction: true },
+);
+node.onChange(
+  (event) =>
+    event.kind === "action" && expectTypeOf(event.action).toEqualTypeOf<"hold" | "release">(),
+  { eachAction: true },
+);
+
+// A test can call an action with a context that has no timers, and replace `onChange`.
+const stamp = {
+  stamp(state) {
+    state.atMs = this.now;
+  },
+} satisfies Actions<{ atMs: number }>;
+declare const context: ActionContext;
+stamp.stamp.call(context, { atMs: 0 });
+await replicate({ directory: "data", state: { atMs: 0 }, actions: stamp });
+const double: Pick<Replicated<object, object>, "onChange"> = {
+  onChange:
+    (_listener: (change: { index: number; actions: readonly string[] }) => void) => () => {},
+};
+expectTypeOf(double).toBeObject();

@@ -31,9 +31,10 @@ import { messageOf, Validator } from "@quorate/runtime/options";
  *
  * - `not-storable`: an argument or a written value cannot be replicated. The message gives its
  *   path.
- * - `too-large`: the arguments exceed `log.maxCommandBytes`. The call was not applied.
- * - `overloaded`: 100,000 calls or about 64 MiB of arguments are pending on this node. The call was
- *   not applied.
+ * - `too-large`: the arguments exceed `log.maxCommandBytes` or `maxRequestBytes`, or the result of
+ *   a query 8 MiB. The call was not applied.
+ * - `overloaded`: 100,000 calls or about 64 MiB of arguments are pending on this node or client,
+ *   every node has `maxClients` clients, or too many timers are pending. The call was not applied.
  * - `out-of-sync`: this replica's state differs from that of the others, no running replica has a
  *   trusted state, or `repair()` was called on a replica with an older state than another's.
  * - `version-mismatch`: the state is newer than this node's code, or its migration failed.

@@ -3,6 +3,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { runAction, runQuery } from "../src/replicate/run-action.ts";
 import { isSameEffect } from "../src/replicate/state/effect.ts";
+import { FrozenState } from "../src/replicate/state/frozen-state.ts";
 import { encodeState, StateDecoder } from "../src/replicate/state/state-codec.ts";
 import { ValueCopier } from "../src/replicate/state/value-copier.ts";
 
@@ -118,6 +119,32 @@ describe("an action on tracked state", () => {
       }
     });
     fc.assert(property, { numRuns: 500 });
+  });
+
+  test("leaves a frozen state as it was, also between two of its frames", () => {
+    const property = fc.property(actions, actions, (earlier, later) => {
+      // The padding ends the first frame in the middle of the root.
+      const { object, map, ...rest } = initial();
+      const state = { object, map, padding: "x".repeat(200_000), ...rest };
+      const expected = Buffer.concat([...encodeState(state)]);
+      const frozen = new FrozenState();
+      const runAll = (program) => {
+        for (const [steps] of program) {
+          runAction(
+            state,
+            (view) => run(steps, view),
+            false,
+            (touched) => frozen.preserve(touched),
+          );
+        }
+      };
+      runAll(earlier);
+      const frames = encodeState(state, frozen);
+      const first = frames.next().value;
+      runAll(later);
+      expect(Buffer.concat([first, ...frames]).equals(expected)).toBe(true);
+    });
+    fc.assert(property, { numRuns: 200 });
   });
 
   test("has the same digest and effect on a replica that was restored from a snapshot", () => {

@@ -22,6 +22,7 @@ const counts = new Map(Array.from({ length: entries }, (_, key) => [key, 0]));
 async function withActions(): Promise<Counters> {
   const node = await replicate({
     ...options,
+    serveClients: api === "clients",
     state: { counts },
     actions: {
       increment(state, key: number) {

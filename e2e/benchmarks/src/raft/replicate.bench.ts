@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { type BenchOptions, defineBench, measured, reportMissingPeer } from "@quorate/bench";
+import { connect } from "@quorate/raft";
 import { freePort } from "@quorate/servers";
-import { loadSeconds, type LoopResult } from "../cluster/closed-loop.ts";
+import { closedLoop, loadSeconds, type LoopResult } from "../cluster/closed-loop.ts";
 import { ended } from "../cluster/process-cluster.ts";
 
 /** A request to a node, which responds with a `LoopResult`, or with `null` unless it is the leader. */
@@ -18,14 +19,21 @@ export interface Load {
 const NODE_PROGRAM = fileURLToPath(new URL("replicate-process.ts", import.meta.url));
 const PYTHON_PROGRAM = fileURLToPath(new URL("pysyncobj-process.py", import.meta.url));
 const BYTES = "Raft's byte-level API";
+const ON_LEADER = "calls on the leader";
 const SMALL = "10,000 entries";
 
 /** Three processes that exchange JSON lines with this one. The leader generates the load itself. */
 class EmbeddedCluster {
+  readonly addresses: readonly string[];
   readonly #directory: string;
   readonly #nodes: { readonly child: ChildProcess; readonly lines: AsyncIterator<string> }[];
 
-  private constructor(directory: string, children: readonly ChildProcess[]) {
+  private constructor(
+    directory: string,
+    addresses: readonly string[],
+    children: readonly ChildProcess[],
+  ) {
+    this.addresses = addresses;
     this.#directory = directory;
     this.#nodes = children.map((child) => ({
       child,
@@ -49,7 +57,7 @@ class EmbeddedCluster {
         : fork(NODE_PROGRAM, args, { stdio: ["pipe", "pipe", "inherit", "ipc"] });
     });
     await Promise.all(children.map((child) => once(child, "spawn")));
-    const cluster = new EmbeddedCluster(directory, children);
+    const cluster = new EmbeddedCluster(directory, addresses, children);
     await cluster.run({ callers: 1_000, seconds: loadSeconds(options, 1) }); // warms up
     return cluster;
   }
@@ -82,11 +90,11 @@ export default defineBench(async (options) => {
     return clusters.at(-1)!;
   };
   const seconds = loadSeconds(options, 3);
-  const rate = (cluster: EmbeddedCluster) => async () => {
+  const rate = (cluster: Pick<EmbeddedCluster, "run">) => async () => {
     const { perSecond, p50Ms, p99Ms } = await cluster.run({ callers: 1_000, seconds });
     return { value: perSecond, p50Ms, p99Ms };
   };
-  const latency = (cluster: EmbeddedCluster) => async () => ({
+  const latency = (cluster: Pick<EmbeddedCluster, "run">) => async () => ({
     value: (await cluster.run({ callers: 1, seconds })).p50Ms,
   });
   try {
@@ -112,6 +120,29 @@ export default defineBench(async (options) => {
       }),
     ];
     await Promise.all(clusters.splice(1).map((cluster) => cluster.stop()));
+    await using client = await connect<{
+      actions: { increment(state: object, key: number): number };
+    }>({ nodes: (await start("clients")).addresses });
+    const increment = (): Promise<number> =>
+      client.actions.increment(Math.floor(Math.random() * (options.quick ? 100 : 10_000)));
+    const remote = { run: (load: Load) => closedLoop(load.callers, load.seconds, increment) };
+    await rate(remote)(); // warms up
+    rows.push(
+      await measured<string>(options, {
+        case: "a client of replicate(), 1,000 calls in flight",
+        unit: "calls/s",
+        ours: rate(remote),
+        peers: { [ON_LEADER]: rate(ours) },
+      }),
+      await measured<string>(options, {
+        case: "a client of replicate(), 1 call in flight",
+        unit: "ms",
+        ours: latency(remote),
+        peers: { [ON_LEADER]: latency(ours) },
+      }),
+    );
+    await client.stop();
+    await clusters.pop()!.stop();
     const large = await measured<string>(options, {
       case: "replicate(), 1,000,000 entries",
       unit: "calls/s",

@@ -92,7 +92,7 @@ export function defineState<
   A extends Actions<State, TimerContext>,
   Q extends Queries<State> = Record<never, never>,
 >(
-  definition: Omit<Definition<State, A>, "queries"> & { readonly queries?: Q },
+  definition: Definition<State, A> & { readonly queries?: Q },
 ): Omit<Definition<State, A>, "queries"> & { readonly queries?: Q } {
   return definition;
 }

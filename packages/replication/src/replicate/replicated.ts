@@ -41,8 +41,9 @@ export interface Replicated<State, A> extends AsyncDisposable {
    * event is a gap, and another follows whenever actions are unknown, as after a repair. On a gap,
    * `readLocal` in the listener returns the state at its index.
    */
-  onChange(
-    listener: (event: ActionEvent<A>) => void,
+  // The type parameter keeps an implementation of only the other form assignable.
+  onChange<Event extends ActionEvent<A>>(
+    listener: (event: Event) => void,
     options: { readonly eachAction: true },
   ): () => void;
   /**
