@@ -1,7 +1,9 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import * as paxos from "@quorate/paxos";
 import * as raft from "@quorate/raft";
+import { systemClock } from "@quorate/runtime";
 import { createMemoryNetwork } from "@quorate/transport";
 import { describe, expect, it } from "vitest";
 import { releases, storedData } from "./releases.ts";
@@ -75,6 +77,26 @@ describe.each(releases("stopped-replicate"))("nodes that $release stopped", (rec
     for (const node of [first, second, third]) {
       expect(await node.read((state) => [...state.ids])).toEqual([1, 2]);
     }
+  });
+});
+
+describe.each(releases("replicate-timers"))("the timers that $release stored", (recording) => {
+  it.each([
+    ["node", ["ran", "restored", "logged"]],
+    ["backup", ["restored"]],
+  ])("%s: each runs once, with its arguments", async (source, names) => {
+    const stored = await storedData(recording);
+    const { definition } = await import(pathToFileURL(join(recording.folder, "program.mjs")).href);
+    const clock = { ...systemClock, wallTime: () => Date.UTC(2201, 0) };
+    await using node = await raft.replicate(
+      { ...definition, directory: join(stored, source) },
+      { clock },
+    );
+    if (source === "backup") await node.restore(join(stored, "state.backup"));
+    await node.ready();
+    await expect.poll(() => node.metrics().timers, { timeout: 60_000 }).toBe(0);
+    const rung = await node.read((state) => state.rung);
+    expect(new Set(rung)).toEqual(new Set(names.map((name) => ({ name, values: new Set([1n]) }))));
   });
 });
 

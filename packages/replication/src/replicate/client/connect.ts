@@ -44,7 +44,7 @@ export interface ConnectOptions {
   readonly nodes: NetworkAddress | readonly NetworkAddress[];
   /** Must match the nodes' `clusterName`. @default "quorate" */
   readonly clusterName?: string | undefined;
-  /** Required if the nodes use TLS. Any certificate that their CA signed is accepted. */
+  /** Required if the nodes use TLS. Any certificate that their CA signed is accepted. @default none */
   readonly tls?: TlsOptions | undefined;
   /** Time after which `connect`, a call or a query times out, in milliseconds. @default 10_000 */
   readonly timeoutMs?: number | undefined;
