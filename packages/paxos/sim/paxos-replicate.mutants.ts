@@ -15,9 +15,9 @@ const mutants: MutantsOfTarget = {
       bug: "replicate() backs up a replica that lags",
       firstSeed: 14,
       file: "packages/replication/src/replicate/replicated-node.ts",
-      original: "await this.#read(() => encodeBackup(this.#replica));",
+      original: "await this.#read(() => this.#replica.freeze());",
       planted:
-        "this.#readiness.isReadable ? encodeBackup(this.#replica) : await this.#read(() => encodeBackup(this.#replica));",
+        "this.#readiness.isReadable ? this.#replica.freeze() : await this.#read(() => this.#replica.freeze());",
     },
     {
       bug: "replicate() checks that a cluster is new only before it suspends calls",
