@@ -1,0 +1,16 @@
+import type { MutantsOfTarget } from "@quorate/sim";
+
+const mutants: MutantsOfTarget = {
+  target: "paxos-clients",
+  maxSeeds: 200,
+  mutants: [
+    {
+      bug: "a snapshot's timers are not restored",
+      file: "packages/replication/src/replicate/replica.ts",
+      original: "this.#timers = new Timers(this.#program, timers);",
+      planted: "",
+    },
+  ],
+};
+
+export default mutants;

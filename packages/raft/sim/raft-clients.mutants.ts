@@ -1,0 +1,78 @@
+import type { MutantsOfTarget } from "@quorate/sim";
+
+const SOURCE = "packages/replication/src/replicate";
+
+const mutants: MutantsOfTarget = {
+  target: "raft-clients",
+  maxSeeds: 200,
+  mutants: [
+    {
+      bug: "a client forms a new batch from calls that may be in the log",
+      file: `${SOURCE}/client/client-calls.ts`,
+      original: 'mayBeApplied ||= reply.kind === "retry" && reply.mayBeApplied;',
+      planted: 'mayBeApplied = reply.kind === "retry" && reply.mayBeApplied;',
+    },
+    {
+      bug: "a client retries a batch after its later calls",
+      file: `${SOURCE}/client/client-calls.ts`,
+      original: "[...batch, ...this.#waiting]",
+      planted: "[...this.#waiting, ...batch]",
+    },
+    {
+      bug: "a client's query reads a replica that lags",
+      file: `${SOURCE}/client/client-server.ts`,
+      original: "return await read(run, ATTEMPT_MS);",
+      planted: "return run();",
+    },
+    {
+      bug: "a timer that was postponed runs at its earlier time",
+      file: `${SOURCE}/run-call.ts`,
+      original: " && timer.atMs <= timeMs",
+      planted: "",
+    },
+    {
+      bug: "an action that throws still schedules its timers",
+      file: `${SOURCE}/run-call.ts`,
+      original: "result.isRolledBack ? 0 : (changes?.commit() ?? 0)",
+      planted: "changes?.commit() ?? 0",
+    },
+    {
+      bug: "a migration drops the timers",
+      file: `${SOURCE}/migration.ts`,
+      original: "version: program.version, timers };",
+      planted: "version: program.version, timers: [] };",
+    },
+    {
+      bug: "a backup leaves out the timers",
+      file: `${SOURCE}/backup-file.ts`,
+      original: "{ ...contents, header: { version } }",
+      planted: "{ ...contents, timers: [], header: { version } }",
+    },
+    {
+      bug: "the action history reports no gap for the actions that a snapshot covered",
+      file: `${SOURCE}/action-history.ts`,
+      original: "this.#startIndex = index;",
+      planted: "",
+    },
+    {
+      bug: "a node that lags moves a listening client's cursor back",
+      file: `${SOURCE}/client/client-server.ts`,
+      original: "Math.max(after, log.machine.index)",
+      planted: "log.machine.index",
+    },
+    {
+      bug: "a frozen state stores an object again at each change",
+      file: `${SOURCE}/state/frozen-state.ts`,
+      original: "if (this.#before.has(object)) return;",
+      planted: "",
+    },
+    {
+      bug: "a backup releases its frozen state before it is written",
+      file: `${SOURCE}/replicated-node.ts`,
+      original: "await createFile(fileSystem, path,",
+      planted: "contents.release(); await createFile(fileSystem, path,",
+    },
+  ],
+};
+
+export default mutants;
