@@ -55,10 +55,10 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
-      bug: "a node that lags moves a listening client's cursor back",
-      file: `${SOURCE}/client/client-server.ts`,
-      original: "Math.max(after, log.machine.index)",
-      planted: "log.machine.index",
+      bug: "the action history repeats the last batch that a listener got",
+      file: `${SOURCE}/action-history.ts`,
+      original: "batch.index <= index",
+      planted: "batch.index < index",
     },
     {
       bug: "a frozen state stores an object again at each change",

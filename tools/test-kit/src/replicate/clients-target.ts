@@ -103,7 +103,7 @@ class ClientsRun implements SwarmRun<Instance> {
       this.#isLarge ? this.#checkingSnapshots() : this.#consensus,
       {
         ...journal,
-        state: { count: 0, padding: this.#isLarge ? PADDING : "", steps: [] } as Journal,
+        state: { count: 0, padding: this.#isLarge ? PADDING : "", steps: [] },
         version,
         migrate: (state: Journal) => state,
         directory: "/data",
@@ -272,10 +272,12 @@ class ClientsRun implements SwarmRun<Instance> {
     this.#context.cover("migrations", this.#version - 1);
   }
 
-  /** A leader outside the core may keep its majority while a core node cannot reach it. */
+  /** A leader outside the core may keep its majority while core nodes have faulty links to it. */
   #inReach(core: readonly SimulatedNode<Instance>[]): (Instance | undefined)[] {
     const leader = this.leader();
     const inReach = core.filter((node) => !this.#context.isBeyondReach(node, leader));
+    if (inReach.length === 0)
+      inReach.push(this.#context.nodes.find(({ name }) => name === leader)!);
     return inReach.map(({ instance }) => instance);
   }
 
@@ -401,7 +403,7 @@ class ClientsRun implements SwarmRun<Instance> {
       },
     );
     await copy.restore(path);
-    while (copy.metrics().timers > 0) await pause(clock, 100);
+    while (copy.metrics().timers !== 0) await pause(clock, 100);
     const { count, steps } = await copy.read(journal.queries.view);
     checkTimers("a backup", steps);
     const saved = steps.filter(({ nowMs }) => nowMs < RESTORED_TIME_MS);
