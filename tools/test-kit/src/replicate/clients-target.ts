@@ -99,7 +99,7 @@ class ClientsRun implements SwarmRun<Instance> {
     skipPreallocation(fileSystem);
     const wallTime = (): number =>
       this.#context.core ? HEALED_TIME_MS + world.clock.now() : clock.wallTime();
-    const node = await replicateWith(
+    const node = await replicateWith<Journal, typeof journal.actions>(
       this.#isLarge ? this.#checkingSnapshots() : this.#consensus,
       {
         ...journal,
