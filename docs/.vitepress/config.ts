@@ -109,6 +109,7 @@ export default defineConfig({
       {
         text: "Guides",
         items: [
+          { text: "Book seats with replicated state", link: "/book-seats" },
           { text: "Runtimes and bundlers", link: "/runtimes" },
           { text: "Architecture", link: "/architecture" },
           { text: "Kubernetes and Compose", link: "/deploy" },

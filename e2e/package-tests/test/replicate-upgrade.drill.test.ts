@@ -1,4 +1,4 @@
-import { rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "@quorate/servers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -54,3 +54,122 @@ describe("a rolling upgrade of replicate() from 2b3ba1d", () => {
     },
   );
 });
+
+describe.each(["raft", "paxos"])(
+  "%s: an upgrade from 0d45091",
+  { timeout: 240_000 },
+  (algorithm) => {
+    const SOON = { timeout: 30_000, interval: 100 };
+    let scratch;
+    beforeAll(async () => {
+      scratch = await bundleBoth("upgrade-timers.mjs", "0d45091");
+    });
+    afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+
+    async function startOldCluster() {
+      const peers = await Promise.all(NAMES.map(async () => `127.0.0.1:${await freePort()}`));
+      const data = mkdtempSync(join(scratch, "data-"));
+      const nodes = [];
+      let calls = 0;
+      const inspect = (at) => nodes[at].call("inspect");
+      const start = async (at, release, options = {}) => {
+        const place = { peers, listen: peers[at], directory: join(data, NAMES[at]) };
+        nodes[at] = await startProcess(join(scratch, `${release}.mjs`), {
+          algorithm,
+          ...place,
+          ...options,
+        });
+        await expect.poll(() => inspect(at), SOON).toMatchObject({ isCaughtUp: true });
+      };
+      const stop = async (at) => {
+        expect(await inspect(at)).toMatchObject({ isAlive: true, problems: [] });
+        await nodes[at].call("stop");
+        await nodes[at].stop();
+      };
+      const add = async (caller) => {
+        expect(await caller.call("act", [["add"]])).toEqual([{ value: ++calls }]);
+      };
+      await Promise.all(NAMES.map((_, at) => start(at, "old")));
+      await add(nodes[0]);
+      return {
+        nodes,
+        inspect,
+        add,
+        connect: () => startProcess(join(scratch, "new.mjs"), { algorithm, nodes: peers }),
+        async restart(at, release, options) {
+          await stop(at);
+          await start(at, release, options);
+        },
+        /** While the node is down, the others drop the entries that it is missing. */
+        async restartFromSnapshot(at, release, options) {
+          await stop(at);
+          const others = [0, 1, 2].filter((other) => other !== at);
+          for (let call = 0; call < 10; call++) await add(nodes[others[0]]);
+          const { appliedIndex } = await inspect(others[0]);
+          for (const other of others) {
+            await expect
+              .poll(async () => (await inspect(other)).snapshotIndex, SOON)
+              .toBeGreaterThanOrEqual(appliedIndex);
+          }
+          await start(at, release, options);
+          expect((await inspect(at)).snapshotsReceived).toBeGreaterThan(0);
+        },
+        async expectState(readers, rung) {
+          for (const reader of readers) {
+            await expect.poll(() => reader.call("read"), SOON).toEqual({ calls, rung });
+          }
+        },
+      };
+    }
+
+    test("snapshots travel both ways, one serving node is enough for a client, and timers follow", async () => {
+      const { nodes, inspect, add, connect, restart, restartFromSnapshot, expectState } =
+        await startOldCluster();
+      await restartFromSnapshot(0, "new", { serveClients: true });
+      const client = await connect();
+      await add(client);
+      await expectState([client, ...nodes], []);
+
+      await restart(1, "new", { serveClients: true });
+      await restartFromSnapshot(2, "old");
+      await add(client);
+      await expectState([client, ...nodes], []);
+
+      await restart(2, "new", { serveClients: true });
+      for (const at of nodes.keys())
+        await restart(at, "new", { serveClients: true, hasReminders: true });
+      expect(await client.call("act", [["remind", "tea", 100]])).toEqual([{ value: undefined }]);
+      await expectState([client, ...nodes], ["tea"]);
+      for (const at of nodes.keys()) expect(await inspect(at)).toMatchObject({ problems: [] });
+    });
+
+    test.each([1, 2])(
+      "a timer in the same rollout, with version %i, fails with the remedy until the last node is upgraded",
+      async (version) => {
+        const { nodes, add, connect, restart, restartFromSnapshot, expectState } =
+          await startOldCluster();
+        const upgraded = { serveClients: true, hasReminders: true, version };
+        await restart(0, "new", upgraded);
+        await restart(1, "new", upgraded);
+        const client = await connect();
+        await add(client);
+        for (const [caller, remedy] of [
+          [nodes[0], /has no timers; upgrade it/],
+          [client, version === 1 ? /deploy an action to all members/ : /has no timers; upgrade it/],
+        ]) {
+          const [result] = await caller.call("act", [["remind", "early", 3_600_000]]);
+          expect
+            .soft(result)
+            .toEqual({ code: "unavailable", message: expect.stringMatching(remedy) });
+          await add(caller);
+        }
+        // An old node would reject a snapshot that has timers.
+        if (version === 1) await restartFromSnapshot(2, "old");
+
+        await restart(2, "new", upgraded);
+        expect(await client.call("act", [["remind", "tea", 100]])).toEqual([{ value: undefined }]);
+        await expectState([client, ...nodes], ["tea"]);
+      },
+    );
+  },
+);

@@ -1,0 +1,49 @@
+// A node or a client of replicate(). replicate-upgrade.drill.test.ts bundles it with the sources
+// of two releases.
+import * as paxos from "@quorate/paxos";
+import * as raft from "@quorate/raft";
+
+const { algorithm, nodes, hasReminders, ...options } = JSON.parse(process.argv[2]);
+const { connect, replicate } = { raft, paxos }[algorithm];
+const problems = [];
+process.on("warning", ({ message }) => problems.push(message));
+
+const actions = { add: (state) => ++state.calls };
+const reminders = {
+  remind(_state, name, delayMs) {
+    this.schedule(name, this.now + delayMs, "ring", name);
+  },
+  ring: (state, name) => void state.rung.push(name),
+};
+const handle = nodes
+  ? await connect({ nodes })
+  : await replicate({
+      ...options,
+      ...(options.serveClients && { queries: { all: (state) => state } }),
+      // A node that has missed a few calls needs a snapshot.
+      log: { catchUpEntries: 1 },
+      state: { calls: 0, rung: [] },
+      actions: { ...actions, ...(hasReminders && reminders) },
+      migrate: (state) => state,
+    });
+
+const commands = {
+  /** Makes the calls in one tick, and returns the result or the error of each. */
+  act: (calls) =>
+    Promise.all(
+      calls.map(([name, ...args]) =>
+        handle.actions[name](...args).then(
+          (value) => ({ value }),
+          ({ code, message }) => ({ code, message }),
+        ),
+      ),
+    ),
+  read: () => (nodes ? handle.queries.all() : handle.read((state) => state)),
+  inspect: () => ({ ...handle.metrics(), ...handle.status(), ...handle.health(), problems }),
+  stop: () => handle.stop(),
+};
+process.on("message", ({ name, argument }) => {
+  void Promise.resolve(commands[name](argument)).then((result) => process.send({ result }));
+});
+process.on("disconnect", () => process.exit());
+process.send({});
