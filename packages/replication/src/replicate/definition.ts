@@ -27,7 +27,7 @@ export interface TimerContext extends ActionContext {
    *
    * @param at Milliseconds since 1970, such as `this.now + 60_000`, or a Date.
    * @throws {ReplicationError} `invalid-option`, `not-storable`; `overloaded` if 1,000,000 timers
-   * are pending.
+   * are pending; `unavailable` while a member runs a release of Quorate that has no timers.
    */
   schedule(name: string, at: number | Date, action: string, ...args: unknown[]): void;
   /** Cancels a timer, and returns whether it was pending. */

@@ -18,6 +18,8 @@ export interface Batch {
   readonly calls: readonly Call[];
   /** For a client's batch, the `caller` of the node that proposed it. */
   readonly via?: string;
+  /** A member whose release has no timers. The calls then cannot schedule any. */
+  readonly memberWithoutTimers?: string;
 }
 
 /** The digests of the calls from number `from` on, as computed by a replica that was in sync. */

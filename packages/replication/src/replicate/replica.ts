@@ -245,12 +245,21 @@ export class Replica implements StateMachine {
   preview(
     sequence: number,
     calls: readonly Call[],
+    memberWithoutTimers: string | undefined,
   ): { state: object; timers: ScheduledCall[]; results: CallResult[]; changedBy: string[] } {
     const program = this.#program;
     const state = copyState(this.#state, "the state");
     const timers = new Timers(program, this.#timers.all());
     const seed = `${this.#observer.caller}/${sequence}`;
-    const scope = { program, state, timers, timeMs: this.timeMs, seed, wantsResults: true };
+    const scope = {
+      program,
+      state,
+      timers,
+      timeMs: this.timeMs,
+      seed,
+      memberWithoutTimers,
+      wantsResults: true,
+    };
     const changedBy: string[] = [];
     // An action may change its arguments, and the calls may have to run again.
     const results = (copyState(calls, "the calls") as Call[]).map((call, position) => {
@@ -356,6 +365,7 @@ export class Replica implements StateMachine {
       timers: this.#timers,
       timeMs,
       seed: `${caller}/${sequence}`,
+      memberWithoutTimers: batch.memberWithoutTimers,
       wantsResults: !isForeign && observer.wantsResultsOf(caller),
       onTouch: this.#frozen.size > 0 ? this.#preserve : undefined,
     };

@@ -36,7 +36,7 @@ import { requireOutsideAction, runQuery } from "./run-action.ts";
 import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
-import { describeOrphan } from "./timers.ts";
+import { describeMemberWithoutTimers, describeOrphan } from "./timers.ts";
 import { Upkeep } from "./upkeep.ts";
 import { MEMBER_METRICS, REPLICATE_METRICS } from "../metric-tables.ts";
 
@@ -333,7 +333,7 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
     const earlier = size > 0 && this.#running.peers.memberWithoutTimers;
     return [
       ...(orphan ? [describeOrphan(orphan)] : []),
-      ...(earlier ? [`${earlier} runs a release of Quorate that has no timers; upgrade it`] : []),
+      ...(earlier ? [describeMemberWithoutTimers(earlier)] : []),
     ];
   }
 

@@ -7,7 +7,12 @@ import { mix } from "./state/digest.ts";
 import { NO_EFFECT, withTimerHash } from "./state/effect.ts";
 import { UNCHANGED } from "./state/transaction.ts";
 import { ValueCopier } from "./state/value-copier.ts";
-import { type ScheduledCall, TimerChanges, type Timers } from "./timers.ts";
+import {
+  describeMemberWithoutTimers,
+  type ScheduledCall,
+  TimerChanges,
+  type Timers,
+} from "./timers.ts";
 
 /** What the calls of one batch run on. */
 export interface BatchScope {
@@ -17,6 +22,8 @@ export interface BatchScope {
   readonly timeMs: number;
   /** Identifies the batch. */
   readonly seed: string;
+  /** If set, only a timer's action may schedule: that member would stop at a snapshot with timers. */
+  readonly memberWithoutTimers: string | undefined;
   readonly wantsResults: boolean;
   /** Called with each object of the state before an action can change it. */
   readonly onTouch?: ((object: object) => void) | undefined;
@@ -46,7 +53,7 @@ export function runCall(scope: BatchScope, call: Call, position: number): CallRe
   // A snapshot that is being written may still have the timer, and the action may change them.
   const args = timer ? new ValueCopier().copy(timer.args, "the arguments") : call[1];
   const action = scope.program.actions.get(call[0]);
-  const { context, finish } = createContext(scope, position);
+  const { context, finish } = createContext(scope, position, timer !== undefined);
   const run = (view: object): unknown => action?.call(context, view, ...args);
   const result = runAction(scope.state, run, scope.wantsResults, scope.onTouch);
   const changes = finish();
@@ -61,8 +68,9 @@ export function runCall(scope: BatchScope, call: Call, position: number): CallRe
 }
 
 function createContext(
-  { program, timers, timeMs: now, seed }: BatchScope,
+  { program, timers, timeMs: now, seed, memberWithoutTimers }: BatchScope,
   position: number,
+  isTimer: boolean,
 ): { context: TimerContext; finish: () => TimerChanges | undefined } {
   let stream: Random | undefined;
   let changes: TimerChanges | undefined;
@@ -83,7 +91,13 @@ function createContext(
     now,
     random,
     randomUUID: () => "xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx".replace(/[xy]/g, digit),
-    schedule: (name, at, action, ...args) => changeTimers().schedule(name, at, action, args),
+    schedule(name, at, action, ...args) {
+      if (memberWithoutTimers !== undefined && !isTimer) {
+        const reason = describeMemberWithoutTimers(memberWithoutTimers);
+        throw new ReplicationError("unavailable", `cannot schedule a timer: ${reason}`);
+      }
+      changeTimers().schedule(name, at, action, args);
+    },
     cancel: (name) => changeTimers().cancel(name),
   };
   const finish = (): TimerChanges | undefined => {

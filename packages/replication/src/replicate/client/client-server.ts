@@ -142,6 +142,7 @@ export class ClientServer {
     if (peers.hasOwnClockJumped) await peers.poll();
     if (!(await readiness.wait(deadlineMs))) return retry("unavailable", readiness.describe());
     const { version } = program;
+    const { memberWithoutTimers } = peers;
     const entry = encodeEntry({
       kind: "batch",
       caller,
@@ -150,6 +151,7 @@ export class ClientServer {
       timeMs: peers.timeMs,
       calls,
       via,
+      ...(memberWithoutTimers && { memberWithoutTimers }),
     });
     const timeoutMs = Math.max(1, deadlineMs - clock.now());
     const outcome = await log.propose(entry, { forward: true, timeoutMs });
