@@ -79,7 +79,6 @@ describe.each(["raft", "paxos"])(
           ...place,
           ...options,
         });
-        await expect.poll(() => inspect(at), SOON).toMatchObject({ isCaughtUp: true });
       };
       const stop = async (at) => {
         expect(await inspect(at)).toMatchObject({ isAlive: true, problems: [] });
@@ -99,6 +98,7 @@ describe.each(["raft", "paxos"])(
         async restart(at, release, options) {
           await stop(at);
           await start(at, release, options);
+          await expect.poll(() => inspect(at), SOON).toMatchObject({ isCaughtUp: true });
         },
         /** While the node is down, the others drop the entries that it is missing. */
         async restartFromSnapshot(at, release, options) {
@@ -112,7 +112,12 @@ describe.each(["raft", "paxos"])(
               .toBeGreaterThanOrEqual(appliedIndex);
           }
           await start(at, release, options);
-          expect((await inspect(at)).snapshotsReceived).toBeGreaterThan(0);
+          const progress = async () => {
+            const status = await inspect(at);
+            expect(status.problems).toEqual([]);
+            return status.snapshotsReceived > 0 && status.appliedIndex >= appliedIndex;
+          };
+          await expect.poll(progress, SOON).toBe(true);
         },
         async expectState(readers, rung) {
           for (const reader of readers) {
@@ -164,7 +169,7 @@ describe.each(["raft", "paxos"])(
           await add(caller);
         }
         // An old node would reject a snapshot that has timers.
-        if (version === 1) await restartFromSnapshot(2, "old");
+        await restartFromSnapshot(2, "old");
 
         await restart(2, "new", upgraded);
         expect(await client.call("act", [["remind", "tea", 100]])).toEqual([{ value: undefined }]);

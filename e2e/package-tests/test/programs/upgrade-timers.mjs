@@ -21,7 +21,7 @@ const handle = nodes
       ...options,
       ...(options.serveClients && { queries: { all: (state) => state } }),
       // A node that has missed a few calls needs a snapshot.
-      log: { catchUpEntries: 1 },
+      log: { catchUpBytes: 1 },
       state: { calls: 0, rung: [] },
       actions: { ...actions, ...(hasReminders && reminders) },
       migrate: (state) => state,
