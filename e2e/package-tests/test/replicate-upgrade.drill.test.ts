@@ -95,13 +95,13 @@ describe.each(["raft", "paxos"])(
         inspect,
         add,
         connect: () => startProcess(join(scratch, "new.mjs"), { algorithm, nodes: peers }),
-        async restart(at, release, options) {
+        restart: async (at, release, options) => {
           await stop(at);
           await start(at, release, options);
           await expect.poll(() => inspect(at), SOON).toMatchObject({ isCaughtUp: true });
         },
         /** While the node is down, the others drop the entries that it is missing. */
-        async restartFromSnapshot(at, release, options) {
+        restartFromSnapshot: async (at, release, options) => {
           await stop(at);
           const others = [0, 1, 2].filter((other) => other !== at);
           for (let call = 0; call < 10; call++) await add(nodes[others[0]]);
@@ -119,7 +119,7 @@ describe.each(["raft", "paxos"])(
           };
           await expect.poll(progress, SOON).toBe(true);
         },
-        async expectState(readers, rung) {
+        expectState: async (readers, rung) => {
           for (const reader of readers) {
             await expect.poll(() => reader.call("read"), SOON).toEqual({ calls, rung });
           }
