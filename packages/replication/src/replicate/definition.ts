@@ -90,7 +90,7 @@ export interface Definition<State extends object, A extends Actions<State, Timer
 export function defineState<
   State extends object,
   A extends Actions<State, TimerContext>,
-  Q extends Queries<State> = Record<never, never>,
+  Q extends Queries<State> = Record<never, never>, // oxlint-disable-line typescript/no-generated-empty-object-type -- no queries
 >(
   definition: Definition<State, A> & { readonly queries?: Q },
 ): Omit<Definition<State, A>, "queries"> & { readonly queries?: Q } {

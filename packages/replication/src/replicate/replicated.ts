@@ -41,7 +41,7 @@ export interface Replicated<State, A> extends AsyncDisposable {
    * event is a gap, and another follows whenever actions are unknown, as after a repair. On a gap,
    * `readLocal` in the listener returns the state at its index.
    */
-  // The type parameter keeps an implementation of only the other form assignable.
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- keeps an implementation of only the other form assignable
   onChange<Event extends ActionEvent<A>>(
     listener: (event: Event) => void,
     options: { readonly eachAction: true },

@@ -165,6 +165,28 @@ export function listenerCases(consensus: Consensus): void {
     expect(actionsOf(seen).at(-1)).toBe("gap");
   });
 
+  test("a node that lags behind a client does not make it hear an action twice", async () => {
+    const lab = createLab(consensus, { ...SHOP, log: { electionTimeoutMs: 10_000 } });
+    const { startAll, connect, done, clock, network } = lab;
+    const nodes = await startAll();
+    const leader = nodes.find((node) => node.status().isLeader)!;
+    const lagging = nodes.find((node) => node !== leader)!.address;
+    const client = await connect();
+    const seen: any[] = [];
+    network.partition(lagging, "client-1");
+    client.onChange((event) => seen.push(event), { eachAction: true });
+    await clock.advance(3_000);
+    lab.isolate(lagging);
+    await done(leader.actions.buy(1));
+    await clock.advance(100);
+    network.heal(lagging, "client-1");
+    for (const node of PEERS) if (node !== lagging) network.partition(node, "client-1");
+    await clock.advance(5_000);
+    network.heal();
+    await clock.advance(10_000);
+    expect(actionsOf(seen)).toEqual(["gap", ["buy", 1]]);
+  });
+
   test("a client that falls behind the history gets a gap", async () => {
     const { start, connect, done, clock, network } = createLab(consensus, {
       ...SHOP,

@@ -100,7 +100,7 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
         connect({ nodes: addresses }, { clock, random, createTransport }),
       );
       onTestFinished(() => clock.until(client.stop()));
-      return client as Client;
+      return client;
     },
     done: <T>(promise: Promise<T>): Promise<T> => clock.until(promise),
     startAll: async (options?: Options): Promise<[LabNode, LabNode, LabNode]> => {

@@ -3,9 +3,10 @@ import { expect, test } from "vitest";
 import { booking, expiredSeats, HOLD_MS } from "./booking.ts";
 import { A, B, C, createLab, D, type Options } from "./lab.ts";
 
+const { hold, expire }: NonNullable<Options["actions"]> = booking.actions;
 const renamed: Options = {
   version: 2,
-  actions: { hold: booking.actions.hold, release: booking.actions.expire },
+  actions: { hold, release: expire },
   migrate: (state: any) => state,
 };
 
