@@ -35,8 +35,10 @@ const SLICE_ENTRIES = 256;
 const BACKGROUND_SLICE_ENTRIES = 2;
 /** A pause for a snapshot is reported by `explain` once it has lasted this long. */
 const LONG_PAUSE_MS = 1_000;
-/** Smaller snapshot chunks are combined into blocks of this size, to save disk writes. */
+/** Small snapshot chunks are combined into blocks of this size, to save disk writes. */
 const BLOCK_BYTES = 256 * 1024;
+/** A chunk of this size is written alone, so that calls can run before the next is computed. */
+const LARGE_CHUNK_BYTES = 64 * 1024;
 
 /**
  * Applies committed entries in order. Entries wait during a restore, and while a snapshot is read
@@ -253,7 +255,7 @@ async function* inBlocks(
 ): AsyncGenerator<Uint8Array> {
   let block = new ByteWriter();
   for await (const chunk of chunks) {
-    const isLarge = chunk.length >= BLOCK_BYTES;
+    const isLarge = chunk.length >= LARGE_CHUNK_BYTES;
     if (!isLarge) block.raw(chunk);
     if (!isLarge && block.length < BLOCK_BYTES) continue;
     yield block.finish();

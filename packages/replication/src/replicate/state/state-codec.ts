@@ -32,9 +32,12 @@ const CONSTANTS: readonly unknown[] = [undefined, null, false, true];
 const NEEDS_UTF16 = /[\ud800-\udfff\ufeff]/;
 /** A frame ends after the first value that takes it past this size. */
 const FRAME_BYTES = 192 * 1024;
+/** The same for a frozen state, whose calls run only between frames. */
+const FROZEN_FRAME_BYTES = 64 * 1024;
 
 /** Without `frozen`, the state must not change until the iteration has finished. */
 export function* encodeState(state: object, frozen?: FrozenState): Generator<Uint8Array> {
+  const frameBytes = frozen ? FROZEN_FRAME_BYTES : FRAME_BYTES;
   const ids = new Map<object, number>();
   let writer = new ByteWriter();
   writeValue(writer, state, ids, frozen);
@@ -43,7 +46,7 @@ export function* encodeState(state: object, frozen?: FrozenState): Generator<Uin
     for (let at = 0; at < values.length; at++) {
       if (keys) writeValue(writer, keys[at], ids, frozen);
       writeValue(writer, values[at], ids, frozen);
-      if (writer.length < FRAME_BYTES) continue;
+      if (writer.length < frameBytes) continue;
       yield writer.finish();
       writer = new ByteWriter();
     }
