@@ -166,7 +166,7 @@ export function listenerCases(consensus: Consensus): void {
   });
 
   test("a node that lags behind a client does not make it hear an action twice", async () => {
-    const lab = createLab(consensus, { ...SHOP, log: { electionTimeoutMs: 10_000 } });
+    const lab = createLab(consensus, { ...SHOP, log: { electionTimeoutMs: 4_000 } });
     const { startAll, connect, done, clock, network } = lab;
     const nodes = await startAll();
     const leader = nodes.find((node) => node.status().isLeader)!;
