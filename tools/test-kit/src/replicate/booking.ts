@@ -1,6 +1,6 @@
 import { defineState } from "@quorate/replication/replicate";
 
-export class SeatTaken extends Error {
+class SeatTaken extends Error {
   override readonly name = "SeatTaken";
   readonly code = "taken";
 }
