@@ -57,9 +57,10 @@ await client.queries.holderOf(1);
 // @ts-expect-error: only the declared queries exist.
 await client.queries.priceOf("1A");
 
-for (const source of [node, client] as const) {
-  source.onChange((change) => expectTypeOf(change.actions).toEqualTypeOf<readonly string[]>());
-}
+client.onChange((change) => expectTypeOf(change.actions).toEqualTypeOf<readonly string[]>());
+node.onChange((event) => expectTypeOf(event.kind).toEqualTypeOf<"action" | "gap">(), {
+  eachAction: true,
+});
 client.onChange(
   (event) => {
     if (event.kind === "gap" || event.action !== "hold") return;
@@ -87,3 +88,16 @@ const double: Pick<Replicated<object, object>, "onChange"> = {
     (_listener: (change: { index: number; actions: readonly string[] }) => void) => () => {},
 };
 expectTypeOf(double).toBeObject();
+
+// A wrapper or a fake of `onChange` needs no annotations, and a union of nodes can call it.
+const wrapper: typeof node.onChange = (listener) => node.onChange(listener);
+const fake: Pick<typeof node, "onChange"> = {
+  onChange(listener) {
+    listener({ index: 1, actions: [] });
+    return () => {};
+  },
+};
+expectTypeOf(fake).toEqualTypeOf<{ onChange: typeof wrapper }>();
+for (const source of [node, shop] as const) {
+  source.onChange((change) => expectTypeOf(change.actions).toEqualTypeOf<readonly string[]>());
+}

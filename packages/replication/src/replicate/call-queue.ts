@@ -90,8 +90,14 @@ export class CallQueue {
       const threw = (value: unknown): void => done({ threw: true, value });
       this.#parts.readiness.requireRunning();
       this.#calls++;
-      const { bytes } = copyCall(action, [name]);
-      this.#add([action, [], name], bytes, { resolve, threw, reject, timing: undefined });
+      const { missingActions } = this.#parts.replica.timers;
+      const { bytes } = copyCall(action, [name, missingActions]);
+      this.#add([action, missingActions, name], bytes, {
+        resolve,
+        threw,
+        reject,
+        timing: undefined,
+      });
     }).catch(() => undefined);
   }
 

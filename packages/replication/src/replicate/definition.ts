@@ -67,8 +67,8 @@ export interface Definition<State extends object, A extends Actions<State, Timer
   readonly state: State;
   /** The functions that change the state, which must be synchronous and deterministic. */
   readonly actions: A;
-  /** The reads that clients can make by name. */
-  readonly queries?: Queries<NoInfer<State>> | undefined;
+  /** The reads that clients can make by name. Ignored without `serveClients`. */
+  readonly queries?: Queries<NoInfer<State>> | object | undefined;
   /**
    * The version of the state's shape. Increase it when the stored state needs `migrate`.
    *
@@ -109,7 +109,7 @@ export interface Program {
 export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> = {
   state: required(critical(is.anything, ["initialState", "initial"])),
   actions: required(critical(is.object("an object of functions"), ["methods", "reducers"])),
-  queries: is.object("an object of functions"),
+  queries: is.anything,
   version: critical(is.integer({ min: 1 })),
   migrate: critical(is.function, ["migration", "migrations"]),
 };
@@ -130,7 +130,7 @@ export function toProgram<State extends object>(
 
 function functionsByName(option: string, functions: object): ReadonlyMap<string, unknown> {
   requireThat(
-    kindOf(functions) === "object",
+    isObject(functions) && kindOf(functions) === "object",
     `${option} must be a plain object of functions, not an array or a class instance`,
   );
   for (const [name, given] of Object.entries(functions)) {

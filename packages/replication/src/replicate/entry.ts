@@ -1,13 +1,16 @@
 import { ReplicationError } from "../replication-error.ts";
 import { decodeValue, encodeState } from "./state/state-codec.ts";
 
-/** The name of an action and its arguments. A call of a timer gets those from the timer. */
+/**
+ * The name of an action and its arguments. A call of a timer gets those from the timer, and instead
+ * lists the actions that its proposer does not have, whose timers it need not wait for.
+ */
 export type Call = readonly [action: string, args: unknown[], timer?: string];
 
 /** Calls that were made on one node or client, in their order. */
 export interface Batch {
   readonly kind: "batch";
-  /** Random ID of one run of that node. It also seeds the actions' random numbers. */
+  /** Random ID of a client, or of one run of a node. It also seeds the actions' random numbers. */
   readonly caller: string;
   /** Counts the caller's batches. A batch is applied only if this exceeds all earlier ones. */
   readonly sequence: number;

@@ -21,8 +21,8 @@ const FOLLOWER_DELAY_MS = 1_000;
 const WARNING_INTERVAL_MS = 60_000;
 
 /**
- * Proposes the timers that are due. A replica runs a timer only if it is still pending, so several
- * nodes may propose it, and a proposal may fail or be repeated.
+ * Proposes the timers that are due. A replica runs a timer only if it is pending and next, so
+ * several nodes may propose it, and a proposal may fail or be repeated.
  */
 export class TimerFiring {
   readonly #parts: Parts;
@@ -53,13 +53,13 @@ export class TimerFiring {
   async #fireAll(): Promise<void> {
     const { log, peers, readiness } = this.#parts;
     this.#isFiring = true;
-    let hasBacklog = true;
-    while (hasBacklog && readiness.isReady) {
-      const due = log.machine.timers.due(peers.timeMs, MAX_TIMERS_PER_ROUND);
+    const hasRun = (timer: ScheduledCall): boolean => log.machine.timers.get(timer.name) !== timer;
+    let limit = MAX_TIMERS_PER_ROUND;
+    while (limit > 0 && readiness.isReady) {
+      const due = log.machine.timers.due(peers.timeMs, limit);
       await Promise.all(due.map((timer) => this.#fire(timer)));
-      const hasRun = (timer: ScheduledCall): boolean =>
-        log.machine.timers.get(timer.name) !== timer;
-      hasBacklog = due.length === MAX_TIMERS_PER_ROUND && due.some(hasRun);
+      // A timer that schedules an earlier one makes replicas skip the rest of the round.
+      limit = Math.min(MAX_TIMERS_PER_ROUND, 2 * due.filter(hasRun).length);
     }
     this.#isFiring = false;
   }

@@ -41,12 +41,15 @@ export function requireRoom(
 }
 
 /** Removes and returns the first calls that fit in a batch. */
-export function takeBatch<T extends { readonly bytes: number }>(waiting: T[]): T[] {
+export function takeBatch<T extends { readonly bytes: number }>(
+  waiting: T[],
+  maxCalls: number = Infinity,
+): T[] {
   let count = 0;
   let bytes = 0;
   for (const pending of waiting) {
     bytes += pending.bytes;
-    if (bytes > MAX_BATCH_BYTES && count > 0) break;
+    if ((bytes > MAX_BATCH_BYTES && count > 0) || count === maxCalls) break;
     count++;
   }
   return waiting.splice(0, count);

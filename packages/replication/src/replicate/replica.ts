@@ -113,7 +113,7 @@ export interface ReplicaObserver {
   advanced(): void;
 }
 
-/** A retry could be applied twice only if this many other runs of nodes made calls in between. */
+/** A retry could be applied twice only if this many other clients or runs of nodes made calls in between. */
 const MAX_CALLERS = 10_000;
 const MAX_CHECKPOINT_CALLS = 10_000;
 /** Estimated memory of an `AppliedAction` without its arguments. */

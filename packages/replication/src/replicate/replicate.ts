@@ -82,7 +82,9 @@ export async function replicateWith<State extends object, A extends Actions<Stat
     readLocalBeforeReady = false,
     ...memberOptions
   } = nodeOptions;
-  const program = toProgram({ state, actions, queries, version, migrate });
+  // Only clients use `queries`, so without them it may be a property of the application's own.
+  const served = serveClients ? queries : undefined;
+  const program = toProgram({ state, actions, queries: served, version, migrate });
   const clientLimits = serveClients === true ? {} : serveClients || undefined;
   const { maxCommandBytes = MIN_COMMAND_BYTES } = memberOptions.log ?? {};
   requireThat(

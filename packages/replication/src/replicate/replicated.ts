@@ -42,15 +42,17 @@ export interface Replicated<State, A> extends AsyncDisposable {
    * `readLocal` in the listener returns the state at its index.
    */
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- keeps an implementation of only the other form assignable
-  onChange<Event extends ActionEvent<A>>(
-    listener: (event: Event) => void,
+  onChange<Erased>(
+    listener: (event: ActionEvent<A> & NoInfer<Erased>) => void,
     options: { readonly eachAction: true },
   ): () => void;
+  /** Cannot be called. It gives a type to the listener of a wrapper or a fake. */
+  onChange<_Erased>(listener: any, options: never): () => void;
   /**
    * Subscribes to changes of this node's state. Several changes may share one call. The listener
    * can use `readLocal`.
    */
-  onChange(listener: (change: StateChange) => void): () => void;
+  onChange<_Erased>(listener: (change: StateChange) => void): () => void;
   /**
    * Subscribes to changes of the leader. `leader` is an address, or `undefined` during elections.
    * If a leader is already known, the listener is first called with it, asynchronously.

@@ -36,13 +36,14 @@ const SKIPPED: CallResult = {
   effect: NO_EFFECT,
 };
 
-/** Returns the timer that a call fires, unless it has run, or was cancelled or postponed. */
+/** Returns the timer that a call fires, if it is still pending, due and next. */
 export function timerOf(
   { timers, timeMs }: BatchScope,
-  [action, , name]: Call,
+  [action, ignored, name]: Call,
 ): ScheduledCall | undefined {
   const timer = name === undefined ? undefined : timers.get(name);
-  return timer?.action === action && timer.atMs <= timeMs ? timer : undefined;
+  const isDue = timer?.action === action && timer.atMs <= timeMs;
+  return isDue && timers.isNext(timer, ignored) ? timer : undefined;
 }
 
 /** Runs call number `position` of a batch. A timer is used up even if its action throws. */
@@ -50,7 +51,7 @@ export function runCall(scope: BatchScope, call: Call, position: number): CallRe
   const timer = timerOf(scope, call);
   if (call[2] !== undefined && !timer) return SKIPPED;
   if (timer) scope.timers.set(timer.name, undefined);
-  // A snapshot that is being written may still have the timer, and the action may change them.
+  // The action may change its arguments while a snapshot is still reading the timer.
   const args = timer ? new ValueCopier().copy(timer.args, "the arguments") : call[1];
   const action = scope.program.actions.get(call[0]);
   const { context, finish } = createContext(scope, position, timer !== undefined);

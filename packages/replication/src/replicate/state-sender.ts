@@ -130,7 +130,7 @@ export class StateSender {
       id,
       parts: part,
       ...effects,
-      ...(timersFrom && { timersFrom }),
+      ...(timersFrom !== undefined && { timersFrom }),
     });
     return true;
   }

@@ -17,18 +17,28 @@ export interface ScheduledCall {
 
 /** Every replica must have the same limit, so it cannot be an option. */
 const MAX_TIMERS = 1_000_000;
-/** Replaced and cancelled timers that the heap may hold, beyond one for each pending timer. */
+/** Replaced and cancelled timers that the heaps may hold, beyond one for each pending timer. */
 const HEAP_SLACK = 1_000;
 const TIME = is.number({ min: -8.64e15, max: 8.64e15 });
+
+interface Queued {
+  readonly timer: ScheduledCall;
+  /** Orders timers that have the same time. */
+  readonly order: number;
+}
+
+const isBefore = (a: Queued, b: Queued): boolean =>
+  (a.timer.atMs - b.timer.atMs || a.order - b.order) < 0;
 
 /** The pending timers of a replica. */
 export class Timers {
   readonly #actions: Program["actions"];
+  /** In the order in which they were scheduled. */
   readonly #byName = new Map<string, ScheduledCall>();
-  /** The timers whose action this node has, and some that are no longer pending. */
-  readonly #heap = new MinHeap<ScheduledCall>((a, b) => a.atMs < b.atMs);
-  /** The timers whose action this node is missing. */
-  readonly #orphans = new Set<ScheduledCall>();
+  /** The timers of each action, and some that are no longer pending. */
+  readonly #heaps = new Map<string, MinHeap<Queued>>();
+  /** The number of timers queued since the heaps were built. */
+  #queued = 0;
 
   constructor({ actions }: Pick<Program, "actions">, timers: readonly ScheduledCall[] = []) {
     this.#actions = actions;
@@ -39,9 +49,14 @@ export class Timers {
     return this.#byName.size;
   }
 
-  /** A timer that this node's code cannot run, if there is any. */
+  /** The actions that timers refer to, and that this node's code does not have. */
+  get missingActions(): string[] {
+    return [...this.#heaps.keys()].filter((action) => !this.#actions.has(action));
+  }
+
+  /** The earliest timer that this node's code cannot run, if there is any. */
   get orphan(): ScheduledCall | undefined {
-    return this.#orphans.values().next().value;
+    return this.#earliest([...this.#actions.keys()])?.timer;
   }
 
   get(name: string): ScheduledCall | undefined {
@@ -54,30 +69,51 @@ export class Timers {
 
   /** Adds, replaces or, with `undefined`, removes a timer. */
   set(name: string, timer: ScheduledCall | undefined): void {
-    const previous = this.#byName.get(name);
-    if (previous) this.#orphans.delete(previous);
+    this.#byName.delete(name);
     if (timer) this.#byName.set(name, timer);
-    else this.#byName.delete(name);
-    if (this.#heap.size > 2 * this.size + HEAP_SLACK) {
-      this.#heap.clear();
-      for (const pending of this.#byName.values()) this.#index(pending);
-    } else if (timer) this.#index(timer);
+    if (this.#queued > 2 * this.size + HEAP_SLACK) {
+      this.#heaps.clear();
+      this.#queued = 0;
+      for (const pending of this.#byName.values()) this.#queue(pending);
+    } else if (timer) this.#queue(timer);
+  }
+
+  /** Whether no pending timer is earlier, apart from those of the `ignored` actions. */
+  isNext(timer: ScheduledCall, ignored: readonly unknown[]): boolean {
+    return timer.atMs <= (this.#earliest(ignored)?.timer.atMs ?? Infinity);
   }
 
   /** Returns up to `limit` timers that are due and that this node can run, earliest first. */
   due(nowMs: number, limit: number): ScheduledCall[] {
-    const due: ScheduledCall[] = [];
-    while (due.length < limit && (this.#heap.peek()?.atMs ?? Infinity) <= nowMs) {
-      const timer = this.#heap.pop()!;
-      if (this.#byName.get(timer.name) === timer) due.push(timer);
+    const { missingActions } = this;
+    const due: Queued[] = [];
+    while (due.length < limit) {
+      const next = this.#earliest(missingActions)?.timer;
+      if (!next || next.atMs > nowMs) break;
+      due.push(this.#heaps.get(next.action)!.pop()!);
     }
-    for (const timer of due) this.#heap.push(timer);
-    return due;
+    for (const queued of due) this.#heaps.get(queued.timer.action)!.push(queued);
+    return due.map(({ timer }) => timer);
   }
 
-  #index(timer: ScheduledCall): void {
-    if (this.#actions.has(timer.action)) this.#heap.push(timer);
-    else this.#orphans.add(timer);
+  #earliest(ignored: readonly unknown[]): Queued | undefined {
+    let earliest: Queued | undefined;
+    for (const [action, heap] of this.#heaps) {
+      if (ignored.includes(action)) continue;
+      let first = heap.peek();
+      while (first && this.#byName.get(first.timer.name) !== first.timer) {
+        heap.pop();
+        first = heap.peek();
+      }
+      if (first && (!earliest || isBefore(first, earliest))) earliest = first;
+    }
+    return earliest;
+  }
+
+  #queue(timer: ScheduledCall): void {
+    const heap = this.#heaps.get(timer.action) ?? new MinHeap(isBefore);
+    this.#heaps.set(timer.action, heap);
+    heap.push({ timer, order: this.#queued++ });
   }
 }
 

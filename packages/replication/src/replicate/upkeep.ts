@@ -34,6 +34,8 @@ const SNAPSHOT_REST_FACTOR = 50;
 /** Idle snapshots write no more than this on average, apart from the first bytes of each. */
 const SNAPSHOT_BYTES_PER_MS = 40;
 const UNLIMITED_SNAPSHOT_BYTES = 256 * 1024;
+/** A pause this long is exempt from that limit, because a deployment may follow. */
+const LONG_IDLE_MS = 1_500;
 
 /**
  * A node's background loop: catches up, synchronizes the state, fires timers, writes
@@ -49,6 +51,7 @@ export class Upkeep {
   #unverifiedSinceMs: number | undefined;
   #lastEntry = { index: 0, atMs: 0 };
   #nextSnapshotMs = 0;
+  #bytesPaidMs = 0;
   #isSnapshotting = false;
   #nextClockWarningMs = 0;
 
@@ -79,10 +82,10 @@ export class Upkeep {
     const startedMs = clock.now();
     try {
       await log.takeSnapshot();
-      const forTimeMs = SNAPSHOT_REST_FACTOR * (clock.now() - startedMs);
-      const forSizeMs =
-        (this.#replica.snapshotBytes - UNLIMITED_SNAPSHOT_BYTES) / SNAPSHOT_BYTES_PER_MS;
-      this.#nextSnapshotMs = clock.now() + Math.max(forTimeMs, forSizeMs);
+      const nowMs = clock.now();
+      this.#nextSnapshotMs = nowMs + SNAPSHOT_REST_FACTOR * (nowMs - startedMs);
+      this.#bytesPaidMs =
+        nowMs + (this.#replica.snapshotBytes - UNLIMITED_SNAPSHOT_BYTES) / SNAPSHOT_BYTES_PER_MS;
     } catch (error) {
       if (isTransient(error)) return;
       // The log still has every call. It takes its own snapshots and reports their failures.
@@ -146,7 +149,8 @@ export class Upkeep {
     const { index, transfer, unverifiedCalls } = this.#replica;
     if (index !== this.#lastEntry.index) this.#lastEntry = { index, atMs: nowMs };
     if (transfer || unverifiedCalls > 0) return false;
-    return nowMs - this.#lastEntry.atMs >= IDLE_MS && nowMs >= this.#nextSnapshotMs;
+    const idleMs = nowMs >= this.#bytesPaidMs ? IDLE_MS : LONG_IDLE_MS;
+    return nowMs - this.#lastEntry.atMs >= idleMs && nowMs >= this.#nextSnapshotMs;
   }
 }
 

@@ -70,6 +70,30 @@ export function clientCases(consensus: Consensus): void {
     expect(results).toEqual(results.map((_, at) => 1e6 - at - 1));
   });
 
+  test("any number of concurrent calls get results of 64 KiB", async () => {
+    const actions = { run: () => new Uint8Array(65_536) };
+    const { start, connect, done } = createLab(consensus, { ...SHOP, actions });
+    await start(A, { peers: [A] });
+    const client = await connect([A]);
+    const results = await done(
+      Promise.all(Array.from({ length: 200 }, () => client.actions.run())),
+    );
+    expect(new Set(results.map(({ length }) => length))).toEqual(new Set([65_536]));
+  });
+
+  test("a query that no node has is rejected without waiting for the timeout", async () => {
+    const { startAll, connect, done } = createLab(consensus, SHOP);
+    await startAll();
+    const client = await connect();
+    await expect(done(client.queries.missing())).rejects.toThrow(/^the definition has no query/);
+  });
+
+  test("without serveClients, a property named queries is ignored", async () => {
+    const { startAll, done } = createLab(consensus, { queries: { count: async () => 1 } });
+    const [node] = await startAll();
+    expect(await done(node.actions.buy(1))).toBe(9);
+  });
+
   test("a call that cannot be served fails alone, and says why", async () => {
     const actions = { buy, run: () => new URL("a:b") };
     const { startAll, connect, done } = createLab(consensus, { ...SHOP, actions });

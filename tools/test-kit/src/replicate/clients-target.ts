@@ -354,7 +354,7 @@ class ClientsRun implements SwarmRun<Instance> {
     this.#views.push([source, view]);
   }
 
-  #listen(name: string, source: Client | Instance["node"]): Listener {
+  #listen(name: string, source: Pick<Client, "onChange">): Listener {
     const events: JournalEvent[] = [];
     const listener = (event: JournalEvent): void => {
       if (events.push(event) > 1 && !isAction(event)) this.#context.cover("gaps");

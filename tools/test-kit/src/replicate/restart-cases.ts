@@ -5,6 +5,23 @@ import { A, createLab, type Node, type Options, second, soupOf } from "./lab.ts"
 const stockOf = (state: { stock: { soup: number } }): number => state.stock.soup;
 
 export function restartCases(consensus: Consensus): void {
+  test("a large state is not rewritten between calls, but is after a pause, for a new version", async () => {
+    const state = { soup: 100, menu: "x".repeat(2e6) };
+    const { start, kill, done, clock } = createLab(consensus, { peers: [A], state });
+    const node = await start(A);
+    await done(node.ready());
+    await clock.advance(3_000);
+    const { snapshotsTaken } = node.metrics();
+    for (let count = 0; count < 10; count++) {
+      await done(node.actions.buy(1));
+      await clock.advance(500);
+    }
+    expect(node.metrics()).toMatchObject({ snapshotsTaken });
+    await clock.advance(2_000);
+    await kill(A);
+    expect(await done((await start(A, second)).read(stockOf))).toBe(90);
+  });
+
   /**
    * Stops the followers one after the other, with one sale before each stop. A third sale then
    * reaches only the leader's log.

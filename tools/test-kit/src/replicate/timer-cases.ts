@@ -31,6 +31,38 @@ export function timerCases(consensus: Consensus): void {
     expect([errors, nodes[0].metrics().timers]).toEqual([[], 0]);
   });
 
+  test("timers with the same time run in the order in which they were scheduled", async () => {
+    const { startAll, done, clock } = createBooking();
+    const [node] = await startAll();
+    const seats = ["1", "2", "3", "4", "5", "6", "2"];
+    await done(Promise.all(seats.map((seat) => node.actions.hold(seat, "ada"))));
+    await startAll();
+    await clock.advance(2 * HOLD_MS);
+    const [restarted] = await startAll();
+    expect(restarted.readLocal(expiredSeats)).toEqual(["1", "3", "4", "5", "6", "2"]);
+  });
+
+  test("after an outage, a repeating timer catches up before a later timer runs", async () => {
+    const actions: Options["actions"] = {
+      open() {
+        this.schedule("drop", this.now + 10, "drop", this.now + 10);
+        this.schedule("close", this.now + 5_005, "close");
+      },
+      drop(state, atMs: number) {
+        if (--state.price > 0) this.schedule("drop", atMs + 10, "drop", atMs + 10);
+      },
+      close: (state) => void (state.soldFor = state.price),
+    };
+    const lab = createLab<{ open(): void }>(consensus, { state: { price: 600 }, actions });
+    const nodes = await lab.startAll();
+    await lab.done(nodes[0].actions.open());
+    await lab.done(Promise.all(nodes.map((node) => node.stop())));
+    await lab.clock.advance(60_000);
+    const [node] = await lab.startAll();
+    await lab.clock.advance(15_000);
+    expect(node.readLocal((state) => state)).toEqual({ price: 0, soldFor: 100 });
+  });
+
   test("a timer can be replaced and cancelled, but not by an action that throws", async () => {
     const { startAll, done, clock } = createBooking();
     const [a] = await startAll();

@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import { type ActionEvent, deliver } from "../action-history.ts";
+import { deepCopy } from "../state/value-copier.ts";
 import type { NodeLink } from "./node-link.ts";
 import { type Cursor, encode } from "./protocol.ts";
 
@@ -71,6 +72,6 @@ export class ChangeFeed {
   }
 
   #deliver(subscription: Subscription, event: ActionEvent): void {
-    if (this.#subscriptions.has(subscription)) deliver(subscription.listener, event);
+    if (this.#subscriptions.has(subscription)) deliver(subscription.listener, deepCopy(event));
   }
 }

@@ -8,6 +8,9 @@ import { decodeValue } from "../state/state-codec.ts";
 import type { NodeLink } from "./node-link.ts";
 import { encode, type Problem, type SentResult, unwrap } from "./protocol.ts";
 
+/** The results of a batch share one reply, so this leaves at least 64 KiB for each. */
+const MAX_BATCH_CALLS = 125;
+
 interface Pending {
   readonly call: Call;
   readonly bytes: number;
@@ -117,7 +120,9 @@ export class ClientCalls {
     await Promise.resolve();
     let wait = this.#parts.link.retries();
     while (this.#waiting.length > 0) {
-      const batch = takeBatch(this.#waiting).filter((pending) => this.#pending.has(pending));
+      const batch = takeBatch(this.#waiting, MAX_BATCH_CALLS).filter((pending) =>
+        this.#pending.has(pending),
+      );
       const isDone = batch.length === 0 || (await this.#sendBatch(batch, wait));
       if (isDone) wait = this.#parts.link.retries();
       else this.#waiting = [...batch, ...this.#waiting];

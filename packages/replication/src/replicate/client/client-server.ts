@@ -192,14 +192,18 @@ export class ClientServer {
       !program.actions.has(name) || missingActions.includes(name);
     const actions = [...new Set(calls.map(([name]) => name))].filter(isMissing);
     if (actions.length === 0) return undefined;
-    const message = `not every member has the action ${actions.map(describeValue).join(" or ")}; deploy an action to all members before clients call it`;
+    const message = `not every member has the action ${actions.map(describeValue).join(" or ")}; check the name, and deploy an action to all members before clients call it`;
     return { kind: "rejected", problem: { code: "unavailable", message }, actions };
   }
 
   async #query(name: string, args: readonly unknown[]): Promise<Reply> {
     const { program, log, read } = this.#parts;
     const query = program.queries.get(name);
-    if (!query) return retry("unavailable", `it has no query ${describeValue(name)}`);
+    if (!query) {
+      const message = `the definition has no query ${describeValue(name)}`;
+      const problem = { code: "unavailable", message } as const;
+      return { kind: "retry", problem, mayBeApplied: false, isPermanent: true };
+    }
     const run = (): Reply => {
       const result = resultOf(() => runQuery(log.machine.state, (view) => query(view, ...args)));
       if (result.length <= MAX_RESULT_BYTES) return { kind: "results", results: [result] };

@@ -74,7 +74,7 @@ const DEPENDENCY_RULES: OptionRules<ConnectDependencies> = {
 const DRAIN_MS = 2_000;
 
 /**
- * Connects to nodes of `replicate()` that have `serveClients`, and resolves once one responds.
+ * Connects to nodes of `replicate()`, and resolves once one responds. Calls need `serveClients`.
  *
  * @typeParam D The type of the nodes' definition, such as `typeof booking`.
  * @throws {ReplicationError} `invalid-option`; `unavailable`, with the reason for each node.
@@ -203,9 +203,9 @@ function functionsBy(call: (name: string, args: unknown[]) => Promise<unknown>):
   return new Proxy(
     {},
     {
-      // `await` and `JSON.stringify` must not make a call.
+      // `await`, `JSON.stringify` and a conversion to a string must not make a call.
       get: (target, name) =>
-        typeof name === "symbol" || name === "then" || name === "toJSON"
+        typeof name === "symbol" || name === "then" || name === "toJSON" || name in target
           ? Reflect.get(target, name)
           : (...args: unknown[]) => call(name, args),
     },

@@ -68,9 +68,13 @@ export class NodeLink {
     }
     if (reply.kind !== "retry") this.#problems.clear();
     else {
-      this.#problems.set(node, reply.problem);
+      const { problem } = reply;
+      this.#problems.set(node, problem);
       const all = this.#members.addresses;
       if (this.#node === node) this.#node = all[(all.indexOf(node) + 1) % all.length];
+      const hasSame = (other: string): boolean =>
+        this.#problems.get(other)?.message === problem.message;
+      if (reply.isPermanent && all.every(hasSame)) return { kind: "rejected", problem };
     }
     return reply;
   }

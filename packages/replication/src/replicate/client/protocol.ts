@@ -38,7 +38,13 @@ export type Reply =
   | { readonly kind: "results"; readonly results: readonly Uint8Array[] }
   | { readonly kind: "changes"; readonly events: readonly ActionEvent[]; readonly upTo: Cursor }
   /** Another attempt, on any node, may succeed. */
-  | { readonly kind: "retry"; readonly problem: Problem; readonly mayBeApplied: boolean }
+  | {
+      readonly kind: "retry";
+      readonly problem: Problem;
+      readonly mayBeApplied: boolean;
+      /** Waiting does not help, so the request is rejected once every node has this problem. */
+      readonly isPermanent?: true;
+    }
   /** This attempt applied nothing, and no attempt can apply the calls of `actions`, or else any. */
   | { readonly kind: "rejected"; readonly problem: Problem; readonly actions?: readonly string[] };
 
