@@ -31,6 +31,12 @@ const mutants: MutantsOfTarget = {
       planted: "",
     },
     {
+      bug: "a timer does not wait for an earlier one",
+      file: `${SOURCE}/run-call.ts`,
+      original: "isDue && timers.isNext(timer, ignored)",
+      planted: "isDue",
+    },
+    {
       bug: "an action that throws still schedules its timers",
       file: `${SOURCE}/run-call.ts`,
       original: "result.isRolledBack ? 0 : (changes?.commit() ?? 0)",

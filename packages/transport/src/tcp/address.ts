@@ -115,6 +115,7 @@ export function describeAddress({ host, port }: Partial<TcpAddress>): string {
 /** Returns the address, or the reason why the text is not an address. */
 export function tryParseAddress(text: string): TcpAddress | string {
   if (text.includes("://")) return "expected host:port without a URL scheme";
+  if (/:\d+,/.test(text)) return "expected one address; pass several as an array";
   const colon = text.lastIndexOf(":");
   if (colon < 0 || text.endsWith("]")) return "the port is missing; expected host:port";
   const host = text.slice(0, colon);

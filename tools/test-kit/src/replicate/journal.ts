@@ -71,6 +71,8 @@ export function checkTimers(source: string, steps: readonly Step[]): void {
       throw new Error(`${source}: timer ${id} ran although it was not pending`);
     if (action === "expire" && nowMs < timer!.dueMs!)
       throw new Error(`${source}: timer ${id} ran early`);
+    if (action === "expire" && [...pending.values()].some(({ dueMs }) => dueMs! < timer!.dueMs!))
+      throw new Error(`${source}: timer ${id} ran before an earlier one`);
     if (action === "release" && wasPending !== (timer !== undefined))
       throw new Error(`${source}: cancel() returned ${wasPending} in call ${id}`);
     if (action === "hold") pending.set(name, step);
