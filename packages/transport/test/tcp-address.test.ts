@@ -24,6 +24,7 @@ it.each([
   ["db1:65536", /port must be an integer/],
   ["db1:1e3", /port must be an integer/],
   ["::1:7001", /needs brackets/],
+  ["a:7001,b:7002", /pass several as an array/],
   ["[db1]:7001", /no IPv6 address/],
   ["tcp://db1:7001", /without a URL scheme/],
   ["127.1:7001", /not a valid IPv4 address/],

@@ -41,7 +41,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   "paxos-disk-loss": { count: 5 },
   "paxos-replicate": { count: 3 },
   "raft-clients": { count: 2 },
-  "paxos-clients": { count: 2 },
+  "paxos-clients": { count: 2, regressions: [8200309] },
   stream: { count: 50, regressions: [1612, 2842, 9000586] },
   lock: { count: 20 },
   "lock-kv": { count: 8 },

@@ -87,7 +87,12 @@ export class ClientCalls {
       this.#calls++;
       const { call, bytes } = copyCall(name, args);
       requireRoom(this.#pending.size, this.#pendingBytes, bytes, () => this.#failedCalls++);
-      const timer = clock.setTimer(timeoutMs, () => this.#fail(pending, link.problem));
+      const { node } = link;
+      const timer = clock.setTimer(timeoutMs, () => {
+        // The node may serve every request, but too slowly for this timeout.
+        link.leave(node);
+        this.#fail(pending, link.problem);
+      });
       const pending: Pending = {
         call,
         bytes,

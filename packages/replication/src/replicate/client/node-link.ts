@@ -41,6 +41,17 @@ export class NodeLink {
     return { code, message: this.explain().join("; ") || "no node has responded in time" };
   }
 
+  /** The node that gets the next request. */
+  get node(): string | undefined {
+    return this.#node;
+  }
+
+  /** Moves to the next node, unless the link has already left this one. */
+  leave(node: string | undefined): void {
+    const all = this.#members.addresses;
+    if (node && this.#node === node) this.#node = all[(all.indexOf(node) + 1) % all.length];
+  }
+
   /** Returns a function that waits before a retry, for longer each time. */
   retries(): () => Promise<void> {
     let backoff: Backoff | undefined;
@@ -70,11 +81,11 @@ export class NodeLink {
     else {
       const { problem } = reply;
       this.#problems.set(node, problem);
-      const all = this.#members.addresses;
-      if (this.#node === node) this.#node = all[(all.indexOf(node) + 1) % all.length];
+      this.leave(node);
       const hasSame = (other: string): boolean =>
         this.#problems.get(other)?.message === problem.message;
-      if (reply.isPermanent && all.every(hasSame)) return { kind: "rejected", problem };
+      if (reply.isPermanent && this.#members.addresses.every(hasSame))
+        return { kind: "rejected", problem };
     }
     return reply;
   }
