@@ -187,7 +187,9 @@ function startStorage(
       };
     },
     metrics() {
-      const [replica, own, client] = [metrics(), storage.metrics(), files.metrics()];
+      const replica = metrics();
+      const own = storage.metrics();
+      const client = files.metrics();
       return describeMetrics({ ...replica, ...own }, (writer) => {
         for (const part of [replica, own, client]) writer.include(part);
       });

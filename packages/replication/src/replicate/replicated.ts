@@ -36,12 +36,13 @@ export interface Replicated<State, A> extends AsyncDisposable {
   readLocal<Result>(query: (state: State) => Result): Result;
   /** Resolves once a majority is reachable and this node can serve. Calls and reads wait anyway. */
   ready(options?: WaitOptions): Promise<void>;
+  // The shared type parameter lets an implementation of only the last form stand for all three.
+  /* oxlint-disable typescript/no-unnecessary-type-parameters */
   /**
    * Subscribes to each action that this node applies, with its arguments and in order. The first
    * event is a gap, and another follows whenever actions are unknown, as after a repair. On a gap,
    * `readLocal` in the listener returns the state at its index.
    */
-  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- keeps an implementation of only the other form assignable
   onChange<Erased>(
     listener: (event: ActionEvent<A> & NoInfer<Erased>) => void,
     options: { readonly eachAction: true },
@@ -53,6 +54,7 @@ export interface Replicated<State, A> extends AsyncDisposable {
    * can use `readLocal`.
    */
   onChange<_Erased>(listener: (change: StateChange) => void): () => void;
+  /* oxlint-enable typescript/no-unnecessary-type-parameters */
   /**
    * Subscribes to changes of the leader. `leader` is an address, or `undefined` during elections.
    * If a leader is already known, the listener is first called with it, asynchronously.

@@ -1,12 +1,13 @@
 import type { Consensus } from "@quorate/replication/member";
+import type { Actions, TimerContext } from "@quorate/replication/replicate";
 import { expect, test } from "vitest";
 import { booking, expiredSeats, HOLD_MS } from "./booking.ts";
 import { A, B, C, createLab, D, type Options } from "./lab.ts";
 
-const { hold, expire }: NonNullable<Options["actions"]> = booking.actions;
+const original: Actions<any, TimerContext> = booking.actions;
 const renamed: Options = {
   version: 2,
-  actions: { hold, release: expire },
+  actions: { hold: original["hold"], release: original["expire"] },
   migrate: (state: any) => state,
 };
 
@@ -43,7 +44,7 @@ export function timerCases(consensus: Consensus): void {
   });
 
   test("after an outage, a repeating timer catches up before a later timer runs", async () => {
-    const actions: Options["actions"] = {
+    const actions: Actions<any, TimerContext> = {
       open() {
         this.schedule("drop", this.now + 10, "drop", this.now + 10);
         this.schedule("close", this.now + 5_005, "close");
