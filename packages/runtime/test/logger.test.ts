@@ -44,6 +44,7 @@ it("a logger that throws loses no warning, and does not disturb the caller", () 
 it("a logger that rejects loses no warning, and does not end the process", async () => {
   const warned = new Promise((resolve) => processWarnings().mockImplementation(resolve));
   const broken = () => Promise.reject(new Error("the log service is down"));
+  // oxlint-disable-next-line typescript/no-misused-promises -- a logger may be asynchronous
   setLogger({ warn: broken, error: broken });
   emitWarning("QUORATE_A", "first");
   expect(await warned).toBe("first");

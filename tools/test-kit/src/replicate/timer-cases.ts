@@ -4,10 +4,10 @@ import { expect, test } from "vitest";
 import { booking, expiredSeats, HOLD_MS } from "./booking.ts";
 import { A, B, C, createLab, D, type Options } from "./lab.ts";
 
-const original: Actions<any, TimerContext> = booking.actions;
+const bookingActions: Actions<any, TimerContext> = booking.actions;
 const renamed: Options = {
   version: 2,
-  actions: { hold: original["hold"], release: original["expire"] },
+  actions: { hold: bookingActions["hold"], release: bookingActions["expire"] },
   migrate: (state: any) => state,
 };
 
