@@ -31,6 +31,7 @@ export { alternating, closedLoop, type Work } from "./alternating.ts";
 export { barCharts } from "./bar-charts.ts";
 export { defineBench, type Bench, type BenchOptions } from "./define-bench.ts";
 export {
+  isSelected,
   measured,
   type Case,
   type Goal,

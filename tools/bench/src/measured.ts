@@ -54,6 +54,11 @@ export interface Row {
   readonly met?: boolean;
 }
 
+/** Whether `options.case` selects a case. A file uses it to skip a slow setup that no case needs. */
+export function isSelected(options: RunOptions, name: string): boolean {
+  return name.toLowerCase().includes(options.case?.toLowerCase() ?? "");
+}
+
 /**
  * Runs ours, then each peer, then the limit, and repeats that `options.runs` times, so that a
  * temporary slowdown of the machine affects all of them. Resolves with the medians, or with
@@ -64,9 +69,7 @@ export async function measured<Peer extends string = never>(
   options: RunOptions,
   work: Case<Peer>,
 ): Promise<Row | undefined> {
-  if (options.case && !work.case.toLowerCase().includes(options.case.toLowerCase())) {
-    return undefined;
-  }
+  if (!isSelected(options, work.case)) return undefined;
   const peers = Object.entries<Run>(work.peers ?? {});
   const ours: Sample[] = [];
   const peerValues = new Map(peers.map(([name]) => [name, [] as number[]]));

@@ -15,21 +15,21 @@ export function loadSeconds({ quick }: BenchOptions, seconds: number): number {
 export async function closedLoop(
   callers: number,
   seconds: number,
-  operation: () => Promise<unknown>,
+  operation: (caller: number) => Promise<unknown>,
 ): Promise<LoopResult> {
   const latenciesMs: number[] = [];
   const startedMs = performance.now();
   const endMs = startedMs + seconds * 1_000;
-  const caller = async (): Promise<void> => {
+  const run = async (caller: number): Promise<void> => {
     let beginMs = performance.now();
     do {
-      await operation();
+      await operation(caller);
       const nowMs = performance.now();
       latenciesMs.push(nowMs - beginMs);
       beginMs = nowMs;
     } while (beginMs < endMs);
   };
-  await Promise.all(Array.from({ length: callers }, caller));
+  await Promise.all(Array.from({ length: callers }, (_, caller) => run(caller)));
   const elapsedSeconds = (performance.now() - startedMs) / 1_000;
   return {
     perSecond: latenciesMs.length / elapsedSeconds,

@@ -1,17 +1,21 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { type BenchOptions, reportMissingPeer } from "@quorate/bench";
+import type { BenchOptions } from "@quorate/bench";
 import { freePort, PEERS } from "@quorate/servers";
 import type { LoopResult } from "./closed-loop.ts";
+import { type GoPrograms, provideGoPrograms } from "./go-programs.ts";
 import { ended } from "./process-cluster.ts";
 
 const run = promisify(execFile);
 const NAMES = ["e1", "e2", "e3"];
-const SERVER = "go.etcd.io/etcd/server/v3";
-const PROGRAMS = join(PEERS, "etcd");
+const PROGRAMS: GoPrograms = {
+  peer: "etcd",
+  module: "etcd-load",
+  packages: { "etcd-load": ".", server: "go.etcd.io/etcd/server/v3" },
+  directory: join(PEERS, "etcd"),
+};
 
 /** A three-node etcd cluster on the local disk. etcd's own client generates the load. */
 export class EtcdCluster {
@@ -33,11 +37,7 @@ export class EtcdCluster {
 
   /** Starts the nodes. Prints the reason and returns `undefined` if etcd is not available. */
   static async start(options: BenchOptions): Promise<EtcdCluster | undefined> {
-    const problem = options.quick ? checkPrograms() : await buildPrograms();
-    if (problem !== undefined) {
-      reportMissingPeer("etcd", problem);
-      return undefined;
-    }
+    if (!(await provideGoPrograms(options, PROGRAMS))) return undefined;
     const directory = await mkdtemp(join(options.dataDirectory, "etcd-"));
     const cluster = new EtcdCluster(directory, await freeUrls(), await freeUrls());
     for (const name of NAMES) cluster.startNode(name);
@@ -51,7 +51,7 @@ export class EtcdCluster {
     const peer = this.#peerUrls[name]!;
     const cluster = NAMES.map((each) => `${each}=${this.#peerUrls[each]}`).join(",");
     const node = spawn(
-      join(PROGRAMS, "server"),
+      join(PROGRAMS.directory, "server"),
       [
         "--name",
         name,
@@ -84,7 +84,7 @@ export class EtcdCluster {
   /** Sends 256-byte puts, or linearizable gets, to the leader, with `callers` in flight. */
   async measure(callers: number, seconds: number, reads = false): Promise<LoopResult> {
     const leader = this.#clientUrls[await this.findLeader()]!;
-    const { stdout } = await run(join(PROGRAMS, "etcd-load"), [
+    const { stdout } = await run(join(PROGRAMS.directory, "etcd-load"), [
       "-endpoints",
       leader,
       "-callers",
@@ -122,27 +122,6 @@ export class EtcdCluster {
     await Promise.all([...this.#processes.values()].map(ended));
     await rm(this.#directory, { recursive: true, force: true });
   }
-}
-
-/**
- * Builds etcd and the load generator in the versions of `etcd-load/go.mod`, which takes a minute or
- * two the first time. Returns the reason if that fails.
- */
-async function buildPrograms(): Promise<string | undefined> {
-  try {
-    await mkdir(PROGRAMS, { recursive: true });
-    const cwd = join(import.meta.dirname, "etcd-load");
-    await run("go", ["build", "-o", `${PROGRAMS}/`, ".", SERVER], { cwd });
-    return undefined;
-  } catch (error) {
-    return `building it needs Go 1.26 or later (${String(error)})`;
-  }
-}
-
-/** A quick run downloads and builds nothing, so it can only use the programs of a full run. */
-function checkPrograms(): string | undefined {
-  const isBuilt = ["server", "etcd-load"].every((name) => existsSync(join(PROGRAMS, name)));
-  return isBuilt ? undefined : "not built yet (a full `pnpm bench raft` builds it with Go)";
 }
 
 async function freeUrls(): Promise<Record<string, string>> {

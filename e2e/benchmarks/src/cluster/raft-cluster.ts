@@ -1,5 +1,6 @@
-import type { BenchOptions } from "@quorate/bench";
+import type { BenchOptions, Sample } from "@quorate/bench";
 import type { TcpTransport } from "@quorate/transport/tcp";
+import { type LeaderLoad, loadLeaders } from "./leader-load.ts";
 import { type NodeArguments, ProcessCluster } from "./process-cluster.ts";
 
 const RAFT_NODE = new URL("raft-node-process.ts", import.meta.url);
@@ -32,6 +33,11 @@ export class RaftCluster {
   /** Proposes a command on `node`, which must be the leader. Resolves when it is applied there. */
   propose(command: Uint8Array, node: string = this.leader): Promise<unknown> {
     return this.client.request(node, "bench/propose", command);
+  }
+
+  /** Returns the commits per second of a load that the leader generates itself. */
+  load(load: LeaderLoad): Promise<Sample> {
+    return loadLeaders(this.client, [this.leader], load);
   }
 
   /** Runs a linearizable read on the leader. */

@@ -1,12 +1,13 @@
 import type { ConsensusNode } from "@quorate/replication/driver";
 import { createTcpTransport, type TcpTransport } from "@quorate/transport/tcp";
 import { Counter } from "./counter.ts";
+import { serveLeaderLoad } from "./leader-load.ts";
 import type { NodeArguments } from "./process-cluster.ts";
 
 /**
  * Runs one node of the cluster that is measured, in a process of its own: answers "bench/propose" when
  * the command is committed and applied, "bench/leader" with the leader's name, and "bench/applied" with
- * the index of what it has applied.
+ * the index of what it has applied. It also generates the load of `loadLeaders`.
  */
 export async function serveBenchNode(
   createNode: (
@@ -33,6 +34,7 @@ export async function serveBenchNode(
     if (outcome.kind === "committed") return outcome.result;
     throw new Error(`${outcome.kind}: ${outcome.reason}`);
   });
+  serveLeaderLoad(transport, () => [node]);
   transport.onRequest("bench/read", async () => {
     await node.read((machine) => machine.applied);
     return new Uint8Array(1);

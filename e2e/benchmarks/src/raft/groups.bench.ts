@@ -1,57 +1,57 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type BenchOptions, defineBench, measured, type Sample } from "@quorate/bench";
-import { closedLoop, loadSeconds } from "../cluster/closed-loop.ts";
+import { type BenchOptions, defineBench, isSelected, measured, type Sample } from "@quorate/bench";
+import { loadSeconds } from "../cluster/closed-loop.ts";
+import { provideGoPrograms } from "../cluster/go-programs.ts";
+import { GO_RAFT_PROGRAMS, GoRaftCluster } from "../cluster/go-raft-cluster.ts";
+import { type LeaderLoad, loadLeaders } from "../cluster/leader-load.ts";
 import type { Usage } from "./host-process.ts";
 import { ProcessCluster } from "../cluster/process-cluster.ts";
-import { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const GROUPS = 1_000;
 const SECONDS = 3;
 /** An idle group falls silent after an election timeout. */
 const QUIET_AFTER_MS = 5_000;
-const COMMAND = new Uint8Array(256).fill(120);
 const MOST_SHARE = 3;
 const MOST_FILES = 100;
-const ONE_GROUP = "one group";
+const DRAGONBOAT = "Dragonboat";
+const GOAL_RATIO = 3;
 
-/** Three processes, each with a node of every group. */
+/** Three processes, each with a node of every group. A group's leader generates its load. */
 export default defineBench(async (options) => {
   const groups = options.quick ? 30 : GROUPS;
   const size = groups.toLocaleString("en-US");
+  const names = {
+    commits: `commits in ${size} groups, one outstanding in each`,
+    idle: `${size} idle groups, of a core`,
+    files: `${size} groups, open files`,
+  };
+  if (!Object.values(names).some((name) => isSelected(options, name))) return [];
+  const hasGo = await provideGoPrograms(options, GO_RAFT_PROGRAMS);
   const program = new URL("host-process.ts", import.meta.url);
   const cluster = await ProcessCluster.start(options, program, { groups });
-  const single = await RaftCluster.start(options);
   try {
     while (!(await usages(cluster)).every(({ haveLeaders }) => haveLeaders)) await sleep(100);
     return [
-      await measured(options, {
-        case: `commits in ${size} groups, 1,000 outstanding`,
+      await measured<string>(options, {
+        case: names.commits,
         unit: "commits/s",
-        ours: async () => {
-          const current = await usages(cluster);
-          // With few groups, a process may lead none and could not propose.
-          const leaders = cluster.names.filter((_, at) => current[at]!.groupsLed > 0);
-          let turn = 0;
-          const propose = (): Promise<unknown> => {
-            const node = leaders[turn++ % leaders.length]!;
-            return cluster.client.request(node, "bench/propose", COMMAND);
-          };
-          return commitRate(options, propose);
-        },
-        peers: { [ONE_GROUP]: () => commitRate(options, () => single.propose(COMMAND)) },
-        goal: ({ ours, peers }) => {
-          const goal = 0.3 * peers[ONE_GROUP];
-          return { goal, met: ours >= goal };
-        },
+        ours: () => warmRate(options, (load) => loadCluster(cluster, load)),
+        ...(hasGo && {
+          peers: { [DRAGONBOAT]: () => dragonboatRate(options, groups) },
+          goal: ({ ours, peers }) => {
+            const goal = GOAL_RATIO * peers[DRAGONBOAT]!;
+            return { goal, met: ours >= goal };
+          },
+        }),
       }),
       await measured(options, {
-        case: `${size} idle groups, of a core`,
+        case: names.idle,
         unit: "%",
         ours: async () => ({ value: await idleShare(options, cluster) }),
         goal: ({ ours }) => ({ goal: MOST_SHARE, met: ours <= MOST_SHARE }),
       }),
       await measured(options, {
-        case: `${size} groups, open files`,
+        case: names.files,
         unit: "files",
         ours: async () => ({
           value: Math.max(...(await usages(cluster)).map(({ openFiles }) => openFiles)),
@@ -60,14 +60,32 @@ export default defineBench(async (options) => {
       }),
     ];
   } finally {
-    await Promise.all([cluster.stop(), single.stop()]);
+    await cluster.stop();
   }
 });
 
-async function commitRate(options: BenchOptions, propose: () => Promise<unknown>): Promise<Sample> {
-  const seconds = loadSeconds(options, SECONDS);
-  const { perSecond, p50Ms, p99Ms } = await closedLoop(1_000, seconds, propose);
-  return { value: perSecond, p50Ms, p99Ms };
+async function warmRate(
+  options: BenchOptions,
+  run: (load: LeaderLoad) => Promise<Sample>,
+): Promise<Sample> {
+  await run({ callersPerGroup: 1, seconds: loadSeconds(options, 1) });
+  return run({ callersPerGroup: 1, seconds: loadSeconds(options, SECONDS) });
+}
+
+async function loadCluster(cluster: ProcessCluster, load: LeaderLoad): Promise<Sample> {
+  const current = await usages(cluster);
+  const leaders = cluster.names.filter((_, at) => current[at]!.groupsLed > 0);
+  return loadLeaders(cluster.client, leaders, load);
+}
+
+/** Starts a cluster for each run, because its idle groups would take CPU time from ours. */
+async function dragonboatRate(options: BenchOptions, groups: number): Promise<Sample> {
+  const dragonboat = await GoRaftCluster.start(options, DRAGONBOAT, groups);
+  try {
+    return await warmRate(options, (load) => dragonboat.load(load));
+  } finally {
+    await dragonboat.stop();
+  }
 }
 
 /** The processor time of the busiest process, in percent of the time that passed. */

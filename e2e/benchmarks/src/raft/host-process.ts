@@ -2,6 +2,7 @@ import { readdirSync } from "node:fs";
 import { RaftHost } from "@quorate/raft";
 import { createTcpTransport } from "@quorate/transport/tcp";
 import { Counter } from "../cluster/counter.ts";
+import { serveLeaderLoad } from "../cluster/leader-load.ts";
 import type { NodeArguments } from "../cluster/process-cluster.ts";
 
 /** The leadership and resource usage of a process that hosts many groups. */
@@ -14,9 +15,8 @@ export interface Usage {
 }
 
 /*
- * One process of the benchmarked cluster, with a node of each group. Handles "bench/usage" and
- * "bench/propose". Proposals go round-robin to the groups that this process leads, and get their
- * response once committed.
+ * One process of the benchmarked cluster, with a node of each group. Handles "bench/usage", and
+ * generates the load of `loadLeaders`.
  */
 
 const { nodeId, peers, directory, options } = JSON.parse(process.argv[2]!) as NodeArguments;
@@ -38,12 +38,7 @@ for (const node of nodes) {
 }
 await Promise.all(nodes.map((node) => node.start()));
 
-let turn = 0;
-transport.onRequest("bench/propose", async (_, command) => {
-  const outcome = await led[turn++ % led.length]!.propose(command);
-  if (outcome.kind === "committed") return outcome.result;
-  throw new Error(`${outcome.kind}: ${outcome.reason}`);
-});
+serveLeaderLoad(transport, () => led);
 transport.onRequest("bench/usage", () => {
   const { user, system } = process.cpuUsage();
   const usage: Usage = {
