@@ -54,9 +54,10 @@ export interface Row {
   readonly met?: boolean;
 }
 
-/** Whether `options.case` selects a case. A file uses it to skip a slow setup that no case needs. */
-export function isSelected(options: RunOptions, name: string): boolean {
-  return name.toLowerCase().includes(options.case?.toLowerCase() ?? "");
+/** Whether `options.case` selects any of these cases. If not, a file can skip its setup. */
+export function isSelected(options: RunOptions, ...cases: readonly string[]): boolean {
+  const text = options.case?.toLowerCase() ?? "";
+  return cases.some((name) => name.toLowerCase().includes(text));
 }
 
 /**

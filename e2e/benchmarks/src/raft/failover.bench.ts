@@ -1,4 +1,11 @@
-import { defineBench, measured, percentile, type Run, type Sample } from "@quorate/bench";
+import {
+  defineBench,
+  isSelected,
+  measured,
+  percentile,
+  type Run,
+  type Sample,
+} from "@quorate/bench";
 import { createKvClient, type KvClient } from "@quorate/kv";
 import { EtcdCluster } from "../cluster/etcd-cluster.ts";
 import { ProcessCluster } from "../cluster/process-cluster.ts";
@@ -10,6 +17,10 @@ const COMMAND = new Uint8Array(256).fill(120);
 const FAILURES = 5;
 const TRY_EVERY_MS = 10;
 const ETCD = "etcd, 3 nodes";
+const CASES = {
+  killed: "failover after the leader's process is killed",
+  frozen: "failover after the leader's process is frozen",
+};
 
 type Failure = "SIGKILL" | "SIGSTOP";
 
@@ -28,7 +39,7 @@ interface Cluster {
  * All clusters have their default election timeout of 1,000 ms.
  */
 export default defineBench(async (options) => {
-  if (options.case && !/failover/.test(options.case)) return [];
+  if (!isSelected(options, ...Object.values(CASES))) return [];
   const raft = await RaftCluster.start(options);
   const paxos = await RaftCluster.start(options, PAXOS_NODE);
   const store = await ProcessCluster.start(options, KV_NODE);
@@ -42,7 +53,7 @@ export default defineBench(async (options) => {
   try {
     return [
       await measured<string>(options, {
-        case: "failover after the leader's process is killed",
+        case: CASES.killed,
         unit: "ms",
         ours: () => failovers(asCluster(raft), "SIGKILL", count),
         peers: {
@@ -57,7 +68,7 @@ export default defineBench(async (options) => {
         }),
       }),
       await measured<string>(options, {
-        case: "failover after the leader's process is frozen",
+        case: CASES.frozen,
         unit: "ms",
         ours: () => failovers(asCluster(raft), "SIGSTOP", count),
         peers: peersFor("SIGSTOP"),

@@ -25,7 +25,7 @@ export default defineBench(async (options) => {
     idle: `${size} idle groups, of a core`,
     files: `${size} groups, open files`,
   };
-  if (!Object.values(names).some((name) => isSelected(options, name))) return [];
+  if (!isSelected(options, ...Object.values(names))) return [];
   const hasGo = await provideGoPrograms(options, GO_RAFT_PROGRAMS);
   const program = new URL("host-process.ts", import.meta.url);
   const cluster = await ProcessCluster.start(options, program, { groups });

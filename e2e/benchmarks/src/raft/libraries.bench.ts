@@ -24,7 +24,7 @@ type Cluster = RaftCluster | GoRaftCluster;
  * counter as the state machine. The leader's process generates the load.
  */
 export default defineBench(async (options) => {
-  if (!CASES.some(({ name }) => isSelected(options, name))) return [];
+  if (!isSelected(options, ...CASES.map(({ name }) => name))) return [];
   const hasGo = await provideGoPrograms(options, GO_RAFT_PROGRAMS);
   const run = (cluster: Cluster, callersPerGroup: number): Run => {
     return () => cluster.load({ callersPerGroup, seconds: loadSeconds(options, SECONDS) });

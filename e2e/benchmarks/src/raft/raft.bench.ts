@@ -1,4 +1,11 @@
-import { type BenchOptions, defineBench, measured, type Row, type Run } from "@quorate/bench";
+import {
+  type BenchOptions,
+  defineBench,
+  isSelected,
+  measured,
+  type Row,
+  type Run,
+} from "@quorate/bench";
 import { closedLoop, loadSeconds, type LoopResult } from "../cluster/closed-loop.ts";
 import { commitLimitMs } from "./commit-limit.ts";
 import { EtcdCluster } from "../cluster/etcd-cluster.ts";
@@ -8,9 +15,16 @@ const SECONDS = 3;
 const MANY = 1_000;
 const COMMAND = new Uint8Array(256).fill(120);
 const PEER = "etcd, 3 nodes";
+const CASES = {
+  latency: "commit, 1 outstanding",
+  throughput: "commits, 1,000 outstanding",
+  reads: "linearizable reads, 1,000 outstanding",
+  leasedReads: "the same with readLeases",
+};
 
 /** Three processes and their load on this machine, fdatasync on, 256-byte commands. */
 export default defineBench(async (options) => {
+  if (!isSelected(options, ...Object.values(CASES))) return [];
   const raft = await RaftCluster.start(options);
   const leasing = await RaftCluster.start(options, undefined, { readLeases: true });
   const etcd = await EtcdCluster.start(options);
@@ -22,8 +36,8 @@ export default defineBench(async (options) => {
     return [
       await latency(options, raft, etcd),
       await throughput(options, raft, etcd),
-      await reads(options, "linearizable reads, 1,000 outstanding", raft, etcd),
-      await reads(options, "the same with readLeases", leasing, etcd),
+      await reads(options, CASES.reads, raft, etcd),
+      await reads(options, CASES.leasedReads, leasing, etcd),
     ];
   } finally {
     await etcd?.stop();
@@ -38,7 +52,7 @@ function latency(
   etcd?: EtcdCluster,
 ): Promise<Row | undefined> {
   return measured<string>(options, {
-    case: "commit, 1 outstanding",
+    case: CASES.latency,
     unit: "ms",
     ours: async () =>
       asLatency(await closedLoop(1, loadSeconds(options, SECONDS), () => raft.propose(COMMAND))),
@@ -61,7 +75,7 @@ function throughput(
   etcd?: EtcdCluster,
 ): Promise<Row | undefined> {
   return measured<string>(options, {
-    case: "commits, 1,000 outstanding",
+    case: CASES.throughput,
     unit: "commits/s",
     ours: async () =>
       asRate(await closedLoop(MANY, loadSeconds(options, SECONDS), () => raft.propose(COMMAND))),

@@ -1,6 +1,6 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { defineBench, measured } from "@quorate/bench";
+import { defineBench, isSelected, measured } from "@quorate/bench";
 import { replicate } from "@quorate/raft";
 
 interface Order {
@@ -66,8 +66,13 @@ function timed(scan: () => unknown): () => Promise<{ value: number }> {
   };
 }
 
+function caseOf(scan: string): string {
+  return `replicate() scan, ${scan}`;
+}
+
 /** Compares queries that read 100,000 entries with the same functions on plain objects. */
 export default defineBench(async (options) => {
+  if (!isSelected(options, ...Object.keys(SCANS).map(caseOf))) return [];
   const state = createState(options.quick ? 100 : 100_000);
   const directory = await mkdtemp(join(options.dataDirectory, "replicate-scan-"));
   const node = await replicate({ directory, state, actions: {} });
@@ -76,7 +81,7 @@ export default defineBench(async (options) => {
     const rows = [];
     for (const [name, scan] of Object.entries(SCANS)) {
       const row = await measured<string>(options, {
-        case: `replicate() scan, ${name}`,
+        case: caseOf(name),
         unit: "ms",
         ours: timed(() => node.readLocal(scan)),
         peers: { [PLAIN]: timed(() => scan(state)) },

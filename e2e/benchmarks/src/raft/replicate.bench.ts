@@ -4,7 +4,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { type BenchOptions, defineBench, measured, reportMissingPeer } from "@quorate/bench";
+import {
+  type BenchOptions,
+  defineBench,
+  isSelected,
+  measured,
+  reportMissingPeer,
+} from "@quorate/bench";
 import { connect } from "@quorate/raft";
 import { freePort } from "@quorate/servers";
 import { closedLoop, loadSeconds, type LoopResult } from "../cluster/closed-loop.ts";
@@ -21,6 +27,13 @@ const PYTHON_PROGRAM = fileURLToPath(new URL("pysyncobj-process.py", import.meta
 const BYTES = "Raft's byte-level API";
 const ON_LEADER = "calls on the leader";
 const SMALL = "10,000 entries";
+const CASES = {
+  rate: "replicate(), 1,000 calls in flight",
+  latency: "replicate(), 1 call in flight",
+  clientRate: "a client of replicate(), 1,000 calls in flight",
+  clientLatency: "a client of replicate(), 1 call in flight",
+  large: "replicate(), 1,000,000 entries",
+};
 
 /** Three processes that exchange JSON lines with this one. The leader generates the load itself. */
 class EmbeddedCluster {
@@ -82,6 +95,7 @@ class EmbeddedCluster {
 
 /** Each call increments one random entry of a Map. Only one cluster is under load at a time. */
 export default defineBench(async (options) => {
+  if (!isSelected(options, ...Object.values(CASES))) return [];
   const hasPeer = spawnSync("python3", ["-c", "import pysyncobj"]).status === 0;
   if (!hasPeer) reportMissingPeer("PySyncObj", "run pip install pysyncobj");
   const clusters: EmbeddedCluster[] = [];
@@ -103,7 +117,7 @@ export default defineBench(async (options) => {
     const python = hasPeer ? await start("pysyncobj") : undefined;
     const rows = [
       await measured<string>(options, {
-        case: "replicate(), 1,000 calls in flight",
+        case: CASES.rate,
         unit: "calls/s",
         ours: rate(ours),
         peers: { [BYTES]: rate(bytes), ...(python && { PySyncObj: rate(python) }) },
@@ -113,7 +127,7 @@ export default defineBench(async (options) => {
         }),
       }),
       await measured<string>(options, {
-        case: "replicate(), 1 call in flight",
+        case: CASES.latency,
         unit: "ms",
         ours: latency(ours),
         peers: { [BYTES]: latency(bytes), ...(python && { PySyncObj: latency(python) }) },
@@ -129,13 +143,13 @@ export default defineBench(async (options) => {
     await rate(remote)(); // warms up
     rows.push(
       await measured<string>(options, {
-        case: "a client of replicate(), 1,000 calls in flight",
+        case: CASES.clientRate,
         unit: "calls/s",
         ours: rate(remote),
         peers: { [ON_LEADER]: rate(ours) },
       }),
       await measured<string>(options, {
-        case: "a client of replicate(), 1 call in flight",
+        case: CASES.clientLatency,
         unit: "ms",
         ours: latency(remote),
         peers: { [ON_LEADER]: latency(ours) },
@@ -144,7 +158,7 @@ export default defineBench(async (options) => {
     await client.stop();
     await clusters.pop()!.stop();
     const large = await measured<string>(options, {
-      case: "replicate(), 1,000,000 entries",
+      case: CASES.large,
       unit: "calls/s",
       ours: rate(await start("raft", 1_000_000)),
       peers: { [SMALL]: rate(ours) },
