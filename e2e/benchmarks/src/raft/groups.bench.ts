@@ -68,8 +68,9 @@ async function warmRate(
   options: BenchOptions,
   run: (load: LeaderLoad) => Promise<Sample>,
 ): Promise<Sample> {
-  await run({ callersPerGroup: 1, seconds: loadSeconds(options, 1) });
-  return run({ callersPerGroup: 1, seconds: loadSeconds(options, SECONDS) });
+  const load: LeaderLoad = { callersPerGroup: 1, seconds: loadSeconds(options, SECONDS) };
+  await run(load);
+  return run(load);
 }
 
 async function loadCluster(cluster: ProcessCluster, load: LeaderLoad): Promise<Sample> {

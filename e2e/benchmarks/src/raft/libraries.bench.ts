@@ -30,23 +30,28 @@ export default defineBench(async (options) => {
     return () => cluster.load({ callersPerGroup, seconds: loadSeconds(options, SECONDS) });
   };
   const raft = await RaftCluster.start(options);
-  const others = new Map<string, Cluster>();
+  const paxos = await RaftCluster.start(options, PAXOS_NODE);
+  const libraries = new Map<string, Cluster>();
   try {
     for (const library of hasGo ? GO_LIBRARIES : []) {
-      others.set(library, await GoRaftCluster.start(options, library));
+      libraries.set(library, await GoRaftCluster.start(options, library));
     }
-    others.set("Quorate's Paxos", await RaftCluster.start(options, PAXOS_NODE));
-    // Warm up the JIT and allocate the files. Small batches call each function most often.
-    for (const cluster of [raft, ...others.values()]) await run(cluster, 16)();
+    // The JIT needs several seconds for the code that runs once per batch.
+    for (const cluster of [raft, paxos]) {
+      for (const callers of [1_000, 16, 1]) await run(cluster, callers)();
+    }
     const rows: (Row | undefined)[] = [];
     for (const { name, callers, goalRatio } of CASES) {
       const row = await measured<string>(options, {
         case: name,
         unit: "commits/s",
         ours: run(raft, callers),
-        peers: Object.fromEntries(
-          [...others].map(([peer, cluster]) => [peer, run(cluster, callers)]),
-        ),
+        peers: {
+          ...Object.fromEntries(
+            [...libraries].map(([library, cluster]) => [library, run(cluster, callers)]),
+          ),
+          "Quorate's Paxos": run(paxos, callers),
+        },
         ...(hasGo && {
           goal: ({ ours, peers }) => {
             const goal = goalRatio * Math.max(...GO_LIBRARIES.map((library) => peers[library]!));
@@ -58,6 +63,6 @@ export default defineBench(async (options) => {
     }
     return rows;
   } finally {
-    await Promise.all([raft, ...others.values()].map((cluster) => cluster.stop()));
+    await Promise.all([raft, paxos, ...libraries.values()].map((cluster) => cluster.stop()));
   }
 });
