@@ -1,4 +1,6 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import {
+  type Case,
   defineBench,
   isSelected,
   measured,
@@ -14,7 +16,10 @@ import { findLeader, RaftCluster } from "../cluster/raft-cluster.ts";
 const PAXOS_NODE = new URL("../paxos/log-node-process.ts", import.meta.url);
 const KV_NODE = new URL("../cluster/kv-node-process.ts", import.meta.url);
 const COMMAND = new Uint8Array(256).fill(120);
-const FAILURES = 5;
+/** Failures per run. Random election timeouts make the time after a freeze vary widely. */
+const FAILURES: Readonly<Record<Failure, number>> = { SIGKILL: 5, SIGSTOP: 11 };
+/** The default of Quorate and of etcd. */
+const HEARTBEAT_MS = 100;
 const TRY_EVERY_MS = 10;
 const ETCD = "etcd, 3 nodes";
 const CASES = {
@@ -45,33 +50,29 @@ export default defineBench(async (options) => {
   const store = await ProcessCluster.start(options, KV_NODE);
   const kv = createKvClient({ nodes: store.names }, { transport: store.client });
   const etcd = await EtcdCluster.start(options);
-  const count = options.quick ? 1 : FAILURES;
+  const countOf = (failure: Failure): number => (options.quick ? 1 : FAILURES[failure]);
   const peersFor = (failure: Failure): Record<string, Run> => ({
-    "Quorate's Paxos": () => failovers(asCluster(paxos), failure, count),
-    ...(etcd && { [ETCD]: () => failovers(etcd, failure, count) }),
+    "Quorate's Paxos": () => failovers(asCluster(paxos), failure, countOf(failure)),
+    ...(etcd && { [ETCD]: () => failovers(etcd, failure, countOf(failure)) }),
   });
   try {
     return [
       await measured<string>(options, {
         case: CASES.killed,
         unit: "ms",
-        ours: () => failovers(asCluster(raft), "SIGKILL", count),
+        ours: () => failovers(asCluster(raft), "SIGKILL", countOf("SIGKILL")),
         peers: {
-          "one put of Quorate's kv client": () => clientFailovers(store, kv, count),
+          "one put of Quorate's kv client": () => clientFailovers(store, kv, countOf("SIGKILL")),
           ...peersFor("SIGKILL"),
         },
-        ...(etcd && {
-          goal: ({ ours, peers }) => ({
-            goal: 0.1 * peers[ETCD]!,
-            met: ours <= 0.1 * peers[ETCD]!,
-          }),
-        }),
+        ...(etcd && { goal: timesEtcd(0.1) }),
       }),
       await measured<string>(options, {
         case: CASES.frozen,
         unit: "ms",
-        ours: () => failovers(asCluster(raft), "SIGSTOP", count),
+        ours: () => failovers(asCluster(raft), "SIGSTOP", countOf("SIGSTOP")),
         peers: peersFor("SIGSTOP"),
+        ...(etcd && { goal: timesEtcd(0.85) }),
       }),
     ];
   } finally {
@@ -79,6 +80,13 @@ export default defineBench(async (options) => {
     await Promise.all([etcd?.stop(), raft.stop(), paxos.stop(), store.stop()]);
   }
 });
+
+function timesEtcd(ratio: number): NonNullable<Case<string>["goal"]> {
+  return ({ ours, peers }) => {
+    const goal = ratio * peers[ETCD]!;
+    return { goal, met: ours <= goal };
+  };
+}
 
 function asCluster(log: RaftCluster): Cluster {
   const { nodes } = log;
@@ -93,6 +101,9 @@ function asCluster(log: RaftCluster): Cluster {
 
 function failovers(cluster: Cluster, failure: Failure, count: number): Promise<Sample> {
   return medianOf(count, async () => {
+    await cluster.findLeader();
+    // The nodes come to agree on a leader at a heartbeat. Fail at a random point between later ones.
+    await sleep(HEARTBEAT_MS * (2 + Math.random()));
     const leader = await cluster.findLeader();
     const others = cluster.names.filter((name) => name !== leader);
     const failedMs = performance.now();
