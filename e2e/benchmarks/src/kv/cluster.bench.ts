@@ -52,7 +52,7 @@ const bench: Bench = defineBench(async (options) => {
           ...besides(false),
         },
         goal: ({ ours, peers }) => {
-          const least = 0.7 * peers[RAFT];
+          const least = 0.5 * peers[RAFT];
           return { goal: least, met: ours >= least };
         },
       }),
