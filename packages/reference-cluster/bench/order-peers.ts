@@ -1,9 +1,8 @@
 import { timeOrderedId } from "@quorate/runtime";
 import { Etcd3 } from "etcd3";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
 import { Pool } from "pg";
-import { newOrder, type Order, type OrderRequest } from "@quorate/food-ordering";
+import { newOrder, type Order } from "@quorate/food-ordering";
+import { serveOrders } from "./serve-orders.ts";
 
 /**
  * `POST /orders` on conventional infrastructure: one Node.js process that stores each order under
@@ -47,18 +46,8 @@ async function store(): Promise<(order: Order) => Promise<unknown>> {
 }
 
 const keep = await store();
-async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of request) chunks.push(chunk as Buffer);
-  const asked = JSON.parse(Buffer.concat(chunks).toString()) as OrderRequest;
-  const order = newOrder(timeOrderedId(), Date.now(), asked);
+serveOrders(async (request) => {
+  const order = newOrder(timeOrderedId(), Date.now(), request);
   await keep(order);
-  const body = JSON.stringify(order);
-  const length = Buffer.byteLength(body);
-  response.writeHead(201, { "content-type": "application/json", "content-length": length });
-  response.end(body);
-}
-
-const server = createServer((request, response) => void answer(request, response));
-server.listen(0, "127.0.0.1", () => process.send!((server.address() as AddressInfo).port));
-process.once("disconnect", () => process.exit());
+  return order;
+});

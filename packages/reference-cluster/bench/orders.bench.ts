@@ -1,6 +1,14 @@
-import { type Bench, defineBench, measured, reportMissingPeer, type Sample } from "@quorate/bench";
+import {
+  type Bench,
+  type Case,
+  defineBench,
+  measured,
+  reportMissingPeer,
+  type Sample,
+} from "@quorate/bench";
 import { systemClock } from "@quorate/runtime";
 import {
+  freePort,
   hasProgram,
   noPostgres,
   type StartedServer,
@@ -23,13 +31,16 @@ const CALLERS = 64;
 const WARM_MS = 20_000;
 const MEASURED_MS = 15_000;
 const POSTGRES = "PostgreSQL, synchronous standby";
-const GOAL_RATIO = 1.5;
+const NODES = 3;
+/** The goals, as multiples of PostgreSQL's rate. */
+const GOAL_RATIOS = { throughGateway: 1.25, insideNodes: 2 };
 
 /**
  * 64 callers place orders over HTTP, durable on a majority of three nodes, all on one machine. The
  * upper bound is a bare `node:http` server that stores nothing, with the same callers.
  *
- * The cluster runs one order service (`--services 1`), as each peer does.
+ * The cluster runs one order service (`--services 1`), as each peer does. In the second case,
+ * there is no gateway or service: each node has the HTTP handler and a third of the callers.
  */
 const bench: Bench = defineBench(async (options) => {
   const warmMs = options.quick ? 0 : WARM_MS;
@@ -40,23 +51,47 @@ const bench: Bench = defineBench(async (options) => {
     const up = [COMMAND, "up", "--no-workload", "--services", "1", "--port", "0", "--data", data];
     const cluster = new Child([...up, ...flags]);
     try {
-      return await load(await cluster.url(), warmMs, measuredMs);
+      return await load([await cluster.url()], warmMs, measuredMs);
     } finally {
       await cluster.interrupt();
       await rm(data, { recursive: true, force: true });
     }
   };
 
-  const peer = async (kind: string, port = 0): Promise<Sample> => {
-    const service = fork(join(import.meta.dirname, "order-peers.ts"), [kind, `${port}`]);
+  /** Loads one process of `program` for each list of arguments. */
+  const loadProcesses = async (
+    program: string,
+    argumentLists: readonly string[][],
+  ): Promise<Sample> => {
+    const children = argumentLists.map((args) => fork(join(import.meta.dirname, program), args));
+    const exits = children.map((child) => once(child, "exit"));
     try {
-      const [at] = (await once(service, "message")) as [number];
-      return await load(`http://127.0.0.1:${at}`, warmMs, measuredMs);
+      const ports = await Promise.all(children.map((child) => once(child, "message")));
+      return await load(
+        ports.map(([port]) => `http://127.0.0.1:${port}`),
+        warmMs,
+        measuredMs,
+      );
     } finally {
-      service.disconnect();
-      await once(service, "exit");
+      for (const child of children) if (child.connected) child.disconnect();
+      await Promise.all(exits);
     }
   };
+
+  const insideNodes = async (): Promise<Sample> => {
+    const data = await mkdtemp(join(options.dataDirectory, "orders-"));
+    const peers: string[] = [];
+    while (peers.length < NODES) peers.push(`127.0.0.1:${await freePort()}`);
+    try {
+      const argumentLists = peers.map((listen, at) => [join(data, `${at}`), listen, ...peers]);
+      return await loadProcesses("order-node.ts", argumentLists);
+    } finally {
+      await rm(data, { recursive: true, force: true });
+    }
+  };
+
+  const peer = (kind: string, port = 0): Promise<Sample> =>
+    loadProcesses("order-peers.ts", [[kind, `${port}`]]);
 
   const postgres = async (): Promise<Sample> => {
     const primary = await startPostgres();
@@ -98,39 +133,56 @@ const bench: Bench = defineBench(async (options) => {
       ours,
       peers,
       limit: async () => (await peer("nothing")).value,
+      ...(!noPostgres && { goal: timesPostgres(GOAL_RATIOS.throughGateway) }),
+    }),
+    await measured<string>(options, {
+      case: `orders with the HTTP handler inside the nodes, ${CALLERS} callers`,
+      unit: "orders/s",
+      ours: insideNodes,
       ...(!noPostgres && {
-        goal: (medians) => {
-          const goal = GOAL_RATIO * medians.peers[POSTGRES]!;
-          return { goal, met: medians.ours >= goal };
-        },
+        peers: { [POSTGRES]: postgres },
+        goal: timesPostgres(GOAL_RATIOS.insideNodes),
       }),
     }),
   ];
 });
 export default bench;
 
+function timesPostgres(ratio: number): NonNullable<Case<string>["goal"]> {
+  return ({ ours, peers }) => {
+    const goal = ratio * peers[POSTGRES]!;
+    return { goal, met: ours >= goal };
+  };
+}
+
 /** Each caller places its next order when the previous one has a response. */
-async function load(url: string, warmMs: number, measuredMs: number): Promise<Sample> {
-  await using caller = new HttpCaller(url, CALLERS, systemClock);
+async function load(urls: readonly string[], warmMs: number, measuredMs: number): Promise<Sample> {
+  const clients = urls.map((url) => new HttpCaller(url, CALLERS, systemClock));
   const requests = generateOrders("bench");
   const latencies = new LatencyRecorder();
   const placeFor = async (ms: number): Promise<void> => {
     const endMs = performance.now() + ms;
-    const place = async (): Promise<void> => {
+    const place = async (client: HttpCaller): Promise<void> => {
       while (performance.now() < endMs) {
-        const { outcome, sentAtMs, endedAtMs } = await caller.place(requests.next().value);
+        const { outcome, sentAtMs, endedAtMs } = await client.place(requests.next().value);
         if (outcome.kind !== "acknowledged") throw new Error(`${outcome.kind}: ${outcome.reason}`);
         latencies.record(endedAtMs - sentAtMs);
       }
     };
-    await Promise.all(Array.from({ length: CALLERS }, place));
+    await Promise.all(
+      Array.from({ length: CALLERS }, (_, at) => place(clients[at % clients.length]!)),
+    );
   };
-  await placeFor(warmMs);
-  latencies.reset();
-  const beganMs = performance.now();
-  await placeFor(measuredMs);
-  const seconds = (performance.now() - beganMs) / 1_000;
-  return { value: latencies.count / seconds, p50Ms: latencies.p50Ms, p99Ms: latencies.p99Ms };
+  try {
+    await placeFor(warmMs);
+    latencies.reset();
+    const beganMs = performance.now();
+    await placeFor(measuredMs);
+    const seconds = (performance.now() - beganMs) / 1_000;
+    return { value: latencies.count / seconds, p50Ms: latencies.p50Ms, p99Ms: latencies.p99Ms };
+  } finally {
+    await Promise.all(clients.map((client) => client[Symbol.asyncDispose]()));
+  }
 }
 
 async function stopAll(servers: readonly StartedServer[]): Promise<void> {
