@@ -41,7 +41,7 @@ async function handle(
   signal: AbortSignal,
 ): Promise<ChangeResponse> {
   const { action, address, timeoutMs } = request;
-  const { nodeId, role, voters, clusterId } = log.status();
+  const { nodeId, role, term, voters, clusterId } = log.status();
   if (role !== "leader") return { kind: "retry", reason: `${nodeId} is not the leader` };
   if (request.clusterId !== undefined && request.clusterId !== clusterId) {
     return { kind: "retry", reason: `${nodeId} is the leader of another cluster` };
@@ -55,6 +55,8 @@ async function handle(
       if (problem) return { kind: "retry", reason: `the leader ${nodeId} ${problem}` };
       // The read proves that this node is still the leader, so its member list is current.
       const { index } = await log.read(() => undefined, { timeoutMs, signal });
+      // A read outlasts an election. The sender may have been replaced by a node with its data.
+      if (log.status().term !== term) return { kind: "retry", reason: "the leader has changed" };
       return isMember() ? apply({ remove: address }) : { kind: "done", index, wasMember: false };
     }
     case "add-voter":

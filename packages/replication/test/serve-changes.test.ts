@@ -1,0 +1,39 @@
+import { VirtualClock } from "@quorate/runtime/testing";
+import { createMemoryNetwork } from "@quorate/transport";
+import { expect, it, vi } from "vitest";
+import type { ReconfigurableNode } from "../src/driver/reconfigurable-log.ts";
+import { Contacts } from "../src/member/contacts.ts";
+import {
+  CHANGE_PROTOCOL,
+  decodeChangeResponse,
+  encodeJson,
+} from "../src/member/member-protocol.ts";
+import { serveChanges } from "../src/member/serve-changes.ts";
+
+it.each([
+  ["removes the former member within the term", 1, "done"],
+  ["removes no member after it has waited through an election", 2, "retry"],
+])("a request to join %s", async (_, termAfterRead, kind) => {
+  const clock = new VirtualClock();
+  const network = createMemoryNetwork({}, { clock });
+  const [leader, joiner] = [network.transport("a:1"), network.transport("b:1")];
+  await Promise.all([leader.start(), joiner.start()]);
+  const status = { nodeId: "a:1", role: "leader", term: 1, voters: ["a:1", "b:1"], learners: [] };
+  const log = {
+    status: () => status,
+    read: async () => ({ index: 1, value: (status.term = termAfterRead) }),
+    reconfigure: vi.fn(async () => ({ kind: "committed", index: 2 })),
+  };
+  serveChanges(leader, log as unknown as ReconfigurableNode, new Contacts(leader, clock, 1_000));
+  const request = encodeJson({
+    action: "prepare-join",
+    address: "b:1",
+    clusterId: undefined,
+    force: false,
+    timeoutMs: 1_000,
+  });
+  const response = await clock.until(joiner.request("a:1", CHANGE_PROTOCOL, request));
+  expect(decodeChangeResponse(response).kind).toBe(kind);
+  expect(log.reconfigure).toHaveBeenCalledTimes(kind === "done" ? 1 : 0);
+  await Promise.all([leader.stop(), joiner.stop()]);
+});
