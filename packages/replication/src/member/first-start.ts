@@ -20,8 +20,17 @@ const RECOVERY_ADVICE =
   "If a majority of the voters lost their data, run recoverRaft or recoverPaxosLog on a node " +
   "that still has it";
 
+/**
+ * A vote in an unfinished first election is not data, and that election may need this node. A
+ * majority that still awaits its first leader proves that nothing was committed.
+ */
 function findData(views: ReadonlyMap<string, ClusterView>): ReadonlyMap<string, ClusterView> {
-  return new Map([...views].filter(([, view]) => !view.isEmpty));
+  const awaiting = [...views.values()].filter((view) => view.awaitsFirstLeader).length;
+  const withData = [...views].filter(([, view]) => !view.isEmpty);
+  const isUnfinished = withData.every(
+    ([, view]) => view.awaitsFirstLeader && awaiting > view.initialVoters.length / 2,
+  );
+  return new Map(isUnfinished ? [] : withData);
 }
 
 /** Decides from the views of the peers that have data. */

@@ -66,7 +66,8 @@ export class Lifecycle<S extends StateMachine> {
     this.sendView = serveView(link.transport, () => ({
       cluster: stored || join.length === 0 || this.#record.joined ? this.#record : undefined,
       status: this.log.status(),
-      wasEmpty: this.#wasEmpty && !this.#record.joined,
+      wasEmpty: this.#wasEmpty,
+      hasJoined: this.#record.joined !== undefined,
       waitsFor: this.#unlisted.addresses,
     }));
     const options = {

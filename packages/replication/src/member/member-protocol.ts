@@ -24,6 +24,8 @@ export interface ClusterView {
   readonly term: number;
   /** Whether the node is known to have no data, and no cluster that it is joining. */
   readonly isEmpty: boolean;
+  /** Whether the node runs as an initial voter, and has never received a log entry. */
+  readonly awaitsFirstLeader?: boolean | undefined;
   /** Members with data that an empty node has found outside its `peers`. */
   readonly waitsFor?: readonly string[] | undefined;
 }
@@ -73,8 +75,9 @@ export function parseObject(bytes: Uint8Array): Record<string, unknown> | undefi
 }
 
 export function decodeView(bytes: Uint8Array): ClusterView {
-  const { algorithm, initialVoters, clusterId, voters, learners, leader, term, isEmpty, waitsFor } =
-    parseObject(bytes) ?? {};
+  const view = parseObject(bytes) ?? {};
+  const { algorithm, initialVoters, clusterId, voters, learners, leader, term } = view;
+  const { isEmpty, awaitsFirstLeader, waitsFor } = view;
   if (
     typeof algorithm === "string" &&
     isAddressList(initialVoters) &&
@@ -94,6 +97,7 @@ export function decodeView(bytes: Uint8Array): ClusterView {
       leader,
       term,
       isEmpty: isEmpty === true,
+      ...(awaitsFirstLeader === true && { awaitsFirstLeader }),
       ...(isAddressList(waitsFor) && { waitsFor }),
     };
   }

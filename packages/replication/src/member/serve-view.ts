@@ -23,13 +23,14 @@ export function serveView(
     cluster: ClusterKey | undefined;
     status: MemberStatus;
     wasEmpty: boolean;
+    hasJoined: boolean;
     waitsFor: readonly string[];
   },
 ): (peers?: Iterable<string>) => void {
   // A failed log reports no cluster ID, but clients must still see whose data this node holds.
   let lastRunning: MemberStatus | undefined;
   const encodeView = (): Uint8Array => {
-    const { cluster, status: current, wasEmpty, waitsFor } = state();
+    const { cluster, status: current, wasEmpty, hasJoined, waitsFor } = state();
     if (current.role !== "stopped") lastRunning = current;
     const status = lastRunning && { ...lastRunning, leader: current.leader };
     if (!cluster) {
@@ -37,7 +38,8 @@ export function serveView(
     }
     const { algorithm, initialVoters } = cluster;
     const { voters = initialVoters, learners = [], leader, term = 0, clusterId } = status ?? {};
-    const isEmpty = wasEmpty && term === 0;
+    const isEmpty = wasEmpty && !hasJoined && term === 0;
+    const awaitsFirstLeader = !hasJoined && current.isVoter && current.lastIndex === 0;
     return encodeJson({
       algorithm,
       initialVoters,
@@ -47,6 +49,7 @@ export function serveView(
       leader,
       term,
       isEmpty,
+      ...(awaitsFirstLeader && { awaitsFirstLeader }),
       ...(isEmpty && waitsFor.length > 0 && { waitsFor }),
     });
   };

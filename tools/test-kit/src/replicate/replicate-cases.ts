@@ -269,6 +269,23 @@ function lifecycleCases(consensus: Consensus): void {
     expect(warnings("QUORATE_STATE_DIFFERS")).toHaveLength(2);
   });
 
+  test("a cluster forms although its nodes crashed before and during the first election", async () => {
+    const { start, kill, isolate, heal, disks, done, clock } = createLab(consensus);
+    for (const address of PEERS) await start(address);
+    await clock.advance(20);
+    await kill(C);
+    await clock.advance(600);
+    // The next write is the first candidate's own vote.
+    for (const address of [A, B]) disks.get(address)!.onOperation = () => isolate(address);
+    await clock.advance(3_000);
+    for (const address of [A, B]) await kill(address);
+    heal();
+    await start(A);
+    await start(B);
+    await clock.advance(3_000);
+    expect(await done((await start(C)).actions.buy(1))).toBe(9);
+  });
+
   test("a non-voting replica joins by one address, serves calls, and leaves", async () => {
     const { startAll, start, done } = createLab(consensus);
     const [a] = await startAll();
