@@ -108,6 +108,35 @@ describe("many groups in a process", () => {
     await gone.host.stop();
   });
 
+  it("spread their leaders over the processes, at the start and after one falls silent", async () => {
+    const ledBy = (name: string): number => processes.get(name)!.host.metrics().ledGroups;
+    await commitInAll("first");
+    await clock.advance(5_000);
+    const before = PROCESSES.map(ledBy);
+    expect(Math.min(...before)).toBeGreaterThanOrEqual(GROUPS.length / 5);
+    for (const other of ["n2", "n3"]) network.partition("n1", other);
+    await clock.advance(1_300);
+    expect(ledBy("n2") + ledBy("n3")).toBe(GROUPS.length);
+    expect(ledBy("n2")).toBeGreaterThan(before[1]!);
+    expect(ledBy("n3")).toBeGreaterThan(before[2]!);
+    await stop();
+  });
+
+  it("keep an idle leader whose followers restart together", async () => {
+    await commitInAll("first");
+    await clock.advance(5_000);
+    const group = GROUPS[0]!;
+    const leader = leaderOf(group)!;
+    const { term } = leader.status();
+    const followers = [...processes.values()].filter(({ nodes }) => nodes.get(group) !== leader);
+    for (const { nodes } of followers) await nodes.get(group)!.stop();
+    for (const { host } of followers)
+      await host.createNode({ group, voters: PROCESSES }, new Ledger()).start();
+    await clock.advance(3_000);
+    expect(leader.status()).toMatchObject({ role: "leader", term });
+    await stop();
+  });
+
   it("keep their committed commands when all processes stop", async () => {
     await commitInAll("first");
     await stop();

@@ -8,6 +8,8 @@ import type { FlowLimits, LogPosition } from "@quorate/replication/driver";
 export interface CoreOptions extends FlowLimits {
   /** This node's name. */
   readonly id: string;
+  /** The group's name, which varies the order in which voters campaign. */
+  readonly group?: string | undefined;
   /** The initial voters. They apply until the log contains a configuration. */
   readonly voters: readonly string[];
   /**
@@ -15,7 +17,7 @@ export interface CoreOptions extends FlowLimits {
    * configurations may list a removed node with the same name. @default the start of the log
    */
   readonly joinedAt?: () => LogPosition;
-  /** A follower without a leader campaigns after a random time of one to two times this, in ms. */
+  /** A follower campaigns, in its turn, after this long without contact with its leader, in ms. */
   readonly electionTimeoutMs: number;
   /** Interval between a leader's heartbeats, in ms. */
   readonly heartbeatMs: number;

@@ -12,8 +12,9 @@ export class Follower implements Role {
 
   constructor(server: Server) {
     this.#server = server;
-    const { electionTimeoutMs } = server.options;
-    this.#timer = new ElectionTimer(electionTimeoutMs, server.randomElectionTimeoutMs());
+    const { options, succession } = server;
+    const timeoutMs = server.randomElectionTimeoutMs();
+    this.#timer = new ElectionTimer(options.electionTimeoutMs, timeoutMs, succession);
   }
 
   /** Whether the last contact with a leader is so recent that no election is justified (§4.2.3). */

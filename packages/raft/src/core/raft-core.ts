@@ -145,6 +145,13 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     this.#earlyElection.start(Math.max(0, this.#server.leasedMs));
   }
 
+  /** Schedules a campaign in this node's turn, after `notBeforeMs` and after its lease. */
+  campaignInTurn(notBeforeMs: number, stepMs: number): void {
+    const { succession, leasedMs } = this.#server;
+    const turnMs = succession.turnMs(stepMs);
+    if (turnMs !== undefined) this.#earlyElection.start(Math.max(notBeforeMs, leasedMs) + turnMs);
+  }
+
   /**
    * Handles a message, even from a node outside this node's configuration, because this node may
    * not have the entry that added the sender (dissertation, §4.1).
@@ -450,6 +457,8 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   #preCampaign(): void {
+    // Followers that heard the leader a little later deny the first attempt.
+    if (this.#server.leader !== undefined) this.#earlyElection.start();
     this.#server.leader = undefined;
     const role = new PreCandidate(this.#server);
     this.#role = role;

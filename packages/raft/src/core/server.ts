@@ -1,4 +1,10 @@
-import { invariant, isOfLaterEra, type LogPosition, Outbox } from "@quorate/replication/driver";
+import {
+  invariant,
+  isOfLaterEra,
+  type LogPosition,
+  Outbox,
+  Succession,
+} from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 import { Configuration } from "./configuration.ts";
 import type { CoreOptions } from "./core-options.ts";
@@ -42,6 +48,7 @@ export class Server {
   readonly outbox: Outbox<FreeMessage, PromisingMessage> = new Outbox();
   readonly persistence: Persistence;
   readonly log: RaftLog;
+  readonly succession: Succession = new Succession(this, () => this.voters.ids);
   term: number;
   votedFor: string | undefined;
   leader: string | undefined;
@@ -158,7 +165,7 @@ export class Server {
     this.persistence.promise(to, message);
   }
 
-  /** A random time of one to two election timeouts, which makes split votes rare (§5.2). */
+  /** One to two election timeouts. The randomness makes repeated split votes rare (§5.2). */
   randomElectionTimeoutMs(): number {
     return this.options.electionTimeoutMs * (1 + this.random.next());
   }

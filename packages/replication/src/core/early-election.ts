@@ -17,17 +17,17 @@ interface Node {
 }
 
 /**
- * Schedules the pre-votes of a follower whose leader appears to have exited. That may be wrong, so
- * the follower still needs the pre-votes of a majority, which a node that hears the leader denies.
+ * Schedules the pre-votes of a node that has just started or lost its leader. There may still be a
+ * leader, so the node needs the pre-votes of a majority, which a node that hears the leader denies.
  *
- * The other followers may notice the exit a little later, so the pre-vote is repeated with a
+ * The other nodes may start or notice the loss a little later, so the pre-vote is repeated with a
  * doubling delay. This ends with a leader, a new term, or a delay of an election timeout.
  *
  * @internal
  */
 export class EarlyElection {
   readonly #node: Node;
-  /** The term of the lost leader. Undefined if there is no early election. */
+  /** The term at the start. Undefined if there is no early election. */
   #term: number | undefined;
   #delayMs = 0;
   #remainingMs = 0;

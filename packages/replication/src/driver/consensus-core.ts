@@ -71,6 +71,11 @@ export interface ConsensusCore<Message, Write, Proof> {
    * starts early. The report may be wrong, so only liveness may depend on it.
    */
   suspect(peer: string): void;
+  /**
+   * Schedules a campaign of a node without a leader. The first voter's turn comes after
+   * `notBeforeMs` and after any read lease, and the others follow up to `stepMs` apart.
+   */
+  campaignInTurn?(notBeforeMs: number, stepMs: number): void;
   receive(from: string, message: Message): void;
   /**
    * Appends a copy of a command and returns its index. Appends nothing and returns undefined if

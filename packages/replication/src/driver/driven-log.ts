@@ -27,6 +27,7 @@ import { Counters } from "./counters.ts";
 import type { ConsensusNode, NodeMetrics } from "./consensus-node.ts";
 import { withDirectoryAdvice } from "./directory-advice.ts";
 import { failureOf, warnOfFailure } from "./failure.ts";
+import { FirstElection } from "./first-election.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
 import type { ValidatedNodeOptions } from "./node-options.ts";
@@ -83,6 +84,7 @@ export class DrivenLog<
   #starting: Promise<void> | undefined;
   #ended: Promise<void> | undefined;
   #ticking: Ticking | undefined;
+  #firstElection: FirstElection | undefined;
   /** Caches the formatted ID, because servers call `status` for every request. */
   #clusterId: { readonly term: number; readonly text: string } | undefined;
 
@@ -308,6 +310,9 @@ export class DrivenLog<
       clusterId: () => this.#running?.gate.id ?? storedId,
       withoutVote: withoutVote && (() => this.input(withoutVote)),
       failed: (error) => this.#fail("storage-failed", error),
+      // A quiescent leader must send a heartbeat before the node that has started campaigns.
+      announced: () => this.input((core) => core.wake?.()),
+      appeared: () => this.#firstElection?.schedule(),
     });
   }
 
@@ -318,7 +323,7 @@ export class DrivenLog<
   }
 
   #startTicking(running: Running<Message, Write, Proof, Core>): void {
-    this.#hurryFirstElection(running);
+    this.#scheduleFirstElection(running);
     const { clock, failureDetector, ticker = new SharedTicker(clock) } = this.#dependencies;
     this.#ticking = new Ticking({
       engine: running.engine,
@@ -333,16 +338,15 @@ export class DrivenLog<
     });
   }
 
-  /**
-   * Skips the fixed part of the first election timeout, like etcd's
-   * `--initial-election-tick-advance`, because there is no leader after a full outage. If there is
-   * one, the other nodes reject the campaign. A sole voter does not wait at all. Read leases rely
-   * on the full timeout.
-   */
-  #hurryFirstElection({ engine, admission }: Running<Message, Write, Proof, Core>): void {
-    if (this.#lease || admission?.isOpen === false) return;
-    const timeouts = this.#algorithm.votersOf?.(engine.core).length === 1 ? 2 : 1;
-    engine.input((core) => core.tick(timeouts * this.#options.electionTimeoutMs));
+  /** The groups of a host take longer turns, so that a process that starts late also leads some. */
+  #scheduleFirstElection({ engine, admission }: Running<Message, Write, Proof, Core>): void {
+    const { heartbeatMs, electionTimeoutMs } = this.#options;
+    const stepMs = this.#dependencies.failureDetector ? electionTimeoutMs : heartbeatMs;
+    this.#firstElection = new FirstElection({ engine, admission, heartbeatMs, stepMs });
+    // A sole voter does not wait at all, unless it may have granted a lease.
+    const isAlone = this.status().voters.length === 1 && admission?.isOpen !== false;
+    if (isAlone && !this.#lease) engine.input((core) => core.tick(2 * electionTimeoutMs));
+    else this.#firstElection.schedule();
   }
 
   #requireWanted(): void {

@@ -1,3 +1,5 @@
+import type { Succession } from "../core/succession.ts";
+
 /**
  * Measures the time since a follower's last contact with a leader.
  *
@@ -5,11 +7,17 @@
  */
 export class ElectionTimer {
   readonly #electionTimeoutMs: number;
+  readonly #succession: Pick<Succession, "afterTimeoutMs"> | undefined;
   #timeoutMs: number;
   #elapsedMs = 0;
 
-  /** `timeoutMs` is the election timeout plus a random delay. */
-  constructor(electionTimeoutMs: number, timeoutMs: number) {
+  /** `timeoutMs` is the election timeout plus a random delay, for a node without a turn. */
+  constructor(
+    electionTimeoutMs: number,
+    timeoutMs: number,
+    succession?: Pick<Succession, "afterTimeoutMs">,
+  ) {
+    this.#succession = succession;
     this.#electionTimeoutMs = electionTimeoutMs;
     this.#timeoutMs = timeoutMs;
   }
@@ -23,7 +31,7 @@ export class ElectionTimer {
   }
 
   get isOver(): boolean {
-    return this.#elapsedMs >= this.#timeoutMs;
+    return !this.isFresh && this.#elapsedMs >= this.#expiryMs;
   }
 
   /** Records contact with the leader. */
@@ -38,13 +46,18 @@ export class ElectionTimer {
   }
 
   /**
-   * Advances the timer. During a restore, it stops a quarter of its random delay before it would
+   * Advances the timer. During a restore, it stops a quarter of its delay before it would
    * expire, so that nodes that finish restoring together do not start elections together.
    */
   tick(elapsedMs: number, isRestoring: boolean): void {
     this.#elapsedMs += elapsedMs;
     if (!isRestoring) return;
-    const readyMs = 0.75 * this.#timeoutMs + 0.25 * this.#electionTimeoutMs;
+    const readyMs = 0.75 * this.#expiryMs + 0.25 * this.#electionTimeoutMs;
     this.#elapsedMs = Math.min(this.#elapsedMs, readyMs);
+  }
+
+  get #expiryMs(): number {
+    const delayMs = this.#succession?.afterTimeoutMs;
+    return delayMs === undefined ? this.#timeoutMs : this.#electionTimeoutMs + delayMs;
   }
 }

@@ -30,6 +30,7 @@ export { aheadOfRecovery, eraOf, isOfLaterEra, nextEra, outlived } from "../core
 export { Handover, type Heir, type Successor } from "../core/handover.ts";
 export { baseBehind, type CatchUpBytes, type FlowLimits, Progress } from "../core/progress.ts";
 export { ReadRounds } from "../core/read-rounds.ts";
+export { Succession } from "../core/succession.ts";
 export type { FirstStart } from "../identity/admission.ts";
 export { type Births, CLUSTER_ID_KEY } from "../identity/identity-record.ts";
 export type { Algorithm, DriverDependencies } from "./algorithm.ts";

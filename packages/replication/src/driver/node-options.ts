@@ -12,9 +12,9 @@ export interface NodeOptions {
    */
   readonly group?: string;
   /**
-   * A node that has no contact with a leader starts an election after a random time between this
-   * and twice this. Must be at least 4 heartbeats, and should be far longer than a round trip plus
-   * a disk write.
+   * Followers that have had no contact with their leader for this long start an election. Must be
+   * at least 4 heartbeats, and should be far longer than a round trip plus a disk write, and than
+   * any pause of the leader's process.
    *
    * @default 1_000
    */

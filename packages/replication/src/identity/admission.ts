@@ -54,6 +54,10 @@ interface Parts {
   readonly configuredAt: () => LogPosition | undefined;
   /** Called when the node must stop. */
   readonly failed: (error: unknown) => void;
+  /** Called for each storage ID that a node sends, which it does when it starts. */
+  readonly announced: () => void;
+  /** Called at a voter's first announcement, and at its first response. */
+  readonly appeared: () => void;
   readonly protocol: string;
   readonly timeoutMs: number;
   /** Whether this node has promised anything yet. */
@@ -80,6 +84,8 @@ export class Admission {
   readonly #own: OwnData;
   readonly #responses = new Map<string, VoterResponse>();
   readonly #inFlight = new Set<string>();
+  /** The voters that have sent their storage ID since this node started. */
+  readonly #announcers = new Set<string>();
   /** Nodes that a joining node has heard from or of, because its `voters` may be outdated. */
   readonly #contacts = new Set<string>();
   /** The voters that each node reported while this node was joining. */
@@ -112,6 +118,17 @@ export class Admission {
   /** Whether this node may participate. */
   get isOpen(): boolean {
     return this.#isOpen;
+  }
+
+  /** Whether the node is known to have its data, or never to have had any. */
+  get isTrusted(): boolean {
+    return this.#own.isTrusted;
+  }
+
+  /** Whether this node and every other voter have been found without data. */
+  get isNewCluster(): boolean {
+    const isBlank = (voter: string): boolean => this.#responses.get(voter) === "blank";
+    return this.#own.term === 0 && this.#others.every(isBlank);
   }
 
   /** Whether to process a message from `peer`. If not, a joining node sends `peer` its ID. */
@@ -254,6 +271,7 @@ export class Admission {
     if (response === "knows-other" && record.canDisown && withoutVote) return this.#disown();
     // The peer's ID was dropped while this request was in flight. `ask` must still request it.
     if (isIdMissing() && !needsStorageId) return;
+    const isFirst = !this.#responses.has(other);
     this.#responses.set(other, response);
     if (response === "blank" && this.#own.term === 0) record.isBootstrapping = true;
     if (this.#isJoining && response === "has-data") {
@@ -262,6 +280,7 @@ export class Admission {
       this.#contact(voters);
     }
     this.#evaluate();
+    if (isFirst) this.#parts.appeared();
   }
 
   async #disown(): Promise<void> {
@@ -316,10 +335,21 @@ export class Admission {
     const durable = record.setPeer(from, accepted);
     durable.catch(failed);
     await durable;
+    this.#noteAnnouncement(from);
     const response = hasData() ? "has-data" : "blank";
     if (announcement.isOldestFormat || voters().includes(from)) return encodeResponse(response);
     const position = configuredAt() ?? { term: 0, index: 0 };
     return encodeResponse(response, { position, voters: isJoining ? voters() : [] });
+  }
+
+  /** A voter that has just started could not respond before, so it is asked again at once. */
+  #noteAnnouncement(from: string): void {
+    if (this.#isStopped) return;
+    this.#parts.announced();
+    if (this.#announcers.has(from) || !this.#others.includes(from)) return;
+    this.#announcers.add(from);
+    this.ask();
+    this.#parts.appeared();
   }
 }
 

@@ -1,4 +1,5 @@
 export { driverFaultCases } from "./driver-fault-cases.ts";
+export { electionCases } from "./election-cases.ts";
 export { identityCases } from "./identity-cases.ts";
 export { memberCases } from "./member-cases.ts";
 export { membershipSafetyCases } from "./membership-safety-cases.ts";

@@ -10,8 +10,9 @@ export class Follower implements Role {
 
   constructor(member: Member) {
     this.#member = member;
-    const { electionTimeoutMs } = member.options;
-    this.#timer = new ElectionTimer(electionTimeoutMs, member.randomElectionTimeoutMs());
+    const { options, succession } = member;
+    const timeoutMs = member.randomElectionTimeoutMs();
+    this.#timer = new ElectionTimer(options.electionTimeoutMs, timeoutMs, succession);
   }
 
   /** Whether a leader has been in contact within the last election timeout. */

@@ -8,6 +8,8 @@ import type { FlowLimits } from "@quorate/replication/driver";
 export interface LogCoreOptions extends FlowLimits {
   /** This node's name. */
   readonly id: string;
+  /** The group's name, which varies the order in which voters campaign. */
+  readonly group?: string | undefined;
   /** The initial voters. A node that joins later is not among them. */
   readonly voters: readonly string[];
   /**
@@ -15,10 +17,7 @@ export interface LogCoreOptions extends FlowLimits {
    * effect.
    */
   readonly window: number;
-  /**
-   * A follower starts a pre-vote after a random time between one and two of these timeouts without
-   * a leader.
-   */
+  /** A follower starts a pre-vote, in its turn, after this long without contact with its leader. */
   readonly electionTimeoutMs: number;
   /** Interval between the leader's heartbeats. */
   readonly heartbeatMs: number;

@@ -136,6 +136,12 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     this.#earlyElection.start();
   }
 
+  /** Schedules a campaign in this node's turn, after `notBeforeMs`. */
+  campaignInTurn(notBeforeMs: number, stepMs: number): void {
+    const turnMs = this.#member.succession.turnMs(stepMs);
+    if (turnMs !== undefined) this.#earlyElection.start(notBeforeMs + turnMs);
+  }
+
   /**
    * Handles a message from any node. Each slot's configuration determines whose responses count.
    */
@@ -464,6 +470,8 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   #preVote(): void {
     if (!this.#member.isVoter) return this.#follow(undefined);
+    // Followers that heard the leader a little later deny the first attempt.
+    if (this.#member.leader !== undefined) this.#earlyElection.start();
     this.#member.leader = undefined;
     const role = new PreCandidate(this.#member);
     this.#role = role;

@@ -1,4 +1,11 @@
-import { DiskReads, eraOf, type LogPosition, Outbox, outlived } from "@quorate/replication/driver";
+import {
+  DiskReads,
+  eraOf,
+  type LogPosition,
+  Outbox,
+  outlived,
+  Succession,
+} from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
 import { type Ballot, NO_BALLOT } from "../../core/ballot.ts";
 import { BallotSource } from "../../core/ballot-source.ts";
@@ -36,6 +43,7 @@ export class Member {
   readonly outbox: Outbox<FreeMessage, PromisingMessage> = new Outbox();
   readonly persistence: Persistence<LogRecord, Withheld> = new Persistence();
   readonly diskReads: DiskReads = new DiskReads();
+  readonly succession: Succession = new Succession(this, () => this.configuration.nodes);
   life: StorageIdentity;
   leader: string | undefined;
   /** True while the state machine restores a snapshot. */
