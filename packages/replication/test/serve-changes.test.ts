@@ -22,7 +22,7 @@ it.each([
   const log = {
     status: () => status,
     read: async () => ({ index: 1, value: (status.term = termAfterRead) }),
-    reconfigure: vi.fn(async () => ({ kind: "committed", index: 2 })),
+    reconfigure: vi.fn<() => Promise<object>>(async () => ({ kind: "committed", index: 2 })),
   };
   serveChanges(leader, log as unknown as ReconfigurableNode, new Contacts(leader, clock, 1_000));
   const request = encodeJson({

@@ -85,9 +85,9 @@ export function electionCases(create: (size: number, options: object) => Cluster
       const leader = await cluster.leader();
       const { term } = leader.log.status();
       for (let round = 0; round < ELECTIONS; round++) {
-        for (const { name, disk, stop } of cluster.members.filter((each) => each !== leader)) {
-          await stop();
-          await cluster.boot(name, disk);
+        for (const follower of cluster.members.filter((each) => each !== leader)) {
+          await follower.stop();
+          await cluster.boot(follower.name, follower.disk);
           await cluster.pass(gapMs);
         }
         await cluster.pass(TIMEOUT_MS + 10);
