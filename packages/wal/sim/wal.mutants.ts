@@ -9,8 +9,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "fsync skipped: a batch is acknowledged once it is in the page cache",
       file: `${SRC}/log-writer.ts`,
-      original: "await this.#file.writeDurably(bytes, this.#position);",
-      planted: "await this.#file.write(bytes, this.#position);",
+      original: "await this.#file.writeDurably(this.#withZeros(bytes), this.#position);",
+      planted: "await this.#file.write(this.#withZeros(bytes), this.#position);",
     },
     {
       bug: "a batch is acknowledged while it is being written",

@@ -15,6 +15,10 @@ import { SEGMENT_HEADER_BYTES } from "./segment-header.ts";
 import { segmentName } from "./segment-name.ts";
 
 const MAX_SEED = 2 ** 32 - 1;
+/** A batch up to this size allocates the disk blocks of the following ones. */
+const SMALL_BATCH_BYTES = 8 * 1_024;
+/** The number of batches of the same size for which it allocates blocks. */
+const BATCHES_AHEAD = 64;
 
 /** The segment that is being written, and the position of the next batch in it. */
 interface WriteHead extends SegmentEnd {
@@ -31,6 +35,8 @@ export class LogWriter {
   #file: File;
   #seed: number;
   #position: number;
+  /** The current segment is known to have disk blocks up to this offset. */
+  #allocatedTo = 0;
   /** Finished segments that have no end marker yet. */
   #unmarked: SegmentEnd[] = [];
 
@@ -105,7 +111,7 @@ export class LogWriter {
     const number = this.#chain.batchNumber + 1;
     const link = { seed: this.#seed, number, previousCrc: this.#chain.previousCrc };
     const { bytes, crc } = batch.encode(link);
-    await this.#file.writeDurably(bytes, this.#position);
+    await this.#file.writeDurably(this.#withZeros(bytes), this.#position);
     batch.place = placeOf(this.#segment, this.#position);
     this.#chain.add(this.#segment, this.#position, {
       crc,
@@ -166,6 +172,22 @@ export class LogWriter {
     await this.write(new Batch(lastIndex + 1, firstIndex, new Uint8Array(BATCH_HEADER_BYTES)));
   }
 
+  /**
+   * Extends a small batch with the zeros that follow it in the file anyway. A write to a block that
+   * the file system has already allocated is durable without a journal commit.
+   */
+  #withZeros(bytes: Uint8Array): Uint8Array {
+    const { segmentBytes, fileSystem } = this.#settings;
+    const isAllocated = this.#position + bytes.length <= this.#allocatedTo;
+    // A wrapper, such as the encrypting file system, need not overwrite blocks in place.
+    if (isAllocated || bytes.length > SMALL_BATCH_BYTES || fileSystem.underlying) return bytes;
+    const length = Math.min(BATCHES_AHEAD * bytes.length, segmentBytes - this.#position);
+    const extended = new Uint8Array(Math.max(length, bytes.length));
+    extended.set(bytes);
+    this.#allocatedTo = this.#position + extended.length;
+    return extended;
+  }
+
   async #startSegment(): Promise<void> {
     const { fileSystem, directory, segmentBytes, random } = this.#settings;
     const header = this.#chain.segmentHeader(this.#segment + 1, newSeed(random));
@@ -176,6 +198,7 @@ export class LogWriter {
     this.#segment = header.number;
     this.#seed = header.seed;
     this.#position = SEGMENT_HEADER_BYTES;
+    this.#allocatedTo = 0;
   }
 }
 

@@ -172,7 +172,8 @@ export class SegmentedWal implements Wal {
     else if (this.#queue.nextBatchBytes >= EAGER_WRITE_BYTES) this.#startWriting();
     else if (this.#state === "idle") {
       this.#state = "scheduled";
-      queueMicrotask(() => this.#startWriting());
+      // `queueMicrotask` would create an `AsyncResource` for each batch.
+      void Promise.resolve().then(() => this.#startWriting());
     }
   }
 
