@@ -3,7 +3,12 @@ import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import { FileSystemError } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
-import { electionCases, memberCases, membershipSafetyCases } from "@quorate/test-kit/log-cases";
+import {
+  batchingCases,
+  electionCases,
+  memberCases,
+  membershipSafetyCases,
+} from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
 import { VirtualPaxosCluster } from "./log-virtual-cluster.ts";
 
@@ -18,6 +23,7 @@ function started(size: number, options: object = {}): Promise<Cluster> {
   return new VirtualPaxosCluster(size, () => new Ledger(), options).start();
 }
 
+batchingCases(() => new VirtualPaxosCluster(3, () => new Ledger(), {}));
 electionCases((size, options) => new VirtualPaxosCluster(size, () => new Ledger(), options));
 memberCases((options) => started(3, options));
 membershipSafetyCases((options) => started(3, options));

@@ -2,6 +2,7 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import { FileSystemError } from "@quorate/runtime";
+import { batchingCases } from "@quorate/test-kit/log-cases";
 import { describe, expect, it } from "vitest";
 import { createRaftNode } from "../src/index.ts";
 import { bytes } from "./core-cluster.ts";
@@ -19,6 +20,8 @@ async function propose(cluster: Cluster, member: Member<Ledger>, text: string): 
   await cluster.until(() => kind !== "");
   return kind;
 }
+
+batchingCases(() => new VirtualRaftCluster(3, () => new Ledger(), {}));
 
 describe("a Raft node", () => {
   it("a failed fsync is reported and stops the node", async () => {

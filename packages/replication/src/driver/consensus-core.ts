@@ -151,7 +151,7 @@ export type ReadsAndSnapshots = Omit<
 /** Passes inputs to a core. `input` returns undefined once the core has stopped. */
 export interface CoreInput {
   readonly core: ReadsAndSnapshots;
-  input<T>(give: (core: ReadsAndSnapshots) => T): T | undefined;
+  input<T>(give: (core: ReadsAndSnapshots) => T, mayWait?: boolean): T | undefined;
 }
 
 /** The wire format of messages. @internal */

@@ -39,6 +39,9 @@ export interface EngineParts<
   readonly failed: (code: "storage-failed" | "invariant-broken", cause: unknown) => void;
 }
 
+/** Inputs of this size in all are worth a write and messages of their own. */
+const MAX_WAITING_BYTES = 64 * 1_024;
+
 /**
  * Drives a core. An input schedules a microtask that collects the core's output, so inputs that
  * arrive together are batched. A thousand proposals become one write and one message per follower,
@@ -49,7 +52,8 @@ export interface EngineParts<
 export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Write, Proof>> {
   readonly core: Core;
   readonly #parts: EngineParts<Message, Write, Proof, Core>;
-  readonly #writes = new Set<Promise<void>>();
+  #writesInFlight = 0;
+  readonly #whenIdle: (() => void)[] = [];
   #pendingBytes = 0;
   #newBytes = 0;
   #pumpScheduled = false;
@@ -70,12 +74,18 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
     this.#newBytes += bytes;
   }
 
-  /** Passes an input to the core. An exception stops the node. Returns undefined once stopped. */
-  input<T>(give: (core: Core) => T): T | undefined {
+  /**
+   * Passes an input to the core. An exception stops the node. Returns undefined once stopped.
+   *
+   * @param mayWait While a write is in flight, lets the output wait for the next other input. At
+   * the latest, that is the end of the write.
+   */
+  input<T>(give: (core: Core) => T, mayWait: boolean = false): T | undefined {
     if (this.#stopped) return undefined;
     try {
       const result = give(this.core);
-      this.#schedule();
+      const waits = mayWait && this.#writesInFlight > 0 && this.#newBytes < MAX_WAITING_BYTES;
+      if (!waits) this.#schedule();
       return result;
     } catch (error) {
       this.#fail("invariant-broken", error);
@@ -101,7 +111,7 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
   /** Stops sending and writing. Resolves when no write is in flight. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    await Promise.allSettled(this.#writes);
+    if (this.#writesInFlight > 0) await new Promise<void>((idle) => this.#whenIdle.push(idle));
   }
 
   #schedule(): void {
@@ -134,15 +144,23 @@ export class Engine<Message, Write, Proof, Core extends DrivenCore<Message, Writ
   #persist(write: Write): void {
     const bytes = this.#parts.bytesOf?.(write) ?? 0;
     this.#pendingBytes += bytes;
-    const done = this.#parts.persist(write).then(
+    this.#parts.persist(write).then(
       (proof) => {
         this.#pendingBytes -= bytes;
+        this.#writeEnded();
         this.input((core) => core.persisted(proof));
       },
-      (error: unknown) => this.#fail("storage-failed", error),
+      (error: unknown) => {
+        this.#writeEnded();
+        this.#fail("storage-failed", error);
+      },
     );
-    this.#writes.add(done);
-    void done.then(() => this.#writes.delete(done));
+    this.#writesInFlight++;
+  }
+
+  #writeEnded(): void {
+    if (--this.#writesInFlight > 0 || !this.#stopped) return;
+    for (const idle of this.#whenIdle.splice(0)) idle();
   }
 
   #fail(code: "storage-failed" | "invariant-broken", cause: unknown): void {

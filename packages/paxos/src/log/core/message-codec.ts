@@ -42,7 +42,7 @@ const LENGTH_PREFIX_BYTES = 4;
 
 /** @internal */
 export function encodeMessage(message: Message): Uint8Array {
-  const writer = new ByteWriter(initialCapacity(message)).byte(TYPES.indexOf(message.type));
+  const writer = ByteWriter.pooled(initialCapacity(message)).byte(TYPES.indexOf(message.type));
   if ("ballot" in message) writeBallot(writer, message.ballot);
   if ("life" in message) writer.number(message.life.birth).byte(message.life.votes ? 1 : 0);
   switch (message.type) {

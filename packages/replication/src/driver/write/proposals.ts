@@ -27,9 +27,16 @@ export class Proposals {
   /** The traced entries that are not committed yet, by index. */
   readonly #traced = new Map<number, { readonly timing: WriteTiming; isSent: boolean }>();
   #appliedIndex = 0;
+  #commitIndex = 0;
+  #lastIndex = 0;
 
   get size(): number {
     return this.#waiting.size;
+  }
+
+  /** Whether an entry that this leader has proposed is not committed yet. */
+  get awaitsQuorum(): boolean {
+    return this.#lastIndex > this.#commitIndex;
   }
 
   /**
@@ -46,6 +53,7 @@ export class Proposals {
 
   /** Registers a caller for the entry at `index`. `signal` ends the wait. */
   add(index: number, proposal: Proposal, signal?: AbortSignal): void {
+    this.#lastIndex = Math.max(this.#lastIndex, index);
     if (!signal) return void this.#waiting.set(index, proposal);
     const { term, settle } = proposal;
     const abort = (): void => this.#abort(index, term);
@@ -64,6 +72,7 @@ export class Proposals {
 
   /** Reports that all entries have left for the disk and the followers, and are committed up to `commitIndex`. */
   sent(commitIndex: number): void {
+    this.#commitIndex = Math.max(this.#commitIndex, commitIndex);
     if (this.#traced.size === 0) return;
     for (const [index, traced] of this.#traced) {
       const isWaiting = this.#waiting.has(index);
@@ -111,6 +120,7 @@ export class Proposals {
 
   settleAll(reason: "leadership-lost" | "stopped"): void {
     this.#settleWhere(() => true, reason);
+    this.#lastIndex = 0;
     this.#abandoned.clear();
     this.#abandonedAt.clear();
   }

@@ -174,10 +174,13 @@ export class Proposer {
         pendingBytes > 0 && pendingBytes + payload.length > options.maxUncommittedBytes;
       // A retry may reclaim an entry that has a key, so the core must not drop it after the timeout.
       const mayDrop = key === undefined;
-      const index = engine.input((core) =>
-        isBehind && core.server.leader === core.server.id
-          ? "overloaded"
-          : core.propose(payload, timeoutMs, mayDrop),
+      const index = engine.input(
+        (core) =>
+          isBehind && core.server.leader === core.server.id
+            ? "overloaded"
+            : core.propose(payload, timeoutMs, mayDrop),
+        // The followers' replies then end the wait, however slow this node's own disk is.
+        proposals.awaitsQuorum,
       );
       if (index === undefined) return settle(rejected("not-leader", leader));
       if (index === "overloaded") return settle(rejected("overloaded"));
