@@ -116,6 +116,32 @@ function callCases(consensus: Consensus): void {
     expect(leaders.at(-1)).toBe(follower.status().leader);
   });
 
+  test("a call that was forwarded to a frozen leader continues with its successor", async () => {
+    const { startAll, done, network, clock } = createLab(consensus);
+    let frozen: string | undefined;
+    const createTransport = network.transport.bind(network);
+    network.transport = (address) => {
+      const transport = createTransport(address);
+      const send = transport.send.bind(transport);
+      const onRequest = transport.onRequest.bind(transport);
+      transport.send = (...args) => address === frozen || send(...args);
+      transport.onRequest = (protocol, handler) =>
+        onRequest(protocol, (from, request, signal) =>
+          address === frozen ? new Promise(() => {}) : handler(from, request, signal),
+        );
+      return transport;
+    };
+    const nodes = await startAll();
+    const followers = nodes.filter((node) => !node.status().isLeader);
+    await done(followers[0]!.actions.buy(0));
+    frozen = followers[0]!.status().leader;
+    const frozenAtMs = clock.now();
+    const results = await done(Promise.all(followers.map((node) => node.actions.buy(1))));
+    expect(results.toSorted()).toEqual([8, 9]);
+    expect(clock.now() - frozenAtMs).toBeLessThan(1_500);
+    frozen = undefined;
+  });
+
   test("this.now and this.random give every replica the same values", async () => {
     function run(this: any, state: any): void {
       state.seen.push(this.now, this.random(), this.randomUUID());
