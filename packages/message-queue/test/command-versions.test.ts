@@ -71,7 +71,8 @@ function cluster(voters = NAMES) {
   const lead = async (name) => {
     const leader = () => [...running.keys()].find((each) => brokerOf(each).leads);
     await until(leader);
-    await clock.advance(2_000);
+    // After a second, a disguised leader would propose the version of the code that it really runs.
+    await clock.advance(500);
     if (leader() !== name) await settled(brokerOf(leader()).raft.transferLeadership(name));
     await clock.advance(2_000);
     return brokerOf(name);

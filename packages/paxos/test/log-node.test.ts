@@ -24,7 +24,9 @@ function started(size: number, options: object = {}): Promise<Cluster> {
 }
 
 batchingCases(() => new VirtualPaxosCluster(3, () => new Ledger(), {}));
-electionCases((size, options) => new VirtualPaxosCluster(size, () => new Ledger(), options));
+electionCases(
+  (size, options, delayMs) => new VirtualPaxosCluster(size, () => new Ledger(), options, delayMs),
+);
 memberCases((options) => started(3, options));
 membershipSafetyCases((options) => started(3, options));
 

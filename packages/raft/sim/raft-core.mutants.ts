@@ -135,8 +135,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "followers that suspect their leader together split the vote",
       file: `${CORE}/raft-core.ts`,
-      original: "if (yields) this.#follow(this.#server.term, undefined);",
-      planted: "void yields;",
+      original: "if (!yields) return;",
+      planted: "if (!yields || granted) return;",
     },
     {
       bug: "a lost append is never sent again",

@@ -3,7 +3,9 @@ import { electionCases } from "@quorate/test-kit/log-cases";
 import { expect, it } from "vitest";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 
-electionCases((size, options) => new VirtualRaftCluster(size, () => new Ledger(), options));
+electionCases(
+  (size, options, delayMs) => new VirtualRaftCluster(size, () => new Ledger(), options, delayMs),
+);
 
 it("voters that restart wait out their read leases, and then elect a leader at once", async () => {
   const options = { electionTimeoutMs: 1_000, heartbeatMs: 100, readLeases: true };

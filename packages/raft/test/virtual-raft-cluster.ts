@@ -6,19 +6,29 @@ export type Member<S extends StateMachine> = AnyMember<S, RaftNode<S>>;
 
 /** Raft nodes on a virtual clock, a network in memory, and disks in memory. */
 export class VirtualRaftCluster<S extends StateMachine> extends VirtualCluster<S, RaftNode<S>> {
-  constructor(size: number, createMachine: () => S, options: Partial<RaftOptions> = {}) {
-    super(size, createMachine, ({ name, voters, machine, transport, disk, clock, random }) => {
-      const directory = `/${name}`;
-      return createRaftNode(
-        { voters, directory, electionTimeoutMs: 200, heartbeatMs: 20, ...options },
-        {
-          transport,
-          machine,
-          storage: new WalStorage({ directory, nodeId: name, voters }, disk),
-          clock,
-          random,
-        },
-      );
-    });
+  constructor(
+    size: number,
+    createMachine: () => S,
+    options: Partial<RaftOptions> = {},
+    delayMs = 0,
+  ) {
+    super(
+      size,
+      createMachine,
+      ({ name, voters, machine, transport, disk, clock, random }) => {
+        const directory = `/${name}`;
+        return createRaftNode(
+          { voters, directory, electionTimeoutMs: 200, heartbeatMs: 20, ...options },
+          {
+            transport,
+            machine,
+            storage: new WalStorage({ directory, nodeId: name, voters }, disk),
+            clock,
+            random,
+          },
+        );
+      },
+      delayMs,
+    );
   }
 }

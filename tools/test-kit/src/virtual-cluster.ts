@@ -38,11 +38,19 @@ export class VirtualCluster<S extends StateMachine, N extends ConsensusNode<S>> 
   readonly #voters: readonly string[];
   #boots = 0;
 
-  constructor(size: number, createMachine: () => S, createNode: (parts: NodeParts<S>) => N) {
+  constructor(
+    size: number,
+    createMachine: () => S,
+    createNode: (parts: NodeParts<S>) => N,
+    delayMs: number = 0,
+  ) {
     this.#voters = Array.from({ length: size }, (_, at) => `n${at + 1}`);
     this.#createMachine = createMachine;
     this.#createNode = createNode;
-    this.network = createMemoryNetwork({}, { clock: this.clock, random: seededRandom("network") });
+    this.network = createMemoryNetwork(
+      { latencyMs: { min: delayMs, max: delayMs } },
+      { clock: this.clock, random: seededRandom("network") },
+    );
   }
 
   async start(): Promise<this> {

@@ -401,9 +401,13 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     const granted = term > this.#server.term && !this.#hasLiveLeader && this.#mayVoteFor(last);
     const replyTerm = granted ? term : this.#server.term;
     outbox.send(from, { type: "pre-vote-reply", term: replyTerm, granted });
-    // Followers that lose their leader campaign together, and would split the vote.
-    const yields = granted && this.#role instanceof PreCandidate && from < this.#server.id;
-    if (yields) this.#follow(this.#server.term, undefined);
+    if (!granted || !this.#server.voters.has(from)) return;
+    // A campaign of this node would split the vote, whether it has started or its turn is near.
+    const { id, leader } = this.#server;
+    const yields = this.#role instanceof PreCandidate ? from < id : leader !== undefined;
+    if (!yields) return;
+    this.#follow(this.#server.term, undefined);
+    this.#earlyElection.postpone();
   }
 
   /** §5.2 and §5.4.1: one vote per term, and only for a log with all possibly committed entries. */

@@ -44,6 +44,11 @@ export class EarlyElection {
     this.#remainingMs = notBeforeMs + this.#delayMs * random.next();
   }
 
+  /** Gives another node's campaign half an election timeout before the next pre-vote. */
+  postpone(): void {
+    this.start(this.#node.options.electionTimeoutMs / 2);
+  }
+
   /** Advances time, and returns whether a pre-vote is due. */
   tick(elapsedMs: number): boolean {
     if (!this.#isRunning) this.#term = undefined;

@@ -13,9 +13,11 @@ const TIMING = { electionTimeoutMs: TIMEOUT_MS, heartbeatMs: HEARTBEAT_MS };
 const ELECTIONS = 6;
 
 /** Declares the cases for the timing of elections. `create` must not start the nodes. */
-export function electionCases(create: (size: number, options: object) => Cluster): void {
-  function unstarted(size: number): Cluster {
-    const cluster = create(size, TIMING);
+export function electionCases(
+  create: (size: number, options: object, delayMs: number) => Cluster,
+): void {
+  function unstarted(size: number, delayMs: number = 0): Cluster {
+    const cluster = create(size, TIMING, delayMs);
     onTestFinished(() => cluster.stop());
     return cluster;
   }
@@ -40,6 +42,20 @@ export function electionCases(create: (size: number, options: object) => Cluster
         const leader = await commit(cluster);
         await harm(cluster, cluster.members.filter((each) => each !== leader)[position]!, leader);
         expect(await replace(cluster, [leader])).toBeLessThan(TIMEOUT_MS + 2 * HEARTBEAT_MS);
+      }
+    });
+
+    it.each([40, 120])("is replaced in one election if a message takes %i ms", async (delayMs) => {
+      const cluster = await unstarted(3, delayMs).start();
+      for (let round = 0; round < ELECTIONS; round++) {
+        await cluster.pass(2 * TIMEOUT_MS);
+        const leader = await commit(cluster);
+        const follower = cluster.members.filter((each) => each !== leader)[round % 2]!;
+        await cluster.pass(TIMEOUT_MS);
+        // The follower misses a heartbeat, which can make two turns coincide.
+        cluster.network.partition(leader.name, follower.name);
+        await cluster.pass(round < ELECTIONS / 2 ? HEARTBEAT_MS : 0);
+        expect(await replace(cluster, [leader])).toBeLessThan(2 * TIMEOUT_MS);
       }
     });
 

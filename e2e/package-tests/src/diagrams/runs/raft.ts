@@ -42,6 +42,7 @@ function startCore(id: string, draw: number): RaftCore {
   const random: Random = { next: () => draw, fork: () => random };
   const options = {
     id,
+    group: "example", // With this name, B is the first successor of A.
     voters: NODES,
     electionTimeoutMs: 300,
     heartbeatMs: 50,

@@ -387,9 +387,13 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
       decided <= acceptor.decided && !configurations.hasMemberSince(acceptor.decided + 1, from);
     const granted = round > promised.round && !this.#hasLiveLeader && !isBehind && !isRemoved;
     outbox.send(from, { type: "canvass-reply", round, granted, promised, life });
-    // Followers that lose their leader campaign together, and would split the vote.
-    const yields = granted && this.#role instanceof PreCandidate && from < this.#member.id;
-    if (yields) this.#follow(undefined);
+    // A campaign of this node would compete, whether it has started or its turn is near.
+    const { id, leader } = this.#member;
+    const yields = this.#role instanceof PreCandidate ? from < id : leader !== undefined;
+    if (granted && yields) {
+      this.#follow(undefined);
+      this.#earlyElection.postpone();
+    }
     const knowsItIsRemoved = !configurations.hasMemberSince(decided + 1, from);
     if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);
   }
