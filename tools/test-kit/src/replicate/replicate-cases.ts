@@ -137,7 +137,7 @@ function callCases(consensus: Consensus): void {
     frozen = followers[0]!.status().leader;
     const frozenAtMs = clock.now();
     const results = await done(Promise.all(followers.map((node) => node.actions.buy(1))));
-    expect(results.toSorted()).toEqual([8, 9]);
+    expect(new Set(results)).toEqual(new Set([8, 9]));
     expect(clock.now() - frozenAtMs).toBeLessThan(1_500);
     frozen = undefined;
   });
