@@ -14,11 +14,12 @@ describe.each([
   ["Paxos", paxosConsensus, recoverPaxosLog],
   ["Zab", zabConsensus, recoverZab],
 ] as const)("a %s cluster that has grown beyond its peers", (_, consensus, recover) => {
-  async function grow(joiners: readonly string[] = added) {
+  async function grow(joiners: readonly string[] = added, hasId: boolean = true) {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());
     const cluster = new MemberCluster(consensus);
     const { clock, network } = cluster;
+    if (!hasId) for (const address of peers) cluster.withoutClusterId.add(address);
     await cluster.create(peers);
     for (const address of joiners) await cluster.start(address, { peers });
     await clock.advance(2_000);
@@ -118,6 +119,38 @@ describe.each([
       }
     },
   );
+
+  it("a second cluster does not remove members whose cluster has no ID yet", async () => {
+    const { cluster, clock, network, wipe, start, cutOff, idOf, explain } = await grow(
+      added,
+      false,
+    );
+    await wipe(peers);
+    expect(idOf(D)).toBeUndefined();
+    cluster.withoutClusterId.clear();
+    cutOff(added, peers);
+    await clock.advance(3_000);
+    await start(peers);
+    for (let line = 0; line < 30; line++) await cluster.write(A, "other");
+    network.heal();
+    await clock.advance(8_000);
+    for (const address of added) {
+      expect(explain(address)).not.toMatch(/no longer a member/);
+      expect(cluster.node(address).log.machine.lines).toEqual(["first"]);
+    }
+  });
+
+  it("a node that was removed before its cluster had an ID stops when it returns", async () => {
+    const { cluster, clock, network, cutOff, idOf, explain } = await grow([D], false);
+    cutOff([D], peers);
+    await clock.until(cluster.node(A).remove(D));
+    cluster.withoutClusterId.clear();
+    await clock.advance(8_000);
+    expect([idOf(A), idOf(D)]).toEqual([expect.any(String), undefined]);
+    network.heal();
+    await clock.advance(8_000);
+    expect(explain(D)).toMatch(/no longer a member/);
+  });
 
   it("a new cluster is created once the other members have been wiped too", async () => {
     const { cluster, clock, wipe, start } = await grow();

@@ -38,6 +38,8 @@ export class MemberCluster {
   readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork;
   readonly running: Map<string, Member<Lines>> = new Map();
+  /** The cluster IDs and greetings that these nodes send are lost. */
+  readonly withoutClusterId: Set<string> = new Set();
   readonly #consensus: Consensus;
   readonly #seed: string;
   readonly #disks = new Map<string, MemoryFileSystem>();
@@ -79,7 +81,7 @@ export class MemberCluster {
         clock: this.clock,
         random: seededRandom(`${this.#seed}/${this.#starts++}`),
         fileSystem: this.disk(address),
-        createTransport: (name) => this.network.transport(name),
+        createTransport: (name) => this.#transport(name),
       },
     );
     this.running.set(address, member);
@@ -120,5 +122,14 @@ export class MemberCluster {
   async read(address: string): Promise<string[]> {
     const reading = this.node(address).log.read(({ lines }) => [...lines], { timeoutMs: 20_000 });
     return (await this.clock.until(reading)).value;
+  }
+
+  #transport(name: string) {
+    const transport = this.network.transport(name);
+    const send = transport.send.bind(transport);
+    transport.send = (to, protocol, ...rest) =>
+      (this.withoutClusterId.has(name) && protocol.endsWith("/cluster")) ||
+      send(to, protocol, ...rest);
+    return transport;
   }
 }

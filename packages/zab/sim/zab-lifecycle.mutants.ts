@@ -16,6 +16,13 @@ const mutants: MutantsOfTarget = {
       original: "if (this.isJoining) return this.#completeJoin();",
       planted: "if (this.isJoining) return;",
     },
+    {
+      bug: "another cluster confirms the removal of a node that has no cluster ID yet",
+      firstSeed: 9400423,
+      file: "packages/replication/src/member/cluster-watch.ts",
+      original: "!this.#mayBeSecondCluster(views) &&",
+      planted: "",
+    },
   ],
 };
 

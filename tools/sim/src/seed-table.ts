@@ -64,7 +64,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   "keeper-raft": { count: 10 },
   "keeper-paxos": { count: 10 },
   zab: { count: 6 },
-  "zab-lifecycle": { count: 3 },
+  "zab-lifecycle": { count: 3, regressions: [9400423] },
   "zab-disk-loss": { count: 3 },
   "zab-identity": { count: 4 },
   "keeper-zab": { count: 4 },

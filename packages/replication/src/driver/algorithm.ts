@@ -34,6 +34,8 @@ export interface Algorithm<Recovered, Core, Message, Status> {
   readonly votersOf?: (core: Core) => readonly string[];
   /** Returns the position of the configuration that `votersOf` reads. */
   readonly configuredAt?: (core: Core) => LogPosition;
+  /** Returns a voter's storage ID, if the configuration holds it. @internal */
+  readonly pinnedStorageId?: (core: Core, node: string) => number | undefined;
   /**
    * Lets a node that lost its data continue without a vote. If absent, it stops with `data-lost`.
    */

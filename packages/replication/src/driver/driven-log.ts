@@ -17,6 +17,7 @@ import { ReplicationError, validate } from "../replication-error.ts";
 import { SessionedStateMachine } from "../sessioned-state-machine.ts";
 import type { StateMachine } from "../state-machine.ts";
 import { type Admission, prepareAdmission } from "../identity/admission.ts";
+import { NO_STORAGE_ID } from "../identity/core/admission-rules.ts";
 import { IdentityRecord } from "../identity/identity-record.ts";
 import type { Algorithm, DriverDependencies } from "./algorithm.ts";
 import { readWhenFresh } from "./read/caller-read.ts";
@@ -122,6 +123,13 @@ export class DrivenLog<
   start(): Promise<void> {
     this.#starting ??= outsideTraces(() => this.#start());
     return this.#starting;
+  }
+
+  /** @internal */
+  storageIdOf(node: string): number | undefined {
+    const storageId = this.#identity?.peer(node).storageId;
+    if (storageId !== NO_STORAGE_ID) return storageId;
+    return this.#running && this.#algorithm.pinnedStorageId?.(this.#running.core, node);
   }
 
   stop(): Promise<void> {

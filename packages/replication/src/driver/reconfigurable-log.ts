@@ -77,6 +77,8 @@ export interface ReconfigurableNode<
    * voter, no node took over in time, or a node other than `to` did.
    */
   transferLeadership(to?: string): Promise<string>;
+  /** The storage ID that this node has recorded for `node`, which may be itself. @internal */
+  storageIdOf?(node: string): number | undefined;
 }
 
 /** The result of a change that a leader accepted. @internal */

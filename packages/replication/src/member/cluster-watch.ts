@@ -134,7 +134,24 @@ export class ClusterWatch {
     this.#hasSeenLeader = newest !== undefined;
     if (!newest) return false;
     contacts.follow(newest);
-    return !allMembers(newest).includes(transport.nodeId) && this.#confirmRemoval(newest.leader);
+    if (allMembers(newest).includes(transport.nodeId)) return false;
+    return !this.#mayBeSecondCluster(views) && this.#confirmRemoval(newest.leader);
+  }
+
+  /**
+   * Whether this node has no cluster ID, and all the members that no longer list it have been
+   * wiped. They may have created a second cluster, which would confirm any removal.
+   */
+  #mayBeSecondCluster(views: ReadonlyMap<string, ClusterView>): boolean {
+    if (this.cluster.clusterId !== undefined) return false;
+    const status = this.#log.status();
+    const wiped = allMembers(status).flatMap((peer) => {
+      const view = views.get(peer);
+      if (!view || allMembers(view).includes(status.nodeId)) return [];
+      const known = this.#log.storageIdOf?.(peer);
+      return known !== undefined && view.storageId !== undefined && known !== view.storageId;
+    });
+    return wiped.length > 0 && wiped.every(Boolean);
   }
 
   /**

@@ -66,6 +66,7 @@ export class Lifecycle<S extends StateMachine> {
     this.sendView = serveView(link.transport, () => ({
       cluster: stored || join.length === 0 || this.#record.joined ? this.#record : undefined,
       status: this.log.status(),
+      storageId: this.log.storageIdOf(address),
       wasEmpty: this.#wasEmpty,
       hasJoined: this.#record.joined !== undefined,
       waitsFor: this.#unlisted.addresses,

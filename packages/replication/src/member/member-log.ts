@@ -127,6 +127,10 @@ export class MemberLog<S extends StateMachine> implements ReconfigurableNode<S> 
     return this.#waitReason && status.role === "stopped" ? { ...status, role: "follower" } : status;
   }
 
+  storageIdOf(node: string): number | undefined {
+    return this.#node.storageIdOf?.(node);
+  }
+
   metrics(): NodeMetrics {
     return this.#node.metrics();
   }

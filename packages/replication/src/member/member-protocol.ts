@@ -18,6 +18,8 @@ export interface ClusterView {
    * The log's random identity, once known. It distinguishes clusters with the same initial voters.
    */
   readonly clusterId?: string | undefined;
+  /** Identifies the node's data. It changes when the node is wiped. */
+  readonly storageId?: number | undefined;
   readonly voters: readonly string[];
   readonly learners: readonly string[];
   readonly leader: string | undefined;
@@ -77,7 +79,7 @@ export function parseObject(bytes: Uint8Array): Record<string, unknown> | undefi
 export function decodeView(bytes: Uint8Array): ClusterView {
   const view = parseObject(bytes) ?? {};
   const { algorithm, initialVoters, clusterId, voters, learners, leader, term } = view;
-  const { isEmpty, awaitsFirstLeader, waitsFor } = view;
+  const { storageId, isEmpty, awaitsFirstLeader, waitsFor } = view;
   if (
     typeof algorithm === "string" &&
     isAddressList(initialVoters) &&
@@ -97,6 +99,7 @@ export function decodeView(bytes: Uint8Array): ClusterView {
       leader,
       term,
       isEmpty: isEmpty === true,
+      ...(isCount(storageId) && { storageId }),
       ...(awaitsFirstLeader === true && { awaitsFirstLeader }),
       ...(isAddressList(waitsFor) && { waitsFor }),
     };

@@ -22,6 +22,7 @@ export function serveView(
   state: () => {
     cluster: ClusterKey | undefined;
     status: MemberStatus;
+    storageId: number | undefined;
     wasEmpty: boolean;
     hasJoined: boolean;
     waitsFor: readonly string[];
@@ -30,7 +31,7 @@ export function serveView(
   // A failed log reports no cluster ID, but clients must still see whose data this node holds.
   let lastRunning: MemberStatus | undefined;
   const encodeView = (): Uint8Array => {
-    const { cluster, status: current, wasEmpty, hasJoined, waitsFor } = state();
+    const { cluster, status: current, storageId, wasEmpty, hasJoined, waitsFor } = state();
     if (current.role !== "stopped") lastRunning = current;
     const status = lastRunning && { ...lastRunning, leader: current.leader };
     if (!cluster) {
@@ -44,6 +45,7 @@ export function serveView(
       algorithm,
       initialVoters,
       clusterId,
+      storageId,
       voters,
       learners,
       leader,

@@ -31,6 +31,8 @@ export function paxosLogAlgorithm(
       // Any other node votes only once it is added, and the configuration pins its storage ID.
       isTold: ({ identity }) => identity.votes,
     },
+    pinnedStorageId: ({ server }, name) =>
+      server.acceptor.configurations.latest.voters.find(({ node }) => node === name)?.birth,
     withoutVote: (core) => core.votesNoMore(),
     logOf: ({ log }) => log,
     createCore: (recovered, random) =>
