@@ -57,6 +57,11 @@ export class MinHeap<T> {
     return least;
   }
 
+  /** Removes the items for which `keep` returns false. */
+  retain(keep: (item: T) => boolean): void {
+    for (const item of this.#items.splice(0)) if (keep(item)) this.push(item);
+  }
+
   clear(): void {
     this.#items.length = 0;
   }

@@ -1,6 +1,6 @@
 import { QueueError } from "../queue-error.ts";
 import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
-import { nextOffsetOf, unreadOf } from "./positions.ts";
+import { jobLagOf, nextOffsetOf } from "./positions.ts";
 import {
   keysOf,
   partitionOf,
@@ -76,7 +76,7 @@ export function lag(state: QueueState, { name }: { readonly name: string }): Par
     const position = group.positions.get(key);
     const offset = Math.max(partition.start, nextOffsetOf(partition, position));
     const jobs = position?.jobs?.size ?? 0;
-    const unread = unreadOf(partition, position);
-    return { topic: partition.topic, partition: partition.index, offset, jobs, lag: jobs + unread };
+    const { topic, index } = partition;
+    return { topic, partition: index, offset, jobs, lag: jobLagOf(state, group, key) };
   });
 }

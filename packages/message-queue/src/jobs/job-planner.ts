@@ -93,7 +93,7 @@ export class JobPlanner {
       ({ leases, topics }) => !leases && topics.includes(topic),
     );
     this.revision = revisionOf(this.group, topic);
-    this.waiting = new WaitingJobs(env);
+    this.waiting = new WaitingJobs(env, (job) => this.#exists(job));
     const found = state.topics.get(topic);
     if (found && !this.#isOwned) this.unread = new Set(keysOf(found));
     trials.reset(this.workers.keys());

@@ -14,6 +14,9 @@ export type Ranked = WaitingJob & { readonly rank: number };
 /** Due jobs that are sorted at a time. */
 const MAX_COLLECTED = 20_000;
 
+/** Cancelled jobs are dropped whenever the timed jobs have doubled, and are at least this many. */
+const MIN_SWEPT = 1_000;
+
 /** The wall clock has whole milliseconds, so a smaller change of its distance is rounding. */
 const CLOCK_ROUNDING_MS = 2;
 
@@ -43,10 +46,16 @@ export class WaitingJobs {
   #due: WaitingJob[] = [];
   /** The wall clock minus the monotonic clock. A steady value keeps the order of due times. */
   #wallOffsetMs = Infinity;
+  #sweepsAt = MIN_SWEPT;
   readonly #env: { readonly clock: Clock; readonly random: Random };
+  readonly #exists: (job: WaitingJob) => boolean;
 
-  constructor(env: { readonly clock: Clock; readonly random: Random }) {
+  constructor(
+    env: { readonly clock: Clock; readonly random: Random },
+    exists: (job: WaitingJob) => boolean,
+  ) {
     this.#env = env;
+    this.#exists = exists;
   }
 
   /** Time until a delayed or retrying job is due, in ms. */
@@ -62,6 +71,9 @@ export class WaitingJobs {
       this.suspects.push({ ...job, rank: interruptionsOf(state) + this.#env.random.next() });
     } else if (dueAtMsOf(state) === 0) this.ready.push(job);
     else this.#timed.push({ ...job, rank: this.#dueTimeOf(state) });
+    if (this.#timed.size < this.#sweepsAt) return;
+    this.#timed.retain(this.#exists);
+    this.#sweepsAt = Math.max(MIN_SWEPT, 2 * this.#timed.size);
   }
 
   /** The wait is at most the job's delay, because the clock that set its due time may be ahead. */
