@@ -76,7 +76,7 @@ export function lag(state: QueueState, { name }: { readonly name: string }): Par
     const position = group.positions.get(key);
     const offset = Math.max(partition.start, nextOffsetOf(partition, position));
     const jobs = position?.jobs?.size ?? 0;
-    const { topic, index } = partition;
-    return { topic, partition: index, offset, jobs, lag: jobLagOf(state, group, key) };
+    const unfinished = jobLagOf(state, group, key);
+    return { topic: partition.topic, partition: partition.index, offset, jobs, lag: unfinished };
   });
 }
