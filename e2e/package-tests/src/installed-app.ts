@@ -24,16 +24,16 @@ const TSCONFIG = {
 export class InstalledApp {
   readonly folder: string;
 
-  private constructor(folder: string) {
-    this.folder = folder;
+  private constructor(directory: string) {
+    this.folder = directory;
   }
 
   /** @param fields Additional fields of its package.json. */
-  static async create(folder: string, fields: object = {}): Promise<InstalledApp> {
-    await mkdir(folder);
+  static async create(directory: string, fields: object = {}): Promise<InstalledApp> {
+    await mkdir(directory);
     const app = { name: "app", version: "1.0.0", type: "commonjs", ...fields };
-    await writeFile(join(folder, "package.json"), JSON.stringify(app));
-    return new InstalledApp(folder);
+    await writeFile(join(directory, "package.json"), JSON.stringify(app));
+    return new InstalledApp(directory);
   }
 
   /** Runs a package manager in the app. @throws Error with its output, if it fails. */

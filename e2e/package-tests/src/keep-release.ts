@@ -11,11 +11,11 @@ import { gatewayRoutes } from "./gateway-routes.ts";
 import { publicSurface } from "./public-surface.ts";
 import { publicPackages } from "@quorate/packaging/workspace";
 
-const [checkout, folder] = process.argv.slice(2);
-if (checkout === undefined || folder === undefined) throw new Error("usage: CHECKOUT FOLDER");
+const [checkout, directory] = process.argv.slice(2);
+if (checkout === undefined || directory === undefined) throw new Error("usage: CHECKOUT FOLDER");
 const root = resolve(checkout);
 
-const examples = join(folder, "examples");
+const examples = join(directory, "examples");
 mkdirSync(examples, { recursive: true });
 for (const parent of [root, ...publicPackages(root).map((one) => one.folder)]) {
   for (const name of readdirSync(parent).filter((one) => /^README.*\.md$/.test(one))) {
@@ -31,7 +31,7 @@ for (const parent of [root, ...publicPackages(root).map((one) => one.folder)]) {
   }
 }
 
-const surface = join(folder, "surface");
+const surface = join(directory, "surface");
 mkdirSync(surface, { recursive: true });
 const write = (name: string, lines: readonly string[]) =>
   writeFileSync(join(surface, `${name}.txt`), `${lines.join("\n")}\n`);

@@ -76,10 +76,10 @@ function declarationOf(exported: Symbol, checker: Checker): Symbol {
 /** Loads the entry points of all packages into the compiler, until `use` returns. */
 export function withProject<T>(root: string, use: (project: Project) => T): T {
   const packages = publicPackages(root);
-  const folder = mkdtempSync(join(tmpdir(), "quorate-surface-"));
+  const directory = mkdtempSync(join(tmpdir(), "quorate-surface-"));
   const api = new API({ cwd: root });
   try {
-    const config = join(folder, "tsconfig.json");
+    const config = join(directory, "tsconfig.json");
     const files = packages.flatMap((one) => entriesOf(one).flatMap(([, file]) => file ?? []));
     // Without Node's types: of theirs, nothing is listed.
     const compilerOptions = { types: [] };
@@ -92,7 +92,7 @@ export function withProject<T>(root: string, use: (project: Project) => T): T {
     return use(project);
   } finally {
     api.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 

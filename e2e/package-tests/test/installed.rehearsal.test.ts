@@ -15,18 +15,18 @@ import { createTcpTransport } from "quorate/transport/tcp";
 console.log(typeof createRaftNode, typeof createTcpTransport);
 `;
 
-let folder;
+let directory;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "quorate-installed-"));
+  directory = await mkdtemp(join(tmpdir(), "quorate-installed-"));
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(directory, { recursive: true, force: true }));
 
 describe("all packages as one, installed by npm from a git URL", () => {
   let app;
 
   beforeAll(async () => {
-    app = await InstalledApp.create(join(folder, "from-git"));
+    app = await InstalledApp.create(join(directory, "from-git"));
     await app.install("npm", "install", `git+file://${ROOT}`);
   }, TIMEOUT_MS);
 
@@ -58,7 +58,7 @@ describe("the tarball of `pnpm pack:all`", () => {
   let tarball;
 
   beforeAll(async () => {
-    tarball = await packAllInOne(folder);
+    tarball = await packAllInOne(directory);
   }, TIMEOUT_MS);
 
   // toolchains.rehearsal.test.ts installs it with npm.
@@ -67,7 +67,7 @@ describe("the tarball of `pnpm pack:all`", () => {
     ["Yarn", ["npx", "-y", "@yarnpkg/cli-dist@4", "add"], { YARN_NODE_LINKER: "node-modules" }],
     ["Bun", ["npx", "-y", "bun@1", "add"], {}],
   ])("is installed by %s alone", { timeout: TIMEOUT_MS }, async (name, [command, ...args], env) => {
-    const app = await InstalledApp.create(join(folder, name));
+    const app = await InstalledApp.create(join(directory, name));
     await app.install(
       "env",
       ...Object.entries(env).map(([key, value]) => `${key}=${value}`),

@@ -25,28 +25,28 @@ const IMPURE = [
 ];
 
 describe("the linter's rules for packages/*/src/core", () => {
-  let folder: string;
+  let directory: string;
 
   /** The complaints about `packages/example/src/<path>`, with a line a file in `sources`. */
   async function complaints(path: string, sources: readonly string[]): Promise<readonly string[]> {
-    const target = join(folder, "packages/example/src", path);
+    const target = join(directory, "packages/example/src", path);
     await mkdir(target, { recursive: true });
     for (const [index, source] of sources.entries()) {
       await writeFile(join(target, `${index}.ts`), `${source}\n`);
     }
     const oxlint = join(ROOT, "node_modules/oxlint/bin/oxlint");
     const args = [oxlint, "--format=unix", `packages/example/src/${path}`];
-    const { stdout } = await run(process.execPath, args, { cwd: folder, timeoutMs: TIMEOUT_MS });
+    const { stdout } = await run(process.execPath, args, { cwd: directory, timeoutMs: TIMEOUT_MS });
     return stdout.split("\n").filter((line) => line.includes("no-restricted-"));
   }
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), "quorate-pure-cores-"));
-    await cp(join(ROOT, ".oxlintrc.json"), join(folder, ".oxlintrc.json"));
-    await writeFile(join(folder, "tsconfig.json"), "{}");
+    directory = await mkdtemp(join(tmpdir(), "quorate-pure-cores-"));
+    await cp(join(ROOT, ".oxlintrc.json"), join(directory, ".oxlintrc.json"));
+    await writeFile(join(directory, "tsconfig.json"), "{}");
   });
 
-  afterAll(() => rm(folder, { recursive: true }));
+  afterAll(() => rm(directory, { recursive: true }));
 
   it("forbid clocks, timers, randomness, promises and I/O, in each line that has one", async () => {
     const found = await complaints("core/election", IMPURE);

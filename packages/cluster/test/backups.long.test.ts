@@ -20,11 +20,11 @@ const FORMAT = {
 } as const;
 const TIMES = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 
-let folder: string;
+let directory: string;
 let printed: string;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "backups-"));
+  directory = await mkdtemp(join(tmpdir(), "backups-"));
   for (const stream of [process.stdout, process.stderr]) {
     vi.spyOn(stream, "write").mockImplementation((text) => (printed += String(text)) !== "");
   }
@@ -35,7 +35,7 @@ afterEach(async () => {
   vi.unstubAllEnvs();
   vi.useRealTimers();
   process.exitCode = undefined;
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 
 async function run(...args: readonly string[]): Promise<string> {
@@ -49,13 +49,13 @@ async function run(...args: readonly string[]): Promise<string> {
 }
 
 const create = ({ port }: BackedUpCluster, ...flags: readonly string[]): Promise<string> =>
-  run("create", folder, "--port", port, ...flags);
+  run("create", directory, "--port", port, ...flags);
 const restore = ({ port }: BackedUpCluster, ...flags: readonly string[]): Promise<string> =>
-  run("restore", folder, "--port", port, ...flags);
+  run("restore", directory, "--port", port, ...flags);
 const pathsOf = (pattern: RegExp): string[] =>
-  readdirSync(folder)
+  readdirSync(directory)
     .filter((name) => pattern.test(name))
-    .map((name) => join(folder, name));
+    .map((name) => join(directory, name));
 
 async function change(cluster: BackedUpCluster, value: string): Promise<void> {
   await cluster.stock.put("tea", value);
@@ -78,8 +78,10 @@ describe("`backup create` and `backup restore`", () => {
       expect(await create(cluster, ...flags)).toMatch(/Created .*\nNot included:\n[^]*the cat\n$/);
       states.push(await cluster.all());
     }
-    expect(await run("verify", folder)).toMatch(/checked: 4\.\nAll backups can be restored\.\n$/);
-    const times = (await run("list", folder)).match(TIMES)!;
+    expect(await run("verify", directory)).toMatch(
+      /checked: 4\.\nAll backups can be restored\.\n$/,
+    );
+    const times = (await run("list", directory)).match(TIMES)!;
     expect(times).toHaveLength(4);
     for (const [at, time] of times.entries()) {
       await using copy = await BackedUpCluster.start();
@@ -93,9 +95,9 @@ describe("`backup create` and `backup restore`", () => {
   it("write nothing while the cluster is idle", async () => {
     await using cluster = await BackedUpCluster.start();
     await create(cluster);
-    const names = readdirSync(folder);
+    const names = readdirSync(directory);
     expect(await create(cluster)).toMatch(/^stock: nothing new\n[^]*Nothing changed since/);
-    expect(readdirSync(folder)).toEqual(names);
+    expect(readdirSync(directory)).toEqual(names);
   });
 
   it("leave out the original's own keys, and continue fencing tokens above its last one", async () => {
@@ -135,8 +137,8 @@ describe("`backup create` and `backup restore`", () => {
     cluster.list.hook = () => Promise.reject(new Error("no disk"));
     expect(await create(cluster)).toBe("shop: list: no disk\n");
     await using copy = await BackedUpCluster.start();
-    for (const output of [await restore(copy), await run("verify", folder)]) {
-      expect(output).toBe(`shop: ${folder} holds no complete backup\n`);
+    for (const output of [await restore(copy), await run("verify", directory)]) {
+      expect(output).toBe(`shop: ${directory} holds no complete backup\n`);
     }
   });
 
@@ -161,8 +163,8 @@ describe("`backup create` and `backup restore`", () => {
     for (const path of pathsOf(/\.(kv|part|json)$/)) {
       const bytes = readFileSync(path);
       writeFileSync(path, bytes.subarray(0, -2));
-      const name = path.slice(folder.length + 1);
-      for (const output of [await restore(copy), await run("verify", folder)]) {
+      const name = path.slice(directory.length + 1);
+      for (const output of [await restore(copy), await run("verify", directory)]) {
         expect(output).toContain(name);
       }
       expect(printed).toContain("Run `backup create --full`");
@@ -186,7 +188,7 @@ describe("`backup create` and `backup restore`", () => {
       });
       const joined = {
         id: "s1",
-        folder: join(folder, "s1"),
+        folder: join(directory, "s1"),
         coordination: copy.coordination,
         fail: (error: Error) => events.push(error.message),
       };
@@ -224,7 +226,7 @@ describe("`backup create` and `backup restore`", () => {
     await create(cluster);
     await using copy = await BackedUpCluster.start();
     const found: string[][] = [];
-    const own = join(folder, "s1");
+    const own = join(directory, "s1");
     const part = pauseDuringRestore(async () => {
       mkdirSync(own, { recursive: true });
       found.push(readdirSync(own));
@@ -243,20 +245,20 @@ describe("`backup create` and `backup restore`", () => {
 
   it("encrypt with --keys, and add no plaintext to encrypted backups", async () => {
     await using cluster = await BackedUpCluster.start();
-    const keys = join(folder, "keys");
+    const keys = join(directory, "keys");
     await createKey(keys);
     await create(cluster);
     await change(cluster, "a secret");
     await create(cluster, "--keys", keys);
     await change(cluster, "a secret too");
     expect(await create(cluster)).toMatch(/are encrypted: pass the directory of their keys/);
-    const otherKeys = join(folder, "other-keys");
+    const otherKeys = join(directory, "other-keys");
     await createKey(otherKeys);
     expect(await create(cluster, "--keys", otherKeys)).toMatch(/cannot be continued with these/);
     await create(cluster, "--keys", keys);
     const stored = pathsOf(/\./).map((path) => readFileSync(path, "latin1"));
     expect(stored.filter((object) => object.includes("a secret"))).toEqual([]);
-    expect(await run("verify", folder, "--keys", keys)).toMatch(/All backups can be restored/);
+    expect(await run("verify", directory, "--keys", keys)).toMatch(/All backups can be restored/);
     await using copy = await BackedUpCluster.start();
     expect(await restore(copy)).toMatch(/cannot be decrypted: pass the directory of its key/);
     await restore(copy, "--keys", keys);
@@ -264,11 +266,11 @@ describe("`backup create` and `backup restore`", () => {
 
     expect(await create(copy, "--keys", keys)).toMatch(/^stock: .*: the last backup is of another/);
     vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 86_400_000 });
-    const prune = (...flags: string[]) => run("prune", folder, "--days", "0", ...flags);
+    const prune = (...flags: string[]) => run("prune", directory, "--days", "0", ...flags);
     expect(await prune("--dry-run")).toMatch(/^Warning: .* were not checked; pass --keys/);
     expect(await prune("--keys", otherKeys)).toMatch(/^shop: .*decrypt/);
     expect(await prune("--keys", keys)).toMatch(/^3 restore points removed/);
-    expect(await run("verify", folder, "--keys", keys)).toMatch(/All backups can be restored/);
+    expect(await run("verify", directory, "--keys", keys)).toMatch(/All backups can be restored/);
   });
 });
 
@@ -277,7 +279,7 @@ describe("backups of single shards", () => {
     await using old = await BackedUpCluster.start({ isOldGateway: true });
     await old.stock.put("fence", "4000");
     expect(await create(old)).toMatch(/everything but the shards[^]*stock: everything to/);
-    const [time] = (await run("list", folder)).match(TIMES)!.toSorted().toReversed();
+    const [time] = (await run("list", directory)).match(TIMES)!.toSorted().toReversed();
     await using cluster = await BackedUpCluster.start();
     await create(cluster);
     await using copy = await BackedUpCluster.start();
@@ -292,16 +294,16 @@ describe("backups of single shards", () => {
     await change(cluster, "one");
     await create(cluster);
     await using copy = await BackedUpCluster.start();
-    await restoreBackups(copy.stores, folder);
+    await restoreBackups(copy.stores, directory);
     expect(printed).toMatch(/Not restored:\n {2}- coordination, settings, list, /);
     expect(await copy.all()).toEqual(["{}", "stock: tea = one"]);
-    await expect(restoreBackups(copy.stores, folder, NaN)).rejects.toThrow(/atMs.*NaN/);
+    await expect(restoreBackups(copy.stores, directory, NaN)).rejects.toThrow(/atMs.*NaN/);
   });
 });
 
 describe("the other `backup` commands", () => {
   it("`verify` fails if there is nothing to restore, or if any needed part is missing", async () => {
-    expect(await run("verify", join(folder, "typo"))).toMatch(/holds no complete backup/);
+    expect(await run("verify", join(directory, "typo"))).toMatch(/holds no complete backup/);
     expect(process.exitCode).toBe(2);
     await using cluster = await BackedUpCluster.start();
     for (const value of ["one", "two"]) {
@@ -311,18 +313,18 @@ describe("the other `backup` commands", () => {
     for (const path of pathsOf(/\.(kv|part)$/)) {
       const bytes = readFileSync(path);
       rmSync(path);
-      expect(await run("verify", folder), path).toMatch(
+      expect(await run("verify", directory), path).toMatch(
         /cannot be restored:\n {2}- 20[^]*faults? in the backups/,
       );
       writeFileSync(path, bytes);
     }
-    expect(await run("list", folder, "--json")).toMatch(/^{"parts":\[{.*"store":"coordination"/);
-    expect(await run("prune", folder, "--days", "0")).toMatch(/^0 restore points removed\n/);
-    expect(await run("prune", join(folder, "typo"), "--days", "0")).toMatch(
+    expect(await run("list", directory, "--json")).toMatch(/^{"parts":\[{.*"store":"coordination"/);
+    expect(await run("prune", directory, "--days", "0")).toMatch(/^0 restore points removed\n/);
+    expect(await run("prune", join(directory, "typo"), "--days", "0")).toMatch(
       /No backups were found/,
     );
     writeFileSync(pathsOf(/\.json$/)[0]!, "{}");
-    expect(await run("list", folder)).toMatch(/B {2}its manifest is corrupt\n.*B\n$/);
+    expect(await run("list", directory)).toMatch(/B {2}its manifest is corrupt\n.*B\n$/);
   });
 
   it("report wrong options in one line", async () => {

@@ -150,8 +150,8 @@ describe("a membership change", () => {
       [],
       "a cluster has 15 nodes at most",
     ],
-  ])("refuses %s, and has changed nothing", async (_, wanted, folder, down, reason) => {
-    nodes.folder = { ...nodes.folder, ...folder };
+  ])("refuses %s, and has changed nothing", async (_, wanted, directory, down, reason) => {
+    nodes.folder = { ...nodes.folder, ...directory };
     nodes.processes = nodes.processes.filter(({ id }) => !down.includes(id));
     await expect(changes.change(wanted)).rejects.toThrow(reason);
     expect(nodes.events).toEqual([]);

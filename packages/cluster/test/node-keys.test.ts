@@ -14,30 +14,30 @@ const [OLD, NEW, OWN] = [1, 2, 3].map(() =>
 );
 
 describe("node keys", () => {
-  let folder: string;
+  let directory: string;
   let network: ReturnType<typeof createMemoryNetwork>;
   const nodes = ["n1", "n2"].map((id) => ({ id, isUp: true }));
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "quorate-keys-"));
+    directory = await mkdtemp(join(tmpdir(), "quorate-keys-"));
     network = createMemoryNetwork();
     for (const { id } of nodes) {
-      await mkdir(join(folder, id, "log"), { recursive: true });
-      await writeFile(join(folder, id, "log", "1.wal"), "the soup");
-      await writeFile(join(folder, id, "node.json"), "{}");
+      await mkdir(join(directory, id, "log"), { recursive: true });
+      await writeFile(join(directory, id, "log", "1.wal"), "the soup");
+      await writeFile(join(directory, id, "node.json"), "{}");
       await mkdir(keysOf(id));
       await writeFile(join(keysOf(id), "a-old.pem"), OLD!);
     }
   });
 
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
-  const keysOf = (id: string): string => join(folder, `${id}-keys`);
+  const keysOf = (id: string): string => join(directory, `${id}-keys`);
 
   async function start(id: string, keys: string | undefined = keysOf(id)) {
     const transport = network.transport(id);
     await transport.start();
-    return openNodeFiles(join(folder, id), keys, transport);
+    return openNodeFiles(join(directory, id), keys, transport);
   }
 
   async function rotate(targets = nodes) {
@@ -52,8 +52,8 @@ describe("node keys", () => {
 
   it("existing data is encrypted at startup, except the file that identifies the node", async () => {
     await start("n1");
-    expect((await readFile(join(folder, "n1", "log", "1.wal"))).includes("soup")).toBe(false);
-    expect(await readFile(join(folder, "n1", "node.json"), "utf8")).toBe("{}");
+    expect((await readFile(join(directory, "n1", "log", "1.wal"))).includes("soup")).toBe(false);
+    expect(await readFile(join(directory, "n1", "node.json"), "utf8")).toBe("{}");
   });
 
   it("a key is unneeded only when no node uses it", async () => {
@@ -94,7 +94,7 @@ describe("node keys", () => {
     expect(await rotate([nodes[0]!])).toMatchObject({ missing: [{ id: "n1", reason: half }] });
     const transport = network.transport("n2");
     await transport.start();
-    await openNodeFiles(join(folder, "n2"), undefined, transport);
+    await openNodeFiles(join(directory, "n2"), undefined, transport);
     const without = [{ id: "n2", reason: "the node was started without keys" }];
     expect(await rotate([nodes[1]!])).toMatchObject({ missing: without });
   });
@@ -111,7 +111,7 @@ describe("node keys", () => {
   it("a node with encrypted data and no keys does not start", async () => {
     await start("n1");
     const transport = network.transport("later");
-    await expect(openNodeFiles(join(folder, "n1"), undefined, transport)).rejects.toMatchObject({
+    await expect(openNodeFiles(join(directory, "n1"), undefined, transport)).rejects.toMatchObject({
       name: "ClusterError",
       code: "invalid-option",
       message: expect.stringMatching(/1\.wal is encrypted, and the node was started without keys/),

@@ -71,8 +71,8 @@ describe("a node", () => {
   it("reports every part that shares a corrupt directory", async () => {
     const [one, two, other] = [new FakePart(), new FakePart(), new FakePart()];
     const parts = new Map(Object.entries({ one, two, other }));
-    const folderOf = (part: string): string => (part === "other" ? part : "shared");
-    const started = new NodeParts("/n1", parts, folderOf).start();
+    const directoryOf = (part: string): string => (part === "other" ? part : "shared");
+    const started = new NodeParts("/n1", parts, directoryOf).start();
     for (const part of [one, other]) part.started();
     two.refused(new ReplicationError("damaged", "its ends do not fit"));
     const damage = { folder: "shared", file: "/n1/shared", reason: "its ends do not fit" };

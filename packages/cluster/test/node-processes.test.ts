@@ -9,15 +9,18 @@ import { DAMAGE } from "./damage.js";
 
 const WORKER = join(import.meta.dirname, "worker.js");
 describe("the nodes of a cluster", () => {
-  let folder: string;
+  let directory: string;
   let nodes: NodeProcesses;
   let starts: NodeStart[];
   const damaged = new Set<string>();
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "quorate-nodes-"));
+    directory = await mkdtemp(join(tmpdir(), "quorate-nodes-"));
     starts = [];
-    const founded = await openClusterDirectory(folder, { nodes: 3, settings: { soup: "ramen" } });
+    const founded = await openClusterDirectory(directory, {
+      nodes: 3,
+      settings: { soup: "ramen" },
+    });
     nodes = await NodeProcesses.of(founded, {
       program: WORKER,
       args: (start) => {
@@ -30,7 +33,7 @@ describe("the nodes of a cluster", () => {
   afterEach(async () => {
     await nodes.stop();
     damaged.clear();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
 
   it("start without a corrupt node if the others are a majority", async () => {
@@ -70,9 +73,9 @@ describe("the nodes of a cluster", () => {
       nodeId: "n4",
       bootstrap: true,
       voters: ["n1", "n2", "n3"],
-      directory: join(folder, "n4"),
+      directory: join(directory, "n4"),
     });
-    const kept = JSON.parse(await readFile(join(folder, "cluster.json"), "utf8")) as object;
+    const kept = JSON.parse(await readFile(join(directory, "cluster.json"), "utf8")) as object;
     expect(kept).toMatchObject({ version: 3, soup: "ramen", change: { joins: "n4" } });
     const ports = Object.values(nodes.addresses).map(({ port }) => port);
     expect(new Set(ports).size).toBe(3);

@@ -16,30 +16,30 @@ import { type NodeOptions, type StartedNode, startNode } from "../src/nodes/star
 const NODES = ["n1", "n2", "n3"];
 
 describe("three nodes with two stores", () => {
-  let folder: string;
+  let directory: string;
   let options: (nodeId: string) => NodeOptions;
   let started: Map<string, StartedNode>;
   let client: KnownNodes;
   let stores: KvClient[];
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "quorate-node-"));
+    directory = await mkdtemp(join(tmpdir(), "quorate-node-"));
     const ports = await freePorts(NODES.length);
     const peers = Object.fromEntries(
       NODES.map((id, at) => [id, { host: "127.0.0.1", port: ports[at]! }]),
     );
-    const all = { clusterId: folder, nodes: peers, voters: NODES, shards: ["soups", "teas"] };
+    const all = { clusterId: directory, nodes: peers, voters: NODES, shards: ["soups", "teas"] };
     options = (nodeId) => ({
       ...all,
       nodeId,
-      directory: join(folder, nodeId),
+      directory: join(directory, nodeId),
       bootstrap: true,
       count: (store) => ({ twice: 2 * store.size }),
       leaderless: ["carts"],
     });
     started = new Map();
     for (const id of NODES) started.set(id, await startNode(options(id)));
-    client = KnownNodes.connect({ nodeId: "client", clusterId: folder, peers });
+    client = KnownNodes.connect({ nodeId: "client", clusterId: directory, peers });
     await client.transport.start();
     stores = [];
   });
@@ -48,7 +48,7 @@ describe("three nodes with two stores", () => {
     await Promise.all(stores.map((store) => store.stop()));
     await client.transport.stop();
     await Promise.all([...started.values()].map((node) => node.stop()));
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
 
   function connect(store: string): KvClient {
@@ -128,7 +128,7 @@ describe("three nodes with two stores", () => {
 
   it("report corruption in a leaderless store, and then do not participate", async () => {
     await started.get("n1")!.stop();
-    const file = join(folder, "n1", "carts", "log", "0000000000000001.wal");
+    const file = join(directory, "n1", "carts", "log", "0000000000000001.wal");
     const bytes = await readFile(file);
     bytes[100]! ^= 1;
     await writeFile(file, bytes);

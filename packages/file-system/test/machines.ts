@@ -25,20 +25,20 @@ export function hadoop(...args: readonly string[]): string[] {
 }
 
 /** Lets the programs in a directory import this package and its dependencies, as last built. */
-export async function install(folder: string): Promise<void> {
+export async function install(directory: string): Promise<void> {
   const scope = "node_modules/@quorate";
-  await mkdir(join(folder, scope), { recursive: true });
-  await symlink(PACKAGE, join(folder, scope, "file-system"));
+  await mkdir(join(directory, scope), { recursive: true });
+  await symlink(PACKAGE, join(directory, scope, "file-system"));
   for (const name of await readdir(join(PACKAGE, scope))) {
-    await symlink(join(PACKAGE, scope, name), join(folder, scope, name));
+    await symlink(join(PACKAGE, scope, name), join(directory, scope, name));
   }
 }
 
 /** Copies the example to a directory, as `machine.mjs`. */
-export async function installExample(folder: string): Promise<void> {
-  await install(folder);
+export async function installExample(directory: string): Promise<void> {
+  await install(directory);
   const example = await readFile(join(PACKAGE, "examples/machine.mjs"), "utf8");
-  await writeFile(join(folder, "machine.mjs"), example.replaceAll('"quorate/', '"@quorate/'));
+  await writeFile(join(directory, "machine.mjs"), example.replaceAll('"quorate/', '"@quorate/'));
 }
 
 /** Starts the example as the processes n0, n1, ..., each serving WebHDFS on its port. */
@@ -50,8 +50,8 @@ export async function startMachines(
     Array.from({ length: count }, async (_, at) => `n${at}=127.0.0.1:${await freePort()}`),
   );
   const start = (_node: string, at: number): Promise<StartedServer> =>
-    startServer("files", async (folder, port) => {
-      await installExample(folder);
+    startServer("files", async (directory, port) => {
+      await installExample(directory);
       return {
         command: [
           process.execPath,
@@ -69,8 +69,8 @@ export async function startMachines(
 
 /** Starts HDFS with a name node and three data nodes in one process. */
 export function startHdfs(): Promise<StartedServer> {
-  return startServer("hdfs", (folder, port) => ({
-    command: hadoop(join(import.meta.dirname, "peers/Hdfs.java"), folder, `${port}`),
+  return startServer("hdfs", (directory, port) => ({
+    command: hadoop(join(import.meta.dirname, "peers/Hdfs.java"), directory, `${port}`),
     ready: { says: "HDFS is up" },
   }));
 }

@@ -9,14 +9,14 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { bytesOf, until } from "./fixtures.ts";
 import { install, startMachines } from "./machines.ts";
 
-let machines, folder;
+let machines, directory;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "quorate-files-"));
-  await install(folder);
+  directory = await mkdtemp(join(tmpdir(), "quorate-files-"));
+  await install(directory);
   machines = await startMachines(3, 6_000);
 });
 afterAll(() =>
-  Promise.all([rm(folder, { recursive: true }), ...machines.map((machine) => machine.stop())]),
+  Promise.all([rm(directory, { recursive: true }), ...machines.map((machine) => machine.stop())]),
 );
 
 const request = ({ port }, method, target, body?) =>
@@ -29,7 +29,8 @@ async function run([program, ...args]) {
     ...process.env,
     QUORATE_DFS: `http://127.0.0.1:${machines[0].port}`,
   };
-  return (await promisify(execFile)(program, args, { cwd: folder, env, timeout: 280_000 })).stdout;
+  return (await promisify(execFile)(program, args, { cwd: directory, env, timeout: 280_000 }))
+    .stdout;
 }
 
 describe("MapReduce", () => {
@@ -46,7 +47,7 @@ describe("MapReduce", () => {
     const job = `import { textLines } from "@quorate/mapreduce";
       import { wordCount } from "@quorate/mapreduce/jobs";
       export default wordCount({ input: textLines("dfs:/texts") });`;
-    await writeFile(join(folder, "job.mjs"), job);
+    await writeFile(join(directory, "job.mjs"), job);
   });
 
   async function linesIn(path) {
@@ -79,7 +80,7 @@ describe("MapReduce", () => {
   });
 
   it("counts correctly when one of three workers is killed, and runs most tasks near their blocks", async () => {
-    await copyFile(peer("word-count.mjs"), join(folder, "word-count.mjs"));
+    await copyFile(peer("word-count.mjs"), join(directory, "word-count.mjs"));
     const ports = await Promise.all([0, 1, 2, 3].map(() => freePort()));
     const { local, remote } = JSON.parse(
       await run([

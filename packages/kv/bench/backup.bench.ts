@@ -17,7 +17,7 @@ const value = Buffer.alloc(VALUE_BYTES, "v");
 /** Keys per transaction. */
 const KEYS_PER_TRANSACTION = 100;
 
-async function inFolder(run: (objects: ObjectStore) => Promise<Sample>): Promise<Sample> {
+async function inDirectory(run: (objects: ObjectStore) => Promise<Sample>): Promise<Sample> {
   const directory = await mkdtemp(join(tmpdir(), "bench-backup-"));
   try {
     return await run(directoryObjects(directory));
@@ -47,7 +47,7 @@ async function inMegabytes(run: () => Promise<number>): Promise<Sample> {
 async function create(count: number): Promise<Sample> {
   await using store = await filled(count);
   const kv = await store.client();
-  return await inFolder((objects) =>
+  return await inDirectory((objects) =>
     inMegabytes(async () => (await new Archive({ objects }).create(kv)).part!.bytes),
   );
 }
@@ -59,7 +59,7 @@ async function write(count: number): Promise<Sample> {
   async function* all(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < chunks; at++) yield chunk;
   }
-  return await inFolder((objects) =>
+  return await inDirectory((objects) =>
     inMegabytes(async () => {
       await objects.put("it", all());
       return chunks * chunk.length;
@@ -70,7 +70,7 @@ async function write(count: number): Promise<Sample> {
 async function restore(count: number): Promise<Sample> {
   await using store = await filled(count);
   const source = await store.client();
-  return await inFolder(async (objects) => {
+  return await inDirectory(async (objects) => {
     const archive = new Archive({ objects });
     const { part } = await archive.create(source);
     await using copy = await startLocalKv();
@@ -88,7 +88,7 @@ async function followed(count: number, isFollowed: boolean): Promise<Sample> {
   const [kv, source] = [await store.client(), await store.client()];
   const keys = randomKeys(10_000);
   const ending = new AbortController();
-  return await inFolder(async (objects) => {
+  return await inDirectory(async (objects) => {
     const following = isFollowed
       ? new Archive({ objects }).follow(source, { signal: ending.signal, everyMs: 100 })
       : undefined;

@@ -145,9 +145,9 @@ describe("a Raft node", () => {
     cluster.isolate(behind!.name);
     for (let at = 0; at < 30; at++) await propose(cluster, first, `line ${at}`);
     await cluster.until(() => first.log.status().snapshotIndex > 20);
-    const folder = `/${first.name}/snapshots`;
-    const [name] = await first.disk.list(folder);
-    first.disk.file(`${folder}/${name}`).flipBit(20, 3);
+    const directory = `/${first.name}/snapshots`;
+    const [name] = await first.disk.list(directory);
+    first.disk.file(`${directory}/${name}`).flipBit(20, 3);
     cluster.heal();
     await cluster.until(() => behind!.machine.lines.length === 30);
     expect(behind!.machine.lines).toEqual(first.machine.lines);

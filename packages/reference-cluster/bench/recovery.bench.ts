@@ -15,8 +15,8 @@ const bench: Bench = defineBench(async (options) => {
   for (const consensus of ["raft", "paxos"]) {
     const name = `all nodes killed, ${orders} orders stored, ${consensus}`;
     if (options.case && !name.includes(options.case.toLowerCase())) continue;
-    const folder = await mkdtemp(join(options.dataDirectory, "recovery-"));
-    const cluster = fork(PROGRAM, [folder, consensus, `${orders}`]);
+    const directory = await mkdtemp(join(options.dataDirectory, "recovery-"));
+    const cluster = fork(PROGRAM, [directory, consensus, `${orders}`]);
     try {
       await once(cluster, "message");
       const ours = async (): Promise<{ value: number }> => {
@@ -33,7 +33,7 @@ const bench: Bench = defineBench(async (options) => {
       const ended = once(cluster, "exit");
       cluster.disconnect();
       await ended;
-      await rm(folder, { recursive: true, force: true });
+      await rm(directory, { recursive: true, force: true });
     }
   }
   return rows;

@@ -9,19 +9,19 @@ const TIMEOUT_MS = 180_000;
 
 describe("the acceptance run of a cluster", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let folder: TemporaryFolder;
+  let directory: TemporaryFolder;
 
   beforeAll(async () => {
-    folder = await temporaryFolder();
+    directory = await temporaryFolder();
   });
 
   afterAll(async () => {
     await quorate.killAll();
-    await folder.remove();
+    await directory.remove();
   });
 
   it("loses and duplicates nothing, and replicas agree, when two leaders, a service and the streamer are killed", async () => {
-    const file = join(folder.path, "orders.jsonl");
+    const file = join(directory.path, "orders.jsonl");
     const lines = firstOrders("lines", 300).map((order) => JSON.stringify(order));
     await writeFile(file, lines.join("\n"));
     const { stdout, stderr, process } = await quorate.run(

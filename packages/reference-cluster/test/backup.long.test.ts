@@ -9,22 +9,22 @@ const SOON = { timeout: 120_000, interval: 200 };
 
 describe("a backup of a running cluster", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let folders: readonly TemporaryFolder[];
+  let directories: readonly TemporaryFolder[];
 
   beforeAll(async () => {
-    folders = await Promise.all([temporaryFolder(), temporaryFolder(), temporaryFolder()]);
+    directories = await Promise.all([temporaryFolder(), temporaryFolder(), temporaryFolder()]);
   }, TIMEOUT_MS);
 
   afterAll(async () => {
     await quorate.killAll();
-    for (const folder of folders) await folder.remove();
+    for (const directory of directories) await directory.remove();
   });
 
-  const up = (folder: TemporaryFolder, ...more: readonly string[]): Child =>
-    quorate.start("up", "--port", "0", "--data", folder.path, "--no-workload", ...more);
+  const up = (directory: TemporaryFolder, ...more: readonly string[]): Child =>
+    quorate.start("up", "--port", "0", "--data", directory.path, "--no-workload", ...more);
 
   it("contains every earlier acknowledged order despite load and a node kill, and restores an equal cluster", async () => {
-    const [original, copied, backups] = folders as readonly [
+    const [original, copied, backups] = directories as readonly [
       TemporaryFolder,
       TemporaryFolder,
       TemporaryFolder,

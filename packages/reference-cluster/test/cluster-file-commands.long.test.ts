@@ -13,12 +13,12 @@ const NODES = ["n1", "n2", "n3"];
 describe("processes started from a cluster file", { timeout: 300_000 }, () => {
   const admin = generateToken("test", "admin");
   const quorate = new BuiltCommand(COMMAND);
-  let folder: TemporaryFolder;
+  let directory: TemporaryFolder;
   let file: string;
 
   beforeAll(async () => {
-    folder = await temporaryFolder();
-    file = join(folder.path, "cluster.toml");
+    directory = await temporaryFolder();
+    file = join(directory.path, "cluster.toml");
     const ports = await freePorts(5);
     const next = (): string => `"127.0.0.1:${ports.pop()}"`;
     const lines = [
@@ -40,7 +40,7 @@ describe("processes started from a cluster file", { timeout: 300_000 }, () => {
   afterAll(async () => {
     vi.unstubAllEnvs();
     await quorate.killAll();
-    await folder.remove();
+    await directory.remove();
   });
 
   const start = (kind: string, id: string): Child =>
@@ -57,7 +57,7 @@ describe("processes started from a cluster file", { timeout: 300_000 }, () => {
     }, SOON);
 
   it("form a cluster over TLS, and automatically rebuild a node that lost its disk, encrypted", async () => {
-    const key = await quorate.run("keys", "create", join(folder.path, "keys"));
+    const key = await quorate.run("keys", "create", join(directory.path, "keys"));
     const made = await quorate.run("certs", "--config", file);
     expect([made.process.exitCode, made.stderr]).toEqual([0, ""]);
     const nodes = new Map(NODES.map((id) => [id, start("node", id)]));
@@ -67,12 +67,12 @@ describe("processes started from a cluster file", { timeout: 300_000 }, () => {
 
     nodes.get("n2")!.process.kill("SIGKILL");
     await nodes.get("n2")!.ended();
-    await rm(join(folder.path, "data/n2"), { recursive: true });
+    await rm(join(directory.path, "data/n2"), { recursive: true });
     const back = start("node", "n2");
     await vi.waitFor(() => expect(back.stdout).toContain("its data is gone"), SOON);
     await untilUp();
 
-    await quorate.run("keys", "create", join(folder.path, "keys"));
+    await quorate.run("keys", "create", join(directory.path, "keys"));
     const rotation = await quorate.run("keys", "rotate", "--config", file);
     expect([rotation.stdout, rotation.stderr]).toEqual([
       expect.stringContaining(`need them:\n  ${basename(key.stdout)}`),

@@ -15,19 +15,19 @@ const CHANGED = {
 };
 
 describe("cluster.json", () => {
-  let folder: TemporaryFolder;
+  let directory: TemporaryFolder;
 
   beforeEach(async () => {
-    folder = await temporaryFolder();
+    directory = await temporaryFolder();
   });
 
-  afterEach(() => folder.remove());
+  afterEach(() => directory.remove());
 
   const manifest = async (): Promise<Record<string, unknown>> =>
-    JSON.parse(await readFile(join(folder.path, "cluster.json"), "utf8")) as never;
+    JSON.parse(await readFile(join(directory.path, "cluster.json"), "utf8")) as never;
 
   it("is read in its earlier formats, and marks a shared log so that earlier versions reject it", async () => {
-    const opened = await openOrderFolder(folder.path);
+    const opened = await openOrderFolder(directory.path);
     const { ring, clusterId, ...rest } = await manifest();
     const nodeIds = ["n1", "n2", "n3"];
     expect(rest).toEqual({
@@ -39,8 +39,8 @@ describe("cluster.json", () => {
     });
     // The earliest format has no `$application`, `consensus` or `hasStarted`.
     const early = JSON.stringify({ version: 2, clusterId, nodeIds, ring });
-    await writeFile(join(folder.path, "cluster.json"), early);
-    const again = await openOrderFolder(folder.path);
+    await writeFile(join(directory.path, "cluster.json"), early);
+    const again = await openOrderFolder(directory.path);
     expect({ ...again.folder, settings: ring }).toEqual({
       ...opened.folder,
       application: undefined,
@@ -56,15 +56,15 @@ describe("cluster.json", () => {
   });
 
   it("stores former members and an unfinished change, under a version that older programs reject", async () => {
-    await keepFolder({ ...(await openOrderFolder(folder.path)).folder, ...CHANGED });
+    await keepFolder({ ...(await openOrderFolder(directory.path)).folder, ...CHANGED });
     expect(await manifest()).toMatchObject({ version: 3, ...CHANGED });
-    expect((await openOrderFolder(folder.path)).folder).toMatchObject(CHANGED);
+    expect((await openOrderFolder(directory.path)).folder).toMatchObject(CHANGED);
   });
 
   it("opens only with its current or its initial number of nodes", async () => {
-    await keepFolder({ ...(await openOrderFolder(folder.path)).folder, ...CHANGED });
-    for (const nodes of [undefined, 3, 4]) await openOrderFolder(folder.path, { nodes });
-    await expect(openOrderFolder(folder.path, { nodes: 5 })).rejects.toThrow(
+    await keepFolder({ ...(await openOrderFolder(directory.path)).folder, ...CHANGED });
+    for (const nodes of [undefined, 3, 4]) await openOrderFolder(directory.path, { nodes });
+    await expect(openOrderFolder(directory.path, { nodes: 5 })).rejects.toThrow(
       "holds a cluster of 4 nodes, not 5: start it without --nodes",
     );
   });

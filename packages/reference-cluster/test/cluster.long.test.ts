@@ -14,15 +14,15 @@ const SOON = { timeout: 120_000, interval: 100 };
 /** The tests share one cluster. Each leaves it healthy, with more orders in it. */
 describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let folder: TemporaryFolder;
+  let directory: TemporaryFolder;
   let cluster: Child;
   let url: string;
   let at: readonly ["--port", string];
 
   beforeAll(async () => {
-    folder = await temporaryFolder();
+    directory = await temporaryFolder();
     const options = ["--no-workload", "--shards", "5", "--services", "2"];
-    cluster = quorate.start("up", "--port", "0", "--data", folder.path, ...options);
+    cluster = quorate.start("up", "--port", "0", "--data", directory.path, ...options);
     url = await cluster.url();
     at = ["--port", new URL(url).port];
   }, TIMEOUT_MS);
@@ -30,7 +30,7 @@ describe("a cluster of processes", { timeout: TIMEOUT_MS }, () => {
   afterAll(async () => {
     await cluster.interrupt();
     await quorate.killAll();
-    await folder.remove();
+    await directory.remove();
   });
 
   it("shows each shard's leader and the distribution of orders in `quorate status`", async () => {

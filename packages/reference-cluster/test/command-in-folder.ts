@@ -20,23 +20,23 @@ export interface CommandInFolder {
  */
 export function commandInFolder(...common: readonly string[]): CommandInFolder {
   const quorate = new BuiltCommand(COMMAND);
-  let folder: TemporaryFolder;
+  let directory: TemporaryFolder;
 
   afterAll(() => quorate.killAll());
 
   beforeEach(async () => {
-    folder = await temporaryFolder();
+    directory = await temporaryFolder();
   });
 
   afterEach(async () => {
     await quorate.killAll();
-    await folder.remove();
+    await directory.remove();
   });
 
   return {
     run: (...args) => quorate.run(...args),
     up: (...options) =>
-      quorate.start("up", "--port", "0", "--data", folder.path, ...common, ...options),
-    path: (...parts) => join(folder.path, ...parts),
+      quorate.start("up", "--port", "0", "--data", directory.path, ...common, ...options),
+    path: (...parts) => join(directory.path, ...parts),
   };
 }

@@ -12,15 +12,15 @@ const TIMEOUT_MS = 120_000;
 
 describe("the command line", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let directory: Awaited<ReturnType<typeof temporaryFolder>>;
 
   afterAll(() => quorate.killAll());
 
   beforeEach(async () => {
-    folder = await temporaryFolder();
+    directory = await temporaryFolder();
   });
 
-  afterEach(() => folder.remove());
+  afterEach(() => directory.remove());
 
   it("shows examples in its help", async () => {
     const { process, stdout } = await quorate.run("up", "--help");
@@ -32,17 +32,17 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
     const other = createServer().listen(0, "127.0.0.1");
     await once(other, "listening");
     const port = String((other.address() as AddressInfo).port);
-    const { process, stderr } = await quorate.run("up", "--port", port, "--data", folder.path);
+    const { process, stderr } = await quorate.run("up", "--port", port, "--data", directory.path);
     other.close();
     expect(process.exitCode).toBe(2);
     expect(stderr).toBe(
       `quorate: port ${port} is in use by another program: choose another with --port\n`,
     );
-    expect(await readdir(folder.path)).toEqual([]);
+    expect(await readdir(directory.path)).toEqual([]);
   });
 
   it("rejects a file as the data directory, in one line", async () => {
-    const file = join(folder.path, "file");
+    const file = join(directory.path, "file");
     await writeFile(file, "");
     const { process, stderr } = await quorate.run("up", "--port", "0", "--data", file);
     expect(process.exitCode).toBe(2);
@@ -50,11 +50,11 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
   });
 
   it("rejects a directory that another cluster uses, and names its process", async () => {
-    const lock = await lockDirectory(folder.path);
-    const result = await quorate.run("up", "--port", "0", "--data", folder.path);
+    const lock = await lockDirectory(directory.path);
+    const result = await quorate.run("up", "--port", "0", "--data", directory.path);
     await lock[Symbol.asyncDispose]();
     expect(result.process.exitCode).toBe(2);
-    expect(result.stderr).toBe(`quorate: ${folder.path} is in use by process ${process.pid}\n`);
+    expect(result.stderr).toBe(`quorate: ${directory.path} is in use by process ${process.pid}\n`);
   });
 
   it.each([
@@ -65,7 +65,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
   ] as const)(
     "rejects a directory whose cluster has a different value of %s",
     async (name, wanted, has, other) => {
-      await openOrderFolder(folder.path, wanted);
+      await openOrderFolder(directory.path, wanted);
       const result = await quorate.run(
         "up",
         `--${name}`,
@@ -73,7 +73,7 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
         "--port",
         "0",
         "--data",
-        folder.path,
+        directory.path,
       );
       expect(result.process.exitCode).toBe(2);
       expect(result.stderr).toContain(
@@ -92,16 +92,16 @@ describe("the command line", { timeout: TIMEOUT_MS }, () => {
   );
 
   it("rejects a directory that contains unrelated files", async () => {
-    await mkdir(join(folder.path, "photos"));
-    const result = await quorate.run("up", "--port", "0", "--data", folder.path);
+    await mkdir(join(directory.path, "photos"));
+    const result = await quorate.run("up", "--port", "0", "--data", directory.path);
     expect(result.process.exitCode).toBe(2);
     expect(result.stderr).toContain("has other files in it (photos)");
   });
 
   it("rejects an invalid line of --input with its number, before anything starts", async () => {
-    const file = join(folder.path, "orders.jsonl");
+    const file = join(directory.path, "orders.jsonl");
     await writeFile(file, "\n{}\n");
-    const data = join(folder.path, "data");
+    const data = join(directory.path, "data");
     const result = await quorate.run("up", "--once", "--input", file, "--data", data);
     expect(result.process.exitCode).toBe(2);
     expect(result.stderr).toContain(`${file}:2: the order must have required property`);

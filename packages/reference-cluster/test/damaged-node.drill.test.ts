@@ -45,8 +45,8 @@ describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
       const url = await first.url();
       for (let placed = 0; placed < 20; placed++) await place(url);
       expect(await first.interrupt()).toBe(0);
-      const folders = consensus === "raft" ? ["raft"] : ["shard-1", "coordination"];
-      const logs = [...folders.map((folder) => `${folder}/log`), "config"];
+      const directories = consensus === "raft" ? ["raft"] : ["shard-1", "coordination"];
+      const logs = [...directories.map((directory) => `${directory}/log`), "config"];
       for (const log of logs) await flipBit(quorate.path("n1", log, SEGMENT), 100);
 
       const second = quorate.up();
@@ -56,8 +56,8 @@ describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
       expect((await repair("n2")).stderr).toContain("n2 is not damaged");
       const { process, stderr, stdout } = await repair("n1");
       expect([process.exitCode, stderr]).toEqual([0, ""]);
-      for (const folder of [...folders, "config"]) {
-        expect(stdout).toContain(quorate.path("n1", `${folder}.damaged-1`));
+      for (const directory of [...directories, "config"]) {
+        expect(stdout).toContain(quorate.path("n1", `${directory}.damaged-1`));
       }
       expect((await repair("n1")).stderr).toContain("n1 is not damaged, and votes everywhere");
 
@@ -86,8 +86,8 @@ describe("a flipped bit in a log", { timeout: TIMEOUT_MS }, () => {
       let cluster = quorate.up("--consensus", consensus);
       let url = await cluster.url();
       for (let placed = 0; placed < 20; placed++) await place(url);
-      const folder = consensus === "raft" ? "raft" : "shard-1";
-      await flipBit(quorate.path("n1", folder, "log", SEGMENT), 100);
+      const directory = consensus === "raft" ? "raft" : "shard-1";
+      await flipBit(quorate.path("n1", directory, "log", SEGMENT), 100);
       process.kill((await statusOf(url)).nodes[0]!.pid!, "SIGKILL");
       await vi.waitFor(async () => {
         expect((await statusOf(url)).nodes[0]!.damages?.[0]).toMatchObject({ part: "shard-1" });

@@ -188,9 +188,9 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
 
   it("shows the new leader, and that no order is lost, after its button kills the leader", async () => {
     const quorate = new BuiltCommand(COMMAND);
-    const folder = await temporaryFolder();
+    const directory = await temporaryFolder();
     try {
-      const cluster = quorate.start("up", "--port", "0", "--rate", "20", "--data", folder.path);
+      const cluster = quorate.start("up", "--port", "0", "--rate", "20", "--data", directory.path);
       page = await browser.newPage();
       page.setDefaultTimeout(60_000);
       await page.goto(await cluster.url());
@@ -211,7 +211,7 @@ describe.skipIf(!CHROMIUM)(`the dashboard, ${WHERE_CHROMIUM}`, () => {
       expect(await cluster.interrupt()).toBe(0);
     } finally {
       await quorate.killAll();
-      await folder.remove();
+      await directory.remove();
     }
   });
 });

@@ -11,9 +11,9 @@ it(
   { timeout: 240_000 },
   async () => {
     const quorate = new BuiltCommand(COMMAND);
-    const folder = await temporaryFolder();
-    onTestFinished(() => quorate.killAll().then(() => folder.remove()));
-    const local = (name) => join(folder.path, name);
+    const directory = await temporaryFolder();
+    onTestFinished(() => quorate.killAll().then(() => directory.remove()));
+    const local = (name) => join(directory.path, name);
     await quorate.run("keys", "create", local("keys"));
     const few = ["--no-workload", "--no-live", "--services", "1", "--dispatchers", "0"];
     const cluster = quorate.start(
@@ -56,7 +56,7 @@ it(
       shown.headers.get("content-type"),
       photo.equals(Buffer.from(await shown.arrayBuffer())),
     ]).toEqual(["image/jpeg", true]);
-    await run("fs", "get", "/photos/1", folder.path);
+    await run("fs", "get", "/photos/1", directory.path);
     expect(photo.equals(await readFile(local("1")))).toBe(true);
     expect(
       JSON.parse((await run("fs", "get", "/rankings/latest.jsonl", "-")).stdout),

@@ -37,22 +37,22 @@ async function fill(path: string): Promise<void> {
 
 describe("a node whose disk is full", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let folder: TemporaryFolder;
+  let directory: TemporaryFolder;
   let disk: string;
   let isMounted = false;
 
   beforeAll(async () => {
-    folder = await temporaryFolder();
-    disk = join(folder.path, "n1");
+    directory = await temporaryFolder();
+    disk = join(directory.path, "n1");
   });
 
   afterAll(async () => {
     await quorate.killAll();
     if (isMounted) execFileSync("umount", ["--lazy", disk]);
-    await folder.remove();
+    await directory.remove();
   });
 
-  const up = (): Child => quorate.start("up", "--port", "0", "--data", folder.path, ...SMALL);
+  const up = (): Child => quorate.start("up", "--port", "0", "--data", directory.path, ...SMALL);
 
   it("goes down with the reason, and recovers automatically when space is freed", async (context) => {
     const first = up();

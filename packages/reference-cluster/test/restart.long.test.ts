@@ -20,8 +20,8 @@ describe("a cluster that is restarted on its data directory", { timeout: TIMEOUT
     const { nodes, services } = await statusOf(url);
     const pids = [...nodes, ...services].map(({ pid }) => pid!);
     expect(pids.map(isAlive)).toEqual(Array(6).fill(true));
-    const folders = await readdir(quorate.path("n2"));
-    expect(folders.toSorted()).toEqual([".quorate-lock", "carts", "config", "files", "raft"]);
+    const directories = await readdir(quorate.path("n2"));
+    expect(directories.toSorted()).toEqual([".quorate-lock", "carts", "config", "files", "raft"]);
     expect(await first.interrupt()).toBe(0);
     expect(first.stderr).toBe("");
     expect(pids.map(isAlive)).toEqual(Array(6).fill(false));

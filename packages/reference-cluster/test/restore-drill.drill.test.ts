@@ -112,17 +112,17 @@ async function expectToWork(url: string): Promise<void> {
 
 describe("the restore drill", { timeout: TIMEOUT_MS }, () => {
   const quorate = new BuiltCommand(COMMAND);
-  let folder: TemporaryFolder;
+  let directory: TemporaryFolder;
   let backups: string;
 
   beforeAll(async () => {
-    folder = await temporaryFolder();
-    backups = join(folder.path, "backups");
+    directory = await temporaryFolder();
+    backups = join(directory.path, "backups");
   });
 
   afterAll(async () => {
     await quorate.killAll();
-    await folder.remove();
+    await directory.remove();
   });
 
   const up = (name: string, ...flags: readonly string[]): Child => {
@@ -132,7 +132,7 @@ describe("the restore drill", { timeout: TIMEOUT_MS }, () => {
       "--port",
       "0",
       "--data",
-      join(folder.path, name),
+      join(directory.path, name),
       ...small,
       ...flags,
     );
@@ -230,7 +230,7 @@ describe("the restore drill", { timeout: TIMEOUT_MS }, () => {
     await newest.interrupt();
 
     // This copy is restored through its gateway, while its services are running.
-    await using earlier = await startEmpty(join(folder.path, "earlier"));
+    await using earlier = await startEmpty(join(directory.path, "earlier"));
     const restore = [
       "backup",
       "restore",

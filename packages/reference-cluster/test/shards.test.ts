@@ -216,22 +216,22 @@ describe("the status of shards", () => {
 });
 
 describe("a cluster's data directory", () => {
-  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let directory: Awaited<ReturnType<typeof temporaryFolder>>;
   beforeEach(async () => {
-    folder = await temporaryFolder();
+    directory = await temporaryFolder();
   });
-  afterEach(() => folder.remove());
+  afterEach(() => directory.remove());
 
   it("retains its ring, whatever the default number of shards", async () => {
-    const founded = await openOrderFolder(folder.path, { shards: 5 });
-    const opened = await openOrderFolder(folder.path);
+    const founded = await openOrderFolder(directory.path, { shards: 5 });
+    const opened = await openOrderFolder(directory.path);
     expect(opened.ring.toJSON()).toEqual(founded.ring.toJSON());
     expect(opened.ring.size).toBe(5);
   });
 
   it("rejects a different number of shards, and names the stored one", async () => {
-    await openOrderFolder(folder.path);
-    await expect(openOrderFolder(folder.path, { shards: 4 })).rejects.toMatchObject({
+    await openOrderFolder(directory.path);
+    await expect(openOrderFolder(directory.path, { shards: 4 })).rejects.toMatchObject({
       code: "wrong-folder",
       message: expect.stringContaining("--shards 3, not 4: start it with --shards 3") as string,
     });
@@ -242,9 +242,9 @@ describe("a cluster's data directory", () => {
     ["a ring of a later format", (text: string) => text.replace('"version": 1', '"version": 9')],
     ["no ring", (text: string) => text.replace('"ring"', '"rung"')],
   ])("rejects %s instead of looking for orders in the wrong shard", async (_, change) => {
-    await openOrderFolder(folder.path);
-    const manifest = join(folder.path, "cluster.json");
+    await openOrderFolder(directory.path);
+    const manifest = join(directory.path, "cluster.json");
     await writeFile(manifest, change(await readFile(manifest, "utf8")));
-    await expect(openOrderFolder(folder.path)).rejects.toMatchObject({ code: "wrong-folder" });
+    await expect(openOrderFolder(directory.path)).rejects.toMatchObject({ code: "wrong-folder" });
   });
 });

@@ -15,13 +15,13 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
   const hosts = new Map<number, Host>();
   const admin = generateToken("test", "admin");
   const quorate = new BuiltCommand(COMMAND);
-  let folder: TemporaryFolder;
+  let directory: TemporaryFolder;
   let obstacle: string | undefined;
 
   beforeAll(async () => {
     obstacle = openNetwork();
     if (obstacle !== undefined) return;
-    folder = await temporaryFolder();
+    directory = await temporaryFolder();
     for (const number of [1, 2, 3, 4, 5]) hosts.set(number, new Host(number));
     const at = (number: number, port: number) => `"${hosts.get(number)!.address}:${port}"`;
     const file = (nodes: readonly number[]) => `
@@ -38,11 +38,11 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     const machines = [...hosts].map(([number, { address }]) => [address, names(number)] as const);
     const made = await makeCertificates({
       cluster: "orders",
-      folder: join(folder.path, "machines"),
+      folder: join(directory.path, "machines"),
       machines: Object.fromEntries(machines),
     });
     for (const [nth, number] of [...hosts.keys()].entries()) {
-      const own = join(folder.path, String(number));
+      const own = join(directory.path, String(number));
       await mkdir(own);
       await cp(made[nth]!.folder, join(own, "certificates"), { recursive: true });
       // Only the node that joins later has a file that lists it. The others keep their original file.
@@ -55,13 +55,13 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     for (const host of hosts.values()) await host.remove();
     closeNetwork();
     await quorate.killAll();
-    await folder.remove();
+    await directory.remove();
   });
 
-  const folderOf = (host: number): string => join(folder.path, String(host));
+  const directoryOf = (host: number): string => join(directory.path, String(host));
 
   function start(host: number, ...command: readonly string[]) {
-    const config = ["--config", join(folderOf(host), "cluster.toml")];
+    const config = ["--config", join(directoryOf(host), "cluster.toml")];
     const said: string[] = [];
     const child = hosts
       .get(host)!
@@ -105,7 +105,7 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     let result: string | undefined;
     const env = {
       QUORATE_TOKEN: admin.token,
-      NODE_EXTRA_CA_CERTS: join(folderOf(4), "certificates/authority.crt"),
+      NODE_EXTRA_CA_CERTS: join(directoryOf(4), "certificates/authority.crt"),
       NODE_OPTIONS: "--import @oxc-node/core/register",
     };
     const url = `https://${hosts.get(4)!.address}:8443`;
@@ -123,7 +123,7 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
 
     // It returns with an empty disk, and the others send it the data.
     await hosts.get(2)!.kill();
-    await rm(join(folderOf(2), "data"), { recursive: true });
+    await rm(join(directoryOf(2), "data"), { recursive: true });
     await more();
     boot(2);
     // n2 is up before it votes again. Until then, the cluster tolerates no further fault.
@@ -139,9 +139,9 @@ describe("a cluster on three machines", { timeout: TIMEOUT_MS }, () => {
     await untilWhole(["n1", "n2", "n3"]);
 
     await hosts.get(1)!.kill();
-    await rm(folderOf(1), { recursive: true });
+    await rm(directoryOf(1), { recursive: true });
     boot(5);
-    await cp(join(folderOf(5), "cluster.toml"), join(folderOf(4), "cluster.toml"));
+    await cp(join(directoryOf(5), "cluster.toml"), join(directoryOf(4), "cluster.toml"));
     const replaced = "The cluster has 3 nodes, n2, n3, n5, and tolerates the loss of 1.";
     // On a busy machine, the change may be rejected while a node is slow to respond.
     await vi.waitFor(

@@ -18,7 +18,7 @@ const PROTOCOL = "snapshots";
 const PIECE_BYTES = 10_000;
 const PIECES = 100;
 const BODY_BYTES = PIECES * PIECE_BYTES;
-const FOLDER = "/data";
+const DIRECTORY = "/data";
 
 interface Sender {
   /** Resolves to the number of bytes that the receiver already had. */
@@ -97,7 +97,7 @@ class Nodes {
       get: (target, key) =>
         key === "openStream" ? openStream : (Reflect.get(target, key) as unknown),
     });
-    const store = new SnapshotStore(FOLDER, disk);
+    const store = new SnapshotStore(DIRECTORY, disk);
     await store.load();
     const transfer = new SnapshotTransfer({
       transport: wrapped,
@@ -146,7 +146,7 @@ describe("snapshot transfers", () => {
   it("a sender whose file is corrupt fails, and the receiver accepts the next snapshot", async () => {
     await nodes.receiver();
     const { send, disk } = await nodes.sender("damaged");
-    disk.file(`${FOLDER}/snapshot-7-1`).flipBit(10, 0);
+    disk.file(`${DIRECTORY}/snapshot-7-1`).flipBit(10, 0);
     await expect(send(1)).rejects.toMatchObject({ code: "damaged" });
     const whole = await nodes.sender("whole");
     await whole.send(1);
@@ -185,7 +185,7 @@ describe("snapshot transfers", () => {
     const store = await nodes.receiver();
     expect(await again.send(1)).toBeGreaterThan(BODY_BYTES / 8);
     expect(await kept(store)).toBe(await checksumOf(state("a")));
-    expect(await nodes.disk.list(FOLDER)).toEqual(["snapshot-7-1"]);
+    expect(await nodes.disk.list(DIRECTORY)).toEqual(["snapshot-7-1"]);
   });
 
   it("another leader resumes the transfer if it has the same bytes", async () => {
@@ -208,10 +208,11 @@ describe("snapshot transfers", () => {
     nodes.cutAfter(5, "from");
     const { send, disk } = await nodes.sender("from");
     await expect(send(1)).rejects.toBeInstanceOf(TransportError);
-    const [part] = await nodes.disk.list(FOLDER);
+    const [part] = await nodes.disk.list(DIRECTORY);
     expect(part).toMatch(/^snapshot-7-1\.received-1000000-\d+\.part$/);
     // Simulates different bytes that were received under the same file name.
-    for (let at = 8; at < BODY_BYTES / 8; at++) nodes.disk.file(`${FOLDER}/${part}`).flipBit(at, 2);
+    for (let at = 8; at < BODY_BYTES / 8; at++)
+      nodes.disk.file(`${DIRECTORY}/${part}`).flipBit(at, 2);
     expect(await (await nodes.sender("from", undefined, undefined, disk)).send(1)).toBe(0);
     expect(await kept(store)).toBe(await checksumOf(state("a")));
   });
@@ -221,8 +222,8 @@ describe("snapshot transfers", () => {
     nodes.cutAfter(9, "from");
     const { send } = await nodes.sender("from");
     await expect(send(1)).rejects.toBeInstanceOf(TransportError);
-    const [part] = await nodes.disk.list(FOLDER);
-    const file = nodes.disk.file(`${FOLDER}/${part}`);
+    const [part] = await nodes.disk.list(DIRECTORY);
+    const file = nodes.disk.file(`${DIRECTORY}/${part}`);
     const there = file.size - 8;
     file.flipBit(file.size - 1, 0);
     const store = await nodes.receiver();
@@ -238,7 +239,7 @@ describe("snapshot transfers", () => {
         TransportError,
       );
     };
-    const parts = (): Promise<string[]> => nodes.disk.list(FOLDER);
+    const parts = (): Promise<string[]> => nodes.disk.list(DIRECTORY);
     await interrupted("one", "a");
     const [first] = await parts();
     await interrupted("two", "b");
@@ -262,7 +263,7 @@ describe("snapshot transfers", () => {
     };
     await expect(send(1)).rejects.toBeInstanceOf(TransportError);
     await nodes.stop("to"); // Resolves when its streams have closed.
-    expect(await nodes.disk.list(FOLDER)).toEqual([]);
+    expect(await nodes.disk.list(DIRECTORY)).toEqual([]);
   });
 });
 

@@ -31,20 +31,20 @@ describe("threadProgram", () => {
   });
 
   it("built: the module beside what was built, and nothing else", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "quorate-threads-"));
+    const directory = mkdtempSync(join(tmpdir(), "quorate-threads-"));
     try {
-      const program = threadProgram(pathToFileURL(join(folder, "chunk-1.js")).href, {
+      const program = threadProgram(pathToFileURL(join(directory, "chunk-1.js")).href, {
         ...MODULE,
         built: "./main.mjs",
       });
       expect(program.options).toEqual({});
       writeFileSync(
-        join(folder, "main.mjs"),
+        join(directory, "main.mjs"),
         'import { parentPort, workerData } from "node:worker_threads"; parentPort.postMessage(workerData);',
       );
       expect(await saidBy(program)).toBe("hello");
     } finally {
-      rmSync(folder, { recursive: true });
+      rmSync(directory, { recursive: true });
     }
   });
 });

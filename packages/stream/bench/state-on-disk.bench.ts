@@ -97,8 +97,8 @@ async function measure(mode: Mode, keys: number): Promise<Measurements> {
   const dir = await mkdtemp(join(tmpdir(), "quorate-stream-lmdb-"));
   try {
     const store = fileCheckpoints({ directory: join(dir, "checkpoints") });
-    const folder = join(dir, "state");
-    let job = createJob([], mode, folder, keys);
+    const directory = join(dir, "state");
+    let job = createJob([], mode, directory, keys);
     const transactions = new Map();
     let id = 0;
     let random = 1;
@@ -125,11 +125,11 @@ async function measure(mode: Mode, keys: number): Promise<Measurements> {
     });
     const updatesPerS = updates / usedMs / 1_000;
     await job.close();
-    if (mode === "cold") await rm(folder, { recursive: true });
+    if (mode === "cold") await rm(directory, { recursive: true });
     const peakMb = peakPrivateMb();
     const before = process.cpuUsage();
     const latest = mode === "memory" ? await store.latest() : await store.open?.(false);
-    job = createJob(latest?.layers ?? [], mode, folder, keys);
+    job = createJob(latest?.layers ?? [], mode, directory, keys);
     await job.restored();
     const recoveryS = cpuMs(before) / 1_000;
     await job.close();
@@ -158,7 +158,7 @@ function cpuMs(since: NodeJS.CpuUsage): number {
 function createJob(
   restored: readonly StoredLayer[],
   mode: Mode,
-  folder: string,
+  directory: string,
   keys: number,
 ): Job {
   const pipeline = createPipeline();
@@ -183,7 +183,7 @@ function createJob(
     keyGroups: 128,
     nowMs: 0,
     restored,
-    state: mode === "memory" ? undefined : lmdbState({ directory: folder, maxRowsInMemory }),
+    state: mode === "memory" ? undefined : lmdbState({ directory, maxRowsInMemory }),
   });
 }
 

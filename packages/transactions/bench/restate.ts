@@ -48,7 +48,7 @@ export async function startRestate(bank: Bank): Promise<Teller> {
   await once(handler.listen(0, "127.0.0.1"), "listening");
   const admin = await freePort();
   const node = await freePort();
-  const server = await startServer("restate", (folder, port) => ({
+  const server = await startServer("restate", (directory, port) => ({
     command: [
       "env",
       "RESTATE_DISABLE_TELEMETRY=true",
@@ -62,7 +62,7 @@ export async function startRestate(bank: Bank): Promise<Teller> {
       "--node-name",
       "bench",
       "--base-dir",
-      join(folder, "data"),
+      join(directory, "data"),
     ],
     ready: {
       answers: async () => {

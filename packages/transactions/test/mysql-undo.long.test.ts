@@ -24,7 +24,7 @@ const ITEMS = [
   "create table items (id int primary key, n int, note varchar(20))",
   "insert into items values (1, 10, 'one'), (2, 20, 'two')",
 ];
-const FOLDERS = [
+const DIRECTORIES = [
   "create table folders (id int primary key, code int unique)",
   "insert into folders values (1, 1)",
 ];
@@ -283,7 +283,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
           "never changes another writer's row under a new parent: on delete %s",
           async (rule) => {
             const other = await createDatabase();
-            await db.run(...FOLDERS);
+            await db.run(...DIRECTORIES);
             await db.guard("folders");
             await db.prepare("new", "insert into folders values (2, 2)");
             for (const place of [db, other]) {
@@ -307,7 +307,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         );
 
         it("never cascades a restored key to another writer's row", async () => {
-          await db.run(...FOLDERS);
+          await db.run(...DIRECTORIES);
           await db.guard("folders");
           await db.prepare("recoded", "update folders set code = 9");
           await db.run(
@@ -335,7 +335,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
           const other = await createDatabase();
           const cascade = `add constraint filed foreign key (folder)
           references ${db.name}.folders (id) on delete cascade`;
-          await db.run(...FOLDERS);
+          await db.run(...DIRECTORIES);
           for (const place of [db, other]) {
             await place.run(
               "create table files (id int primary key, folder int)",
@@ -382,7 +382,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
 
         it("does not restore a row whose parent another writer has deleted", async () => {
           await db.run(
-            ...FOLDERS,
+            ...DIRECTORIES,
             `create table files (id int primary key, folder int,
              foreign key (folder) references folders (id))`,
             "insert into files values (7, 1)",
@@ -393,7 +393,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
           await expect(db.abort("gone")).rejects.toMatchObject(
             unsuitable(/"id=7" in "files": the row of "folders" .* insert that row/),
           );
-          await db.run(FOLDERS[1]!);
+          await db.run(DIRECTORIES[1]!);
           await db.abort("gone");
           expect(await db.rows("select * from files")).toEqual([[7, 1]]);
         });
@@ -475,7 +475,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
 
       it("restores an orphan only while its parent exists", async () => {
         await db.run(
-          ...FOLDERS,
+          ...DIRECTORIES,
           `create table files (id int primary key, folder int,
            foreign key (folder) references folders (id))`,
           "set foreign_key_checks = 0",
@@ -645,7 +645,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         });
 
         it("rejects a branch that writes an unguarded table or disables the triggers", async () => {
-          await db.run(...ITEMS, ...FOLDERS);
+          await db.run(...ITEMS, ...DIRECTORIES);
           await db.guard("items");
           const before = await db.dump("items", "folders");
           await expect(db.prepare("a", "update low_priority folders set code = 2")).rejects.toThrow(
@@ -724,7 +724,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
         const DML = "select, insert, update, delete";
 
         it("runs on the schema and the guard SQL of a migration", async () => {
-          await db.run(...ITEMS, ...FOLDERS);
+          await db.run(...ITEMS, ...DIRECTORIES);
           const app = await connectWith(`${DML}, execute`);
           await expect(app.undo.check()).rejects.toMatchObject(
             unsuitable("quorate-transactions schema"),
@@ -749,7 +749,7 @@ describe.each(SERVERS)("mysqlUndo on $name", ({ name: serverName, missing, start
           "never cascades into a database that the user cannot see: %s",
           async (privileges) => {
             const hidden = await createDatabase();
-            await db.run(...FOLDERS);
+            await db.run(...DIRECTORIES);
             await db.guard("folders");
             const app = await connectWith(privileges);
             await app.undo.check();

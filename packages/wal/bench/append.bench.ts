@@ -11,8 +11,8 @@ const APPENDING = "writeSync+fdatasyncSync, appending";
 const PREALLOCATED = "writeSync+fdatasyncSync, preallocated";
 
 function oneWriter(count: number): Promise<Sample> {
-  return inFolder(async (folder) => {
-    const wal = await openWal({ directory: folder });
+  return inFolder(async (directory) => {
+    const wal = await openWal({ directory });
     const sample = await latencies(count, () => wal.append([RECORD]));
     await wal.close();
     return sample;
@@ -20,8 +20,8 @@ function oneWriter(count: number): Promise<Sample> {
 }
 
 function manyWriters(count: number): Promise<Sample> {
-  return inFolder(async (folder) => {
-    const wal = await openWal({ directory: folder });
+  return inFolder(async (directory) => {
+    const wal = await openWal({ directory });
     let left = count;
     const startedAt = performance.now();
     const writers = Array.from({ length: WRITERS }, async () => {
@@ -38,7 +38,7 @@ const bench: Bench = defineBench(async (options) => {
   const appends = options.quick ? 20 : 3_000;
   const many = options.quick ? 2_000 : 500_000;
   const bare = (preallocated: boolean) => () =>
-    inFolder((folder) => bareSync(join(folder, "bare"), RECORD, appends, { preallocated }));
+    inFolder((directory) => bareSync(join(directory, "bare"), RECORD, appends, { preallocated }));
   return [
     await measured(options, {
       case: "durable append of 1 KiB, one writer, p50",
@@ -48,7 +48,7 @@ const bench: Bench = defineBench(async (options) => {
         [APPENDING]: bare(false),
         [PREALLOCATED]: bare(true),
         "fs/promises write+datasync, appending": () =>
-          inFolder((folder) => bareAsync(join(folder, "bare"), RECORD, appends)),
+          inFolder((directory) => bareAsync(join(directory, "bare"), RECORD, appends)),
       },
       goal: ({ ours, peers }) => {
         const goal = 1.5 * peers[APPENDING];
@@ -60,8 +60,8 @@ const bench: Bench = defineBench(async (options) => {
       unit: "MB/s",
       ours: () => manyWriters(many),
       limit: () =>
-        inFolder((folder) =>
-          sequentialRate(join(folder, "bare"), many * (RECORD.length + FRAME_BYTES)),
+        inFolder((directory) =>
+          sequentialRate(join(directory, "bare"), many * (RECORD.length + FRAME_BYTES)),
         ),
       goal: ({ ours, limit }) => {
         const goal = Math.min(250, 0.7 * limit);

@@ -15,13 +15,13 @@ function withLog(
   bytes: number,
   work: (folder: string, opened: () => Promise<Wal>) => Promise<number>,
 ): Promise<Sample> {
-  return inFolder(async (folder) => {
-    const open = (): Promise<Wal> => openWal({ directory: folder });
+  return inFolder(async (directory) => {
+    const open = (): Promise<Wal> => openWal({ directory });
     const wal = await open();
     const batch = Array.from({ length: 1_024 }, () => RECORD);
     for (let at = 0; at < bytes; at += MIB) await wal.append(batch);
     await wal.close();
-    return { value: bytes / 1e6 / (await work(folder, open)) };
+    return { value: bytes / 1e6 / (await work(directory, open)) };
   });
 }
 
@@ -45,11 +45,11 @@ async function secondsToRead(open: () => Promise<Wal>): Promise<number> {
 }
 
 /** The same bytes, read and checksummed in pieces of 1 MiB, and nothing else. */
-async function secondsToChecksum(folder: string): Promise<number> {
+async function secondsToChecksum(directory: string): Promise<number> {
   const startedAt = performance.now();
   const piece = new Uint8Array(MIB);
-  for (const name of await systemFileSystem.list(folder)) {
-    const file = await systemFileSystem.open(join(folder, name));
+  for (const name of await systemFileSystem.list(directory)) {
+    const file = await systemFileSystem.open(join(directory, name));
     for (let at = 0, crc = 0; ; at += piece.length) {
       const count = await file.read(piece, at);
       crc = crc32(piece.subarray(0, count), crc);
@@ -84,7 +84,7 @@ const bench: Bench = defineBench(async (options) => {
       case: "recovery: open and check records of 1 KiB",
       unit: "MB/s",
       ours: () => withLog(bytes, (_, open) => secondsToOpen(open)),
-      limit: async () => (await withLog(bytes, (folder) => secondsToChecksum(folder))).value,
+      limit: async () => (await withLog(bytes, (directory) => secondsToChecksum(directory))).value,
     }),
     await measured(options, {
       case: "read of all records of 1 KiB",

@@ -4,10 +4,10 @@ import { join } from "node:path";
 
 /** Runs `work` in a folder of its own on the disk of the temporary files. */
 export async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-wal-bench-"));
+  const directory = await mkdtemp(join(tmpdir(), "quorate-wal-bench-"));
   try {
-    return await work(folder);
+    return await work(directory);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }

@@ -54,6 +54,6 @@ export function withDependencies(wanted: readonly WorkspacePackage[]): readonly 
   return all.filter(({ manifest }) => needed.has(manifest.name));
 }
 
-function manifestOf(folder: string): Manifest {
-  return JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) as Manifest;
+function manifestOf(directory: string): Manifest {
+  return JSON.parse(readFileSync(join(directory, "package.json"), "utf8")) as Manifest;
 }

@@ -11,14 +11,14 @@ export async function startEtcdCluster(): Promise<readonly StartedServer[]> {
 /** Starts the member with index `at` of a cluster whose members communicate on `peerPorts`. */
 export function startEtcd(peerPorts: readonly number[], at: number): Promise<StartedServer> {
   const peers = peerPorts.map((port) => `http://127.0.0.1:${port}`);
-  return startServer("etcd", (folder, port) => {
+  return startServer("etcd", (directory, port) => {
     const endpoint = `http://127.0.0.1:${port}`;
     const command = [
       "etcd",
       "--name",
       `e${at}`,
       "--data-dir",
-      join(folder, "data"),
+      join(directory, "data"),
       "--log-level",
       "info",
       "--listen-client-urls",

@@ -54,15 +54,15 @@ export async function startKafka({
   const controllers = await Promise.all(Array.from({ length: nodes }, () => freePort()));
   const voters = controllers.map((port, id) => `${id}@127.0.0.1:${port}`);
   const start = (controller: number, id: number): Promise<StartedServer> =>
-    startServer("kafka", async (folder, port) => {
-      const file = join(folder, "server.properties");
+    startServer("kafka", async (directory, port) => {
+      const file = join(directory, "server.properties");
       const lines = [
         "process.roles=broker,controller",
         `node.id=${id}`,
         `controller.quorum.voters=${voters.join()}`,
         `listeners=PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controller}`,
         `advertised.listeners=PLAINTEXT://127.0.0.1:${port}`,
-        `log.dirs=${join(folder, "data")}`,
+        `log.dirs=${join(directory, "data")}`,
         "controller.listener.names=CONTROLLER",
         "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
         "offsets.topic.num.partitions=4",

@@ -16,21 +16,21 @@ export const noMariadb: string | undefined = ["mariadbd", "mariadb-install-db"].
 export function startMariadb(
   settings: Readonly<Record<string, string | number>> = {},
 ): Promise<StartedServer> {
-  return startServer("mariadb", (folder, port) => {
+  return startServer("mariadb", (directory, port) => {
     // MariaDB does not run as root. With `--user`, it switches to Debian's `mysql` user itself.
     const asUser = process.getuid?.() === 0 ? ["--user=mysql"] : [];
-    if (asUser.length > 0) execFileSync("chown", ["mysql:mysql", folder]);
+    if (asUser.length > 0) execFileSync("chown", ["mysql:mysql", directory]);
     // Use a separate tmpdir: on startup, a server deletes all temporary tables in that directory,
     // including those of other servers.
-    const folders = [`--datadir=${join(folder, "data")}`, `--tmpdir=${folder}`];
+    const directories = [`--datadir=${join(directory, "data")}`, `--tmpdir=${directory}`];
     const passwordless = "--auth-root-authentication-method=normal";
-    execFileSync("mariadb-install-db", ["--no-defaults", ...folders, passwordless, ...asUser], {
-      cwd: folder,
+    execFileSync("mariadb-install-db", ["--no-defaults", ...directories, passwordless, ...asUser], {
+      cwd: directory,
       stdio: "pipe",
     });
-    const own = { port, "bind-address": "127.0.0.1", socket: join(folder, "socket") };
+    const own = { port, "bind-address": "127.0.0.1", socket: join(directory, "socket") };
     const options = Object.entries({ ...own, ...settings }).map(([key, to]) => `--${key}=${to}`);
-    const command = ["mariadbd", "--no-defaults", ...folders, ...asUser, ...options];
+    const command = ["mariadbd", "--no-defaults", ...directories, ...asUser, ...options];
     return { command, ready: { says: "ready for connections" } };
   });
 }

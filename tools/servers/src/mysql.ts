@@ -19,8 +19,8 @@ export const noMysql: string | undefined = existsSync(mysqld)
 export function startMysql(
   settings: Readonly<Record<string, string | number>> = {},
 ): Promise<StartedServer> {
-  return startServer("mysql", (folder, port) => {
-    const own = { datadir: join(folder, "data"), socket: join(folder, "socket"), mysqlx: 0 };
+  return startServer("mysql", (directory, port) => {
+    const own = { datadir: join(directory, "data"), socket: join(directory, "socket"), mysqlx: 0 };
     // mysqld runs as root only with this flag.
     const asUser = process.getuid?.() === 0 ? ["--user=root"] : [];
     const options = Object.entries({ ...own, port, "bind-address": "127.0.0.1", ...settings });
@@ -30,10 +30,10 @@ export function startMysql(
       ...asUser,
       ...options.map(([key, value]) => `--${key}=${value}`),
     ];
-    const sql = join(folder, "init.sql");
+    const sql = join(directory, "init.sql");
     writeFileSync(sql, "create database test;");
     const initialize = ["--initialize-insecure", `--init-file=${sql}`];
-    execFileSync(mysqld, [...command.slice(1), ...initialize], { cwd: folder, stdio: "pipe" });
+    execFileSync(mysqld, [...command.slice(1), ...initialize], { cwd: directory, stdio: "pipe" });
     return { command, ready: { says: "ready for connections" } };
   });
 }

@@ -56,15 +56,15 @@ function start(
   options: readonly string[],
   settings: Readonly<Record<string, string | number>> = {},
 ): Promise<StartedServer> {
-  return startServer("postgres", async (folder, port) => {
+  return startServer("postgres", async (directory, port) => {
     // PostgreSQL does not run as root, so root runs it as Debian's `postgres` user.
     const isRoot = process.getuid?.() === 0;
-    if (isRoot) execFileSync("chown", ["postgres:postgres", folder]);
-    await chmod(folder, 0o700);
+    if (isRoot) execFileSync("chown", ["postgres:postgres", directory]);
+    await chmod(directory, 0o700);
     const asUser = isRoot
       ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
       : [];
-    const data = join(folder, "data");
+    const data = join(directory, "data");
     const [program, ...values] = [
       ...asUser,
       join(binaries!, maker),
@@ -72,7 +72,7 @@ function start(
       data,
       ...options,
     ] as [string, ...string[]];
-    execFileSync(program, values, { cwd: folder, stdio: "pipe" });
+    execFileSync(program, values, { cwd: directory, stdio: "pipe" });
     const command = [
       ...asUser,
       join(binaries!, "postgres"),
@@ -97,5 +97,8 @@ function findBinaries(): string | undefined {
   const versions = readdirSync(DEBIAN).toSorted((a, b) => Number(b) - Number(a));
   return versions
     .map((version) => join(DEBIAN, version, "bin"))
-    .find((folder) => existsSync(join(folder, "postgres")) && existsSync(join(folder, "initdb")));
+    .find(
+      (directory) =>
+        existsSync(join(directory, "postgres")) && existsSync(join(directory, "initdb")),
+    );
 }

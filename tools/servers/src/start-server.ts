@@ -30,11 +30,11 @@ export async function startServer(
   name: string,
   prepare: (folder: string, port: number) => Launch | Promise<Launch>,
 ): Promise<StartedServer> {
-  const folder = await mkdtemp(join(tmpdir(), `quorate-${name}-`));
-  const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });
+  const directory = await mkdtemp(join(tmpdir(), `quorate-${name}-`));
+  const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
   try {
     const port = await freePort();
-    const { command, ready, cwd = folder } = await prepare(folder, port);
+    const { command, ready, cwd = directory } = await prepare(directory, port);
     const process = new ServerProcess(command, cwd, ready);
     await process.start();
     const stop = async (): Promise<void> => {

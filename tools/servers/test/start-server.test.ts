@@ -12,23 +12,23 @@ function program(port: number): Launch {
 
 describe("a server with a folder of its own", () => {
   it("has its folder until it is stopped", async () => {
-    let folder = "";
+    let directory = "";
     const server = await startServer("test", (given, port) => {
-      folder = given;
+      directory = given;
       return program(port);
     });
-    expect(existsSync(folder)).toBe(true);
+    expect(existsSync(directory)).toBe(true);
     await server.stop();
-    expect(existsSync(folder)).toBe(false);
+    expect(existsSync(directory)).toBe(false);
   });
 
   it("that does not start leaves nothing", async () => {
-    let folder = "";
+    let directory = "";
     const started = startServer("test", (given) => {
-      folder = given;
+      directory = given;
       return { command: [process.execPath, "-e", ""], ready: { says: "ready" } };
     });
     await expect(started).rejects.toThrow("did not start");
-    expect(existsSync(folder)).toBe(false);
+    expect(existsSync(directory)).toBe(false);
   });
 });

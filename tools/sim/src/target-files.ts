@@ -10,21 +10,21 @@ export function targetName(file: string): string {
 }
 
 /** The file of a target: `packages/<any>/sim/<target>.sim.ts`; undefined when there is none. */
-export function targetFile(packagesFolder: string, target: string): string | undefined {
-  return targetFiles(packagesFolder).find((file) => targetName(file) === target);
+export function targetFile(packagesDirectory: string, target: string): string | undefined {
+  return targetFiles(packagesDirectory).find((file) => targetName(file) === target);
 }
 
 /** Every target's file, in the order of the packages' names. */
-export function targetFiles(packagesFolder: string): readonly string[] {
-  return filesOfSims(packagesFolder, ".sim.ts");
+export function targetFiles(packagesDirectory: string): readonly string[] {
+  return filesOfSims(packagesDirectory, ".sim.ts");
 }
 
 /** Lists the files in `packages/<any>/sim` with the suffix `ending`, ordered by package name. */
-export function filesOfSims(packagesFolder: string, ending: string): readonly string[] {
-  return readdirSync(packagesFolder)
+export function filesOfSims(packagesDirectory: string, ending: string): readonly string[] {
+  return readdirSync(packagesDirectory)
     .toSorted()
-    .map((name) => join(packagesFolder, name, "sim"))
-    .filter((folder) => existsSync(folder))
-    .flatMap((folder) => readdirSync(folder).map((file) => join(folder, file)))
+    .map((name) => join(packagesDirectory, name, "sim"))
+    .filter((directory) => existsSync(directory))
+    .flatMap((directory) => readdirSync(directory).map((file) => join(directory, file)))
     .filter((file) => file.endsWith(ending));
 }

@@ -43,7 +43,7 @@ export const GONE = "its data is gone";
 export class NodeParts {
   readonly #directory: string;
   readonly #parts: Map<string, NodePart>;
-  readonly #folderOf: (part: string) => string;
+  readonly #directoryOf: (part: string) => string;
   readonly #failures: Error[] = [];
   readonly #listeners = new Listeners<[error: Error]>();
 
@@ -58,7 +58,7 @@ export class NodeParts {
   ) {
     this.#directory = directory;
     this.#parts = new Map(parts);
-    this.#folderOf = directoryOf;
+    this.#directoryOf = directoryOf;
     // Subscribes before the start, because a part can fail while others still read their logs.
     for (const part of parts.values()) part.onFailure((error) => this.#failed(error));
   }
@@ -84,7 +84,7 @@ export class NodeParts {
     if (found.length > 0) await this.stop();
     return [...this.#parts.keys()].flatMap((name) => {
       const own = found.find(({ part }) => part === name);
-      const shared = found.find(({ folder }) => folder === this.#folderOf(name));
+      const shared = found.find(({ folder }) => folder === this.#directoryOf(name));
       return own ?? (shared ? { ...shared, part: name } : []);
     });
   }
@@ -105,7 +105,7 @@ export class NodeParts {
       await part.start();
       return undefined;
     } catch (error) {
-      const folder = this.#folderOf(name);
+      const folder = this.#directoryOf(name);
       const damage = damageOf(join(this.#directory, folder), error);
       if (damage) return { part: name, folder, ...damage };
       throw error;

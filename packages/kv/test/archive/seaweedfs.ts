@@ -28,19 +28,19 @@ export const READER: S3Credentials = { accessKeyId: "reader", secretAccessKey: "
 /** SeaweedFS with its S3 gateway, on 127.0.0.1. It checks signatures. */
 export async function startSeaweedfs(): Promise<StartedServer> {
   const sockets: string[] = [];
-  const server = await startServer("seaweedfs", async (folder, port) => {
+  const server = await startServer("seaweedfs", async (directory, port) => {
     const identities = [
       { name: "owner", credentials: [keysOf(OWNER)], actions: ["Admin", "Read", "Write", "List"] },
       { name: "reader", credentials: [keysOf(READER)], actions: ["Read", "List"] },
     ];
-    await writeFile(join(folder, "s3.json"), JSON.stringify({ identities }));
+    await writeFile(join(directory, "s3.json"), JSON.stringify({ identities }));
     const command = [
       weed,
       "-logdir",
-      folder,
+      directory,
       "server",
       "-dir",
-      folder,
+      directory,
       "-ip=127.0.0.1",
       "-ip.bind=127.0.0.1",
       "-filer",

@@ -59,18 +59,20 @@ async function count(splits?: Awaited<ReturnType<typeof kvSplits>>): Promise<obj
     },
     reduce: (word, ones, write) => write(`${word} ${[...ones].length}`),
   });
-  const folder = await mkdtemp(join(tmpdir(), "kv-input-"));
+  const directory = await mkdtemp(join(tmpdir(), "kv-input-"));
   try {
-    await runJob(job, { output: join(folder, "out") });
-    const names = (await readdir(join(folder, "out"))).filter((name) => name.startsWith("part-"));
+    await runJob(job, { output: join(directory, "out") });
+    const names = (await readdir(join(directory, "out"))).filter((name) =>
+      name.startsWith("part-"),
+    );
     const texts = await Promise.all(
-      names.map((name) => readFile(join(folder, "out", name), "utf8")),
+      names.map((name) => readFile(join(directory, "out", name), "utf8")),
     );
     return Object.fromEntries(
       texts.flatMap((text) => text.match(/.+/g) ?? []).map((line) => line.split(" ")),
     );
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 

@@ -127,16 +127,16 @@ export class MemoryDisk implements Disk {
   rename(from: string, to: string): void {
     this.#startOperation("rename", to);
     const node = this.#existing("rename", from);
-    const [oldFolder, oldName] = this.#parent("rename", from);
-    const [newFolder, newName] = this.#parent("rename", to);
-    const replaced = newFolder.names.get(newName);
+    const [oldDirectory, oldName] = this.#parent("rename", from);
+    const [newDirectory, newName] = this.#parent("rename", to);
+    const replaced = newDirectory.names.get(newName);
     if (node === replaced) return;
     if (replaced && (replaced instanceof MemoryDirectory || node instanceof MemoryDirectory)) {
       throw failure("io-error", "rename", to);
     }
     if (replaced) this.#usedBytes -= sizeOf(replaced);
-    if (oldFolder === newFolder) {
-      oldFolder.change({
+    if (oldDirectory === newDirectory) {
+      oldDirectory.change({
         names: [
           [oldName, undefined],
           [newName, node],
@@ -144,8 +144,8 @@ export class MemoryDisk implements Disk {
       });
       return;
     }
-    newFolder.change({ names: [[newName, node]] });
-    oldFolder.change({ names: [[oldName, undefined]], movedTo: newFolder });
+    newDirectory.change({ names: [[newName, node]] });
+    oldDirectory.change({ names: [[oldName, undefined]], movedTo: newDirectory });
   }
 
   remove(path: string): void {

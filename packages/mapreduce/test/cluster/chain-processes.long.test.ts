@@ -23,22 +23,22 @@ const CHAIN = pathToFileURL(join(import.meta.dirname, "../executors/jobs/three-s
 
 describe("a chain's output equals runJob's byte for byte after killing", () => {
   test("a worker in each step", () =>
-    withFolder(async (folder) => {
-      const expected = await runJob(CHAIN, aloneOptions(folder));
+    withFolder(async (directory) => {
+      const expected = await runJob(CHAIN, aloneOptions(directory));
       const transport = await masterTransport();
       const { killed, killAt } = killer();
       const workers = [
-        workerProcess("w1", folder, killAt("0 reduce")),
-        workerProcess("w2", folder, killAt("1 map")),
-        workerProcess("w3", folder, killAt("2 reduce")),
-        workerProcess("w4", folder, async () => {}),
+        workerProcess("w1", directory, killAt("0 reduce")),
+        workerProcess("w2", directory, killAt("1 map")),
+        workerProcess("w3", directory, killAt("2 reduce")),
+        workerProcess("w4", directory, async () => {}),
       ];
       try {
         await introduce(workers, transport.address);
-        const { job, plan, output } = clusterJob(CHAIN, clusterOptions(folder));
+        const { job, plan, output } = clusterJob(CHAIN, clusterOptions(directory));
         const master = await startMaster(
           { job, plan, heartbeatMs: 50, deadAfterMs: 1_000 },
-          { transport, journal: fileJournal(join(folder, "journal")), output },
+          { transport, journal: fileJournal(join(directory, "journal")), output },
         );
         const report = await master.result;
         await master.stop();
@@ -49,8 +49,8 @@ describe("a chain's output equals runJob's byte for byte after killing", () => {
         expect(previous.map(({ counters }) => counters)).toEqual(
           expected.previous!.map(({ counters }) => counters),
         );
-        await expectSameParts(folder);
-        expect(await left(folder)).toEqual([]);
+        await expectSameParts(directory);
+        expect(await left(directory)).toEqual([]);
       } finally {
         await Promise.all(workers.map((each) => each.kill()));
         await transport.stop();
@@ -59,8 +59,8 @@ describe("a chain's output equals runJob's byte for byte after killing", () => {
 
   // Section 3.3: in every step, a new master resumes from the journal.
   test("the master, in each step and between them: no task of any step runs twice", () =>
-    withFolder(async (folder) => {
-      const { counters: expected } = await runJob(CHAIN, aloneOptions(folder));
+    withFolder(async (directory) => {
+      const { counters: expected } = await runJob(CHAIN, aloneOptions(directory));
       const killAt = [
         /^0 map-/,
         /^0 finished/, // not journaled yet
@@ -75,7 +75,7 @@ describe("a chain's output equals runJob's byte for byte after killing", () => {
       let finish = (_report: JobReport): void => {};
       const finished = new Promise<JobReport>((resolve) => (finish = resolve));
       const newMaster = (): ChildNode => {
-        const master = masterProcess(CHAIN, folder, port, onStep);
+        const master = masterProcess(CHAIN, directory, port, onStep);
         nodes.unshift(master);
         master.totals.then(finish, () => {}); // killed
         return master;
@@ -88,7 +88,7 @@ describe("a chain's output equals runJob's byte for byte after killing", () => {
         newMaster();
       };
       try {
-        const workers = ["w1", "w2"].map((name) => workerProcess(name, folder, onStep));
+        const workers = ["w1", "w2"].map((name) => workerProcess(name, directory, onStep));
         nodes.push(...workers);
         const address = await newMaster().address;
         ({ port } = address);
@@ -99,14 +99,14 @@ describe("a chain's output equals runJob's byte for byte after killing", () => {
         expect(killAt).toEqual([]);
         expect(report).toMatchObject({ step: 2, steps: 3, counters: expected });
         expect(report.previous).toHaveLength(2);
-        await expectSameParts(folder);
+        await expectSameParts(directory);
         const attempts = steps.filter((each) => /^\d (map|reduce)-/.test(each));
         expect(attempts.filter((each) => !each.endsWith("-0"))).toEqual([]);
         expect(new Set(attempts).size).toBe(attempts.length);
         const committed = steps.filter((each) => each.includes("committed"));
         expect(new Set(committed).size).toBe(3 * PARTITIONS);
-        expect(await stepsInJournal(join(folder, "journal"))).toBe(2);
-        expect(await left(folder)).toEqual([]);
+        expect(await stepsInJournal(join(directory, "journal"))).toBe(2);
+        expect(await left(directory)).toEqual([]);
       } finally {
         await Promise.all(nodes.map((node) => node.kill()));
       }
@@ -114,8 +114,8 @@ describe("a chain's output equals runJob's byte for byte after killing", () => {
 });
 
 /** Lists leftover files: everything except the test's own directories. */
-async function left(folder: string): Promise<string[]> {
-  const names = await readdir(folder);
+async function left(directory: string): Promise<string[]> {
+  const names = await readdir(directory);
   return names.filter((name) => !/^(in|out|alone|journal|w\d)$/.test(name));
 }
 

@@ -27,9 +27,9 @@ class Chain implements AsyncDisposable {
   readonly #network = createMemoryNetwork();
   readonly #stops: (() => Promise<unknown>)[] = [];
 
-  constructor(folder: string) {
-    this.folder = folder;
-    this.#stops.push(() => rm(folder, { recursive: true, force: true }));
+  constructor(directory: string) {
+    this.folder = directory;
+    this.#stops.push(() => rm(directory, { recursive: true, force: true }));
   }
 
   get #common(): { input: string; partitions: number; splitBytes: number } {

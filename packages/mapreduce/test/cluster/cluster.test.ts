@@ -435,7 +435,7 @@ describe("stopping a worker", () => {
   test("deletes attempt directories and no other files", () =>
     withMachines(async (machines) => {
       const disk = new MemoryDisk();
-      for (const folder of ["/w", "/w/map-0-0", "/w/photos"]) disk.makeFolder(folder);
+      for (const directory of ["/w", "/w/map-0-0", "/w/photos"]) disk.makeFolder(directory);
       const transport = await machines.transport("w1");
       const runTask = toyTasks(machines.output);
       const worker = await startWorker(

@@ -16,13 +16,18 @@ export const PARTITIONS = 4;
  */
 export type OnStep = ConstructorParameters<typeof ChildNode>[3];
 
-export function workerProcess(name: string, folder: string, onStep: OnStep): ChildNode {
-  return new ChildNode(name, "worker-process.ts", [join(folder, name)], onStep);
+export function workerProcess(name: string, directory: string, onStep: OnStep): ChildNode {
+  return new ChildNode(name, "worker-process.ts", [join(directory, name)], onStep);
 }
 
-export function masterProcess(job: URL, folder: string, port: number, onStep: OnStep): ChildNode {
-  const run = [String(job), JSON.stringify(clusterOptions(folder))];
-  const args = [String(port), join(folder, "journal"), ...run];
+export function masterProcess(
+  job: URL,
+  directory: string,
+  port: number,
+  onStep: OnStep,
+): ChildNode {
+  const run = [String(job), JSON.stringify(clusterOptions(directory))];
+  const args = [String(port), join(directory, "journal"), ...run];
   return new ChildNode("master", "master-process.ts", args, onStep);
 }
 
@@ -60,25 +65,25 @@ export async function introduce(workers: readonly ChildNode[], address: TcpAddre
   for (const each of workers) each.tell({ peers });
 }
 
-function common(folder: string): { input: string; partitions: number; splitBytes: number } {
-  return { input: join(folder, "in"), partitions: PARTITIONS, splitBytes: 40_000 };
+function common(directory: string): { input: string; partitions: number; splitBytes: number } {
+  return { input: join(directory, "in"), partitions: PARTITIONS, splitBytes: 40_000 };
 }
 
 /** Options for the `runJob` whose output is compared with the cluster's. */
-export function aloneOptions(folder: string): RunOptions {
-  return { ...common(folder), output: join(folder, "alone"), workers: 1 };
+export function aloneOptions(directory: string): RunOptions {
+  return { ...common(directory), output: join(directory, "alone"), workers: 1 };
 }
 
-export function clusterOptions(folder: string): ClusterJobOptions {
-  return { ...common(folder), output: join(folder, "out"), job: "words", slots: 3 };
+export function clusterOptions(directory: string): ClusterJobOptions {
+  return { ...common(directory), output: join(directory, "out"), job: "words", slots: 3 };
 }
 
-export async function expectSameParts(folder: string): Promise<void> {
-  const names = (await readdir(join(folder, "out"))).filter((name) => name.startsWith("part-"));
+export async function expectSameParts(directory: string): Promise<void> {
+  const names = (await readdir(join(directory, "out"))).filter((name) => name.startsWith("part-"));
   expect(names).toHaveLength(PARTITIONS);
   for (const name of names) {
     const [ours, theirs] = await Promise.all(
-      ["out", "alone"].map((each) => readFile(join(folder, each, name))),
+      ["out", "alone"].map((each) => readFile(join(directory, each, name))),
     );
     expect(ours!.equals(theirs!)).toBe(true);
   }
@@ -86,15 +91,15 @@ export async function expectSameParts(folder: string): Promise<void> {
 
 /** Provides a temporary directory with the job's input, and removes it afterward. */
 export async function withFolder(use: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), "quorate-cluster-"));
+  const directory = await mkdtemp(join(tmpdir(), "quorate-cluster-"));
   try {
-    await mkdir(join(folder, "in"));
+    await mkdir(join(directory, "in"));
     for (let file = 0; file < 6; file++) {
-      await writeFile(join(folder, `in/${file}.txt`), words(file));
+      await writeFile(join(directory, `in/${file}.txt`), words(file));
     }
-    await use(folder);
+    await use(directory);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 

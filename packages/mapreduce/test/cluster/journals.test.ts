@@ -17,16 +17,16 @@ const texts = (records: readonly Uint8Array[]): string[] =>
 
 describe.each(["file", "replicated"])("a %s journal", (kind) => {
   async function withJournals(use: (open: () => JobJournal) => Promise<void>): Promise<void> {
-    const folder = await mkdtemp(join(tmpdir(), "quorate-journal-"));
+    const directory = await mkdtemp(join(tmpdir(), "quorate-journal-"));
     const log = new LocalLog(new JournalMachine());
     try {
       await use(() =>
         kind === "file"
-          ? fileJournal(join(folder, "journal"))
+          ? fileJournal(join(directory, "journal"))
           : new ReplicatedJournal(log, "job", systemClock),
       );
     } finally {
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     }
   }
 

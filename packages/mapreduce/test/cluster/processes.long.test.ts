@@ -23,21 +23,21 @@ const JOB = pathToFileURL(join(import.meta.dirname, "../executors/jobs/word-coun
 
 describe("a job's output equals runJob's byte for byte after killing", () => {
   test("a worker in the map phase and one in the reduce phase", () =>
-    withFolder(async (folder) => {
-      const { counters: expected } = await runJob(JOB, aloneOptions(folder));
+    withFolder(async (directory) => {
+      const { counters: expected } = await runJob(JOB, aloneOptions(directory));
       const transport = await masterTransport();
       const { killed, killAt } = killer();
       const workers = [
-        workerProcess("w1", folder, killAt("0 map")),
-        workerProcess("w2", folder, killAt("0 reduce")),
-        workerProcess("w3", folder, async () => {}),
+        workerProcess("w1", directory, killAt("0 map")),
+        workerProcess("w2", directory, killAt("0 reduce")),
+        workerProcess("w3", directory, async () => {}),
       ];
       try {
         await introduce(workers, transport.address);
-        const job = clusterJob(JOB, clusterOptions(folder));
+        const job = clusterJob(JOB, clusterOptions(directory));
         const master = await startMaster(
           { ...job, heartbeatMs: 50, deadAfterMs: 1_000 },
-          { transport, journal: fileJournal(join(folder, "journal")), output: job.output },
+          { transport, journal: fileJournal(join(directory, "journal")), output: job.output },
         );
         const { counters, maps } = await master.result;
         await master.stop();
@@ -45,7 +45,7 @@ describe("a job's output equals runJob's byte for byte after killing", () => {
         expect(killed).toEqual(["w1 0 map", "w2 0 reduce"]);
         expect(maps.tasks).toBeGreaterThan(6);
         expect(counters).toEqual(expected);
-        await expectSameParts(folder);
+        await expectSameParts(directory);
       } finally {
         await Promise.all(workers.map((each) => each.kill()));
         await transport.stop();
@@ -58,8 +58,8 @@ describe("a job's output equals runJob's byte for byte after killing", () => {
     ["in the reduce phase", /^0 reduce-/, 2],
     ["between a commit and its journal record", /^0 committed /, 2],
   ])("the master %s: no map runs twice, each task is committed once", (_when, step, times) =>
-    withFolder(async (folder) => {
-      const { counters: expected } = await runJob(JOB, aloneOptions(folder));
+    withFolder(async (directory) => {
+      const { counters: expected } = await runJob(JOB, aloneOptions(directory));
       const steps: string[] = [];
       let left = times;
       let killed = (): void => {};
@@ -70,28 +70,28 @@ describe("a job's output equals runJob's byte for byte after killing", () => {
         await first.kill();
         killed();
       };
-      const first = masterProcess(JOB, folder, 0, onStep);
+      const first = masterProcess(JOB, directory, 0, onStep);
       const nodes = [
         first,
-        workerProcess("w1", folder, onStep),
-        workerProcess("w2", folder, onStep),
+        workerProcess("w1", directory, onStep),
+        workerProcess("w2", directory, onStep),
       ];
       try {
         const address = await first.address;
         await introduce(nodes.slice(1), address);
         await isKilled;
-        const second = masterProcess(JOB, folder, address.port, onStep);
+        const second = masterProcess(JOB, directory, address.port, onStep);
         nodes.push(second);
         const { counters } = await second.totals;
         await second.kill();
 
         expect(counters).toEqual(expected);
-        await expectSameParts(folder);
+        await expectSameParts(directory);
         const started = (kind: string): string[] => steps.filter((each) => each.startsWith(kind));
         expect(started("0 map-").length).toBeGreaterThan(6);
         expect(started("0 map-").filter((each) => !each.endsWith("-0"))).toEqual([]);
         expect(new Set(started("0 committed ")).size).toBe(PARTITIONS);
-        expect(await committedTasks(join(folder, "journal"))).toEqual([0, 1, 2, 3]);
+        expect(await committedTasks(join(directory, "journal"))).toEqual([0, 1, 2, 3]);
       } finally {
         await Promise.all(nodes.map((node) => node.kill()));
       }

@@ -89,9 +89,9 @@ class TwoWorkers {
     };
     const sources = attempts.map((attempt) => ({ attempt, worker }));
     const end = signal ?? new AbortController().signal;
-    const folder = `/attempt-${this.#fetches++}`;
-    this.disks.to.makeFolder(folder);
-    return fetchSegments(PARTITION, sources, folder, end, dependencies);
+    const directory = `/attempt-${this.#fetches++}`;
+    this.disks.to.makeFolder(directory);
+    return fetchSegments(PARTITION, sources, directory, end, dependencies);
   }
 
   contents(segments: readonly Segment[]): Uint8Array[] {

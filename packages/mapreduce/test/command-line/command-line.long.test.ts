@@ -263,9 +263,9 @@ describe("quorate-mapreduce streaming", () => {
 
 describe("quorate-mapreduce hadoop", () => {
   /** Returns arguments that run a shell script in place of Hadoop. */
-  function withHadoop(folder: string, script: string): string[] {
-    writeFileSync(join(folder, "hadoop"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    const paths = ["--hadoop", join(folder, "hadoop"), "--bundle", join(folder, "job.mjs")];
+  function withHadoop(directory: string, script: string): string[] {
+    writeFileSync(join(directory, "hadoop"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    const paths = ["--hadoop", join(directory, "hadoop"), "--bundle", join(directory, "job.mjs")];
     return ["hadoop", NOISY, "--jar", "unused", "-o", "out", ...paths];
   }
 

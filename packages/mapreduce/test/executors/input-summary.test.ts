@@ -15,15 +15,15 @@ import { defineMapJob } from "../../src/job/define-map-job.ts";
 import type { Job } from "../../src/job/job.ts";
 import { textFiles } from "../../src/output/text-files.ts";
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "mapreduce-understood-"));
+  directory = mkdtempSync(join(tmpdir(), "mapreduce-understood-"));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 function put(name: string, content: string | Uint8Array): string {
-  writeFileSync(join(folder, name), content);
-  return join(folder, name);
+  writeFileSync(join(directory, name), content);
+  return join(directory, name);
 }
 
 function counting(events: string[], ...inputs: Input[]): Job {
@@ -42,20 +42,20 @@ async function summarize(...inputs: Input[]): Promise<string> {
   await runJob(
     defineChain("chain", job, () => counting([], textLines(put("x", "x")))),
     {
-      output: join(folder, "out"),
+      output: join(directory, "out"),
       overwrite: true,
       onInput: (summaries) => events.push(describeInputs(summaries)),
     },
   );
   expect(events.filter((event) => event !== "map").length).toBe(1);
-  return events[0]!.replaceAll(`${folder}/`, "");
+  return events[0]!.replaceAll(`${directory}/`, "");
 }
 
 describe("onInput describes the input before the job starts", () => {
   it("for CSV: files, bytes, delimiter, columns and the first record", async () => {
     put("a.csv", 'shop;total\n"A;B";30\nC;10\n');
     put("b.csv", "shop;total\n");
-    expect(await summarize(csvFiles(`${folder}/*.csv`, { delimiter: ";" }))).toBe(
+    expect(await summarize(csvFiles(`${directory}/*.csv`, { delimiter: ";" }))).toBe(
       [
         "reading 2 files, 36 B: a.csv and so on",
         '  CSV, UTF-8, delimiter ";"',
@@ -78,11 +78,11 @@ describe("onInput describes the input before the job starts", () => {
     ["an empty one", "a.csv", ""],
     ["what an earlier run of the job wrote", "out/part-00000", "old,result\n"],
   ])("of the first file that is read, and not of %s", async (_, name, content) => {
-    mkdirSync(join(folder, "out"));
+    mkdirSync(join(directory, "out"));
     put("out/_SUCCESS", "");
     put(name, content);
     put("z.csv", "shop;total\nA;30\n");
-    const lines = await summarize(csvFiles(folder));
+    const lines = await summarize(csvFiles(directory));
     expect(lines).toContain("reading 1 file, 16 B: z.csv");
     expect(lines).toContain('delimiter ";"');
   });

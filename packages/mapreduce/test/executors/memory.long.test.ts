@@ -7,11 +7,11 @@ import { runBuiltJob } from "../../bench/processes.ts";
 
 const MIB = 2 ** 20;
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "mapreduce-memory-"));
+  directory = mkdtempSync(join(tmpdir(), "mapreduce-memory-"));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 /** Writes random lines of 40 bytes. */
 function writeLines(path: string, megabytes: number): void {
@@ -31,13 +31,18 @@ function writeLines(path: string, megabytes: number): void {
 }
 
 it("sorts 100 MB on two threads and exceeds memoryBytes by less than 20%", async () => {
-  writeLines(join(folder, "in.txt"), 100);
+  writeLines(join(directory, "in.txt"), 100);
   const memoryBytes = 160 * MIB;
-  const result = await runBuiltJob("sort-records", join(folder, "in.txt"), join(folder, "out"), {
-    scratchDirectory: folder,
-    workers: 2,
-    memoryBytes,
-  });
+  const result = await runBuiltJob(
+    "sort-records",
+    join(directory, "in.txt"),
+    join(directory, "out"),
+    {
+      scratchDirectory: directory,
+      workers: 2,
+      memoryBytes,
+    },
+  );
   expect(result.recordsOut).toBeGreaterThan(2_500_000);
   expect(result.spills).toBeGreaterThan(2);
   expect(result.peakRssBytes).toBeLessThan(1.2 * memoryBytes);

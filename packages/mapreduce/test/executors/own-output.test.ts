@@ -12,14 +12,14 @@ import {
   textLines,
 } from "@quorate/mapreduce";
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "mapreduce-own-"));
-  mkdirSync(join(folder, "more"));
-  writeFileSync(join(folder, "a"), "a\n");
-  writeFileSync(join(folder, "more", "b"), "b\n");
+  directory = mkdtempSync(join(tmpdir(), "mapreduce-own-"));
+  mkdirSync(join(directory, "more"));
+  writeFileSync(join(directory, "a"), "a\n");
+  writeFileSync(join(directory, "more", "b"), "b\n");
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 /** Writes each record with a mark. */
 const marking = (paths: string | string[]): Job =>
@@ -39,8 +39,12 @@ function resultIn(output: string): string[] {
 
 describe("a job whose output is in its input gives the same result on every run", () => {
   it("for directories, globs and several paths", async () => {
-    const output = join(folder, "out");
-    for (const paths of [folder, `${folder}/**`, [join(folder, "a"), `${folder}/*/*`]]) {
+    const output = join(directory, "out");
+    for (const paths of [
+      directory,
+      `${directory}/**`,
+      [join(directory, "a"), `${directory}/*/*`],
+    ]) {
       for (let run = 0; run < 3; run++) {
         await runJob(marking(paths), { output, overwrite: true });
         expect(resultIn(output)).toEqual(["a!", "b!"]);
@@ -49,35 +53,44 @@ describe("a job whose output is in its input gives the same result on every run"
   });
 
   it("for a chain, in which no step reads the output or intermediate files as input", async () => {
-    const output = join(folder, "out");
-    const chain = defineChain("chain", marking(folder), (previous) => marking([previous, folder]));
+    const output = join(directory, "out");
+    const chain = defineChain("chain", marking(directory), (previous) =>
+      marking([previous, directory]),
+    );
     for (let run = 0; run < 2; run++) {
-      await runJob(chain, { output, overwrite: true, scratchDirectory: join(folder, "scratch") });
+      await runJob(chain, {
+        output,
+        overwrite: true,
+        scratchDirectory: join(directory, "scratch"),
+      });
       expect(resultIn(output)).toEqual(["a!", "a!!", "b!", "b!!"]);
     }
   });
 
   it("on a cluster, whose master plans the splits", async () => {
-    const output = join(folder, "out");
-    await runJob(marking(folder), { output });
+    const output = join(directory, "out");
+    await runJob(marking(directory), { output });
     const module = new URL("./jobs/word-count.ts", import.meta.url);
-    const run = { job: "again", slots: 2, input: folder, output, overwrite: true };
+    const run = { job: "again", slots: 2, input: directory, output, overwrite: true };
     const { splits } = await clusterJob(module, run).plan();
     const files = splits.flatMap(({ split }) => [split, ...(split.more ?? [])]);
-    expect(files.map(({ file }) => file)).toEqual([join(folder, "a"), join(folder, "more", "b")]);
+    expect(files.map(({ file }) => file)).toEqual([
+      join(directory, "a"),
+      join(directory, "more", "b"),
+    ]);
   });
 
   it("on a cluster where only the master knows the input", async () => {
     const module = new URL("./jobs/word-count.ts", import.meta.url);
-    const own = [{ file: join(folder, "a"), start: 0, end: 2 }];
-    const run = { job: "told", slots: 2, input: folder, output: join(folder, "out") };
+    const own = [{ file: join(directory, "a"), start: 0, end: 2 }];
+    const run = { job: "told", slots: 2, input: directory, output: join(directory, "out") };
     const { splits } = await clusterJob(module, { ...run, splits: own }).plan();
     expect(splits).toEqual([{ source: 0, split: own[0] }]);
   });
 
   it("but an output that is itself the input is rewritten in place", async () => {
-    await runJob(marking(folder), { output: join(folder, "out") });
-    const output = join(folder, "out");
+    await runJob(marking(directory), { output: join(directory, "out") });
+    const output = join(directory, "out");
     await runJob(marking(output), { output, overwrite: true });
     expect(resultIn(output)).toEqual(["a!!", "b!!"]);
   });

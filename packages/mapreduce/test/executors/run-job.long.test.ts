@@ -30,27 +30,27 @@ const WORD_COUNT = new URL("./jobs/word-count.ts", import.meta.url);
 const HOT_KEY = new URL("./jobs/hot-key.ts", import.meta.url);
 const TOP_WORDS = new URL("./jobs/top-words.ts", import.meta.url);
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "mapreduce-run-"));
-  mkdirSync(join(folder, "in"));
-  mkdirSync(join(folder, "scratch"));
+  directory = mkdtempSync(join(tmpdir(), "mapreduce-run-"));
+  mkdirSync(join(directory, "in"));
+  mkdirSync(join(directory, "scratch"));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 const LINES = Array.from({ length: 2_000 }, (_, line) => `w${line % 7} w${line % 1_000} the`);
 
 function options() {
   return {
-    input: join(folder, "in"),
-    output: join(folder, "out"),
-    scratchDirectory: join(folder, "scratch"),
+    input: join(directory, "in"),
+    output: join(directory, "out"),
+    scratchDirectory: join(directory, "scratch"),
     splitBytes: 5_000,
   };
 }
 
 function put(lines: readonly string[]): void {
-  writeFileSync(join(folder, "in", "a.txt"), `${lines.join("\n")}\n`);
+  writeFileSync(join(directory, "in", "a.txt"), `${lines.join("\n")}\n`);
 }
 
 function copyJob(more: { readonly input?: Input; readonly setup?: () => unknown } = {}): Job {
@@ -64,9 +64,9 @@ function copyJob(more: { readonly input?: Input; readonly setup?: () => unknown 
 }
 
 function parts(): string[][] {
-  const names = readdirSync(join(folder, "out")).filter((name) => name.startsWith("part-"));
+  const names = readdirSync(join(directory, "out")).filter((name) => name.startsWith("part-"));
   return names.sort().map((name) => {
-    return readFileSync(join(folder, "out", name), "utf8")
+    return readFileSync(join(directory, "out", name), "utf8")
       .split("\n")
       .slice(0, -1);
   });
@@ -82,7 +82,7 @@ function counted(lines: readonly string[]): string[] {
 
 /** The files that a job left behind, apart from its output. */
 function leftovers(): string[] {
-  return [...readdirSync(join(folder, "scratch")), ...readdirSync(folder)].filter(
+  return [...readdirSync(join(directory, "scratch")), ...readdirSync(directory)].filter(
     (name) => !["in", "scratch", "out"].includes(name),
   );
 }
@@ -205,10 +205,10 @@ describe("runJob", () => {
 
   it("fails if an input file disappears after planning", async () => {
     put(["a"]);
-    const onInput = (): void => rmSync(join(folder, "in", "a.txt"));
+    const onInput = (): void => rmSync(join(directory, "in", "a.txt"));
     const run = runJob(wordCount, { ...options(), onInput, badRecords: { limit: 10 } });
     await expect(run).rejects.toMatchObject({ code: "invalid-input" });
-    expect(existsSync(join(folder, "out"))).toBe(false);
+    expect(existsSync(join(directory, "out"))).toBe(false);
   });
 
   it("warns of the records that any step of a chain skipped, and lists them", async () => {
@@ -220,7 +220,7 @@ describe("runJob", () => {
     const allowing = { ...options(), maxRecordBytes: 100, badRecords: { limit: 2 } };
     const result = await runJob(chain, allowing);
     expect(result.previous).toMatchObject([{ badRecords: 2 }]);
-    const file = join(folder, "out", "_bad-records.jsonl");
+    const file = join(directory, "out", "_bad-records.jsonl");
     expect(warn.mock.calls).toMatchObject([
       [`job "copy" skipped 2 bad records; see ${file}`, { code: "QUORATE_BAD_RECORDS" }],
     ]);
@@ -231,9 +231,9 @@ describe("runJob", () => {
 
   it("gives each worker one map task if a small job combines, and otherwise two", async () => {
     put(Array<string>(5).fill("x".repeat(2 ** 20)));
-    const settings = validated({ output: join(folder, "out"), workers: 2 }, false);
+    const settings = validated({ output: join(directory, "out"), workers: 2 }, false);
     const tasks = async (job: Job): Promise<number> => {
-      const step = { number: 0, input: [join(folder, "in")] };
+      const step = { number: 0, input: [join(directory, "in")] };
       return (await planned(jobOfStep(job, step), settings)).maps.length;
     };
     expect(await tasks(wordCount)).toBe(2);
@@ -249,7 +249,7 @@ describe("runJob", () => {
       message: expect.stringMatching(
         /^map threw RangeError: as asked \(.*a\.txt, line 2, byte 5\)$/,
       ),
-      place: { file: join(folder, "in", "a.txt"), offset: 5 },
+      place: { file: join(directory, "in", "a.txt"), offset: 5 },
       cause: { name: "RangeError" },
     });
     expect(error.cause.stack).toContain("word-count.ts");
@@ -257,10 +257,10 @@ describe("runJob", () => {
   });
 
   it("many small files are read by few tasks, and a bad record has its own file's place", async () => {
-    for (let at = 0; at < 100; at++) writeFileSync(join(folder, "in", `f${at}`), "fine\n");
-    writeFileSync(join(folder, "in", "f50"), "fine\n!throw\n");
+    for (let at = 0; at < 100; at++) writeFileSync(join(directory, "in", `f${at}`), "fine\n");
+    writeFileSync(join(directory, "in", "f50"), "fine\n!throw\n");
     const { splitBytes: _, ...rest } = options();
-    const place = { file: join(folder, "in", "f50"), offset: 5 };
+    const place = { file: join(directory, "in", "f50"), offset: 5 };
     await expect(runJob(wordCount, rest)).rejects.toMatchObject({ code: "bad-record", place });
     writeFileSync(place.file, "fine\n");
     expect((await runJob(wordCount, rest)).splits).toBeLessThanOrEqual(3);
@@ -276,7 +276,7 @@ describe("runJob", () => {
     });
     expect(parts().flat()).toEqual(["fine 2"]);
     expect(result).toMatchObject({ badRecords: 1, counters: { words: 2 } });
-    const set = readFileSync(join(folder, "out", "_bad-records.jsonl"), "utf8");
+    const set = readFileSync(join(directory, "out", "_bad-records.jsonl"), "utf8");
     expect(JSON.parse(set)).toMatchObject({ offset: 5, text: "!throw" });
   });
 
@@ -334,7 +334,7 @@ describe("runJob", () => {
     await rejected({ input: "/nowhere" }).toMatchObject({ code: "invalid-input" });
     await rejected({}, new URL("file:///nowhere.ts")).toThrow("/nowhere.ts: ");
     await rejected({}, new URL("./run-job.long.test.ts", import.meta.url)).toThrow();
-    await rejected({ output: join(folder, "in") }).toMatchObject({ code: "output-exists" });
+    await rejected({ output: join(directory, "in") }).toMatchObject({ code: "output-exists" });
     expect(leftovers()).toEqual([]);
   });
 });

@@ -19,8 +19,8 @@ function diskWith(files: Iterable<string>): MemoryDisk {
 }
 
 /** Makes listing fail for every directory except `folders`. */
-function onlyListing(disk: MemoryDisk, folders: readonly string[]): MemoryDisk {
-  disk.fail(({ kind, path }) => kind === "list" && !folders.includes(path), "not-permitted");
+function onlyListing(disk: MemoryDisk, directories: readonly string[]): MemoryDisk {
+  disk.fail(({ kind, path }) => kind === "list" && !directories.includes(path), "not-permitted");
   return disk;
 }
 
@@ -92,8 +92,8 @@ describe("a glob", () => {
     ["/in/20{24,25}/*1/*.log", ["/in", "/in/2024", "/in/2024/11", "/in/2025", "/in/2025/01"]],
     ["/in/{2024/12,2025/01}/*", ["/in", "/in/2024", "/in/2024/12", "/in/2025", "/in/2025/01"]],
     ["/in/2*/**", ["/in", "/in/2024", "/in/2024/11", "/in/2024/12", "/in/2025", "/in/2025/01"]],
-  ])("lists only directories that can contain matches: %s", (path, folders) => {
-    expect(inputFiles(onlyListing(disk(), folders), [path])).not.toEqual([]);
+  ])("lists only directories that can contain matches: %s", (path, directories) => {
+    expect(inputFiles(onlyListing(disk(), directories), [path])).not.toEqual([]);
   });
 
   it("is rejected if it is negated, with the syntax to use instead", () => {
@@ -111,25 +111,25 @@ it("a directory that starts with _ is read if it is a partition", () => {
 });
 
 describe("symbolic links", () => {
-  let folder: string;
+  let directory: string;
   beforeEach(() => {
-    folder = realpathSync(mkdtempSync(join(tmpdir(), "mapreduce-links-")));
+    directory = realpathSync(mkdtempSync(join(tmpdir(), "mapreduce-links-")));
   });
-  afterEach(() => rmSync(folder, { recursive: true }));
+  afterEach(() => rmSync(directory, { recursive: true }));
 
   const put = (...names: string[]): void => {
     for (const name of names) {
-      mkdirSync(dirname(join(folder, name)), { recursive: true });
-      writeFileSync(join(folder, name), name);
+      mkdirSync(dirname(join(directory, name)), { recursive: true });
+      writeFileSync(join(directory, name), name);
     }
   };
   const link = (to: string, name: string): void =>
-    symlinkSync(join(folder, to), join(folder, name));
+    symlinkSync(join(directory, to), join(directory, name));
   const found = (disk: Disk, ...paths: string[]): string[] =>
     inputFiles(
       disk,
-      paths.map((path) => join(folder, path)),
-    ).map((path) => path.slice(folder.length + 1));
+      paths.map((path) => join(directory, path)),
+    ).map((path) => path.slice(directory.length + 1));
 
   it("may form a cycle; each directory is read once, under its first name", () => {
     put("in/b/file", "in/c/d/file");
@@ -140,7 +140,7 @@ describe("symbolic links", () => {
     const disk: Disk = {
       ...systemDisk,
       list: (path) => {
-        listed.push(realpathSync(path).slice(folder.length + 1));
+        listed.push(realpathSync(path).slice(directory.length + 1));
         return systemDisk.list(path);
       },
     };
@@ -167,11 +167,11 @@ describe("symbolic links", () => {
     link("out/part-0", "in/latest");
     link("in", "also-in");
     const own = (...paths: string[]): string[] =>
-      leavingOut([join(folder, "out")], () => found(systemDisk, ...paths));
+      leavingOut([join(directory, "out")], () => found(systemDisk, ...paths));
     expect(own("in", "in/**", "in/*")).toEqual(["in/file", "in/file", "in/file"]);
-    expect(leavingOut([join(folder, "also-in/results")], () => found(systemDisk, "in"))).toEqual([
-      "in/file",
-    ]);
+    expect(leavingOut([join(directory, "also-in/results")], () => found(systemDisk, "in"))).toEqual(
+      ["in/file"],
+    );
   });
 });
 

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 
 const run = promisify(execFile);
 const here = dirname(fileURLToPath(import.meta.url));
-const packageFolder = join(here, "..", "..");
+const packageDirectory = join(here, "..", "..");
 const flags = "--import @oxc-node/core/register";
 const TIME_MS = 60_000;
 
@@ -16,16 +16,16 @@ const TIME_MS = 60_000;
 const program = (where: "thread" | "process"): string =>
   `"${process.execPath}" ${flags} "${join(here, "read-standard-input.ts")}" ${where}`;
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "quorate-stdin-"));
+  directory = mkdtempSync(join(tmpdir(), "quorate-stdin-"));
   const lines = Array.from({ length: 200_000 }, (_, index) => `line ${index}\n`);
-  writeFileSync(join(folder, "lines"), lines.join(""));
+  writeFileSync(join(directory, "lines"), lines.join(""));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 describe.each(["process", "thread"] as const)("standard input, read in a %s", (where) => {
-  const lines = (): string => join(folder, "lines");
+  const lines = (): string => join(directory, "lines");
 
   it.each([
     ["from a pipe", () => `cat ${lines()} | ${program(where)}`],
@@ -37,7 +37,7 @@ describe.each(["process", "thread"] as const)("standard input, read in a %s", (w
   ])(
     "%s, yields all lines and can be read only once",
     async (_, command) => {
-      const { stdout } = await run("bash", ["-c", command()], { cwd: packageFolder });
+      const { stdout } = await run("bash", ["-c", command()], { cwd: packageDirectory });
       expect(JSON.parse(stdout)).toEqual({
         splits: [{ file: "-", start: 0, end: null, once: true }],
         lines: 200_000,
@@ -52,7 +52,7 @@ describe.each(["process", "thread"] as const)("standard input, read in a %s", (w
     "may be empty",
     async () => {
       const command = `${program(where)} </dev/null`;
-      const { stdout } = await run("bash", ["-c", command], { cwd: packageFolder });
+      const { stdout } = await run("bash", ["-c", command], { cwd: packageDirectory });
       expect(JSON.parse(stdout)).toMatchObject({ lines: 0 });
     },
     TIME_MS,
@@ -62,7 +62,10 @@ describe.each(["process", "thread"] as const)("standard input, read in a %s", (w
     "does not keep the process alive if the writer never closes it",
     async () => {
       const args = ["-c", `exec ${program(where)} first`];
-      const child = spawn("bash", args, { cwd: packageFolder, stdio: ["pipe", "pipe", "inherit"] });
+      const child = spawn("bash", args, {
+        cwd: packageDirectory,
+        stdio: ["pipe", "pipe", "inherit"],
+      });
       child.stdin.on("error", () => undefined); // the child is expected to exit first
       child.stdin.write("line\n".repeat(300_000));
       const code = await new Promise((resolve) => child.once("exit", resolve));

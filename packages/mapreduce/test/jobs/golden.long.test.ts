@@ -8,14 +8,14 @@ import { textLines } from "../../src/input/text-input.ts";
 import { grep, invertedIndex, sortRecords, topK } from "../../src/jobs/index.ts";
 import { bible } from "../peers/peers.ts";
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "quorate-golden-"));
+  directory = mkdtempSync(join(tmpdir(), "quorate-golden-"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 function outputLines(): string[] {
-  const output = join(folder, "out");
+  const output = join(directory, "out");
   return readdirSync(output)
     .filter((name) => name.startsWith("part-"))
     .sort()
@@ -24,7 +24,7 @@ function outputLines(): string[] {
 
 describe.skipIf(bible.missing !== "")(`the King James Bible${bible.missing}`, () => {
   const input = textLines(bible.path);
-  const options = () => ({ output: join(folder, "out"), splitBytes: 1_000_000 });
+  const options = () => ({ output: join(directory, "out"), splitBytes: 1_000_000 });
 
   it("is the version of Debian's bible-kjv-text that the other tests expect", () => {
     const sum = createHash("sha256").update(readFileSync(bible.path)).digest("hex");

@@ -22,8 +22,8 @@ export async function runInMemory(disk: MemoryDisk, job: Job, sizes: Sizes): Pro
   const works = await mapWorks(job, sizes);
   for (const work of works) {
     const environment = environmentOf(disk, `/tmp/map-${work.task}`, sizes);
-    const folder = committer.makeAttemptFolder(work);
-    const report = await runMapTask(loaded, work, environment, folder);
+    const directory = committer.makeAttemptFolder(work);
+    const report = await runMapTask(loaded, work, environment, directory);
     segments.push(...report.segments);
     if (job.kind === "map") committer.commitTask(work);
   }
@@ -32,8 +32,8 @@ export async function runInMemory(disk: MemoryDisk, job: Job, sizes: Sizes): Pro
     const own = segments.filter(({ partition }) => partition === task);
     const work = { kind: "reduce", task, attempt: 0, segments: own } as const;
     const environment = environmentOf(disk, `/tmp/reduce-${task}`, sizes);
-    const folder = committer.makeAttemptFolder(work);
-    await runReduceTask({ ...loaded, job }, work, environment, folder);
+    const directory = committer.makeAttemptFolder(work);
+    await runReduceTask({ ...loaded, job }, work, environment, directory);
     committer.commitTask(work);
   }
   committer.commitJob(sizes.partitions);

@@ -22,10 +22,10 @@ function contentOf(disk: MemoryDisk, path: string): string {
 }
 
 /** Returns the contents of all files below a directory, by relative path. */
-function filesIn(disk: MemoryDisk, folder: string): Record<string, string> {
+function filesIn(disk: MemoryDisk, directory: string): Record<string, string> {
   const files: Record<string, string> = {};
-  for (const name of disk.list(folder)) {
-    const path = join(folder, name);
+  for (const name of disk.list(directory)) {
+    const path = join(directory, name);
     if (!disk.isFolder(path)) files[name] = contentOf(disk, path);
     else {
       for (const [below, text] of Object.entries(filesIn(disk, path))) {
@@ -116,10 +116,10 @@ describe("OutputCommitter", () => {
     const disk = diskWith(undefined);
     const committer = new OutputCommitter({ output: OUTPUT, job: "j" }, { disk });
     committer.begin();
-    const folders = [0, 1].map((attempt) => committer.makeAttemptFolder({ task: 0, attempt }));
-    for (const [attempt, folder] of folders.entries()) {
-      expect(folder.startsWith(`${OUTPUT}/`)).toBe(false);
-      write(disk, `${folder}/part-00000`, `attempt ${attempt}`);
+    const directories = [0, 1].map((attempt) => committer.makeAttemptFolder({ task: 0, attempt }));
+    for (const [attempt, directory] of directories.entries()) {
+      expect(directory.startsWith(`${OUTPUT}/`)).toBe(false);
+      write(disk, `${directory}/part-00000`, `attempt ${attempt}`);
     }
     expect(committer.commitTask({ task: 0, attempt: 1 })).toBe(true);
     expect(committer.commitTask({ task: 0, attempt: 0 })).toBe(false);
@@ -189,9 +189,9 @@ describe("OutputCommitter", () => {
     const committer = new OutputCommitter(options, { disk });
     committer.begin();
     const attempt = { task: 0, attempt: 0 };
-    const folder = committer.makeAttemptFolder(attempt);
-    disk.makeFolder(`${folder}/place=far`);
-    write(disk, `${folder}/place=far/part-00000`, "j");
+    const directory = committer.makeAttemptFolder(attempt);
+    disk.makeFolder(`${directory}/place=far`);
+    write(disk, `${directory}/place=far/part-00000`, "j");
     committer.commitTask(attempt);
     disk.crash();
     new OutputCommitter(options, { disk }).commitJob(1);

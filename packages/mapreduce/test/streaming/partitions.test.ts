@@ -158,10 +158,10 @@ describe("a job that is partitioned by ranges on Hadoop", () => {
   const csv = `merchant,cents\n${rows.join("")}`;
 
   it("uses the sampled ranges, so the concatenated parts are sorted", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "quorate-ranges-"));
+    const directory = mkdtempSync(join(tmpdir(), "quorate-ranges-"));
     try {
       const sampled = await runPart(streamingRanges, byCents, csv, { quorate_partitions: "4" });
-      const ranges = join(folder, "ranges.json");
+      const ranges = join(directory, "ranges.json");
       writeFileSync(ranges, sampled.out);
       const env = { ...SORTED, mapreduce_job_reduces: "4", quorate_ranges: ranges };
       const { out: mapped } = await runPart(streamingMap, byCents, csv, env);
@@ -180,7 +180,7 @@ describe("a job that is partitioned by ranges on Hadoop", () => {
         expected.map(([merchant, cents]) => `${cents}\t${merchant}\n`).join(""),
       );
     } finally {
-      rmSync(folder, { recursive: true });
+      rmSync(directory, { recursive: true });
     }
   });
 

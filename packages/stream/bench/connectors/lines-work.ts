@@ -16,38 +16,38 @@ const CHECKPOINT_MS = 1_000;
 
 /** Copies lines from the files of one directory to files in another. */
 export class LinesWork {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #bytes: number;
   #runs = 0;
 
-  private constructor(folder: string, bytes: number) {
-    this.#folder = folder;
+  private constructor(directory: string, bytes: number) {
+    this.#directory = directory;
     this.#bytes = bytes;
   }
 
   static async create(lines: number): Promise<LinesWork> {
-    const folder = await mkdtemp(join(tmpdir(), "quorate-stream-lines-"));
-    await mkdir(join(folder, "in"));
+    const directory = await mkdtemp(join(tmpdir(), "quorate-stream-lines-"));
+    await mkdir(join(directory, "in"));
     for (let file = 0; file < FILES; file++) {
       const texts = Array.from({ length: lines / FILES }, (_, at) => {
         return (
           `{"file":${file},"line":${at},"text":"`.padEnd(LINE_CHARACTERS - 2, "abcdefghij") + '"}'
         );
       });
-      await writeFile(join(folder, "in", `${file}.jsonl`), `${texts.join("\n")}\n`);
+      await writeFile(join(directory, "in", `${file}.jsonl`), `${texts.join("\n")}\n`);
     }
-    return new LinesWork(folder, lines * (LINE_CHARACTERS + 1));
+    return new LinesWork(directory, lines * (LINE_CHARACTERS + 1));
   }
 
   close(): Promise<void> {
-    return rm(this.#folder, { recursive: true });
+    return rm(this.#directory, { recursive: true });
   }
 
   copyWithPipeline(): Promise<Sample> {
     return this.#measure(async (out) => {
       const pipeline = createPipeline();
       pipeline
-        .from(filesSource({ directory: join(this.#folder, "in"), format: textLines() }))
+        .from(filesSource({ directory: join(this.#directory, "in"), format: textLines() }))
         .to(filesSink<string>({ directory: out, encode: (line) => line }), "out");
       await runPipeline(pipeline, {
         checkpoints: fileCheckpoints({ directory: `${out}-checkpoints` }),
@@ -103,13 +103,13 @@ export class LinesWork {
 
   #pathPairs(out: string): readonly (readonly [string, string])[] {
     return Array.from({ length: FILES }, (_, file) => {
-      return [join(this.#folder, "in", `${file}.jsonl`), join(out, `${file}.jsonl`)] as const;
+      return [join(this.#directory, "in", `${file}.jsonl`), join(out, `${file}.jsonl`)] as const;
     });
   }
 
   /** Returns megabytes per second of CPU time, after checking that all bytes were written. */
   async #measure(work: (out: string) => Promise<void>): Promise<Sample> {
-    const out = join(this.#folder, `out-${this.#runs++}`);
+    const out = join(this.#directory, `out-${this.#runs++}`);
     await mkdir(out);
     const before = process.cpuUsage();
     await work(out);

@@ -218,14 +218,14 @@ describe("savepoints", () => {
       if (id === 3) state.put("key 1", 1, undefined);
       return state.layer(id);
     });
-    const folder = savepointDirectory("/save", { fileSystem: disk });
-    await expect(folder.read()).rejects.toThrow("the savepoint /save/savepoint does not exist");
-    await folder.write(layers);
+    const directory = savepointDirectory("/save", { fileSystem: disk });
+    await expect(directory.read()).rejects.toThrow("the savepoint /save/savepoint does not exist");
+    await directory.write(layers);
     disk.crash();
     const read = await savepointDirectory("/save", { fileSystem: disk }).read();
     expect(read).toHaveLength(1);
     expect(State.of(read).contents).toEqual(state.contents);
     disk.file("/save/savepoint").write(Uint8Array.of(0xa5), 40);
-    await expect(folder.read()).rejects.toThrow("the savepoint /save/savepoint is damaged");
+    await expect(directory.read()).rejects.toThrow("the savepoint /save/savepoint is damaged");
   });
 });

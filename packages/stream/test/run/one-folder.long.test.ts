@@ -32,15 +32,15 @@ function summing(source: Source<number>, sink: MemorySink<number>): Pipeline {
 }
 
 describe("a checkpoint directory", () => {
-  let folder: string;
+  let directory: string;
   let dir: string;
 
   beforeEach(async () => {
-    folder = await mkdtemp(join(tmpdir(), "one-folder-"));
-    dir = join(folder, "checkpoints");
+    directory = await mkdtemp(join(tmpdir(), "one-folder-"));
+    dir = join(directory, "checkpoints");
   });
 
-  afterEach(() => rm(folder, { recursive: true }));
+  afterEach(() => rm(directory, { recursive: true }));
 
   it("rejects a second run, which writes nothing, until the first has ended", async () => {
     const sink = new MemorySink<number>();
@@ -62,7 +62,7 @@ describe("a checkpoint directory", () => {
       message: `checkpoints: ${dir} is in use by process ${process.pid}; stop that run first, or give this one its own directory`,
     });
     expect(await readdir(dir)).toEqual(names);
-    await first.stop(savepointDirectory(join(folder, "save")));
+    await first.stop(savepointDirectory(join(directory, "save")));
 
     const rest = new Fed<number>();
     rest.feed(3);

@@ -33,13 +33,13 @@ function seedsFor(
 
 /** Runs all mutants, one per processor at a time. Returns the results in file order. */
 export async function runMutants(
-  packagesFolder: string,
+  packagesDirectory: string,
   command: Pick<MutantsCommand, "maxSeeds" | "firstSeed" | "only"> & {
     readonly forbidsSkips: boolean;
   },
   progress: MutantsProgress,
 ): Promise<readonly MutantResult[]> {
-  const hunts = (await loadMutants(packagesFolder)).flatMap(
+  const hunts = (await loadMutants(packagesDirectory)).flatMap(
     ({ target, maxSeeds, missing, mutants }) => {
       const wanted = mutants.filter(
         ({ bug }) => target.includes(command.only) || bug.includes(command.only),
@@ -58,7 +58,7 @@ export async function runMutants(
   );
   const hunter = new Hunter();
   return mapPerCore(hunts, async ({ target, mutant, missing, seeds }) => {
-    const file = targetFile(packagesFolder, target);
+    const file = targetFile(packagesDirectory, target);
     if (!file) throw new Error(`"${mutant.bug}": unknown target ${target}`);
     const hunted = missing
       ? { found: false, seeds: 0, reason: `the target must run in CI, but cannot${missing}` }
