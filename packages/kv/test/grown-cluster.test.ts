@@ -121,11 +121,11 @@ describe.each([
   );
 
   it("a second cluster does not remove members whose cluster has no ID yet", async () => {
-    const { cluster, clock, network, wipe, start, cutOff, idOf, explain } = await grow(
-      added,
-      false,
-    );
-    await wipe(peers);
+    const { cluster, clock, network, wipe, start, cutOff, idOf, explain } = await grow([], false);
+    // The later members never learn the storage ID of this voter.
+    await wipe([C]);
+    await start(added);
+    await wipe([A, B]);
     expect(idOf(D)).toBeUndefined();
     cluster.withoutClusterId.clear();
     cutOff(added, peers);

@@ -139,17 +139,17 @@ export class ClusterWatch {
   }
 
   /**
-   * Whether this node has no cluster ID, and all the members that no longer list it have been
-   * wiped. They may have created a second cluster, which would confirm any removal.
+   * Whether this node has no cluster ID, and the members that omit it have been wiped, as far as it
+   * knows their storage IDs. They may have created a second cluster, which would confirm any removal.
    */
   #mayBeSecondCluster(views: ReadonlyMap<string, ClusterView>): boolean {
     if (this.cluster.clusterId !== undefined) return false;
     const status = this.#log.status();
     const wiped = allMembers(status).flatMap((peer) => {
       const view = views.get(peer);
-      if (!view || allMembers(view).includes(status.nodeId)) return [];
       const known = this.#log.storageIdOf?.(peer);
-      return known !== undefined && view.storageId !== undefined && known !== view.storageId;
+      if (view?.storageId === undefined || known === undefined) return [];
+      return allMembers(view).includes(status.nodeId) ? [] : known !== view.storageId;
     });
     return wiped.length > 0 && wiped.every(Boolean);
   }
