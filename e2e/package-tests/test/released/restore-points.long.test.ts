@@ -54,7 +54,10 @@ async function contents({ cluster, stock, queue, carts }: Node) {
   for await (const { value } of queue.topic("orders").read()) orders.push(value);
   const files = {};
   for (const path of ["/draft", "/log", "/menus/0", "/menus/1"]) {
-    if (await cluster.files.status(path)) files[path] = String(await cluster.files.readFile(path));
+    if (!(await cluster.files.status(path))) continue;
+    // `startNode` does not wait for the storage node, which is unavailable until it has started.
+    const bytes = await vi.waitFor(() => cluster.files.readFile(path), { timeout: 30_000 });
+    files[path] = String(bytes);
   }
   const dishes = [
     await stock.getString("dish"),
