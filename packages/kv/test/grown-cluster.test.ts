@@ -152,6 +152,23 @@ describe.each([
     expect(explain(D)).toMatch(/no longer a member/);
   });
 
+  it("a node without a cluster ID that saw its peers' volumes replaced stops after its removal", async () => {
+    const { cluster, clock, wipe, start, idOf } = await grow([], false);
+    for (const address of [A, B]) {
+      await wipe([address]);
+      await clock.advance(2_000);
+      await start([address], 5_000);
+      await cluster.write(address, "replaced");
+    }
+    expect(idOf(C)).toBeUndefined();
+    await cluster.stop(C);
+    await clock.advance(2_000);
+    await clock.until(cluster.node(A).remove(C));
+    cluster.withoutClusterId.clear();
+    await clock.advance(5_000);
+    await expect(start([C])).rejects.toThrow(/no longer a member/);
+  });
+
   it("a new cluster is created once the other members have been wiped too", async () => {
     const { cluster, clock, wipe, start } = await grow();
     await wipe(peers);

@@ -127,9 +127,11 @@ export class DrivenLog<
 
   /** @internal */
   storageIdOf(node: string): number | undefined {
-    const storageId = this.#identity?.peer(node).storageId;
-    if (storageId !== NO_STORAGE_ID) return storageId;
-    return this.#running && this.#algorithm.pinnedStorageId?.(this.#running.core, node);
+    // A peer whose new ID the configuration pins does not announce it, so its record is outdated.
+    const core = node === this.#dependencies.transport.nodeId ? undefined : this.#running?.core;
+    const pinned = core && this.#algorithm.pinnedStorageId?.(core, node);
+    const recorded = this.#identity?.peer(node).storageId;
+    return [pinned, recorded].find((id) => id !== undefined && id !== NO_STORAGE_ID);
   }
 
   stop(): Promise<void> {
