@@ -6,6 +6,7 @@ import { Agent, request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import type { TLSSocket } from "node:tls";
 import { generateToken, makeCertificates } from "@quorate/cluster/machines";
 import { closeNetwork, Host, openNetwork } from "@quorate/servers/namespaces";
 import { expect, it, onTestFinished } from "vitest";
@@ -81,17 +82,23 @@ async function createMachines() {
   return { root, hosts, start, stop, command, agent: new Agent({ ca, keepAlive: true }) };
 }
 
-/** Like a load balancer, it tries the next gateway only if a connection is refused. */
+/**
+ * Like a load balancer, it tries the next gateway only if it could not connect. When a listener
+ * closes, the kernel refuses new connections and resets those in its backlog.
+ */
 function clientOf(hosts: readonly Host[], agent: Agent) {
   let turn = 0;
   return async function send(method: string, path: string, headers = {}, body = "") {
     const host = hosts[turn++ % hosts.length].address;
+    const call = request({ host, port: 8_443, method, path, headers, agent }).end(body);
     try {
-      const call = request({ host, port: 8_443, method, path, headers, agent }).end(body);
       const [response] = await once(call, "response");
       return { status: response.statusCode, body: await text(response) };
     } catch (error) {
-      if (error.code === "ECONNREFUSED") return send(method, path, headers, body);
+      const hasConnected = (call.socket as TLSSocket | null)?.authorized;
+      if (!hasConnected && ["ECONNREFUSED", "ECONNRESET"].includes(error.code)) {
+        return send(method, path, headers, body);
+      }
       return { status: error.code, body: error.message };
     }
   };
