@@ -64,7 +64,7 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
     ["load-balancer", ["consistent-hashing", "runtime"], []],
     ["mapreduce", ["records", "runtime", "transport", "wal"], FOR_MAPREDUCE],
     ["stream", ["records", "runtime"], ["eventsource-parser", "fzstd", "jiti"]],
-    ["keeper", ["paxos", "raft", ...CONSENSUS, "zab"], ["commander"]],
+    ["keeper", ["paxos", "raft", ...CONSENSUS, "zab"], ["commander", "snappyjs"]],
   ])("%s installs alone, with nothing but %j", async (name, siblings, thirdParty) => {
     const command = await workspace.run("pnpm", ["pack:one", name]);
     const [, tarballs] = /^npm install (.+)$/m.exec(command);

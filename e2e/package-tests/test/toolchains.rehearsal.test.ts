@@ -22,6 +22,7 @@ const TOOLS = [
   "@nestjs/testing@11",
   "webpack@5",
   "lmdb@3",
+  "@opentelemetry/api@1",
   "bun@1",
   "deno@2",
 ];
