@@ -143,7 +143,7 @@ export class ClusterWatch {
    * knows their storage IDs. They may have created a second cluster, which would confirm any removal.
    */
   #mayBeSecondCluster(views: ReadonlyMap<string, ClusterView>): boolean {
-    if (this.cluster.clusterId !== undefined) return false;
+    if (this.#lastClusterId !== undefined) return false;
     const status = this.#log.status();
     const wiped = allMembers(status).flatMap((peer) => {
       const view = views.get(peer);
