@@ -8,7 +8,7 @@ import { serveKv } from "../src/index.ts";
 import { counted, type Proposed } from "./counted-log.ts";
 import type { StoreCoverage } from "./kv-coverage.ts";
 import type { LeaseOracle } from "./lease-oracle.ts";
-import { type StoreOracle, WatchedStore } from "./store-oracle.ts";
+import { type StoreDelays, type StoreOracle, WatchedStore } from "./store-oracle.ts";
 import type { WatchOracle } from "./watch-oracle.ts";
 
 /** Small, so that it sometimes fills up. */
@@ -16,6 +16,9 @@ const PAXOS_WINDOW = 16;
 
 /** Longer than an election. */
 const LONGEST_RESTORE_MS = 2_000;
+
+/** Long enough for several writes. */
+const LONGEST_SNAPSHOT_MS = 300;
 
 /** What runs on each replica. */
 export interface KvNode {
@@ -49,19 +52,23 @@ export async function bootKvNode(
   const { name, transport } = environment;
   await transport.start();
   const { clock, random } = environment;
-  const restores = random.fork("restores");
+  const durations = random.fork("delays");
+  const maybePause = (longestMs: number): Promise<void> =>
+    pause(clock, durations.next() < 0.5 ? 0 : integerBetween(durations, 1, longestMs), []);
   let isStarted = false;
   let isRestoring = false;
-  const delayRestore = async (): Promise<void> => {
-    isRestoring = true;
-    const tookMs = restores.next() < 0.5 ? 0 : integerBetween(restores, 1, LONGEST_RESTORE_MS);
-    await pause(clock, tookMs, []);
-    isRestoring = false;
+  const delays: StoreDelays = {
+    beforeSnapshotIsRead: () => maybePause(LONGEST_SNAPSHOT_MS),
+    async beforeRestore() {
+      isRestoring = true;
+      await maybePause(LONGEST_RESTORE_MS);
+      isRestoring = false;
+    },
   };
   const beforeQuery = (): void => {
     if (isRestoring && !isStarted) seen.fail(new Error(`${name} served a read before its restore`));
   };
-  const machine = new WatchedStore(name, oracle, seen, seen.cover, delayRestore);
+  const machine = new WatchedStore(name, oracle, seen, seen.cover, delays);
   const log = createLog(environment, options, machine);
   const { watchMessageBytes } = options;
   const countedLog = counted(log, seen.proposed, seen.cover, beforeQuery);

@@ -163,7 +163,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot includes later writes",
-      firstSeed: 24,
       file: "packages/kv/src/history/change-log.ts",
       original: "between(entries, firstFrom(entries, head, from), end);",
       planted: "between(entries, firstFrom(entries, head, from), entries.length);",

@@ -8,6 +8,12 @@ import type { WatchOracle } from "./watch-oracle.ts";
 /** Small, so that snapshots have compacted histories and returning nodes miss revisions. */
 const KEPT_REVISIONS = 20;
 
+/** Waits that make a store slow, so that its node does other work in the meantime. */
+export interface StoreDelays {
+  beforeSnapshotIsRead(): Promise<void>;
+  beforeRestore(): Promise<void>;
+}
+
 /** Records the state after each log entry, and checks that all nodes agree on it. */
 export class StoreOracle {
   readonly #hashes = new Map<number, { readonly hash: string; readonly node: string }>();
@@ -46,7 +52,7 @@ export class WatchedStore extends KvStateMachine {
   readonly #node: string;
   readonly #oracle: StoreOracle;
   readonly #cover: (name: StoreCoverage) => void;
-  readonly #delayRestore: () => Promise<void>;
+  readonly #delays: StoreDelays;
   readonly #stream: WatchStream;
   /** The revision that the watch must deliver next. */
   #next = 2;
@@ -56,8 +62,7 @@ export class WatchedStore extends KvStateMachine {
     oracle: StoreOracle,
     { watches, leases }: { readonly watches: WatchOracle; readonly leases: LeaseOracle },
     cover: (name: StoreCoverage) => void,
-    /** Delays a restore. */
-    delayRestore: () => Promise<void>,
+    delays: StoreDelays,
   ) {
     super({ keepRevisions: KEPT_REVISIONS });
     this.listen({
@@ -70,7 +75,7 @@ export class WatchedStore extends KvStateMachine {
     this.#node = node;
     this.#oracle = oracle;
     this.#cover = cover;
-    this.#delayRestore = delayRestore;
+    this.#delays = delays;
     this.#stream = new WatchHub(this).openStream();
     this.#stream.watch({ ...ALL_KEYS, startRevision: this.#next });
   }
@@ -87,10 +92,19 @@ export class WatchedStore extends KvStateMachine {
     });
   }
 
+  override snapshot(): AsyncIterable<Uint8Array> {
+    return this.#delayed(super.snapshot());
+  }
+
   override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    await this.#delayRestore();
+    await this.#delays.beforeRestore();
     await super.restore(chunks);
     checkStoreInvariants(this);
+  }
+
+  async *#delayed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    await this.#delays.beforeSnapshotIsRead();
+    yield* chunks;
   }
 
   #checkKeysDeleted(lease: number): void {

@@ -3,8 +3,8 @@ import target from "../sim/kv.sim.ts";
 
 describe("on simulated machines with faults", () => {
   it.each([
-    [23, "liveness"],
-    [26, "safety"],
+    [2, "safety"],
+    [25, "liveness"],
     [37_400_415, "liveness"],
   ] as const)("seed %i (%s): a corrupt snapshot never reaches the store", async (seed, mode) => {
     const { failure } = await target.run(seed, { mode });
