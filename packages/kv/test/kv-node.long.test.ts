@@ -1,4 +1,7 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
+import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { paxosConsensus } from "@quorate/paxos/log";
@@ -8,6 +11,7 @@ import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { freePort } from "@quorate/servers";
 import { createAuthority } from "@quorate/servers/certificates";
 import { createMemoryNetwork } from "@quorate/transport";
+import { createTcpTransport } from "@quorate/transport/tcp";
 import { describe, expect, it, onTestFinished } from "vitest";
 import {
   connectKv,
@@ -18,6 +22,8 @@ import {
   startKvNode,
   withPrefix,
 } from "../src/index.ts";
+
+const BURST = 200;
 
 describe.each([raftConsensus, paxosConsensus])("a kv store on $name", (consensus) => {
   it("a client outlives the only node that it was given", async () => {
@@ -152,18 +158,6 @@ describe("kv nodes on TCP and real disks", () => {
     expect(() => node.reloadTls(tls)).toThrow(remedy);
   });
 
-  it("a burst of clients connects, although it exceeds maxHandshakes", async () => {
-    const start = await scratch();
-    const { address } = await start("a");
-    const nodes = [address];
-    for (const name of ["b", "c"]) nodes.push((await start(name, { join: address })).address);
-    const clients = await Promise.allSettled(
-      Array.from({ length: 200 }, () => connectKv({ nodes, timeoutMs: 20_000 })),
-    );
-    for (const client of clients) if (client.status === "fulfilled") await client.value.stop();
-    expect(clients.filter(({ status }) => status === "rejected")).toEqual([]);
-  });
-
   it("names the cause of each first-use mistake", async () => {
     const start = await scratch();
     const { address } = await start("a");
@@ -180,6 +174,44 @@ describe("kv nodes on TCP and real disks", () => {
     await expect(start("b", { listen, peers })).rejects.toThrow(/spell each address the same/);
     expect((await start("b", { listen, peers: [address] })).members().voters).toHaveLength(2);
   });
+});
+
+it("a burst of clients connects, although it exceeds maxHandshakes", async () => {
+  const listen = { host: "127.0.0.1", port: await freePort() };
+  // The node shares its event loop with the clients and accepts one connection in each iteration,
+  // so on a busy machine the default timeout would expire in the listen queue.
+  const options = { clusterId: "burst", handshakeTimeoutMs: 60_000 };
+  const node = await startKvNode(
+    { directory: "/data", listen },
+    {
+      fileSystem: new MemoryFileSystem(),
+      createTransport: (nodeId) =>
+        createTcpTransport({ ...options, nodeId, listen, maxHandshakes: 1 }),
+    },
+  );
+  onTestFinished(() => node.stop());
+
+  // A silent connection occupies the only handshake until the node has rejected a whole burst.
+  const silent = connect(listen);
+  await once(silent, "connect");
+  let rejected = 0;
+  const count = (): void => {
+    if (++rejected === BURST) silent.destroy();
+  };
+  subscribe("quorate:transport:refused", count);
+  onTestFinished(() => void unsubscribe("quorate:transport:refused", count));
+
+  const clients = await Promise.allSettled(
+    Array.from({ length: BURST }, (_, at) =>
+      connectKv(
+        { nodes: node.address, timeoutMs: 60_000 },
+        { createTransport: () => createTcpTransport({ ...options, nodeId: `client-${at}` }) },
+      ),
+    ),
+  );
+  for (const client of clients) if (client.status === "fulfilled") await client.value.stop();
+  expect(clients.filter(({ status }) => status === "rejected")).toEqual([]);
+  expect(rejected).toBeGreaterThanOrEqual(BURST);
 });
 
 it("a client keeps using a published port if the advertised address is unreachable", async () => {
