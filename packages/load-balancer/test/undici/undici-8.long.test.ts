@@ -16,6 +16,7 @@ async function newerNode(): Promise<readonly string[] | undefined> {
 }
 
 describe("undici 8", () => {
+  // This one test runs two directories of tests, and may first download Node.js.
   it("passes the tests of the dispatcher and of the proxy, as undici 7 does", async ({ skip }) => {
     const node = await newerNode();
     if (!node) return skip("undici 8 needs Node 22.19, which is not available");
@@ -32,5 +33,5 @@ describe("undici 8", () => {
       { cwd: ROOT },
     );
     expect(stdout).toMatch(/Tests +\d+ passed/);
-  });
+  }, 360_000);
 });
