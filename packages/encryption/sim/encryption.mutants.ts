@@ -30,14 +30,22 @@ const mutants: MutantsOfTarget = {
     {
       bug: "the repair truncates intact frames that were not synced yet",
       file: `${SRC}/encrypted-file.ts`,
-      original: "await this.#file.truncate(index.end);",
+      original: "await this.#file.truncate(index.end + 1);",
       planted: "await this.#file.truncate(durable);",
     },
     {
       bug: "a torn tail is not truncated: stale frames reappear after new ones",
       file: `${SRC}/encrypted-file.ts`,
-      original: "await this.#file.truncate(index.end);",
-      planted: "",
+      original: "if (storedBytes > index.end) {",
+      planted: "if (false) {",
+    },
+    {
+      bug: "a killed repair looks complete: stale frames reappear after new ones",
+      firstSeed: 1_798_705_605,
+      file: `${SRC}/encrypted-file.ts`,
+      original:
+        "await this.#file.truncate(index.end + 1);\n      await this.#syncFile();\n      await this.#file.truncate(index.end);",
+      planted: "await this.#file.truncate(index.end);\n      await this.#syncFile();",
     },
     {
       bug: "a durable write does not sync the frames before it",

@@ -212,8 +212,10 @@ export class EncryptedFile implements File {
       // Truncating is safe: recovery found no proof that these bytes were ever durable, or the
       // write that added them failed. The sync keeps them from reappearing after new frames.
       assert(index.end >= durable, "durable frames must not be truncated");
-      await this.#file.truncate(index.end);
+      // One byte stays until then, so that the next process repeats an interrupted repair.
+      await this.#file.truncate(index.end + 1);
       await this.#syncFile();
+      await this.#file.truncate(index.end);
       this.#state.storedBytes = index.end;
     }
     this.#needsRepair = false;

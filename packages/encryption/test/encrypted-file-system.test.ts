@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from "node:crypto";
-import { FileSystemError } from "@quorate/runtime";
+import { FileSystemError, seededRandom } from "@quorate/runtime";
 import { fileSystemCompliance } from "@quorate/runtime/compliance";
 import { renderMetrics } from "@quorate/runtime/metrics";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
@@ -124,6 +124,35 @@ describe("EncryptedFileSystem", () => {
       expect((await textOf(await fileSystem.open("/folder/a"))) === text).toBe(true);
     }
     expect(steps).toBeGreaterThan(10);
+  });
+
+  it("discarded writes never return, even if the repair that removed them was killed", async () => {
+    const keys = secretKey("a", Buffer.alloc(32, 1));
+    for (let seed = 1; seed <= 30; seed++) {
+      const { disk, fileSystem } = await setUp({ keys });
+      const reopen = () => {
+        disk.kill();
+        return new EncryptedFileSystem({ keys, fileSystem: disk }).open("/folder/a");
+      };
+      const file = await fileSystem.open("/folder/a", { create: "new" });
+      await file.writeDurably(Buffer.from("kept"), 0);
+      await disk.syncDirectory("/folder");
+      const tornAt = disk.file("/folder/a").size;
+      await file.write(Buffer.from("torn"), 4);
+      await file.write(Buffer.from("lost"), 0);
+      // A power loss has kept the second write, and torn the first.
+      disk.file("/folder/a").sync();
+      disk.file("/folder/a").flipBit(tornAt, 0);
+
+      disk.onOperation = ({ operation, path }) => {
+        if (operation === "sync") throw new FileSystemError("io-error", path, "killed");
+      };
+      await expect((await reopen()).write(Buffer.from("none"), 4)).rejects.toThrow("killed");
+      disk.onOperation = () => {};
+      await (await reopen()).write(Buffer.from("next"), 4);
+      disk.crash(seededRandom(seed));
+      expect(await textOf(await reopen())).toMatch(/^kept(next)?$/);
+    }
   });
 
   it("names the key if it differs from the one that encrypted the file", async () => {

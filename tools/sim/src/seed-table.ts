@@ -49,7 +49,7 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   "raft-identity": { count: 15 },
   leaderless: { count: 30 },
   sagas: { count: 10 },
-  encryption: { count: 50 },
+  encryption: { count: 50, regressions: [1798705605] },
   "log-members": { count: 75, regressions: [168, 575, 989, 3989] },
   "log-core": { count: 75 },
   "log-late": { count: 3000, regressions: [271845] },
