@@ -55,6 +55,12 @@ const mutants: MutantsOfTarget = {
       planted: ") {",
     },
     {
+      bug: "a restored input counts as idle until its next watermark",
+      file: "packages/stream/src/core/inputs.ts",
+      original: "      if (ownPort) port.restore([ownPort]);\n",
+      planted: "      if (ownPort) port.restore([ownPort]), port.isIdle = true;\n",
+    },
+    {
       bug: "the parts of a row replace each other in the changelog",
       file: "packages/stream/src/core/state/changelog.ts",
       original: "${encodeURIComponent(part)}/",

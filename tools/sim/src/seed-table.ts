@@ -71,5 +71,5 @@ export const SEED_TABLE: Readonly<Record<string, TargetSeeds>> = {
   "zab-core": { count: 100 },
   "zab-members": { count: 100 },
   "zab-late": { count: 1000 },
-  "stream-tasks": { count: 50, regressions: [760132] },
+  "stream-tasks": { count: 50, regressions: [760132, 1798705528] },
 };

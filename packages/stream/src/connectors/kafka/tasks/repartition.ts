@@ -83,8 +83,7 @@ export class Repartition {
   /** This task's last report. Undefined if the next one must be sent even without a change. */
   #reported: Progress | undefined;
   #watermarkMs = -Infinity;
-  /** Undefined at first, because a restored operator may still consider this input idle. */
-  #isIdle: boolean | undefined;
+  #isIdle = false;
   /** Whether this is a last edge without any record so far. Stored by leaving out `#own`. */
   #isUnused: boolean;
   /** Processing time since which the watermark has not followed this task's input. */
