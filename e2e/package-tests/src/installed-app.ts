@@ -63,6 +63,8 @@ export class InstalledApp {
   /** Saves an example as `example.mjs`, and installs the libraries that it imports. */
   async saveExample({ code, language }: Example): Promise<void> {
     const libraries = EXAMPLE_LIBRARIES.filter((name) => code.includes(`from "${name}"`));
+    // npm installs this peer with the single package, but for all in one it is optional.
+    if (code.includes('from "quorate/opentelemetry"')) libraries.push("@opentelemetry/api@1");
     if (libraries.length > 0) await this.npmInstall(...libraries);
     if (language === "ts") await this.write("example.mts", code);
     const javascript = language === "ts" ? (await transform(code, { loader: "ts" })).code : code;

@@ -47,8 +47,6 @@ describe("all packages as one, installed by npm from a git URL", () => {
     async (source) => {
       const [example] = examplesIn(readFileSync(join(ROOT, source, "README.md"), "utf8"));
       const { code, language } = withAllInOneNames(example);
-      // npm installs this peer with the single package, but for all in one it is optional.
-      if (source === "packages/opentelemetry") await app.npmInstall("@opentelemetry/api@1");
       const ran = await app.example(code, language);
       expect(ran.exitCode, ran.report).toBe(0);
       expect(ran.stdout).not.toBe("");
