@@ -216,6 +216,8 @@ export class EncryptedFile implements File {
       await this.#file.truncate(index.end + 1);
       await this.#syncFile();
       await this.#file.truncate(index.end);
+      // Without a sync mark, that byte could make a later torn write look corrupt.
+      if (!keys.hasSyncMark) await this.#syncFile();
       this.#state.storedBytes = index.end;
     }
     this.#needsRepair = false;

@@ -1,3 +1,4 @@
+import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { diskWith, flipped, PATH, readAll, storedBytes } from "../sim/stored-files.ts";
@@ -124,5 +125,17 @@ describe("a file of format version 1", () => {
     const stored = await version1File(keys, writes);
     expect(await outcome(stored.subarray(0, -1))).toBe(writes[0]);
     expect(await outcome(Buffer.from(stored).fill(0, 5_120))).toBe(writes[0]);
+  });
+
+  it("ignores a write that tears after a repair, with its magic number in two sectors", async () => {
+    const first = "a".repeat(950);
+    const torn = (await version1File(keys, [first, "b".repeat(600)])).subarray(0, -100);
+    for (let seed = 1; seed <= 150; seed++) {
+      const disk = await diskWith(torn);
+      const file = await new EncryptedFileSystem({ keys, fileSystem: disk }).open(PATH);
+      await file.write(Buffer.alloc(200, "c"), first.length);
+      disk.crash(seededRandom(seed));
+      expect(await outcome(storedBytes(disk))).toMatch(/^a{950}(c{200})?$/);
+    }
   });
 });
