@@ -55,10 +55,11 @@ const mutants: MutantsOfTarget = {
       planted: ") {",
     },
     {
-      bug: "a restored input counts as idle until its next watermark",
+      bug: "a repartitioned input that was idle at the commit is still idle after a restart",
+      firstSeed: 1_798_705_528,
       file: "packages/stream/src/core/inputs.ts",
-      original: "      if (ownPort) port.restore([ownPort]);\n",
-      planted: "      if (ownPort) port.restore([ownPort]), port.isIdle = true;\n",
+      original: " && !isRepartitioned;",
+      planted: ";",
     },
     {
       bug: "the parts of a row replace each other in the changelog",

@@ -31,18 +31,6 @@ describe("the watermark of several inputs", () => {
     expect(events.filter((what) => what !== "idle")).toEqual(["5", "10", "20", "Infinity"]);
   });
 
-  it("waits after a restore for an input that was idle, because it may have a backlog", () => {
-    const before = inputsOf(2);
-    for (const input of before.inputs.channels) input.watermark(10);
-    before.inputs.channels[1]?.idle();
-    const { inputs, events } = inputsOf(2);
-    inputs.restore([before.inputs.state], { subtask: 0, subtasks: 1, horizonMs: Infinity });
-    inputs.channels[0]?.watermark(50);
-    expect(events).toEqual([]);
-    inputs.channels[1]?.idle();
-    expect(events).toEqual(["50"]);
-  });
-
   it("becomes infinite again when the inputs end after a restore", () => {
     const before = inputsOf(2);
     for (const input of before.inputs.channels) input.watermark(Infinity);

@@ -32,7 +32,9 @@ export class Inputs {
   get state(): InputsState {
     return {
       watermarkMs: this.#watermarkMs,
-      ports: this.#ports.map(({ watermarkMs, isComplete }) => ({ watermarkMs, isComplete })),
+      ports: this.#ports.map(({ watermarkMs, isIdle, isComplete }) => {
+        return { watermarkMs, isIdle, isComplete };
+      }),
     };
   }
 
@@ -41,22 +43,24 @@ export class Inputs {
    * Otherwise it takes the minimum over all subtasks, also for each input if their number is
    * unchanged (a gate has one input per subtask).
    *
-   * Upstream operators do not repeat a finite watermark after a restore. They do repeat idleness
-   * and the end of the input, so neither is restored: an idle input may have a backlog by now.
+   * Upstream operators do not repeat a finite watermark after a restore. They do repeat the end of
+   * the input, so that is not restored.
    */
   restore(
     states: readonly InputsState[],
-    context: Pick<OperatorContext, "subtask" | "subtasks" | "horizonMs">,
+    context: Pick<OperatorContext, "subtask" | "subtasks" | "horizonMs" | "isRepartitioned">,
   ): void {
-    const { subtask, subtasks, horizonMs } = context;
+    const { subtask, subtasks, horizonMs, isRepartitioned } = context;
     const own = states.length === subtasks ? states[subtask] : undefined;
     const watermarkMs = own?.watermarkMs ?? Math.min(...states.map((state) => state.watermarkMs));
     this.#watermarkMs = resumedWatermarkMs(watermarkMs, horizonMs);
     const hasSameInputs = states.every(({ ports }) => ports.length === this.#ports.length);
     this.#ports.forEach((port, at) => {
       const ownPort = own?.ports[at];
-      if (ownPort) port.restore([ownPort]);
-      else if (!own && hasSameInputs)
+      if (ownPort) {
+        port.restore([ownPort]);
+        port.isIdle = ownPort.isIdle && !isRepartitioned;
+      } else if (!own && hasSameInputs)
         port.restore(states.map(({ ports }) => ports[at] as PortState));
       port.watermarkMs = resumedWatermarkMs(port.watermarkMs, horizonMs);
     });
@@ -111,7 +115,7 @@ export interface InputsState {
   readonly ports: readonly PortState[];
 }
 
-type PortState = Pick<Port, "watermarkMs" | "isComplete">;
+type PortState = Pick<Port, "watermarkMs" | "isIdle" | "isComplete">;
 
 /** One input. Its producer sets `backpressure`, which pauses it during barrier alignment. */
 export class Port implements Channel<never> {
