@@ -45,7 +45,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "semaphore: a waiter watches only one of the holders",
-      firstSeed: 19,
       file: `${SRC}/acquire/permit-watcher.ts`,
       original: "for (const ref of refs) if",
       planted: "for (const ref of refs.slice(0, 1)) if",
@@ -120,7 +119,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a failed leave is not retried",
-      firstSeed: 11,
       file: `${SRC}/session/driven-session.ts`,
       original: "    while (!ended.aborted) {\n      try {\n        await limits.leave.run(",
       planted:

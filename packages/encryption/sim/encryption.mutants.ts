@@ -41,7 +41,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a killed repair looks complete: stale frames reappear after new ones",
-      firstSeed: 1_798_705_605,
       file: `${SRC}/encrypted-file.ts`,
       original:
         "await this.#file.truncate(index.end + 1);\n      await this.#syncFile();\n      await this.#file.truncate(index.end);",

@@ -6,7 +6,6 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a block is acknowledged before it is synced",
-      firstSeed: 14,
       file: "packages/file-system/src/node/block-files.ts",
       original: "syncs ? file.sync() : undefined",
       planted: "undefined",
@@ -19,14 +18,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an encrypted replica with corrupt key slots is never repaired",
-      firstSeed: 26,
       file: "packages/file-system/src/node/block-files.ts",
       original: '"not-found", "damaged"',
       planted: '"not-found"',
     },
     {
       bug: "an aborted upload is still published",
-      firstSeed: 8,
       file: "packages/file-system/src/upload.ts",
       original: "[...compares, uploads.exists(this.#id)]",
       planted: "compares",
@@ -39,7 +36,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a change compares only the last component of its paths",
-      firstSeed: 8,
       file: "packages/file-system/src/names.ts",
       original: "(each) => each.compares)",
       planted: "(each) => each.compares.slice(-1))",
@@ -82,7 +78,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair deletes its new replica even if the copy succeeded",
-      firstSeed: 16,
       file: "packages/file-system/src/node/repairer.ts",
       original: "return this.#withOwn(block, { node: this.#name, token });",
       planted:
@@ -90,7 +85,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repair does not compare the block record",
-      firstSeed: 30,
       file: "packages/file-system/src/node/repairer.ts",
       original: "store.commit(compares, ",
       planted: "store.commit([], ",
@@ -115,7 +109,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "drain unregisters a node that still has replicas",
-      firstSeed: 3,
       file: "packages/file-system/src/health.ts",
       original: "= value; isOn(block, name);",
       planted: "= value; false;",

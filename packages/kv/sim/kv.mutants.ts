@@ -29,7 +29,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a node serves reads before its state is restored",
-      firstSeed: 72,
       file: `${REPLICATION}/driver/driven-log.ts`,
       original: "this.#ended || this.#failure || !this.#isRestored ? undefined : this.#running",
       planted: "this.#ended || this.#failure ? undefined : this.#running",
@@ -120,7 +119,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a watch stays with a partitioned node",
-      firstSeed: 47,
       file: "packages/kv/src/watch/watch-connection.ts",
       original: ".read(() => undefined, { timeoutMs })",
       planted: '.read(() => undefined, { timeoutMs, consistency: "stale" })',
@@ -181,7 +179,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "duplicate apply after a restart: a snapshot's index is one too low",
-      firstSeed: 8,
       file: `${REPLICATION}/driver/snapshot/snapshot-keeper.ts`,
       original: "if (!this.#machine.machine.durable) return this.#applier.last;",
       planted: "return { ...this.#applier.last, index: this.#applier.last.index - 1 };",
@@ -194,7 +191,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a retried command is applied again",
-      firstSeed: 18,
       file: `${REPLICATION}/session-table.ts`,
       original: 'if (result) return { kind: "applied", result };',
       planted: "",
@@ -213,14 +209,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "prune removes the parts of a retained position",
-      firstSeed: 6,
       file: "packages/kv/src/archive/retention.ts",
       original: "if (last) wanted.push(last);",
       planted: "if (last) continue;",
     },
     {
       bug: "prune removes the rest of a chain because one of its parts is missing",
-      firstSeed: 6,
       file: "packages/kv/src/archive/retention.ts",
       original: "retained.has(part) || brokenHistories.has(part.history);",
       planted: "retained.has(part);",
@@ -230,11 +224,9 @@ const mutants: MutantsOfTarget = {
       file: "packages/kv/src/archive/retention.ts",
       original: "return first <= revision;",
       planted: "return true;",
-      firstSeed: 16,
     },
     {
       bug: "prune removes an intact chain in favor of a corrupt full part",
-      firstSeed: 6,
       file: "packages/kv/src/archive/retention.ts",
       original: "if (await isCorrupt(objects, part)) corrupt.add(part);",
       planted: "",

@@ -26,7 +26,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a full copy does not drop the keys that the source had deleted",
-      firstSeed: 81,
       file: `${SOURCE}/core/replica.ts`,
       original: "yield keys.filter((key) => this.#dropIfDeleted(key, copy));",
       planted: "yield keys;",

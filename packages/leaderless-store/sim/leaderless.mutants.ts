@@ -41,7 +41,6 @@ const mutants: MutantsOfTarget = {
       file: `${SOURCE}/core/replica.ts`,
       original: "if (!this.isBeingCopied) {\n      this.#evictions++;",
       planted: "{",
-      firstSeed: 7_200_076,
     },
     {
       bug: "a full copy counts as complete after its first page",
@@ -63,7 +62,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a listing includes a key that only a stale node holds",
-      firstSeed: 68,
       file: `${SOURCE}/list-keys.ts`,
       original: "{ siblings: [], context: clock }",
       planted: "{ siblings: [], context: {} }",

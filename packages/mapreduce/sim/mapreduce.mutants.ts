@@ -14,7 +14,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a late result from a worker that was declared dead is accepted",
-      firstSeed: 10,
       file: `${SRC}/tracker/tracker.ts`,
       original: "    if (!this.#ledger.end(worker, attempt)) {\n      if (!this.counts(",
       planted:
@@ -34,7 +33,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the output of a failed commit remains, so an earlier master can still commit it",
-      firstSeed: 416,
       file: `${SRC}/cluster/step-master.ts`,
       original: "      await this.#dependencies.output.discard(attempt);",
       planted: "",
@@ -48,7 +46,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a map's counters are lost if the job ends while it is being rerun",
-      firstSeed: 15,
       file: `${SRC}/tracker/totals.ts`,
       original: '(status !== "committing" && result ? [result] : [])',
       planted: '(status === "completed" && result ? [result] : [])',
@@ -69,7 +66,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a commit runs before it is journaled",
-      firstSeed: 111,
       file: `${SRC}/cluster/step-master.ts`,
       original: "    this.#journaled.then(\n      () => {",
       planted:
@@ -83,7 +79,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the output of another attempt of the map is served",
-      firstSeed: 145,
       file: `${SRC}/cluster/map-outputs.ts`,
       original: "    const held = this.#held.get(attemptName(attempt));",
       planted:
@@ -152,7 +147,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a worker confuses the tasks of different steps",
-      firstSeed: 20,
       file: `${SRC}/cluster/worker.ts`,
       original:
         "if (response.job !== this.#job || response.step !== this.#step) this.#discardStep();",

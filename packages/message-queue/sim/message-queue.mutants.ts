@@ -6,14 +6,12 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a timeout is reported as a rejection",
-      firstSeed: 6,
       file: "packages/message-queue/src/client/publisher.ts",
       original: 'reason === "unknown" ? "unknown" : "rejected"',
       planted: '"rejected"',
     },
     {
       bug: "a batch reuses the sequence numbers of one whose outcome is unknown",
-      firstSeed: 16,
       file: "packages/message-queue/src/client/publisher.ts",
       original: "session.epoch++;\n      session.sequence = 0;",
       planted: "",
@@ -26,7 +24,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot omits the messages that are not in segments yet",
-      firstSeed: 20,
       file: "packages/message-queue/src/storage/partition-log.ts",
       original: "log.tail = [...this.tail];",
       planted: "",

@@ -15,21 +15,18 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a promise for an earlier ballot is counted",
-      firstSeed: 564,
       file: `${LOG}/phase1.ts`,
       original: "if (!isSameBallot(ballot, this.ballot)) return false;",
       planted: "",
     },
     {
       bug: "the entry of the lowest ballot is adopted instead of the highest",
-      firstSeed: 138,
       file: `${CORE}/proposal.ts`,
       original: "return compareBallots(b.ballot, a.ballot) > 0 ? b : a;",
       planted: "return compareBallots(b.ballot, a.ballot) < 0 ? b : a;",
     },
     {
       bug: "the first reported entry is adopted",
-      firstSeed: 291,
       file: `${LOG}/phase1.ts`,
       original: "higherProposal(this.#highest.get(slot), proposal)!",
       planted: "this.#highest.get(slot) ?? higherProposal(undefined, proposal)!",
@@ -42,7 +39,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an accept does not raise the promise",
-      firstSeed: 117,
       file: `${LOG}/acceptor.ts`,
       original: "if (!this.#raise(ballot)) return false;\n    for (",
       planted: "for (",
@@ -70,11 +66,9 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/member.ts`,
       original: "    this.observe(recovered.promised);\n",
       planted: "",
-      firstSeed: 596,
     },
     {
       bug: "a leader without a responsive quorum does not step down",
-      firstSeed: 43,
       file: `${LOG}/leader.ts`,
       original:
         "return reachedByQuorum(configuration, acceptor.promised, active) === 1 && !diskHangs;",
@@ -82,14 +76,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a promise counts after only its first chunk",
-      firstSeed: 150,
       file: `${LOG}/phase1.ts`,
       original: "if (next === 0 && configuration.admits(node, life))",
       planted: "if (configuration.admits(node, life))",
     },
     {
       bug: "a minority decides",
-      firstSeed: 14,
       file: `${CORE}/quorum/flexible-quorums.ts`,
       original: "isPhase2Quorum: (set: NodeSet) => sizeOf(set) >= phase2,",
       planted: "isPhase2Quorum: (set: NodeSet) => sizeOf(set) >= Math.max(1, phase2 - 1),",
@@ -111,18 +103,15 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/log-core.ts`,
       original: "if (first < firstInMemory) {",
       planted: "if (first < firstInMemory && first < 0) {",
-      firstSeed: 1648,
     },
     {
       bug: "entries are evicted from memory before they are on disk",
-      firstSeed: 24,
       file: `${LOG}/log-core.ts`,
       original: "Math.min(this.#deliveredUpTo, persistence.durableIndex)",
       planted: "this.#deliveredUpTo",
     },
     {
       bug: "a deposed leader serves a read without a heartbeat round",
-      firstSeed: 43,
       file: "packages/replication/src/core/read-rounds.ts",
       original: "if (number > reached) break;",
       planted: "if (number > reached + 1) break;",
@@ -144,7 +133,6 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/candidate.ts`,
       original: "if (this.#remainingMs <= 0) return this.#member.become.preVote();",
       planted: "if (this.#remainingMs <= 0) return;",
-      firstSeed: 557,
     },
   ],
 };

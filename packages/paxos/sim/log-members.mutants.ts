@@ -11,7 +11,6 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/configurations.ts`,
       original: "const from = index + this.#window;",
       planted: "const from = index + 1;",
-      firstSeed: 2_123,
     },
     {
       bug: "a node that lost its data votes under its old identity",
@@ -19,7 +18,6 @@ const mutants: MutantsOfTarget = {
       original:
         "return voter.birth === undefined ? identity.votes : voter.birth === identity.birth;",
       planted: "return identity.birth > 0;",
-      firstSeed: 1_310,
     },
     {
       bug: "a leader accepts commands before new voters have reported what they accepted",
@@ -27,7 +25,6 @@ const mutants: MutantsOfTarget = {
       original:
         "if (this.#needsPromises || (this.#phase1.findsConfiguration && !isDecided)) return;",
       planted: "if (isDecided === undefined) return;",
-      firstSeed: 1_904,
     },
     {
       bug: "the window after a configuration is not filled with no-ops",
@@ -41,7 +38,6 @@ const mutants: MutantsOfTarget = {
       original:
         "if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);",
       planted: "",
-      firstSeed: 438,
     },
     {
       bug: "a queued command is proposed after its deadline",

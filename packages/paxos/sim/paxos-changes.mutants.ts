@@ -20,7 +20,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a wiped node that is added again is not asked for a new promise",
-      firstSeed: 18,
       file: `${CORE}/leader.ts`,
       original: "this.#phase1.cursorOf(node, configuration);",
       planted: "this.#phase1.cursorOf(node);",

@@ -20,7 +20,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a join that its node abandoned still removes that node later",
-      firstSeed: 30,
       file: `${MEMBER}/serve-changes.ts`,
       // This removes both safeguards: the request's signal, and the check of the term.
       original:

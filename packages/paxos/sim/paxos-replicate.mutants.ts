@@ -6,14 +6,12 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "replicate() leaves its sequence numbers out of a snapshot",
-      firstSeed: 18,
       file: "packages/replication/src/replicate/replica.ts",
       original: "this.#progress = progress;",
       planted: "this.#progress = { ...progress, sequences: new Map() };",
     },
     {
       bug: "replicate() backs up a replica that lags",
-      firstSeed: 14,
       file: "packages/replication/src/replicate/replicated-node.ts",
       original: "await this.#read(() => this.#replica.freeze());",
       planted:
@@ -21,14 +19,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() checks that a cluster is new only before it suspends calls",
-      firstSeed: 25,
       file: "packages/replication/src/replicate/state-sync.ts",
       original: "readiness.isReadable && !replica.isUsed",
       planted: "readiness.isReadable",
     },
     {
       bug: "replicate() falls back on its own clock while it is cut off",
-      firstSeed: 24,
       file: "packages/replication/src/replicate/peers.ts",
       original: "if (this.#isOnlyVoter) this.#prune();",
       planted: "this.#prune();",

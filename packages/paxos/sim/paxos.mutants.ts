@@ -27,7 +27,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a node whose disk was wiped votes as if it had never run",
-      firstSeed: 228,
       file: `${LOG}/storage/log-wal-storage.ts`,
       original: "return born(nodeId, bootstrap && voters.includes(nodeId), this.#random);",
       planted: "return { ...born(nodeId, voters.includes(nodeId), this.#random), birth: 1 };",

@@ -10,7 +10,6 @@ const mutants: MutantsOfTarget = {
     // an earlier epoch drops it. This bug therefore removes both.
     {
       bug: "frames of any epoch are accepted",
-      firstSeed: 24,
       file: `${REGISTER}/core/register-core.ts`,
       original: "    const { epoch } = this.#config;",
       planted: "    const { epoch } = frame;",

@@ -15,7 +15,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a promise for an earlier ballot counts for the current one",
-      firstSeed: 81,
       file: `${CORE}/promise-count.ts`,
       original: "if (!isSameBallot(ballot, this.ballot)) return false;",
       planted: "",
@@ -42,7 +41,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an accept does not raise the promise",
-      firstSeed: 1030,
       file: `${CORE}/acceptor-state.ts`,
       original: "{ promised: proposal.ballot, accepted: proposal }",
       planted: "{ promised: state.promised, accepted: proposal }",
@@ -100,28 +98,24 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a ballot is used again after a restart",
-      firstSeed: 50,
       file: `${CORE}/identity.ts`,
       original: "incarnation: last.incarnation + 1",
       planted: "incarnation: last.incarnation",
     },
     {
       bug: "an acceptor responds before its write is durable",
-      firstSeed: 55,
       file: `${REGISTER}/core/register-acceptor.ts`,
       original: "Math.max(writtenIn, this.#configWrittenIn) <= persistence.proof.sequence;",
       planted: "Math.max(writtenIn, this.#configWrittenIn) <= Infinity;",
     },
     {
       bug: "a node that lost its disk votes again",
-      firstSeed: 18,
       file: `${REGISTER}/core/register-config.ts`,
       original: "member?.birth === 0 ? mayVote(identity) : member?.birth === identity.birth",
       planted: "member?.birth === 0 || member?.birth === identity.birth",
     },
     {
       bug: "new members count before the keys are copied",
-      firstSeed: 58,
       file: `${REGISTER}/driver/member-change.ts`,
       original: "const fence = await this.#copyAll(config);",
       planted: "const fence = config.forgotten;",

@@ -17,7 +17,6 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/identity.ts`,
       original: "integerBetween(random, 1, LARGEST_STORAGE_ID)",
       planted: "integerBetween(random, 1, 1)",
-      firstSeed: 7331,
     },
     {
       bug: "a node that lost its disk votes again",
@@ -36,14 +35,12 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/proposal.ts`,
       original: "return compareBallots(b.ballot, a.ballot) > 0 ? b : a;",
       planted: "return a;",
-      firstSeed: 555,
     },
     {
       bug: "the highest value is proposed, not that of the highest ballot",
       file: `${CORE}/proposal.ts`,
       original: "return compareBallots(b.ballot, a.ballot) > 0 ? b : a;",
       planted: "return b.value > a.value ? b : a;",
-      firstSeed: 3720,
     },
     {
       bug: "a proposer proposes its own value, whatever was accepted before",
@@ -53,7 +50,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a learner counts acceptors per value",
-      firstSeed: 51,
       file: `${CORE}/synod/learner.ts`,
       original: `    const { count, value } = this.#ballotOf(proposal);
     count.add(from, proposal.ballot);`,
@@ -63,7 +59,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a duplicate response counts twice",
-      firstSeed: 19,
       file: `${CORE}/quorum/node-set.ts`,
       original: "set | (1 << at)",
       planted: "set + (1 << at)",
@@ -106,7 +101,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "quorum minus one in phase 2",
-      firstSeed: 20,
       file: `${CORE}/quorum/flexible-quorums.ts`,
       original: "sizeOf(set) >= phase2",
       planted: "sizeOf(set) >= phase2 - 1",
@@ -143,14 +137,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a learner only polls, although part of the quorum that chose is down",
-      firstSeed: 303,
       file: `${CORE}/synod/synod-core.ts`,
       original: "this.#mustLearn = true;",
       planted: "",
     },
     {
       bug: "a preempted proposer does not retry",
-      firstSeed: 10,
       file: `${CORE}/synod/proposer.ts`,
       original: "if (this.#phase.remainingMs <= 0) this.#prepare();",
       planted: "",

@@ -26,14 +26,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a learner campaigns",
-      firstSeed: 6,
       file: `${CORE}/follower.ts`,
       original: "if (this.#server.isLearner) this.#findLeader();",
       planted: "if (this.#server.isLearner) this.#server.become.preCampaign();",
     },
     {
       bug: "a change of voters drops the learners",
-      firstSeed: 6,
       file: "packages/replication/src/core/joint/configuration.ts",
       original: "return { voters: this.members.voters, learners: this.learners };",
       planted: "return { voters: this.members.voters };",

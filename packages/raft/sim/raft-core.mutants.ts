@@ -9,7 +9,6 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "entries are evicted from memory before they are on disk",
-      firstSeed: 910,
       file: `${CORE}/raft-core.ts`,
       original: "Math.min(server.commitIndex, server.persistence.durableIndex)",
       planted: "server.commitIndex",
@@ -25,14 +24,12 @@ const mutants: MutantsOfTarget = {
       file: `${CORE}/leader.ts`,
       original: "if (index <= this.#server.commitIndex || log.termAt(index) !== term) return;",
       planted: "if (index <= this.#server.commitIndex) return;",
-      firstSeed: 53,
     },
     {
       bug: "a vote is not persisted",
       file: `${CORE}/persistence.ts`,
       original: "hardState: this.#hardStateChanged ? { term, votedFor } : undefined,",
       planted: "hardState: this.#hardStateChanged ? { term, votedFor: undefined } : undefined,",
-      firstSeed: 498,
     },
     {
       bug: "a term is not persisted",
@@ -91,7 +88,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a read is confirmed by an earlier round",
-      firstSeed: 100,
       file: `${SHARED}/read-rounds.ts`,
       original: "if (number > reached) break;",
       planted: "if (number > reached + 1) break;",
@@ -153,7 +149,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a group quiesces while a responsive follower is behind",
-      firstSeed: 48,
       file: `${CORE}/quiescence.ts`,
       original:
         "return this.#responsive.every(([, { matchIndex }]) => matchIndex === log.lastIndex);",

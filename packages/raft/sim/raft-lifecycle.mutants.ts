@@ -20,21 +20,18 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "empty nodes create a cluster although a member outside their peers has data",
-      firstSeed: 41,
       file: `${MEMBER}/first-start.ts`,
       original: "outside ?? decide(",
       planted: "decide(",
     },
     {
       bug: "an empty node takes the cluster ID of any sender",
-      firstSeed: 87,
       file: "packages/replication/src/identity/cluster-gate.ts",
       original: "(lastIndex > 0 || !voters.includes(from))",
       planted: "lastIndex > 0",
     },
     {
       bug: "another cluster confirms the removal of a node whose log has failed",
-      firstSeed: 41,
       file: `${MEMBER}/cluster-watch.ts`,
       original: "clusterId: this.#lastClusterId }",
       planted: "clusterId }",

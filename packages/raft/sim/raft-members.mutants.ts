@@ -8,21 +8,18 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "during a change a majority of the new voters commits alone",
-      firstSeed: 116,
       file: "packages/replication/src/core/joint/configuration.ts",
       original: "return this.#outgoing ? Math.min(reached, ",
       planted: "return this.#outgoing ? Math.max(reached, ",
     },
     {
       bug: "during a change a majority of the new voters elects alone",
-      firstSeed: 141,
       file: "packages/replication/src/core/joint/configuration.ts",
       original: "(this.#outgoing?.isQuorum(ids) ?? true)",
       planted: "true",
     },
     {
       bug: "there is no joint configuration",
-      firstSeed: 28,
       file: "packages/replication/src/core/joint/reconfiguration.ts",
       original: "const joint = { ...change.target, outgoing: voters.ids };",
       planted: "const joint = change.target;",
@@ -32,18 +29,15 @@ const mutants: MutantsOfTarget = {
       file: "packages/replication/src/core/joint/configured-log.ts",
       original: "while ((this.configured?.index ?? 0) > index) this.#configured.pop();",
       planted: "",
-      firstSeed: 1245,
     },
     {
       bug: "a follower ignores the membership in a snapshot",
-      firstSeed: 140,
       file: `${CORE}/follower.ts`,
       original: "server.log.resetTo(last, members);",
       planted: "server.log.resetTo(last, members?.outgoing && members);",
     },
     {
       bug: "a voter that is being removed never campaigns, even if no other node can win",
-      firstSeed: 20,
       file: `${CORE}/server.ts`,
       original: "this.isVoter || this.log.isRemoving(this.id, this.commitIndex)",
       planted: "this.isVoter",

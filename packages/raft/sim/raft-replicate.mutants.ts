@@ -44,7 +44,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() discards the last calls of an old version after a crash",
-      firstSeed: 111,
       file: "packages/replication/src/replicate/survey.ts",
       original: "if (unreachable.length > 0 || stops.length < reports.size) return [];",
       planted:
@@ -64,14 +63,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() sends a new action to members that do not have it",
-      firstSeed: 7,
       file: "packages/replication/src/replicate/peers.ts",
       original: "this.#missingActions.set(node, missingActions);",
       planted: "",
     },
     {
       bug: "replicate() repeats a call whose state was installed",
-      firstSeed: 7,
       file: "packages/replication/src/replicate/state-sender.ts",
       original: 'if (sending.isInstalled) return "installed";',
       planted: 'if (sending.isInstalled && !chosen?.changedBy) return "installed";',
@@ -84,7 +81,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "replicate() trusts the later of two clocks",
-      firstSeed: 15,
       file: "packages/replication/src/replicate/agreed-time.ts",
       original: "? later : earlier;",
       planted: "? later : later;",

@@ -9,7 +9,6 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "a voter that returns without its data votes again",
-      firstSeed: 210,
       file: `${REPLICATION}/identity/core/admission-rules.ts`,
       original: "if (!isReplaceable) return",
       planted: "if (!isReplaceable && storageId < 0) return",
@@ -22,7 +21,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a leader takes proposals however far its own disk lags",
-      firstSeed: 10,
       file: `${REPLICATION}/driver/write/proposer.ts`,
       original: "isBehind && core.server.leader === core.server.id",
       planted: "isBehind && core.server.term < 0",
@@ -42,7 +40,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a re-elected leader sends a second snapshot concurrently with the first",
-      firstSeed: 61,
       file: `${REPLICATION}/driver/snapshot/snapshot-sender.ts`,
       original: "    if (this.#busy.has(to)) return;\n    this.#busy.add(to);\n",
       // Pauses that grow would end it, too.
@@ -68,7 +65,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a rejected snapshot is sent again without a delay",
-      firstSeed: 33,
       file: `${REPLICATION}/driver/snapshot/snapshot-sender.ts`,
       original: "failures <= 1 ? 0 : backoffBoundMs(",
       planted: "failures > 0 ? 0 : backoffBoundMs(",
@@ -93,7 +89,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the rest of a snapshot overwrites the bytes of an earlier transfer",
-      firstSeed: 18,
       file: `${REPLICATION}/driver/snapshot/snapshot-file.ts`,
       original: "let at = head.length + after.bodyBytes;",
       planted: "let at = head.length;",
@@ -106,21 +101,18 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot's checksum is not compared",
-      firstSeed: 17,
       file: `${REPLICATION}/driver/snapshot/snapshot-file.ts`,
       original: "if (found === checksum) return;",
       planted: "return;",
     },
     {
       bug: "the proof of a hard state does not wait for entries that were issued before it",
-      firstSeed: 99,
       file: `${STORAGE}/wal-storage.ts`,
       original: "Promise.all([this.#persisted, this.#write(write)]).then(",
       planted: "this.#write(write).then(",
     },
     {
       bug: "entries are durable before their term",
-      firstSeed: 999,
       file: `${STORAGE}/wal-storage.ts`,
       original: "      await written;\n",
       planted: "      void written.catch(() => {});\n",
@@ -139,7 +131,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a retry within one batch is applied twice",
-      firstSeed: 10,
       file: `${REPLICATION}/sessioned-state-machine.ts`,
       original: "if (this.#freshSequences.has(session.sequence)) this.#flush();",
       planted: "",

@@ -17,7 +17,6 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/copy.ts`,
       original: "this.#queueChanges({ start, end });",
       planted: "this.#queueChanges({ start: more ? keyOf(kvs[0]!.key) : end, end });",
-      firstSeed: 22,
     },
     {
       bug: "a key that is created after the last page is not copied",
@@ -42,14 +41,12 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/core/move.ts`,
       original: "!source.records.some(({ id }) => id === claim.id) || ",
       planted: "",
-      firstSeed: 14,
     },
     {
       bug: "a move imports under a range that is still being deleted",
       file: `${SRC}/core/move.ts`,
       original: "if (!isClear) continue;",
       planted: "",
-      firstSeed: 60,
     },
     {
       bug: "a late write of a move survives the deletion of its copy",
@@ -62,7 +59,6 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/executor.ts`,
       original: "[recordExists(dropped)],",
       planted: "[],",
-      firstSeed: 12,
     },
     {
       bug: "an import covers keys that were not adopted",
@@ -94,7 +90,6 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/core/adopt.ts`,
       original: "adoptGap(group, gap, lastAdmission, progress)",
       planted: 'adoptGap(group, gap, (yield* perform("read", group)).lastAdmission, progress)',
-      firstSeed: 34,
     },
     {
       bug: "adopt deletes a key that its owner does not hold",

@@ -56,7 +56,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a repartitioned input that was idle at the commit is still idle after a restart",
-      firstSeed: 1_798_705_528,
       file: "packages/stream/src/core/inputs.ts",
       original: " && !isRepartitioned;",
       planted: ";",

@@ -14,7 +14,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "an input is read past its barrier",
-      firstSeed: 11,
       file: `${SRC}/core/inputs.ts`,
       original: "    this.block(true);\n",
       planted: "",
@@ -27,14 +26,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a layer that could not be stored is missing from the next checkpoint",
-      firstSeed: 16,
       file: `${SRC}/run/checkpointing.ts`,
       original: "      this.#failedInARow++;\n",
       planted: "      this.#failedInARow++;\n      this.#unstored = [];\n",
     },
     {
       bug: "transactions of a checkpoint that could not be stored are lost",
-      firstSeed: 16,
       file: `${SRC}/run/checkpointing.ts`,
       original: "      this.#failedInARow++;\n",
       planted: "      this.#failedInARow++;\n      this.#unstoredTransactions = new Map();\n",
@@ -47,7 +44,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "sinks commit before the checkpoint is stored",
-      firstSeed: 16,
       file: `${SRC}/run/checkpointing.ts`,
       original: "    const storing = this.#store(",
       planted:
@@ -67,7 +63,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "timers with the same time are restored in the order of their keys",
-      firstSeed: 31,
       file: `${SRC}/core/state/keyed-layers.ts`,
       original: "  kept.sort(([, one], [, other]) => one.sequence - other.sequence);\n",
       planted: "",
@@ -80,7 +75,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the watermark of a keyed operator is not restored",
-      firstSeed: 17,
       file: `${SRC}/core/state/keyed-layers.ts`,
       original:
         "  return Math.min(...layer.own.map((bytes) => (codec.decode(bytes) as OwnState).watermarkMs));\n",
@@ -181,7 +175,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a full sink buffer applies no backpressure",
-      firstSeed: 110,
       file: `${SRC}/core/sink-buffer.ts`,
       original: ">= this.#maxRecords) this.#backpressure.set(true);",
       planted: ">= this.#maxRecords) this.#backpressure.set(false);",
@@ -194,14 +187,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "windows are looked up by their start only, so old and new sizes are confused",
-      firstSeed: 36,
       file: `${SRC}/core/windows/panes.ts`,
       original: "if (pane.startMs === startMs && pane.endMs === endMs) return pane;",
       planted: "if (pane.startMs === startMs) return pane;",
     },
     {
       bug: "late records are added to their windows",
-      firstSeed: 38,
       file: `${SRC}/core/windows/window-operator.ts`,
       original: "this.#expiresAtMs(window) <= this.watermarkMs;",
       planted: "this.#expiresAtMs(window) <= this.watermarkMs - 50;",
@@ -214,7 +205,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "the watermark becomes infinite when some inputs end while the others are idle",
-      firstSeed: 28,
       file: `${SRC}/core/inputs.ts`,
       original: "      isComplete = false;\n      if (port.isIdle)",
       planted: "      isComplete &&= port.isIdle;\n      if (port.isIdle)",
@@ -239,7 +229,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "after a finished run in one subtask, gates resume the watermarks of an earlier run",
-      firstSeed: 73_159,
       file: `${SRC}/job-parts.ts`,
       original:
         "    if (context.restored.at(-1)?.own.length !== subtasks) context.restored = [];\n",
@@ -257,7 +246,6 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/run/subtask.ts`,
       original: "    if (id < this.#positionsId) return;\n",
       planted: "",
-      firstSeed: 705,
     },
     {
       bug: "a checkpoint's bytes may be lost: files are not synced",
@@ -267,7 +255,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a value that was read from a map is not checked for changes",
-      firstSeed: 56,
       file: `${SRC}/core/state/split-rows.ts`,
       original: "found.isUsers ? isObject : isExposed",
       planted: "found.isUsers ? undefined : isExposed",

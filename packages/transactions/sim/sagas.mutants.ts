@@ -34,7 +34,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a step whose record did not win is not compensated",
-      firstSeed: 71,
       file: `${SRC}/saga-execution.ts`,
       original: "        await this.#handleLate(step, attempt);\n        return undefined;",
       planted: "        return undefined;",

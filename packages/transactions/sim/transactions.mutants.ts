@@ -57,7 +57,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a decision counts before it is durable",
-      firstSeed: 32,
       file: `${SRC}/log-decisions.ts`,
       original: "    await writing;\n",
       planted: "    writing.catch(() => {});\n",
@@ -130,14 +129,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a call to a silent server holds its connection forever",
-      firstSeed: 25,
       file: `${SRC}/sql/connection-source.ts`,
       original: "hasExpired = true;",
       planted: "if (lease) return;",
     },
     {
       bug: "a finished transaction does not release its connections",
-      firstSeed: 76,
       file: `${SRC}/attempt.ts`,
       original: "this.#lifetime.abort(FINISHED);",
       planted: "",
@@ -163,7 +160,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "every poll scans all decisions",
-      firstSeed: 10,
       file: `${SRC}/pruning.ts`,
       original: "Math.max(keepMs / PASSES_PER_KEEP, resolveEveryMs)",
       planted: "resolveEveryMs",

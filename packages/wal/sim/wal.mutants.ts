@@ -54,11 +54,9 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/chain.ts`,
       original: "    return continues;",
       planted: "    return true;",
-      firstSeed: 367,
     },
     {
       bug: "corruption of durable batches is mistaken for a torn tail and discarded",
-      firstSeed: 3_100,
       file: `${SRC}/torn-tail.ts`,
       original: "if (header && header.number > batchNumber)",
       planted: "if (header && header.number > Infinity)",
@@ -68,11 +66,9 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/recovery.ts`,
       original: "  await rewriteLastBatch(scan, file);\n",
       planted: "",
-      firstSeed: 296,
     },
     {
       bug: "the last batch is not sealed on close: its corruption is mistaken for a torn write",
-      firstSeed: 179,
       file: `${SRC}/log-writer.ts`,
       original: "async finish(): Promise<void> {\n    await this.#seal();",
       planted: "async finish(): Promise<void> {",
@@ -94,7 +90,6 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/recovery.ts`,
       original: "return numbers.slice(Math.max(0, gap));",
       planted: "return numbers;",
-      firstSeed: 3142,
     },
   ],
 };

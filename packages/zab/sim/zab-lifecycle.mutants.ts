@@ -18,7 +18,6 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "another cluster confirms the removal of a node that has no cluster ID yet",
-      firstSeed: 9400423,
       file: "packages/replication/src/member/cluster-watch.ts",
       original: "!this.#mayBeSecondCluster(views) &&",
       planted: "",

@@ -2,14 +2,16 @@ import { parsed, UsageError } from "@quorate/command-line";
 import { loadMutants } from "./mutants/mutant-files.ts";
 import { mapPerCore } from "./per-core.ts";
 import { runSeeds } from "./run-seeds.ts";
-import type { SeedRange } from "./seed-process.ts";
-import { DEFAULT_SEEDS, FIXED_FIRST_SEED, FRESH_FACTOR, SEED_TABLE } from "./seed-table.ts";
-import { targetFiles, targetName } from "./target-files.ts";
+import type { Passed, SeedRange } from "./seed-process.ts";
+import { COVERAGE_FACTOR, DEFAULT_SEEDS, FIXED_FIRST_SEED, FRESH_FACTOR, SEED_TABLE } from "./seed-table.ts";
+import { targetFile, targetFiles, targetName } from "./target-files.ts";
 
-export const ALL_USAGE = "usage: pnpm sim all [--fresh [--seed S]]";
+export const ALL_USAGE = "usage: pnpm sim all [TARGET...] [--fresh [--seed S]]";
 
 /** The parsed command line of `pnpm sim all`. */
 export interface AllCommand {
+  /** If empty, every target runs. */
+  readonly targets: readonly string[];
   /** The first seed of a run with `--fresh`. If undefined, the fixed seeds run. */
   readonly freshSeed: number | undefined;
 }
@@ -18,7 +20,7 @@ export interface AllCommand {
 export interface TargetPlan {
   readonly name: string;
   readonly file: string;
-  readonly seeds: readonly SeedRange[];
+  readonly seeds: SeedRange;
 }
 
 interface TargetReport {
@@ -29,28 +31,26 @@ interface TargetReport {
 /** @throws {UsageError} */
 export function parseAllCommand(args: readonly string[], clockSeed: number): AllCommand {
   const options = { fresh: { type: "boolean" }, seed: { type: "string" } } as const;
-  const { fresh, seed } = parsed({ args: [...args], options }).values;
-  if (seed === undefined) return { freshSeed: fresh ? clockSeed : undefined };
+  const { values, positionals: targets } = parsed({ args: [...args], options, allowPositionals: true });
+  const { fresh, seed } = values;
+  if (seed === undefined) return { targets, freshSeed: fresh ? clockSeed : undefined };
   if (!fresh) throw new UsageError("--seed requires --fresh");
   if (!/^\d{1,15}$/.test(seed)) {
     throw new UsageError(`--seed must be a non-negative integer of up to 15 digits, not ${seed}`);
   }
-  return { freshSeed: Number(seed) };
+  return { targets, freshSeed: Number(seed) };
 }
 
-/** Lists every target in the order of the seed table. Targets without a row come first. */
-export function planTargets(packages: string, { freshSeed }: AllCommand): readonly TargetPlan[] {
+/** Lists the targets in the order of the seed table. Targets without a row come first. */
+export function planTargets(packages: string, { targets, freshSeed }: AllCommand): readonly TargetPlan[] {
   const order = Object.keys(SEED_TABLE);
-  return targetFiles(packages)
-    .map((file) => {
-      const name = targetName(file);
-      const { count, regressions = [] } = SEED_TABLE[name] ?? DEFAULT_SEEDS;
-      const range =
-        freshSeed === undefined
-          ? { firstSeed: FIXED_FIRST_SEED, count }
-          : { firstSeed: freshSeed, count: count * FRESH_FACTOR };
-      const seeds = [...regressions.map((firstSeed) => ({ firstSeed, count: 1 })), range];
-      return { name, file, seeds };
+  const factor = freshSeed === undefined ? 1 : FRESH_FACTOR;
+  const firstSeed = freshSeed ?? FIXED_FIRST_SEED;
+  return (targets.length > 0 ? targets : targetFiles(packages).map(targetName))
+    .map((name) => {
+      const count = (SEED_TABLE[name] ?? DEFAULT_SEEDS).count * factor;
+      const seeds = { firstSeed, count, maxCount: count * COVERAGE_FACTOR };
+      return { name, file: targetFile(packages, name), seeds };
     })
     .toSorted((a, b) => order.indexOf(a.name) - order.indexOf(b.name));
 }
@@ -85,10 +85,19 @@ async function runTarget({ name, file, seeds }: TargetPlan): Promise<TargetRepor
   try {
     const outcome = await runSeeds(file, seeds);
     if (outcome.kind !== "passed") return failed(outcome.reason, outcome.seed);
-    const total = String(seeds.reduce((sum, { count }) => sum + count, 0));
-    const cpu = outcome.cpuSeconds.toFixed(1);
-    return { status: "ok", text: `${total.padStart(5)} seeds ${cpu.padStart(6)} CPU s` };
+    return coverageReport(outcome);
   } catch (error) {
-    return failed(String(error), seeds[0]!.firstSeed);
+    return failed(String(error), seeds.firstSeed);
   }
+}
+
+function coverageReport({ seeds, reached, cpuSeconds }: Passed): TargetReport {
+  const cost = `${String(seeds).padStart(5)} seeds ${cpuSeconds.toFixed(1).padStart(6)} CPU s`;
+  const reachedBy = (count: number): string =>
+    Object.keys(reached)
+      .filter((name) => reached[name] === count)
+      .join("; ");
+  if (reachedBy(0)) return { status: "FAILED", text: `${cost}, never reached: ${reachedBy(0)}` };
+  const rare = seeds > 1 && reachedBy(1);
+  return { status: "ok", text: rare ? `${cost}, reached by one seed: ${rare}` : cost };
 }

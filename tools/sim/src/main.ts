@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { runMain, UsageError } from "@quorate/command-line";
+import { runMain } from "@quorate/command-line";
 import type { SimulationTarget } from "@quorate/simulation";
 import cliProgress from "cli-progress";
 import { parseAllCommand, runAllTargets } from "./all-targets.ts";
@@ -16,7 +16,7 @@ import {
 import { mutantLine, mutantsJson } from "./mutants/mutants-report.ts";
 import { runMutants } from "./mutants/run-mutants.ts";
 import { modeOf } from "./seed-process.ts";
-import { REPOSITORY, targetFile, targetFiles, targetName } from "./target-files.ts";
+import { REPOSITORY, targetFile } from "./target-files.ts";
 
 const PACKAGES = join(REPOSITORY, "packages");
 const forbidsSkips = Boolean(process.env["QUORATE_NO_SKIPS"]);
@@ -64,13 +64,21 @@ async function run(command: Command): Promise<void> {
 }
 
 async function hunt(command: MutantsCommand): Promise<void> {
-  const options = { ...command, forbidsSkips };
+  const { minutes } = command;
+  const signal = minutes === undefined ? undefined : AbortSignal.timeout(minutes * 60_000);
+  const options = { ...command, forbidsSkips, signal };
+  const postponed: string[] = [];
   const results = await runMutants(PACKAGES, options, {
     leftOut: (target, missing) => process.stderr.write(`${target}${missing}\n`),
+    postponed: (target) => postponed.push(target),
     ended: (result) => {
       if (!command.json && result.hunted.found) printLine(mutantLine(result));
     },
   });
+  if (postponed.length > 0) {
+    const targets = [...new Set(postponed)].join(" ");
+    process.stderr.write(`postponed: ${postponed.length} mutants after ${minutes} min, of ${targets}\n`);
+  }
   // Failures come last, where they are easy to find in a long log.
   const failures = results.filter(({ hunted }) => !hunted.found);
   const totals = `mutants: ${results.length - failures.length} found, ${failures.length} not found`;
@@ -101,10 +109,6 @@ async function runCampaign(command: Command, campaign: Campaign, startedAt: numb
 
 async function load(name: string): Promise<SimulationTarget> {
   const file = targetFile(PACKAGES, name);
-  if (!file) {
-    const names = targetFiles(PACKAGES).map(targetName);
-    throw new UsageError(`there is no target "${name}"; there are: ${names.join(", ")}`);
-  }
   const { default: target } = (await import(pathToFileURL(file).href)) as {
     readonly default: SimulationTarget;
   };

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { withBundle } from "./bundle.ts";
 import type { Mutant } from "./mutants/mutant.ts";
-import type { SeedMessage, SeedRange } from "./seed-process.ts";
+import type { Passed, SeedMessage, SeedRange } from "./seed-process.ts";
 import { REPOSITORY } from "./target-files.ts";
 
 /** Wall-clock deadline for one seed. Long enough for the lowest priority on a busy machine. */
@@ -14,35 +14,40 @@ const SEED_PROCESS = join(import.meta.dirname, "seed-process.ts");
 
 /** Either all seeds passed, or the first one that did not. A crash is a failure. */
 export type Outcome =
-  | { readonly kind: "passed"; readonly cpuSeconds: number }
+  | Passed
   | { readonly kind: "failed" | "timeout"; readonly seed: number; readonly reason: string };
 
 /**
  * Bundles a target with the code under test, and runs seeds in a child process until one fails.
  *
- * @throws {Error} The target cannot be loaded, or the mutant no longer matches the source.
+ * @throws {Error} The target cannot be loaded, the mutant does not match the source, or `signal`
+ * has aborted.
  */
 export async function runSeeds(
   targetFile: string,
-  seeds: readonly SeedRange[],
+  seeds: SeedRange,
   mutant?: Mutant,
+  signal?: AbortSignal,
 ): Promise<Outcome> {
+  signal?.throwIfAborted();
   const main = [
     `import target from ${JSON.stringify(targetFile)};`,
     `import { runInChild } from ${JSON.stringify(SEED_PROCESS)};`,
     "await runInChild(target);",
   ];
   const deadlineMs = mutant?.hangs ? HANGING_SEED_DEADLINE_MS : SEED_DEADLINE_MS;
-  return withBundle(main, mutant, (program) => supervise(program, seeds, deadlineMs));
+  return withBundle(main, mutant, (program) => supervise(program, seeds, deadlineMs, signal));
 }
 
 async function supervise(
   program: string,
-  seeds: readonly SeedRange[],
+  seeds: SeedRange,
   deadlineMs: number,
+  signal: AbortSignal | undefined,
 ): Promise<Outcome> {
   const child = fork(program, [JSON.stringify(seeds)], {
     cwd: REPOSITORY,
+    signal,
     execArgv: ["--no-warnings"],
     stdio: ["ignore", "ignore", "pipe", "ipc"],
   });
@@ -56,6 +61,7 @@ async function supervise(
   };
   child.stderr!.setEncoding("utf8").on("data", (text: string) => (stderr += text));
   child.on("message", (message: SeedMessage) => {
+    if (signal?.aborted) return;
     if (message.kind === "passed") return finish(message);
     if (message.kind === "failed") return finish({ ...message, seed: seed! });
     seed = message.seed;

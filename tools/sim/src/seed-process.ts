@@ -4,13 +4,24 @@ import type { SimulationTarget, TargetOptions } from "@quorate/simulation";
 export interface SeedRange {
   readonly firstSeed: number;
   readonly count: number;
+  /** Continues up to this many seeds while a declared situation is unreached. @default count */
+  readonly maxCount?: number;
+}
+
+/** The result of a range in which no seed failed. */
+export interface Passed {
+  readonly kind: "passed";
+  readonly seeds: number;
+  /** For each situation that the target declares, the number of seeds that reached it. */
+  readonly reached: Readonly<Record<string, number>>;
+  readonly cpuSeconds: number;
 }
 
 /** A message from the child process: the seed that it is starting, or its result. */
 export type SeedMessage =
   | { readonly kind: "starting"; readonly seed: number }
   | { readonly kind: "failed"; readonly reason: string }
-  | { readonly kind: "passed"; readonly cpuSeconds: number };
+  | Passed;
 
 /** Returns the mode in which a seed runs unless `--mode` is given. */
 export function modeOf(seed: number): TargetOptions["mode"] {
@@ -19,15 +30,18 @@ export function modeOf(seed: number): TargetOptions["mode"] {
 
 /** The main function of a bundle. Runs the seeds in its argument until one fails. */
 export async function runInChild(target: SimulationTarget): Promise<void> {
-  for (const { firstSeed, count } of JSON.parse(process.argv[2]!) as SeedRange[]) {
-    for (let seed = firstSeed; seed < firstSeed + count; seed++) {
-      await send({ kind: "starting", seed });
-      const { failure } = await target.run(seed, { mode: modeOf(seed) });
-      if (failure) return send({ kind: "failed", reason: failure.reason });
-    }
+  const { firstSeed, count, maxCount = count } = JSON.parse(process.argv[2]!) as SeedRange;
+  const reached = Object.fromEntries(target.coverage.map((name) => [name, 0]));
+  let seeds = 0;
+  while (seeds < (Object.values(reached).includes(0) ? maxCount : count)) {
+    const seed = firstSeed + seeds++;
+    await send({ kind: "starting", seed });
+    const { failure, coverage } = await target.run(seed, { mode: modeOf(seed) });
+    if (failure) return send({ kind: "failed", reason: failure.reason });
+    for (const name of target.coverage) if (coverage[name]) reached[name]!++;
   }
   const { user, system } = process.cpuUsage();
-  await send({ kind: "passed", cpuSeconds: (user + system) / 1e6 });
+  await send({ kind: "passed", seeds, reached, cpuSeconds: (user + system) / 1e6 });
 }
 
 /** Waits until the message is written, because the next seed may block the event loop forever. */

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
+import { UsageError } from "@quorate/command-line";
 
 /** The root directory of the repository. */
 export const REPOSITORY: string = join(import.meta.dirname, "../../..");
@@ -9,9 +10,17 @@ export function targetName(file: string): string {
   return basename(file, ".sim.ts");
 }
 
-/** The file of a target: `packages/<any>/sim/<target>.sim.ts`; undefined when there is none. */
-export function targetFile(packagesDirectory: string, target: string): string | undefined {
-  return targetFiles(packagesDirectory).find((file) => targetName(file) === target);
+/**
+ * Returns the file `packages/<any>/sim/<target>.sim.ts`.
+ *
+ * @throws {UsageError} The target does not exist.
+ */
+export function targetFile(packagesDirectory: string, target: string): string {
+  const files = targetFiles(packagesDirectory);
+  const file = files.find((each) => targetName(each) === target);
+  if (file) return file;
+  const names = files.map(targetName).join(", ");
+  throw new UsageError(`unknown target "${target}"; the targets are: ${names}`);
 }
 
 /** Every target's file, in the order of the packages' names. */

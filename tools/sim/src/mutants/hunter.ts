@@ -21,8 +21,8 @@ export class Hunter {
     this.#run = run;
   }
 
-  async hunt(targetFile: string, mutant: Mutant, range: SeedRange): Promise<Hunted> {
-    const outcome = await this.#run(targetFile, [range], mutant);
+  async hunt(targetFile: string, mutant: Mutant, range: SeedRange, signal?: AbortSignal): Promise<Hunted> {
+    const outcome = await this.#run(targetFile, range, mutant, signal);
     if (outcome.kind === "passed") {
       return { found: false, seeds: range.count, reason: `${range.count} seeds do not find it` };
     }
@@ -40,7 +40,7 @@ export class Hunter {
 
   #baseline(targetFile: string, seed: number): Promise<Outcome> {
     const key = `${seed} ${targetFile}`;
-    const run = this.#baselines.get(key) ?? this.#run(targetFile, [{ firstSeed: seed, count: 1 }]);
+    const run = this.#baselines.get(key) ?? this.#run(targetFile, { firstSeed: seed, count: 1 });
     this.#baselines.set(key, run);
     return run;
   }

@@ -10,13 +10,6 @@ export interface Mutant {
   /** The text to replace. It must appear in the file exactly once. */
   readonly original: string;
   readonly planted: string;
-  /**
-   * The first seed to try. If few seeds expose the bug, set it close to one of them to save time.
-   * `--seeds` starts at 1 instead, which shows how rare the bug is.
-   *
-   * @default 1
-   */
-  readonly firstSeed?: number;
   /** Whether the bug shows as an endless loop. Only then does a timeout count as finding it. */
   readonly hangs?: boolean;
 }
@@ -24,11 +17,11 @@ export interface Mutant {
 /** The mutants of a file `packages/<any>/sim/<target>.mutants.ts`, to be found by that target. */
 export interface MutantsOfTarget {
   readonly target: string;
-  /** Each mutant must be detected within this many seeds. */
+  /** Number of further seeds to try if the seed that last found a mutant does not find it again. */
   readonly maxSeeds: number;
   /**
    * Why this machine cannot run the target, as a suffix for a message. `sim mutants` and `sim all`
-   * then skip the target, or fail if `CI` is `true`.
+   * then skip the target, or fail if `QUORATE_NO_SKIPS` is set.
    *
    * @default ""
    */
