@@ -1,0 +1,36 @@
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { releases, storedData } from "./releases.ts";
+
+describe.each(releases("table-joins"))("a table join of $release", (recording) => {
+  async function resume(...events: readonly object[]) {
+    const { joinEvents } = await import(join(recording.folder, "program.mjs"));
+    return joinEvents(await storedData(recording), events);
+  }
+
+  it("has every record of a side, or only the last", async () => {
+    expect(await resume({ customer: 1, order: "c", atMs: 4_000 })).toEqual({
+      all: ["c Oslo", "c Rome"],
+      last: ["c Rome"],
+      expiring: ["c Oslo", "c Rome"],
+    });
+  });
+
+  it("ignores a record that is older than the stored last one", async () => {
+    const both = ["a Bern", "b Bern"];
+    const joined = await resume({ customer: 1, city: "Bern", atMs: 1_500 });
+    expect(joined).toEqual({ all: both, last: [], expiring: both });
+  });
+
+  it("expires each stored record at its own time", async () => {
+    const both = ["a Bern", "b Bern"];
+    const joined = await resume({ watermarkMs: 6_000 }, { customer: 1, city: "Bern", atMs: 6_500 });
+    expect(joined).toEqual({ all: both, last: both, expiring: ["b Bern"] });
+  });
+
+  it("has a long list of records in its order", async () => {
+    const all = Array.from({ length: 3_000 }, (_, order) => `${order} Bern`);
+    const joined = await resume({ customer: 2, city: "Bern", atMs: 4_000 });
+    expect(joined).toEqual({ all, last: all, expiring: all });
+  });
+});
