@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { affectedFiles } from "../src/previous-release/affected-files.ts";
 import { discrepancies } from "../src/previous-release/discrepancies.ts";
 
 const CHANGES = [
@@ -24,5 +25,28 @@ describe("a run of the previous release's tests", () => {
 
   it("fails for a listed test that passes", () => {
     expect(check("a.test.ts", [])).toEqual(["Listed, but does not fail: a.test.ts > sums"]);
+  });
+});
+
+describe("a test of the previous release runs only if it uses a changed file", () => {
+  const texts = new Map([
+    ["packages/a/test/one.test.ts", 'import "./setup.ts"'],
+    ["packages/a/test/setup.ts", 'import "@quorate/test-kit/nodes"; fork("programs/child.js")'],
+    ["packages/b/test/two.test.ts", 'import "./setup.ts"; import "@quorate/test-kit/nodes-2"'],
+    ["tools/test-kit/src/nodes.ts", 'import "./disk.ts"'],
+    ["tools/test-kit/src/disk.ts", 'import "./nodes.ts"'],
+  ]);
+  const importPaths = new Map([["tools/test-kit/src/nodes.ts", "@quorate/test-kit/nodes"]]);
+
+  it.each([
+    "packages/a/test/one.test.ts",
+    "packages/a/test/setup.ts",
+    "packages/a/test/programs/child.js",
+    "tools/test-kit/src/disk.ts",
+  ])("%s", (changed) => {
+    const affected = [...affectedFiles(texts, [changed], importPaths)];
+    expect(affected.filter((path) => path.endsWith(".test.ts"))).toEqual([
+      "packages/a/test/one.test.ts",
+    ]);
   });
 });
