@@ -9,6 +9,7 @@ import { examplesIn, withScopedNames } from "./code-blocks.ts";
 import { commandFlags } from "./command-flags.ts";
 import { gatewayRoutes } from "./gateway-routes.ts";
 import { publicSurface } from "./public-surface.ts";
+import { isPermanent } from "@quorate/packaging/entry-points";
 import { publicPackages } from "@quorate/packaging/workspace";
 
 const [checkout, directory] = process.argv.slice(2);
@@ -35,6 +36,9 @@ const surface = join(directory, "surface");
 mkdirSync(surface, { recursive: true });
 const write = (name: string, lines: readonly string[]) =>
   writeFileSync(join(surface, `${name}.txt`), `${lines.join("\n")}\n`);
-for (const [name, lines] of publicSurface(root)) write(name, lines);
+for (const [name, lines] of publicSurface(root)) {
+  const permanent = lines.filter((line) => isPermanent(line.split(" ")[0]!));
+  write(name, permanent);
+}
 write("commands", await commandFlags(root));
 write("routes", await gatewayRoutes(root));

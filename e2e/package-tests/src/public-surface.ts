@@ -11,7 +11,11 @@ import {
   SymbolFlags,
   type Type,
 } from "typescript/unstable/sync";
-import { documentedEntryPoints } from "@quorate/packaging/entry-points";
+import {
+  documentedEntryPoints,
+  isPermanent,
+  sourceEntryPoints,
+} from "@quorate/packaging/entry-points";
 import { publicPackages, type WorkspacePackage } from "@quorate/packaging/workspace";
 
 /**
@@ -44,7 +48,7 @@ export function documentedExports(root: string, project: Project): readonly Docu
   return publicPackages(root).flatMap(({ folder }) =>
     documentedEntryPoints(folder).flatMap(({ importPath, source }) =>
       exportsOf(source, project)
-        .filter((exported) => !isHidden(exported, project.checker))
+        .filter((exported) => !hasTag(exported, project.checker, "internal", "deprecated"))
         .map((exported) => ({
           directory: basename(folder),
           importPath,
@@ -56,10 +60,24 @@ export function documentedExports(root: string, project: Project): readonly Docu
   );
 }
 
-function isHidden(exported: Symbol, checker: Checker): boolean {
+/** The exports outside `/internal` that are `@internal`, themselves or through their entry point. */
+export function permanentInternals(root: string, project: Project): readonly string[] {
+  return publicPackages(root).flatMap(({ folder }) => {
+    const documented = new Set(documentedEntryPoints(folder).map(({ source }) => source));
+    return sourceEntryPoints(folder)
+      .filter(({ importPath }) => isPermanent(importPath))
+      .flatMap(({ importPath, source }) =>
+        exportsOf(source, project)
+          .filter((one) => !documented.has(source) || hasTag(one, project.checker, "internal"))
+          .map(({ name }) => `${importPath} ${name}`),
+      );
+  });
+}
+
+function hasTag(exported: Symbol, checker: Checker, ...tags: readonly string[]): boolean {
   return [exported, declarationOf(exported, checker)]
     .flatMap((symbol) => symbol.getJsDocTags(checker))
-    .some(({ name }) => name === "internal" || name === "deprecated");
+    .some(({ name }) => tags.includes(name));
 }
 
 function exportsOf(file: string, { program, checker }: Project): readonly Symbol[] {

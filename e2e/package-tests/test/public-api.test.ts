@@ -5,12 +5,13 @@ import { expect, it } from "vitest";
 import { withScopedNames } from "../src/code-blocks.ts";
 import { documents } from "../src/documents.ts";
 import { withOptionTables } from "../src/option-tables.ts";
-import { documentedExports, withProject } from "../src/public-surface.ts";
+import { documentedExports, permanentInternals, withProject } from "../src/public-surface.ts";
+import { linesOf, listNames } from "./released/releases.ts";
 
 const texts = new Map(documents().map((path) => [path, readFileSync(path, "utf8")]));
 
 // Loading the packages takes seconds, so all tests that need the compiler share one load.
-const { documented, regenerated } = withProject(ROOT, (project) => {
+const { documented, internals, regenerated } = withProject(ROOT, (project) => {
   const all = documentedExports(ROOT, project);
   const { checker } = project;
   return {
@@ -19,6 +20,7 @@ const { documented, regenerated } = withProject(ROOT, (project) => {
       line: `${importPath} ${name}`,
       declaration: `${symbol.declarations[0].path} ${name}`.toLowerCase(),
     })),
+    internals: permanentInternals(ROOT, project),
     regenerated: [...texts].map(([path, text]) => [path, withOptionTables(text, all, checker)]),
   };
 });
@@ -31,6 +33,14 @@ it.each([...new Set(documented.map(({ directory }) => directory))])(
     await expect(`${lines.join("\n")}\n`).toMatchFileSnapshot(`public-api/${name}.txt`);
   },
 );
+
+it("a new internal name is exported only from `/internal`", () => {
+  const released = new Set([...listNames()].flatMap(linesOf).flatMap(({ lines }) => lines));
+  // One name with a tag of its own, and one of an internal entry point.
+  expect(internals).toContain("@quorate/raft RaftLog");
+  expect(internals).toContainEqual(expect.stringContaining("@quorate/runtime/peer-version "));
+  expect(internals.filter((line) => !released.has(line))).toEqual([]);
+});
 
 it("the tables of options match the doc comments; `pnpm docs:options` regenerates them", () => {
   expect(regenerated.filter(([, text]) => text.includes("<!-- options"))).not.toEqual([]);

@@ -95,7 +95,28 @@ function dependenciesOnEndToEnd(root: string): string[] {
     );
 }
 
+/** `/internal` can change in any release, so a package that imports it needs that exact release. */
+function unpinnedInternals(root: string): string[] {
+  const published = [...dependencyGraph(root).keys()].filter((one) => one.startsWith("packages/"));
+  return published.flatMap((directory) => {
+    const { dependencies, peerDependencies } = JSON.parse(
+      readFileSync(join(root, directory, "package.json"), "utf8"),
+    );
+    const sources = modulesIn(root, `${directory}/src`).map((file) =>
+      readFileSync(join(root, file), "utf8"),
+    );
+    return Object.entries({ ...dependencies, ...peerDependencies })
+      .filter(([, range]) => range !== "workspace:*")
+      .filter(([name]) => sources.some((source) => source.includes(`"${name}/internal"`)))
+      .map(([name]) => `${directory} -> ${name}`);
+  });
+}
+
 describe("the workspace", () => {
+  it("imports `/internal` only from dependencies with the exact range `workspace:*`", () => {
+    expect(unpinnedInternals(ROOT)).toEqual([]);
+  });
+
   it("has no relative module reference that leaves its package", () => {
     expect(escapingReferences(ROOT)).toEqual([]);
   });
@@ -144,6 +165,17 @@ describe("the checks", () => {
   it("allow an import within a package, and a path to a document outside it", () => {
     const source = 'import "../src/a.ts"; new URL("../../../docs/a.md", import.meta.url);';
     expect(escapingReferences(workspaceWith({ "packages/log/test/a.ts": source }))).toEqual([]);
+  });
+
+  it.each([
+    ["workspace:^", ["packages/log -> disk"]],
+    ["workspace:*", []],
+  ])("report for an import of `/internal` with the range %s: %j", (range, found) => {
+    const root = workspaceWith({
+      "packages/log/package.json": { name: "log", dependencies: { disk: range } },
+      "packages/log/src/a.ts": 'import "disk/internal";',
+    });
+    expect(unpinnedInternals(root)).toEqual(found);
   });
 
   it("find a cycle that a devDependency closes", () => {

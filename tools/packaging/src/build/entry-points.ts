@@ -26,9 +26,15 @@ export function sourceEntryPoints(directory: string): readonly SourceEntryPoint[
   });
 }
 
-/** The entry points whose `@packageDocumentation` comment does not mark them as internal. */
+/** Whether the compatibility promise covers an import path, which is true except for `/internal`. */
+export function isPermanent(importPath: string): boolean {
+  return !importPath.endsWith("/internal");
+}
+
+/** The permanent entry points whose `@packageDocumentation` comment does not mark them as internal. */
 export function documentedEntryPoints(directory: string): readonly SourceEntryPoint[] {
-  return sourceEntryPoints(directory).filter(({ source }) => {
+  return sourceEntryPoints(directory).filter(({ importPath, source }) => {
+    if (!isPermanent(importPath)) return false;
     const comment = /^\/\*\*.*?\*\//s.exec(readFileSync(source, "utf8"))?.[0] ?? "";
     return !(comment.includes("@packageDocumentation") && comment.includes("@internal"));
   });
