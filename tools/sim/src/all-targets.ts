@@ -3,7 +3,13 @@ import { loadMutants } from "./mutants/mutant-files.ts";
 import { mapPerCore } from "./per-core.ts";
 import { runSeeds } from "./run-seeds.ts";
 import type { Passed, SeedRange } from "./seed-process.ts";
-import { COVERAGE_FACTOR, DEFAULT_SEEDS, FIXED_FIRST_SEED, FRESH_FACTOR, SEED_TABLE } from "./seed-table.ts";
+import {
+  COVERAGE_FACTOR,
+  DEFAULT_SEEDS,
+  FIXED_FIRST_SEED,
+  FRESH_FACTOR,
+  SEED_TABLE,
+} from "./seed-table.ts";
 import { targetFile, targetFiles, targetName } from "./target-files.ts";
 
 export const ALL_USAGE = "usage: pnpm sim all [TARGET...] [--fresh [--seed S]]";
@@ -31,7 +37,11 @@ interface TargetReport {
 /** @throws {UsageError} */
 export function parseAllCommand(args: readonly string[], clockSeed: number): AllCommand {
   const options = { fresh: { type: "boolean" }, seed: { type: "string" } } as const;
-  const { values, positionals: targets } = parsed({ args: [...args], options, allowPositionals: true });
+  const { values, positionals: targets } = parsed({
+    args: [...args],
+    options,
+    allowPositionals: true,
+  });
   const { fresh, seed } = values;
   if (seed === undefined) return { targets, freshSeed: fresh ? clockSeed : undefined };
   if (!fresh) throw new UsageError("--seed requires --fresh");
@@ -42,7 +52,10 @@ export function parseAllCommand(args: readonly string[], clockSeed: number): All
 }
 
 /** Lists the targets in the order of the seed table. Targets without a row come first. */
-export function planTargets(packages: string, { targets, freshSeed }: AllCommand): readonly TargetPlan[] {
+export function planTargets(
+  packages: string,
+  { targets, freshSeed }: AllCommand,
+): readonly TargetPlan[] {
   const order = Object.keys(SEED_TABLE);
   const factor = freshSeed === undefined ? 1 : FRESH_FACTOR;
   const firstSeed = freshSeed ?? FIXED_FIRST_SEED;

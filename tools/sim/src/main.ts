@@ -77,7 +77,9 @@ async function hunt(command: MutantsCommand): Promise<void> {
   });
   if (postponed.length > 0) {
     const targets = [...new Set(postponed)].join(" ");
-    process.stderr.write(`postponed: ${postponed.length} mutants after ${minutes} min, of ${targets}\n`);
+    process.stderr.write(
+      `postponed: ${postponed.length} mutants after ${minutes} min, of ${targets}\n`,
+    );
   }
   // Failures come last, where they are easy to find in a long log.
   const failures = results.filter(({ hunted }) => !hunted.found);

@@ -6,7 +6,13 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { parseAllCommand, planTargets, runAllTargets } from "../src/all-targets.ts";
 import { runMutants } from "../src/mutants/run-mutants.ts";
 import { runSeeds } from "../src/run-seeds.ts";
-import { FIXED_FIRST_SEED, FRESH_FACTOR, SEED_TABLE } from "../src/seed-table.ts";
+import {
+  COVERAGE_FACTOR,
+  DEFAULT_SEEDS,
+  FIXED_FIRST_SEED,
+  FRESH_FACTOR,
+  SEED_TABLE,
+} from "../src/seed-table.ts";
 import { REPOSITORY } from "../src/target-files.ts";
 
 const PACKAGES = join(REPOSITORY, "packages");
@@ -28,14 +34,19 @@ function writeModule(name: string, defaultExport: string): string {
   return file;
 }
 
-function writeTarget(name: string, body: string): string {
-  return writeModule(`${name}.sim.ts`, `{ async run(seed, { mode }) { ${body}; return {}; } }`);
+function writeTarget(name: string, body: string, coverage: string[] = []): string {
+  return writeModule(
+    `${name}.sim.ts`,
+    `{ coverage: ${JSON.stringify(coverage)}, async run(seed, { mode }) { ${body}; return {}; } }`,
+  );
 }
 
 async function runAll(forbidsSkips: boolean): Promise<{ passed: boolean; output: string }> {
   const lines: string[] = [];
-  const passed = await runAllTargets(packages, { freshSeed: 5, forbidsSkips }, (line) =>
-    lines.push(line),
+  const passed = await runAllTargets(
+    packages,
+    { targets: [], freshSeed: 5, forbidsSkips },
+    (line) => lines.push(line),
   );
   return { passed, output: lines.join("\n") };
 }
@@ -50,17 +61,44 @@ describe("pnpm sim all", () => {
   });
 
   it("has a target for every row of the table, and starts them in that order", () => {
-    const names = planTargets(PACKAGES, { freshSeed: undefined }).map(({ name }) => name);
+    const names = planTargets(PACKAGES, { targets: [], freshSeed: undefined }).map(
+      ({ name }) => name,
+    );
     expect(names.filter((name) => name in SEED_TABLE)).toEqual(Object.keys(SEED_TABLE));
   });
 
   it.each([
     [undefined, FIXED_FIRST_SEED, 1],
     [7, 7, FRESH_FACTOR],
-  ])("adds the regression seeds when the fresh seed is %s", (freshSeed, firstSeed, factor) => {
-    const { seeds } = planTargets(PACKAGES, { freshSeed }).find(({ name }) => name === "wal")!;
-    expect(seeds).toContainEqual({ firstSeed: 541, count: 1 });
-    expect(seeds).toContainEqual({ firstSeed, count: SEED_TABLE["wal"]!.count * factor });
+  ])("plans a named target when the fresh seed is %s", (freshSeed, firstSeed, factor) => {
+    expect(planTargets(PACKAGES, { targets: ["wal"], freshSeed })).toMatchObject([
+      { name: "wal", seeds: { firstSeed, count: SEED_TABLE["wal"].count * factor } },
+    ]);
+    expect(() => planTargets(PACKAGES, { targets: ["wall"], freshSeed })).toThrow('target "wall"');
+  });
+
+  it("continues until every declared situation is reached, and names those that never are", async () => {
+    const count = DEFAULT_SEEDS.count * FRESH_FACTOR;
+    const limit = count * COVERAGE_FACTOR;
+    for (const [name, nth] of Object.entries({
+      early: 1,
+      late: count + 3,
+      last: limit,
+      never: limit + 1,
+    })) {
+      const body = `return { coverage: { usual: 1, rare: Number(seed - 4 === ${nth}) } }`;
+      writeTarget(name, body, ["usual", "rare"]);
+    }
+    writeTarget("uncounted", "return { coverage: {} }", ["a", "b"]);
+    const { passed, output } = await runAll(false);
+    expect(passed).toBe(false);
+    expect(output).toMatch(new RegExp(`^ok +early +${count} seeds .* one seed: rare$`, "m"));
+    expect(output).toMatch(new RegExp(`^ok +late +${count + 3} seeds`, "m"));
+    expect(output).toMatch(new RegExp(`^ok +last +${limit} seeds`, "m"));
+    expect(output).toMatch(
+      new RegExp(`^FAILED +never +${limit} seeds .* never reached: rare$`, "m"),
+    );
+    expect(output).toMatch(/^FAILED +uncounted .* never reached: a; b$/m);
   });
 
   it("discovers targets, and prints the replay command of each failure", async () => {
@@ -82,7 +120,7 @@ describe("pnpm sim all", () => {
 
   it("stops an endless loop at the deadline", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-    const outcome = runSeeds(writeTarget("loop", "for (;;);"), [{ firstSeed: 3, count: 1 }]);
+    const outcome = runSeeds(writeTarget("loop", "for (;;);"), { firstSeed: 3, count: 1 });
     while (vi.getTimerCount() === 0) await Promise.race([outcome, setImmediate()]);
     vi.runAllTimers();
     expect(await outcome).toMatchObject({ kind: "timeout", seed: 3 });
@@ -110,7 +148,7 @@ describe.each([true, false])(
 
     it("fails sim mutants only in CI", async () => {
       const skipped: string[] = [];
-      const command = { maxSeeds: undefined, only: "", forbidsSkips };
+      const command = { targets: [], maxSeeds: undefined, only: "", forbidsSkips };
       const results = await runMutants(packages, command, {
         leftOut: (target) => skipped.push(target),
         ended: () => {},

@@ -4,7 +4,7 @@ import type { Mutant } from "../src/mutants/mutant.ts";
 import type { Outcome, runSeeds } from "../src/run-seeds.ts";
 
 const MUTANT: Mutant = { bug: "b", file: "f.ts", original: "a", planted: "b" };
-const PASSED: Outcome = { kind: "passed", cpuSeconds: 1 };
+const PASSED: Outcome = { kind: "passed", seeds: 1, reached: {}, cpuSeconds: 1 };
 const FAILED: Outcome = { kind: "failed", seed: 7, reason: "lost" };
 const TIMEOUT: Outcome = { kind: "timeout", seed: 7, reason: "stuck" };
 
@@ -23,16 +23,16 @@ describe("a planted bug", () => {
 
   it("shares the unmodified run with other bugs of the same target and seed", async () => {
     const run = vi.fn<typeof runSeeds>(async (_file, seeds, mutant) =>
-      mutant ? { ...FAILED, seed: seeds[0]!.firstSeed + 1 } : PASSED,
+      mutant ? { ...FAILED, seed: seeds.firstSeed + 1 } : PASSED,
     );
     const hunter = new Hunter(run);
     const hunt = (file: string, firstSeed: number): Promise<unknown> =>
       hunter.hunt(file, MUTANT, { firstSeed, count: 9 });
     await Promise.all([hunt("a", 1), hunt("a", 1), hunt("a", 2), hunt("b", 1)]);
     expect(run.mock.calls.filter((call) => !call[2])).toEqual([
-      ["a", [{ firstSeed: 2, count: 1 }]],
-      ["a", [{ firstSeed: 3, count: 1 }]],
-      ["b", [{ firstSeed: 2, count: 1 }]],
+      ["a", { firstSeed: 2, count: 1 }],
+      ["a", { firstSeed: 3, count: 1 }],
+      ["b", { firstSeed: 2, count: 1 }],
     ]);
   });
 });

@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { readFindingSeeds } from "../src/mutants/finding-seeds.ts";
 import { Hunter } from "../src/mutants/hunter.ts";
 import { loadMutants } from "../src/mutants/mutant-files.ts";
 import { parseMutantsCommand } from "../src/mutants/mutants-command.ts";
@@ -21,6 +22,13 @@ describe("planted bugs", () => {
     expect(new Set(hunts.map(({ name }) => name)).size).toBe(hunts.length);
   });
 
+  it("have all been found once; `pnpm sim mutants TARGET --update` records that", () => {
+    const unrecorded = hunts.filter(
+      ({ target, mutant }) => !(mutant.bug in readFindingSeeds(PACKAGES, target)),
+    );
+    expect(unrecorded.map(({ name }) => name)).toEqual([]);
+  });
+
   it.each(hunts)(
     "$name: the source is still as it was when the bug was thought of",
     async ({ mutant }) => {
@@ -36,7 +44,7 @@ describe("planted bugs", () => {
   });
 
   it("are found, and cost the seeds that were tried; a change that is none escapes", async () => {
-    const file = targetFile(PACKAGES, "wal")!;
+    const file = targetFile(PACKAGES, "wal");
     const { mutant } = hunts.find(({ name }) => name.startsWith("wal: fsync skipped"))!;
     const found = await new Hunter().hunt(file, mutant, { firstSeed: 1, count: 20 });
     expect(found).toMatchObject({ found: true, reason: expect.any(String) });
@@ -51,7 +59,7 @@ describe("planted bugs", () => {
 
   it("a file that the target does not use is refused", async () => {
     const mutant = { ...hunts[0]!.mutant, file: "packages/kv/src/index.ts" };
-    const hunt = new Hunter().hunt(targetFile(PACKAGES, "wal")!, mutant, {
+    const hunt = new Hunter().hunt(targetFile(PACKAGES, "wal"), mutant, {
       firstSeed: 1,
       count: 1,
     });
@@ -60,10 +68,13 @@ describe("planted bugs", () => {
 });
 
 describe("the command line of pnpm sim mutants", () => {
-  it("takes a bound on seeds, a first seed, a part of a name, and --json", () => {
-    expect(parseMutantsCommand([])).toEqual({ json: false, maxSeeds: undefined, only: "" });
+  it("takes targets, a bound on seeds, a first seed, a part of a name, and --json", () => {
+    expect(parseMutantsCommand([])).toEqual({ targets: [], json: false, update: false, only: "" });
     const args = ["--seeds", "9", "--seed", "70", "--only", "raft", "--json"];
-    expect(parseMutantsCommand(args)).toEqual({
+    expect(parseMutantsCommand([...args, "kv", "--update", "--minutes", "2"])).toEqual({
+      targets: ["kv"],
+      update: true,
+      minutes: 2,
       json: true,
       maxSeeds: 9,
       firstSeed: 70,
@@ -75,7 +86,7 @@ describe("the command line of pnpm sim mutants", () => {
     [["--seeds", "0"], "--seeds must be a whole number from 1, not 0"],
     [["--seeds", "many"], "--seeds must be a whole number from 1, not many"],
     [["--seed", "1.5"], "--seed must be a non-negative integer"],
-    [["raft"], "raft"],
+    [["--minutes", "0"], "--minutes must be a positive integer"],
     [["--nonsense"], "nonsense"],
   ])("refuses %j", (args, message) => {
     expect(() => parseMutantsCommand(args)).toThrow(message);

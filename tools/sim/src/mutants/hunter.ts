@@ -21,7 +21,12 @@ export class Hunter {
     this.#run = run;
   }
 
-  async hunt(targetFile: string, mutant: Mutant, range: SeedRange, signal?: AbortSignal): Promise<Hunted> {
+  async hunt(
+    targetFile: string,
+    mutant: Mutant,
+    range: SeedRange,
+    signal?: AbortSignal,
+  ): Promise<Hunted> {
     const outcome = await this.#run(targetFile, range, mutant, signal);
     if (outcome.kind === "passed") {
       return { found: false, seeds: range.count, reason: `${range.count} seeds do not find it` };

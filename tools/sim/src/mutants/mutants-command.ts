@@ -2,7 +2,7 @@ import { parsed, UsageError } from "@quorate/command-line";
 
 export const MUTANTS_USAGE =
   "usage: pnpm sim mutants [TARGET[@COMMIT]...] [--only TEXT] [--seeds N] [--seed S] " +
-"[--minutes M] [--update] [--json]";
+  "[--minutes M] [--update] [--json]";
 
 /** The parsed command line of `pnpm sim mutants`. */
 export interface MutantsCommand {
@@ -23,7 +23,11 @@ export interface MutantsCommand {
 
 /** @throws {UsageError} */
 export function parseMutantsCommand(args: readonly string[]): MutantsCommand {
-  const { values, positionals: targets } = parsed({ args: [...args], options: OPTIONS, allowPositionals: true });
+  const { values, positionals: targets } = parsed({
+    args: [...args],
+    options: OPTIONS,
+    allowPositionals: true,
+  });
   const { json, update, seeds, seed, only } = values;
   const maxSeeds = seeds === undefined ? undefined : Number(seeds);
   if (maxSeeds !== undefined && (!Number.isInteger(maxSeeds) || maxSeeds < 1)) {

@@ -37,7 +37,8 @@ export async function runMutants(
   progress: MutantsProgress,
 ): Promise<readonly MutantResult[]> {
   const lists = await loadMutants(packages);
-  const selection = options.targets.length > 0 ? options.targets : lists.map(({ target }) => target);
+  const selection =
+    options.targets.length > 0 ? options.targets : lists.map(({ target }) => target);
   const hunts = selection.flatMap((selected) => {
     const [target = "", commit] = selected.split("@");
     const file = targetFile(packages, target);
