@@ -3,15 +3,16 @@ name: ci
 on:
   workflow_call:
     inputs:
-      full:
-        type: boolean
-        default: false
+      part:
+        description: The part to run instead of the gate
+        type: string
+        default: ""
 permissions:
   contents: read
 jobs:
   run:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.full && 240 || 45 }}
+    timeout-minutes: ${{ inputs.part && 240 || 90 }}
     container:
       image: buildpack-deps:bookworm
       # Tests mount loop devices and create network namespaces.
@@ -19,7 +20,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # The test of rolling upgrades builds earlier releases.
+          fetch-depth: 0 # For the commits in .ci/passed.tsv, and to build earlier releases.
       - run: git config --global --add safe.directory '*'
       - uses: mamba-org/setup-micromamba@v2
-      - run: bash .ci/run ${{ inputs.full && '--full' || '' }}
+      - run: bash .ci/run ${PART:+"$PART"}
+        env:
+          PART: ${{ inputs.part }}

@@ -19,9 +19,7 @@ jobs:
   full:
     needs: plan
     if: needs.plan.outputs.publishes
-    uses: ./.github/workflows/ci.yml
-    with:
-      full: true
+    uses: ./.github/workflows/full.yml
   release:
     needs: [plan, full]
     if: ${{ !cancelled() && needs.plan.result == 'success' && (!needs.plan.outputs.publishes || needs.full.result == 'success') }}

@@ -1,0 +1,113 @@
+/** The checks, and which of them a run needs. `PART:SUBJECT` is `part_PART SUBJECT` in `.ci/run`. */
+import { basename } from "node:path";
+import { filesMatching, isUnchangedSince } from "./checkout.ts";
+import type { Pass } from "./record.ts";
+
+type Passes = ReadonlyMap<string, Pass>;
+
+const GATE_PARTS = ["static", "test", "e2e-20", "simulation"];
+/** The packages whose long tests the gate runs even if they have not changed. */
+const LONG_IN_GATE = [
+  "transport",
+  "paxos",
+  "raft",
+  "consistent-hashing",
+  "distributed-lock",
+  "load-balancer",
+  "mapreduce",
+  "stream",
+  "cluster",
+  "wal",
+].map((name) => `long:packages/${name}`);
+const OTHER_PARTS = [
+  "previous-release",
+  "packages",
+  "site",
+  "node-20",
+  "node-22",
+  "node-26",
+  "e2e",
+  "windows",
+  "benchmarks",
+  "chaos",
+  "explore",
+];
+/** Assumed durations until a check has passed once. They decide only whether `--due` starts it. */
+const GUESSED_SECONDS = { subject: 120, wholePart: 600 };
+
+export function allChecks(): readonly string[] {
+  const longFiles = filesMatching("packages/*.long.test.ts", "tools/*.long.test.ts");
+  const packages = [...new Set(longFiles.map((file) => file.split("/", 2).join("/")))];
+  const mutants = filesMatching("packages/*/sim/*.mutants.ts");
+  const rehearsals = filesMatching("*.rehearsal.test.ts", ":!*/windows.*");
+  return [
+    ...GATE_PARTS,
+    "fresh-seeds",
+    ...packages.map((directory) => `long:${directory}`),
+    ...mutants.map((file) => `mutants:${basename(file, ".mutants.ts")}`),
+    ...filesMatching("*.drill.test.ts").map((file) => `drills:${file}`),
+    ...rehearsals.map((file) => `rehearsals:${file}`),
+    ...OTHER_PARTS,
+    ...packages.map((directory) => `long-20:${directory}`),
+  ];
+}
+
+export function partOf(check: string): string {
+  return check.split(":")[0]!;
+}
+
+function subjectOf(check: string): string | undefined {
+  return check.split(":")[1];
+}
+
+/** Returns the check with this name, or all checks of the part with this name. */
+export function checksNamed(name: string): readonly string[] {
+  return allChecks().filter((check) => check === name || partOf(check) === name);
+}
+
+function isAlwaysInGate(check: string): boolean {
+  return [...GATE_PARTS, ...LONG_IN_GATE].includes(check) || check.startsWith("long:tools/");
+}
+
+function isCurrent(pass: Pass | undefined, directory?: string): boolean {
+  return pass?.time !== undefined && isUnchangedSince(pass.commit, directory);
+}
+
+/** The gate's long tests: the fixed ones, and those of each package changed since they passed. */
+export function longChecksOfGate(passes: Passes): readonly string[] {
+  return checksNamed("long").filter(
+    (check) => isAlwaysInGate(check) || !isCurrent(passes.get(check), subjectOf(check)),
+  );
+}
+
+/**
+ * The gate's arguments for `sim mutants`. A target without a known commit needs all its bugs, and
+ * comes last, so that it cannot take the time of the bugs in files that are known to have changed.
+ */
+export function mutantsOfGate(passes: Passes): readonly string[] {
+  const known: string[] = [];
+  const unknown: string[] = [];
+  for (const check of checksNamed("mutants")) {
+    const pass = passes.get(check);
+    if (pass?.time === undefined) unknown.push(subjectOf(check)!);
+    else known.push(`${subjectOf(check)}@${pass.commit}`);
+  }
+  return [...known, ...unknown];
+}
+
+/** The checks that have not passed on the current sources. */
+export function outstandingChecks(passes: Passes): readonly string[] {
+  return allChecks().filter((check) => !isCurrent(passes.get(check)));
+}
+
+/** The checks that rotate, oldest first, each with its expected wall time in seconds. */
+export function dueChecks(passes: Passes): readonly (readonly [string, number])[] {
+  const timeOf = (check: string): number => passes.get(check)?.time ?? 0;
+  return outstandingChecks(passes)
+    .filter((check) => !isAlwaysInGate(check) && check !== "fresh-seeds")
+    .toSorted((a, b) => timeOf(a) - timeOf(b))
+    .map((check) => {
+      const guess = subjectOf(check) ? GUESSED_SECONDS.subject : GUESSED_SECONDS.wholePart;
+      return [check, passes.get(check)?.wallSeconds ?? guess];
+    });
+}
