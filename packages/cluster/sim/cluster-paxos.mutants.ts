@@ -12,6 +12,12 @@ const mutants: MutantsOfTarget = {
       original: "!hasJoined && (node.bootstrap || isNew)",
       planted: "hasJoined || node.bootstrap || isNew",
     },
+    {
+      bug: "an added store that is still empty does not restart as new",
+      file: `${NODES}/machines/machine-node.ts`,
+      original: "{ ...added, isNew: damages.length === 0 }",
+      planted: "added",
+    },
   ],
 };
 

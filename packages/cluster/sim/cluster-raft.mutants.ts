@@ -42,6 +42,12 @@ const mutants: MutantsOfTarget = {
       original: "askMembers(transport, voter, part, nodes.folder.nodeIds, signal)",
       planted: "requestAdmission(transport, voter, part, this.#nodeId, signal)",
     },
+    {
+      bug: "a running node reads the member list only from other nodes, which may all have left",
+      file: `${NODES}/machines/machine-node.ts`,
+      original: "others.length > 0 && !this.#state.isUp",
+      planted: "others.length > 0",
+    },
   ],
 };
 

@@ -35,6 +35,13 @@ interface Process {
   isBusy?: boolean;
 }
 
+/** Sequences that random steps rarely produce. Some runs start with one, on three nodes. */
+const OPENINGS = [
+  "restarts after all known nodes have left",
+  "restarts of an empty replica after an initial voter has left",
+] as const;
+export type Opening = (typeof OPENINGS)[number];
+
 const SHARD = "shard";
 const ADDED_STORE = "added";
 const GATEWAYS = 2;
@@ -55,19 +62,33 @@ class ClusterRun implements SwarmRun<Process> {
   readonly #files = new Map<string, readonly string[]>();
   /** The nodes that the operator has damaged, until they vote everywhere again. */
   readonly #damaged = new Set<string>();
+  readonly #opening: Opening | undefined;
+  /** Whether the operator takes random steps after the opening. */
+  readonly #disturbs: boolean;
+  /** A node that receives no messages of the added store. */
+  #unreached: string | undefined;
+  /** A node that starts with the first cluster file. */
+  #outdated: string | undefined;
   #members: Members;
   #wanted: WantedChange | undefined;
   #laterShards: readonly string[] = [];
   #isSettled = false;
 
-  constructor(context: SwarmContext<Process>, replications: readonly Replication[]) {
+  constructor(
+    context: SwarmContext<Process>,
+    replications: readonly Replication[],
+    opening?: Opening,
+  ) {
     const { swarm, random } = context;
     this.#context = context;
     this.#replication = pick(random, replications);
     this.#workload = new Workload(context);
     this.#gateways = swarm.names.slice(-GATEWAYS);
     this.#spares = swarm.names.slice(0, -GATEWAYS);
-    this.#founders = this.#spares.splice(0, pick(random, [MIN_NODES, MIN_NODES, 4, MAX_NODES]));
+    this.#opening = opening ?? (random.next() < 0.5 ? pick(random, OPENINGS) : undefined);
+    this.#disturbs = opening === undefined;
+    const size = this.#opening ? MIN_NODES : pick(random, [MIN_NODES, 4, MAX_NODES]);
+    this.#founders = this.#spares.splice(0, size);
     this.#members = { nodeIds: this.#founders, formerIds: [], addresses: {} };
     for (const name of this.#founders) this.#files.set(name, this.#founders);
     for (const name of swarm.names) this.#volumes.set(name, new Volume(`${DATA}/${name}`));
@@ -84,9 +105,10 @@ class ClusterRun implements SwarmRun<Process> {
 
   async startUsers(): Promise<void> {
     const { world, random, nemesis, nodes } = this.#context;
+    if (this.#opening) await this.#open(this.#opening);
     for (; !this.#context.core; await world.sleep(2 * OPERATOR_INTERVAL_MS * random.next())) {
       const whole = await this.#wholeMembers();
-      if (!this.#context.core) this.#disturb(whole);
+      if (this.#disturbs && !this.#context.core) this.#disturb(whole);
       this.#runCommands();
     }
     // A part of the machines need not include a majority of the voters, so all of them recover.
@@ -203,6 +225,58 @@ class ClusterRun implements SwarmRun<Process> {
     });
   }
 
+  async #open(opening: Opening): Promise<void> {
+    if (!(await this.#operateUntil((whole) => whole.length === MIN_NODES))) return;
+    const isComplete =
+      opening === "restarts after all known nodes have left"
+        ? await this.#restartWithOutdatedFile()
+        : await this.#restartEmptyReplica();
+    this.#outdated = this.#unreached = undefined;
+    if (isComplete) this.#context.cover(opening);
+  }
+
+  /** The node must learn of a new store, although it is the only member left in its file. */
+  async #restartWithOutdatedFile(): Promise<boolean> {
+    const [id, ...others] = this.#founders as [string, ...string[]];
+    for (const other of others) if (!(await this.#replace(other))) return false;
+    this.#outdated = id;
+    this.#restart(id);
+    this.#addStore();
+    return this.#operateUntil((whole) => whole.includes(id) && this.#hasAddedStore(id));
+  }
+
+  /** The node must vote in a new store, although not all of its initial voters can confirm it. */
+  async #restartEmptyReplica(): Promise<boolean> {
+    const [id, other] = this.#founders as [string, string];
+    this.#unreached = id;
+    this.#addStore();
+    if (!(await this.#operateUntil(() => this.#hasAddedStore(id)))) return false;
+    if (!(await this.#replace(other))) return false;
+    this.#restart(id);
+    return true;
+  }
+
+  #hasAddedStore(id: string): boolean {
+    return this.#node(id).instance?.logs.has(ADDED_STORE) ?? false;
+  }
+
+  /** Resolves to whether the node was replaced before the fault period ended. */
+  async #replace(leaves: string): Promise<boolean> {
+    this.#wanted = { joins: true, newNode: this.#setUpSpare(), leaves };
+    if (!(await this.#operateUntil(() => !this.#wanted && !this.#members.change))) return false;
+    this.#restart(leaves); // A former member does not start its node again.
+    return true;
+  }
+
+  /** Resolves to false if the fault period ends first. */
+  async #operateUntil(isDone: (whole: readonly string[]) => boolean): Promise<boolean> {
+    for (; !this.#context.core; await this.#context.world.sleep(100)) {
+      if (isDone(await this.#wholeMembers())) return true;
+      this.#runCommands();
+    }
+    return false;
+  }
+
   #disturb(whole: readonly string[]): void {
     const { random } = this.#context;
     const { nodeIds } = this.#members;
@@ -216,10 +290,14 @@ class ClusterRun implements SwarmRun<Process> {
     } else if (choice < 0.8) {
       if (!this.#wanted && !this.#members.change) this.#planChange();
     } else if (this.#laterShards.length === 0) {
-      this.#laterShards = [ADDED_STORE];
-      this.#restart(pick(random, this.#gateways));
-      this.#context.cover("added stores");
+      this.#addStore();
     }
+  }
+
+  #addStore(): void {
+    this.#laterShards = [ADDED_STORE];
+    this.#restart(pick(this.#context.random, this.#gateways));
+    this.#context.cover("added stores");
   }
 
   #damage(id: string, isWiped: boolean): void {
@@ -244,11 +322,15 @@ class ClusterRun implements SwarmRun<Process> {
       this.#wanted = { joins: false, leaves };
       return;
     }
-    const id = this.#spares.shift();
-    if (id === undefined) return;
-    this.#files.set(id, [...nodeIds, id]);
+    if (this.#spares.length === 0) return;
     const isAdded = choice > 0.7 && nodeIds.length < MAX_NODES;
-    this.#wanted = { joins: true, newNode: { id, address: ADDRESS }, ...(!isAdded && { leaves }) };
+    this.#wanted = { joins: true, newNode: this.#setUpSpare(), ...(!isAdded && { leaves }) };
+  }
+
+  #setUpSpare(): NonNullable<WantedChange["newNode"]> {
+    const id = this.#spares.shift()!;
+    this.#files.set(id, [...this.#members.nodeIds, id]);
+    return { id, address: ADDRESS };
   }
 
   /** Repeats the commands that have not succeeded yet, each on any gateway. */
@@ -306,7 +388,8 @@ class ClusterRun implements SwarmRun<Process> {
     while (!mayRun()) await pause(clock, OPERATOR_INTERVAL_MS);
     const fileSystem = this.#volumes.get(name)!.mount(environment.fileSystem);
     const exit = (): void => this.#context.replace(name, (process) => process.logs === logs);
-    const node = new MachineNode(ownProcess(world, name, this.#files.get(name)!), {
+    const file = name === this.#outdated ? this.#founders : this.#files.get(name)!;
+    const node = new MachineNode(ownProcess(world, name, file), {
       settings: {},
       node: (start) => ({
         ...start,
@@ -318,7 +401,14 @@ class ClusterRun implements SwarmRun<Process> {
           return log;
         },
       }),
-      createTransport: () => simulatedTransport(world, environment, fileSystem),
+      createTransport: () => {
+        const transport = simulatedTransport(world, environment, fileSystem);
+        const send = transport.send.bind(transport);
+        transport.send = (to, protocol, ...rest) =>
+          (to === this.#unreached && protocol.includes(`@${ADDED_STORE}`)) ||
+          send(to, protocol, ...rest);
+        return transport;
+      },
       fail: (error) => {
         // A voter that has not learned of the removal yet rejects the node's new storage ID.
         if (!this.#damaged.has(name) || !/recorded another storage ID/.test(error.message)) {
@@ -349,9 +439,11 @@ class ClusterRun implements SwarmRun<Process> {
   }
 }
 
+/** @param opening Limits the operator to this sequence. By default, the seed chooses its steps. */
 export function clusterTarget(
   name: string,
   replications: readonly Replication[],
+  opening?: Opening,
 ): SimulationTarget {
   return swarmTarget<Process>({
     name,
@@ -363,8 +455,9 @@ export function clusterTarget(
       "recovered nodes",
       "membership changes",
       "added stores",
+      ...OPENINGS,
     ],
     faults: ["crash", "kill", "pause", "partition", "clog", "disconnect", "leader-cut-off"],
-    begin: (context) => new ClusterRun(context, replications),
+    begin: (context) => new ClusterRun(context, replications, opening),
   });
 }

@@ -1,0 +1,21 @@
+import { expect, it } from "vitest";
+import { clusterTarget } from "../sim/cluster-run.ts";
+
+// The operator's sequence creates each situation, so the runs need no faults, and any seed will do.
+it.each([
+  [
+    "a node starts an added store although all other nodes in its cluster file have left",
+    "multi-raft",
+    "restarts after all known nodes have left",
+  ],
+  [
+    "an empty replica of an added store votes after a restart, although an initial voter has left",
+    "paxos",
+    "restarts of an empty replica after an initial voter has left",
+  ],
+] as const)("%s", async (_title, replication, opening) => {
+  const target = clusterTarget("replaced-members", [replication], opening);
+  const { failure, coverage } = await target.run(1, { mode: "safety", only: [] });
+  expect(failure).toBeUndefined();
+  expect(coverage[opening]).toBe(1);
+});
