@@ -10,6 +10,12 @@ const mutants: MutantsOfTarget = {
       original: "this.#timers = new Timers(this.#program, timers);",
       planted: "",
     },
+    {
+      bug: "a client stays on a node that is slower than its timeout",
+      file: "packages/replication/src/replicate/client/client-calls.ts",
+      original: "link.leave(node);",
+      planted: "",
+    },
   ],
 };
 

@@ -46,6 +46,12 @@ const mutants: MutantsOfTarget = {
       original: "clusterId: this.#lastClusterId }",
       planted: "clusterId }",
     },
+    {
+      bug: "an empty node takes a recovered cluster's snapshot before it has entered that era",
+      file: "packages/paxos/src/log/core/log-core.ts",
+      original: "if (isOfLaterEra(term, acceptor.promised.round)) return false;",
+      planted: "",
+    },
   ],
 };
 

@@ -35,6 +35,16 @@ export function clientCases(consensus: Consensus): void {
     },
   );
 
+  test("a client leaves a node that replies to every call, but only after its timeout", async () => {
+    const { startAll, connect, done, replyDelaysMs } = createLab(consensus, SHOP);
+    const nodes = await startAll();
+    const client = await connect(PEERS, { timeoutMs: 1_000 });
+    await done(client.actions.buy(1));
+    replyDelaysMs.set(nodes.find((node) => node.status().isLeader)!.address, 1_200);
+    await expect(done(client.actions.buy(1))).rejects.toMatchObject({ code: "outcome-unknown" });
+    expect(await done(client.actions.buy(1))).toBe(7);
+  });
+
   test("without a majority, a call is unavailable and never applied", async () => {
     const { startAll, start, connect, done, clock } = createLab(consensus, SHOP);
     const [a, b] = await startAll();

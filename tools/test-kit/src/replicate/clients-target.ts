@@ -1,7 +1,7 @@
 /**
  * Simulates the clients, timers and listeners of `replicate()`. Depending on the seed, a new version
- * is rolled out or started after all nodes have stopped, a node takes a backup, nodes serve early local
- * reads, and the state is so large and the disks so slow that calls run during snapshots.
+ * is rolled out or started after all nodes were stopped or killed, a node takes a backup, nodes serve
+ * early local reads, and the state is so large and the disks so slow that calls run during snapshots.
  */
 import { ReplicationError, type StateMachine } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
@@ -11,7 +11,7 @@ import {
   type ReplicatedClient,
   replicateWith,
 } from "@quorate/replication/replicate";
-import { type FileSystem, pause, pick } from "@quorate/runtime";
+import { pause, pick } from "@quorate/runtime";
 import {
   type NodeEnvironment,
   type SimulatedNode,
@@ -21,6 +21,7 @@ import {
   swarmTarget,
 } from "@quorate/simulation";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
+import { skipPreallocation } from "../skip-preallocation.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
 import {
   checkListeners,
@@ -31,6 +32,7 @@ import {
   type JournalEvent,
   type View,
 } from "./journal.ts";
+import { nodesInReach } from "./nodes-in-reach.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 type Client = ReplicatedClient<typeof journal>;
@@ -48,6 +50,9 @@ interface Instance extends Listener {
 }
 
 const CLIENTS = ["c1", "c2"];
+const CLIENT_PROTOCOL = "quorate.replicate/client";
+/** Longer than the shortest timeout of a call, but too short for a request to fail. */
+const SLOW_REPLY_MS = 1_200;
 const DURATION_MS = 8_000;
 /** More than one block of a snapshot, so that the steps are encoded after a write to the disk. */
 const PADDING = "x".repeat(260 * 1024);
@@ -61,7 +66,7 @@ const FIRST_START_MS = 5_000;
 class ClientsRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
   readonly #consensus: Consensus;
-  readonly #deployment: "none" | "rolling" | "stop-all";
+  readonly #deployment: "none" | "rolling" | "stop-all" | "kill-all";
   readonly #isLarge: boolean;
   readonly #readsEarly: boolean;
   readonly #snapshotAfterBytes: number;
@@ -83,8 +88,8 @@ class ClientsRun implements SwarmRun<Instance> {
     const { random } = context;
     this.#context = context;
     this.#consensus = consensus;
-    this.#deployment = pick(random, ["none", "rolling", "stop-all"] as const);
-    this.#isLarge = random.next() < 0.15;
+    this.#deployment = pick(random, ["none", "rolling", "stop-all", "kill-all"] as const);
+    this.#isLarge = random.next() < 0.25;
     this.#readsEarly = random.next() < 0.5;
     this.#needsBackup = this.#isLarge || random.next() < 0.3;
     // A log that takes a snapshot within the calls that a stop has left behind needs a repair.
@@ -157,7 +162,7 @@ class ClientsRun implements SwarmRun<Instance> {
     }
   }
 
-  /** Replaces one node of the first version, or all of them after they have stopped. */
+  /** Replaces one node of the first version, or all of them, with or without `stop()`. */
   async #deploy(): Promise<void> {
     const { world, random } = this.#context;
     const old = this.#context.running().filter(({ instance }) => instance!.version === 1);
@@ -172,7 +177,8 @@ class ClientsRun implements SwarmRun<Instance> {
       if (hasServed && simulated.instance === instance) this.#stoppedCleanly.add(name);
     };
     // The `stop()` of a node that crashes never settles.
-    await Promise.race([Promise.allSettled(batch.map(stop)), world.sleep(5_000)]);
+    if (this.#deployment !== "kill-all")
+      await Promise.race([Promise.allSettled(batch.map(stop)), world.sleep(5_000)]);
     if (this.#version === 1 && this.#haveAllStoppedCleanly)
       this.#context.cover("stops of all nodes");
     this.#version = 2;
@@ -272,22 +278,31 @@ class ClientsRun implements SwarmRun<Instance> {
     this.#context.cover("migrations", this.#version - 1);
   }
 
-  /** A leader outside the core may keep its majority while core nodes have faulty links to it. */
   #inReach(core: readonly SimulatedNode<Instance>[]): (Instance | undefined)[] {
-    const leader = this.leader();
-    const inReach = core.filter((node) => !this.#context.isBeyondReach(node, leader));
-    if (inReach.length === 0)
-      inReach.push(this.#context.nodes.find(({ name }) => name === leader)!);
-    return inReach.map(({ instance }) => instance);
+    return nodesInReach(this.#context, core, this.leader()).map(({ instance }) => instance);
   }
 
-  /** Makes overlapping calls until the faults end, and then calls until one succeeds. */
+  /**
+   * Makes overlapping calls until the faults end, and then calls until one succeeds. The node that
+   * the client uses at that point may become permanently slow.
+   */
   async #use({ name, clock, random, transport }: NodeEnvironment): Promise<void> {
     const nodes = this.#context.swarm.names.map(addressOf);
     const options = { nodes, timeoutMs: pick(random, [1_000, 4_000, 8_000]) };
+    const addressed = withAddresses(transport);
+    // In liveness mode, the slow node could be the only one that can serve.
+    const meetsSlowNode = this.#context.mode === "safety" && options.timeoutMs < SLOW_REPLY_MS;
+    let isLastCall = false;
+    let slowNode: string | undefined;
     // A failed `connect()` stops its transport, which this client needs for the next attempt.
     const createTransport = (): Transport => ({
-      ...withAddresses(transport),
+      ...addressed,
+      async request(to, protocol, ...rest) {
+        const reply = await addressed.request(to, protocol, ...rest);
+        if (meetsSlowNode && isLastCall && protocol === CLIENT_PROTOCOL) slowNode ??= to;
+        if (to === slowNode) await pause(clock, SLOW_REPLY_MS);
+        return reply;
+      },
       start: async () => {},
       stop: async () => {},
     });
@@ -319,8 +334,10 @@ class ClientsRun implements SwarmRun<Instance> {
       pending.push(done.catch((error: unknown) => this.#context.world.fail(error)));
     }
     await Promise.all(pending);
+    isLastCall = true;
     while (!(await this.#call(name, (id) => client.actions.append(id, ""))))
       await pause(clock, 100);
+    if (slowNode) this.#context.cover("nodes slower than a client's timeout");
     this.#finishedClients++;
   }
 
@@ -450,17 +467,6 @@ interface Machine extends StateMachine {
   snapshot(): AsyncIterable<Uint8Array>;
 }
 
-/** Scanning a log segment's 64 MiB of zeros at each start would dominate the cost of a seed. */
-function skipPreallocation(fileSystem: FileSystem): void {
-  const open = fileSystem.open.bind(fileSystem);
-  fileSystem.open = async (...args) => {
-    const file = await open(...args);
-    const truncate = file.truncate.bind(file);
-    file.truncate = async (bytes) => (bytes < 64 * 2 ** 20 ? truncate(bytes) : undefined);
-    return file;
-  };
-}
-
 function isAction(event: JournalEvent): boolean {
   return event.kind === "action";
 }
@@ -475,6 +481,7 @@ export function clientsTarget(name: string, consensus: Consensus): SimulationTar
     coverage: [
       "unknown outcomes",
       "rejections",
+      "nodes slower than a client's timeout",
       "timers run during faults",
       "cancelled timers",
       "gaps",

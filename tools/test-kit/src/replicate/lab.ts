@@ -7,9 +7,9 @@ import {
   type ReplicateOptions,
   replicateWith,
 } from "@quorate/replication/replicate";
-import { FileSystemError, seededRandom } from "@quorate/runtime";
+import { FileSystemError, pause, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
-import { createMemoryNetwork } from "@quorate/transport";
+import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { onTestFinished, vi } from "vitest";
 import { withWallTime } from "./with-wall-time.ts";
 
@@ -49,6 +49,8 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
   const nodes = new Map<string, LabNode>();
   /** The error of each node's wall clock. */
   const skewsMs = new Map<string, number>();
+  /** The extra time that each node's replies take to reach a client. */
+  const replyDelaysMs = new Map<string, number>();
   const errors: Error[] = [];
   let clients = 0;
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
@@ -87,6 +89,7 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
     clock,
     disks,
     skewsMs,
+    replyDelaysMs,
     errors,
     warn,
     warnings: (code: string): unknown[] =>
@@ -94,10 +97,22 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
     network,
     start,
     /** The clients are named `client-1`, `client-2` and so on. */
-    connect: async (addresses: readonly string[] = PEERS): Promise<Client> => {
-      const createTransport = () => network.transport(`client-${++clients}`);
+    connect: async (
+      addresses: readonly string[] = PEERS,
+      options: { readonly timeoutMs?: number } = {},
+    ): Promise<Client> => {
+      const createTransport = (): Transport => {
+        const transport = network.transport(`client-${++clients}`);
+        const request = transport.request.bind(transport);
+        transport.request = async (to, ...rest) => {
+          const reply = await request(to, ...rest);
+          if (replyDelaysMs.has(to)) await pause(clock, replyDelaysMs.get(to)!);
+          return reply;
+        };
+        return transport;
+      };
       const client = await clock.until(
-        connect({ nodes: addresses }, { clock, random, createTransport }),
+        connect({ nodes: addresses, ...options }, { clock, random, createTransport }),
       );
       onTestFinished(() => clock.until(client.stop()));
       return client;

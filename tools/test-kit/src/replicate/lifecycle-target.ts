@@ -5,7 +5,12 @@
  */
 import type { StateMachine } from "@quorate/replication";
 import type { RecoverDependencies, RecoverOptions } from "@quorate/replication/driver";
-import { type Consensus, type Member, startMember } from "@quorate/replication/member";
+import {
+  type Consensus,
+  type Member,
+  type MemberOptions,
+  startMember,
+} from "@quorate/replication/member";
 import { pause, pick } from "@quorate/runtime";
 import {
   type NodeEnvironment,
@@ -15,6 +20,8 @@ import {
   type SwarmRun,
   swarmTarget,
 } from "@quorate/simulation";
+import type { Transport } from "@quorate/transport";
+import { skipPreallocation } from "../skip-preallocation.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
 
 interface Pod {
@@ -39,18 +46,38 @@ interface Disaster {
 }
 
 type Recover = (options: RecoverOptions, dependencies: RecoverDependencies) => Promise<unknown>;
+type MessageFilter = (message: Uint8Array) => boolean;
 
+/** A frame of `ClusterGate` starts with its kind and the cluster ID. */
+const FRAME_HEAD_BYTES = 9;
+const CONSENSUS_FRAME = 0;
 const INITIAL_SIZE = 3;
 /** Enough for a poll that times out and one that succeeds. */
 const INFORMED_AFTER_MS = 3_000;
+/** One of the empty nodes starts late, or the survivors cannot reach them, or neither. */
+const DISASTER_COURSES = [
+  "late-start",
+  "late-start",
+  "cut-off",
+  "cut-off",
+  "cut-off",
+  "plain",
+] as const;
 
 class LifecycleRun implements SwarmRun<Pod> {
   readonly #context: SwarmContext<Pod>;
   readonly #consensus: Consensus;
   readonly #recover: Recover;
+  readonly #announcesEra: MessageFilter | undefined;
   /** Whether `peers` grows with the cluster, or keeps naming the first nodes. */
   #peersGrow: boolean;
   #isDisasterDue: boolean;
+  /** Whether greetings are lost until the disaster, which keeps the cluster from getting an ID. */
+  readonly #withholdsId: boolean;
+  /** Time for which a recovered node's announcements of its era to each peer are lost. */
+  readonly #eraDelayMs: number;
+  /** With a short log, nodes that join receive a snapshot. */
+  readonly #log: NonNullable<MemberOptions["log"]>;
   #disaster: Disaster | undefined;
   #hasRecovered = false;
   /** The commands in the order in which the first node to reach each position applied them. */
@@ -61,15 +88,28 @@ class LifecycleRun implements SwarmRun<Pod> {
   #lastId = 0;
   #isOperating = true;
 
-  constructor(context: SwarmContext<Pod>, consensus: Consensus, recover: Recover) {
+  constructor(
+    context: SwarmContext<Pod>,
+    consensus: Consensus,
+    recover: Recover,
+    announcesEra?: MessageFilter,
+  ) {
     this.#context = context;
     this.#consensus = consensus;
     this.#recover = recover;
-    this.#isDisasterDue = context.random.next() < 0.4;
+    this.#announcesEra = announcesEra;
+    this.#isDisasterDue = context.random.next() < 0.7;
+    this.#withholdsId = this.#isDisasterDue && context.random.next() < 0.3;
     this.#peersGrow = context.random.next() < (this.#isDisasterDue ? 0.1 : 0.6);
+    this.#eraDelayMs = pick(context.random, [0, 500, 1_000]);
+    this.#log = pick(context.random, [
+      { snapshotAfterBytes: 2_000, catchUpEntries: 10 },
+      { snapshotAfterBytes: 50, catchUpEntries: 0, catchUpBytes: 1 },
+    ]);
   }
 
   async boot(environment: NodeEnvironment): Promise<Pod> {
+    skipPreallocation(environment.fileSystem);
     const pod: Pod = { reachableSinceMs: new Map() };
     this.#run(pod, environment).catch((error: unknown) => this.#failed(environment.name, error));
     return pod;
@@ -177,15 +217,17 @@ class LifecycleRun implements SwarmRun<Pod> {
     const { clusterId } = survivors[0]!.instance!.member!.log.status();
     const disaster: Disaster = { clusterId, held: new Set() };
     this.#disaster = disaster;
-    const choice = random.next();
-    if (choice < 0.3) disaster.held.add(pick(random, lost).name);
+    const course = clusterId === undefined ? "cut-off" : pick(random, DISASTER_COURSES);
+    if (course === "late-start") disaster.held.add(pick(random, lost).name);
     this.#emptyVolumes(lost);
-    if (choice < 0.3) await world.sleep(INFORMED_AFTER_MS + 2_000);
-    else if (choice < 0.9) await this.#cutOffUntilCreated(survivors, lost);
+    if (course === "late-start") await world.sleep(INFORMED_AFTER_MS + 2_000);
+    else if (course === "cut-off") await this.#cutOffUntilCreated(survivors, lost);
     disaster.held.clear();
     await world.sleep(4_000);
     const hasSecondCluster = lost.some(({ instance }) => instance?.isInitialVoter?.());
     this.#context.cover(hasSecondCluster ? "second clusters" : "lost majorities that wait");
+    if (hasSecondCluster && clusterId === undefined)
+      this.#context.cover("second clusters before the first has an ID");
 
     // Nodes that are waiting for a survivor need no help. The others get new volumes and `peers`.
     const survivor = pick(random, survivors);
@@ -249,6 +291,26 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#context.replace(name, (pod) => pod === instance);
   }
 
+  #losingMessages(name: string, transport: Transport): Transport {
+    const { clock } = this.#context.world;
+    const firstSentMs = new Map<string, number>();
+    const isRecovered = this.#disaster?.survivor === name;
+    const isLost = (to: string, frame: Uint8Array): boolean => {
+      if (this.#context.core) return false;
+      if (this.#isDisasterDue) return this.#withholdsId;
+      if (!isRecovered || frame[0] !== CONSENSUS_FRAME) return false;
+      if (!this.#announcesEra?.(frame.subarray(FRAME_HEAD_BYTES))) return false;
+      if (!firstSentMs.has(to)) firstSentMs.set(to, clock.now());
+      return clock.now() - firstSentMs.get(to)! < this.#eraDelayMs;
+    };
+    return {
+      ...transport,
+      send: (to, protocol, frame, ...rest) =>
+        (protocol.endsWith("/cluster") && isLost(to, frame)) ||
+        transport.send(to, protocol, frame, ...rest),
+    };
+  }
+
   #mayStart(name: string): boolean {
     return this.#scheduled.some((node) => node.name === name) && !this.#disaster?.held.has(name);
   }
@@ -283,7 +345,7 @@ class LifecycleRun implements SwarmRun<Pod> {
         directory,
         listen: addressOf(name),
         peers: swarm.names.slice(0, this.#peersGrow ? this.#size : INITIAL_SIZE).map(addressOf),
-        log: { snapshotAfterBytes: 2_000, catchUpEntries: 10 },
+        log: this.#log,
       },
       {
         consensus: observed(this.#consensus, pod),
@@ -291,7 +353,7 @@ class LifecycleRun implements SwarmRun<Pod> {
         clock,
         random,
         fileSystem,
-        createTransport: () => withAddresses(transport),
+        createTransport: () => this.#losingMessages(name, withAddresses(transport)),
       },
     );
     member.onError((error) => this.#failed(name, error));
@@ -341,10 +403,15 @@ function checkedMachine(history: string[]): StateMachine & { length: number } {
   };
 }
 
+/**
+ * @param announcesEra Selects the consensus messages that reveal a recovery to an empty node. Some
+ * runs lose the first of them, so that a snapshot arrives earlier.
+ */
 export function lifecycleTarget(
   name: string,
   consensus: Consensus,
   recover: Recover,
+  announcesEra?: MessageFilter,
 ): SimulationTarget {
   return swarmTarget<Pod>({
     name,
@@ -355,9 +422,10 @@ export function lifecycleTarget(
       "unmounted majorities",
       "lost majorities that wait",
       "second clusters",
+      "second clusters before the first has an ID",
       "recoveries",
     ],
     faults: ["crash", "kill", "pause", "partition", "clog", "slow", "disconnect", "leader-cut-off"],
-    begin: (context) => new LifecycleRun(context, consensus, recover),
+    begin: (context) => new LifecycleRun(context, consensus, recover, announcesEra),
   });
 }

@@ -17,7 +17,9 @@ import {
   swarmTarget,
 } from "@quorate/simulation";
 import { createMemoryNetwork, type Transport } from "@quorate/transport";
+import { skipPreallocation } from "../skip-preallocation.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
+import { nodesInReach } from "./nodes-in-reach.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 interface State {
@@ -140,6 +142,7 @@ class ReplicateRun implements SwarmRun<Instance> {
 
   async boot(environment: NodeEnvironment): Promise<Instance> {
     const { name, random, fileSystem } = environment;
+    skipPreallocation(fileSystem);
     const clock = this.#clockOf(environment);
     const knownPeers = new Set<string>();
     const transport = notingPeers(withAddresses(environment.transport), knownPeers);
@@ -223,7 +226,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     const { world, random, nodes } = this.#context;
     const spreadMs = pick(random, [5, 300, 1_000]);
     const leader = this.leader();
-    const killed = random.next() < 0.2 ? leader : undefined;
+    const killed = random.next() < 0.45 ? leader : undefined;
     const last = random.next() < 0.8 ? leader : undefined;
     const stop = async (simulated: SimulatedNode<Instance>, delayMs: number): Promise<void> => {
       await world.sleep(delayMs);
@@ -313,7 +316,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   /** Whether all replicas have been ready and equal for longer than a checkpoint takes. */
   isSettled(core: readonly SimulatedNode<Instance>[]): boolean {
     this.#completeFirstStart(core);
-    const states = this.#inReach(core).map(({ instance }) =>
+    const states = nodesInReach(this.#context, core, this.leader()).map(({ instance }) =>
       instance?.isDeployed === this.#isDeployed &&
       instance.node.health().isCaughtUp &&
       instance.node.status().isReady
@@ -327,7 +330,7 @@ class ReplicateRun implements SwarmRun<Instance> {
   }
 
   checkEnd(core: readonly SimulatedNode<Instance>[]): void {
-    const [first] = this.#inReach(core);
+    const [first] = nodesInReach(this.#context, core, this.leader());
     const { ids, versions, migrations, origin } = first!.instance!.node.readLocal((state) => state);
     if (new Set(ids).size !== ids.length) throw new Error("a call was applied twice");
     const rejected = ids.find((id) => this.#rejected.has(id));
@@ -354,12 +357,6 @@ class ReplicateRun implements SwarmRun<Instance> {
     if (core.every(({ name }) => this.#initialized.has(name))) return;
     world.network.heal();
     nemesis.heal(nodes);
-  }
-
-  /** A leader outside the core may keep its majority while a core node cannot reach it. */
-  #inReach(core: readonly SimulatedNode<Instance>[]): readonly SimulatedNode<Instance>[] {
-    const leader = this.leader();
-    return core.filter((node) => !this.#context.isBeyondReach(node, leader));
   }
 
   /** The wrong clock cycles through being fast, right and slow. */
