@@ -5,6 +5,7 @@ export const KV_COVERAGE = [
   "restarts",
   "snapshots taken",
   "snapshots received",
+  "snapshots corrupted before their restore",
   "retried writes",
   "unknown outcomes",
   "sessions expired",

@@ -47,6 +47,7 @@ export class KvRun implements SwarmRun<KvNode> {
   readonly #electionSafety = new ElectionSafety();
   readonly #booted = new Set<string>();
   #working: Promise<unknown> = Promise.resolve();
+  readonly #corruptsReceivedSnapshots: boolean;
   #isEnding = false;
   #end: { readonly index: number; readonly found: readonly string[] } | undefined;
 
@@ -55,6 +56,7 @@ export class KvRun implements SwarmRun<KvNode> {
     const { random, world, swarm } = context;
     this.#snapshotAfterBytes = integerBetween(random.fork("snapshots"), 1, 8) * 1_000;
     this.#consensus = pick(random.fork("consensus"), ["raft", "paxos"]);
+    this.#corruptsReceivedSnapshots = random.fork("corruption").next() < 0.3;
     // Some runs have fewer sessions than writers, or a TTL shorter than a long pause.
     const roll = random.fork("sessions").next();
     this.#sessions =
@@ -72,6 +74,7 @@ export class KvRun implements SwarmRun<KvNode> {
 
   async boot(environment: NodeEnvironment): Promise<KvNode> {
     const { name } = environment;
+    if (this.#corruptsReceivedSnapshots) this.#corruptOnArrival(environment);
     const node = await bootKvNode(
       environment,
       {
@@ -232,10 +235,21 @@ export class KvRun implements SwarmRun<KvNode> {
   }
 
   #failed(name: string, node: KvNode, error: ReplicationError): void {
-    // A received snapshot can be corrupted before it is restored.
-    const isFromDisk = isDiskError(error) || this.#isInjectedCorruption(name, error.cause);
+    const isCorruption = this.#isInjectedCorruption(name, error.cause);
+    if (isCorruption) this.#cover("snapshots corrupted before their restore");
+    const isFromDisk = isDiskError(error) || isCorruption;
     if (error.code !== "storage-failed" || !isFromDisk) return this.#context.world.fail(error);
     this.#context.replace(name, (instance) => instance === node);
+  }
+
+  /** Corrupts a received snapshot after the transfer has verified it, and before its restore. */
+  #corruptOnArrival({ name, fileSystem }: NodeEnvironment): void {
+    const { disk } = this.#context.nodes.find((node) => node.name === name)!;
+    const rename = fileSystem.rename.bind(fileSystem);
+    fileSystem.rename = async (from, to) => {
+      await rename(from, to);
+      if (from.includes(".received-") && !this.#context.core) disk.rot((path) => path === to);
+    };
   }
 
   #isInjectedCorruption(name: string, error: unknown): boolean {

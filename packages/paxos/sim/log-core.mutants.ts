@@ -5,7 +5,7 @@ const CORE = "packages/paxos/src/core";
 
 const mutants: MutantsOfTarget = {
   target: "log-core",
-  maxSeeds: 2_000,
+  maxSeeds: 5_000,
   mutants: [
     {
       bug: "a follower that suspects its leader skips the pre-vote",

@@ -4,7 +4,7 @@ const LOG = "packages/paxos/src/log/core";
 
 const mutants: MutantsOfTarget = {
   target: "log-members",
-  maxSeeds: 2_000,
+  maxSeeds: 5_000,
   mutants: [
     {
       bug: "a configuration takes effect in the next slot instead of a window later",
@@ -56,6 +56,18 @@ const mutants: MutantsOfTarget = {
       file: `${LOG}/follower.ts`,
       original: "else if (!isVoter) this.#requestCatchUp();",
       planted: "",
+    },
+    {
+      bug: "an acceptor promises a second ballot of a round after following it",
+      file: `${LOG}/acceptor.ts`,
+      original: "if (ballot.round === this.#contestedRound) return false;",
+      planted: "",
+    },
+    {
+      bug: "a chunked promise is continued in slots that have since been decided",
+      file: `${LOG}/phase1.ts`,
+      original: "undefined : Math.max(next, this.#from);",
+      planted: "undefined : next;",
     },
   ],
 };

@@ -78,6 +78,7 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
         mayWipe ? { weight: 0.2, act: wipe } : { weight: pick(random, [1, 4, 12]), act: change },
         { weight: 1, act: handOver },
         { weight: 1, act: overload },
+        { weight: 4, act: () => repeatPrepares(cluster) },
       ],
       look: (id) => {
         for (; ended < cluster.changesEnded.length; ended++) {
@@ -107,6 +108,18 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
     };
   },
 });
+
+/** Delivers a late duplicate of the last prepare that each node was sent by its current leader. */
+function repeatPrepares(cluster: LogCoreCluster): void {
+  for (const id of cluster.voters) {
+    const { leader } = cluster.core(id).server;
+    if (leader === undefined || leader === id) continue;
+    const prepare = cluster.sent.findLast(
+      ({ from, to, message }) => from === leader && to === id && message.type === "prepare",
+    );
+    if (prepare) cluster.deliver(prepare);
+  }
+}
 
 /** If the leader's window is full, lets a command expire in its queue. Returns whether it did. */
 function expireCommand(cluster: LogCoreCluster, leader: string, safety: LogSafety): boolean {

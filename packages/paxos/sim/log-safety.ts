@@ -1,4 +1,4 @@
-import { isSameBallot } from "../src/index.ts";
+import { type Ballot, isSameBallot } from "../src/index.ts";
 import { type LogCoreCluster, textOf } from "../test/log-core-cluster.ts";
 import { LogProof } from "./log-proof.ts";
 import { LogWitness } from "./log-witness.ts";
@@ -15,6 +15,8 @@ export class LogSafety {
   readonly #cluster: LogCoreCluster;
   /** The leader of each round. */
   readonly #leaders = new Map<number, string>();
+  /** The ballot that was promised to a candidate, by storage ID and round. */
+  readonly #promises = new Map<string, Ballot>();
   readonly #chosen = new Map<number, string>();
   readonly #byTerm = new Map<string, string>();
   /** For each read, the highest slot decided on any node when the read started. */
@@ -23,6 +25,7 @@ export class LogSafety {
   #highestRound = 0;
   #decided = 0;
   #reads = 0;
+  #checkedMessages = 0;
 
   constructor(cluster: LogCoreCluster, window: number) {
     this.#cluster = cluster;
@@ -52,10 +55,28 @@ export class LogSafety {
   }
 
   check(id: string): void {
+    this.#onePromisePerRound(id);
     this.#oneLeaderPerRound(id);
     this.#oneEntryPerSlot(id);
     this.#leaderCompleteness(id);
     this.#readsAreFresh(id);
+  }
+
+  #onePromisePerRound(id: string): void {
+    // A candidate's promise to itself is stored, but never sent.
+    const { identity, promised } = this.#cluster.disk(id);
+    if (promised.node === id) this.#promises.set(`${identity.birth}/${promised.round}`, promised);
+    const { sent } = this.#cluster;
+    for (const { from, message } of sent.slice(this.#checkedMessages)) {
+      if (message.type !== "promise") continue;
+      const { life, ballot } = message;
+      const key = `${life.birth}/${ballot.round}`;
+      if (!isSameBallot(ballot, this.#promises.get(key) ?? ballot)) {
+        throw new Error(`${from} promised two ballots of round ${ballot.round}`);
+      }
+      this.#promises.set(key, ballot);
+    }
+    this.#checkedMessages = sent.length;
   }
 
   #oneLeaderPerRound(id: string): void {

@@ -31,6 +31,10 @@ export class LogWitness implements Witness {
       if (record.kind === "accepted") this.#reportEntries("accepted", record);
     }
     for (const { message } of messages) {
+      // The receiver may compact a decided slot, and could then never complete its promise.
+      if (message.type === "prepare" && core.leadership && message.from <= this.#decided) {
+        throw new Error(`${this.#by.node} requests a promise for the decided slot ${message.from}`);
+      }
       if (message.type === "accept") this.#reportEntries("sent", message);
       if (message.type === "promise")
         this.#report({ kind: "reported", by: this.#by, ballot: message.ballot });

@@ -14,6 +14,7 @@ import type { PaxosLedger } from "./log-operator.ts";
 
 /** Complete Multi-Paxos nodes with ledger clients, while an operator changes the membership. */
 class ChangingRun extends LedgerRun<PaxosLedger["log"]> {
+  protected override readonly mayDestroyData: boolean = false;
   readonly #context: SwarmContext<PaxosLedger>;
   readonly #operator: MembershipOperator;
 

@@ -37,6 +37,14 @@ const mutants: MutantsOfTarget = {
       original: "else if (index <= this.#appliedIndex) this.#serve(read);",
       planted: "else if (index <= Infinity) this.#serve(read);",
     },
+    {
+      bug: "a field that makes a message outgrow its buffer is written to the old buffer",
+      file: "packages/replication/src/core/byte-writer.ts",
+      original:
+        "const at = this.#reserve(4 + value.length);\n    this.setUint32(at, value.length);\n    this.#bytes.set(",
+      planted:
+        "const old = this.#bytes;\n    const at = this.#reserve(4 + value.length);\n    this.setUint32(at, value.length);\n    old.set(",
+    },
   ],
 };
 

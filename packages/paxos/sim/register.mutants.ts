@@ -132,6 +132,12 @@ const mutants: MutantsOfTarget = {
       original: "if (now && now.joined !== before?.joined) this.#acceptor.reset();",
       planted: "",
     },
+    {
+      bug: "a member that rejoins reads its old keys until the reset is durable",
+      file: `${REGISTER}/core/register-acceptor.ts`,
+      original: "this.#resetIn = this.#parts",
+      planted: "this.#parts",
+    },
   ],
 };
 

@@ -211,6 +211,8 @@ class RegisterRun implements SwarmRun<RegisterNode> {
   #counted(name: string, storage: LogRegisterStorage): RegisterStorage {
     let records = 0;
     let waiting = 0;
+    let resetSinceMs: number | undefined;
+    const { world } = this.#context;
     let last: Promise<void> = Promise.resolve();
     return {
       load: async () => {
@@ -224,6 +226,10 @@ class RegisterRun implements SwarmRun<RegisterNode> {
         return loaded;
       },
       read: (key) => {
+        // Reads from before a reset are issued together with it, and their results are discarded.
+        if (world.clock.now() > (resetSinceMs ?? Infinity)) {
+          world.fail(new Error(`${name} reads ${key} from a disk whose reset is not durable yet`));
+        }
         const state = storage.read(key);
         if (state instanceof Promise) this.#cover("states read from disk");
         return state;
@@ -235,10 +241,13 @@ class RegisterRun implements SwarmRun<RegisterNode> {
           throw new Error(`${waiting} bytes wait for the disk, and ${bytes} more do not fit`);
         }
         waiting += bytes;
+        const isReset = write.records.some(({ kind }) => kind === "reset");
+        if (isReset) resetSinceMs = world.clock.now();
         // Complete writes in order, as a disk does.
         last = last.then(() => (this.#slow === name ? this.#context.world.sleep(50) : undefined));
         const [persisted] = await Promise.all([storage.persist(write), last]);
         waiting -= bytes;
+        if (isReset) resetSinceMs = undefined;
         this.#durable.done(name, write);
         const now = storage.metrics().records;
         if (now < records) this.#cover("logs cleaned");

@@ -3,6 +3,7 @@ import { seededRandom } from "@quorate/runtime";
 import { describe, expect, it } from "vitest";
 import { compareBallots } from "../src/index.ts";
 import { encodeMembership } from "../src/log/core/configuration.ts";
+import { Phase1 } from "../src/log/core/phase1.ts";
 import { type LogMessage } from "../src/log/index.ts";
 import { bytes, isolated, LogCoreCluster, textOf } from "./log-core-cluster.ts";
 
@@ -156,6 +157,18 @@ describe("a new leader", () => {
     expect(textOf(log.entryAt(slot + 2)!)).toBe("c");
     const indices = [...cluster.applied.get(next!)!.keys()];
     expect(indices).toEqual(indices.map((_, at) => indices[0]! + at));
+  });
+
+  it("continues a chunked promise at the first slot that is still undecided", () => {
+    const ballot = { round: 1, node: "n1", incarnation: 1 };
+    const life = { birth: 2, votes: true };
+    const chunk = { type: "promise", ballot, life, accepted: [] } as const;
+    const phase1 = new Phase1(ballot, 1);
+    phase1.add("n2", { ...chunk, from: 1, next: 3 });
+    phase1.decidedUpTo(5); // n2 may compact these slots, and could then never report them.
+    expect(phase1.cursorOf("n2")).toBe(6);
+    expect(phase1.add("n2", { ...chunk, from: 6, next: 0 })).toBe(true);
+    expect(phase1.cursorOf("n2")).toBeUndefined();
   });
 
   it("receives a large promise in chunks, and counts it once it is complete", () => {

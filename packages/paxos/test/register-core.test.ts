@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { compareBallots, NO_BALLOT } from "../src/index.ts";
 import type { Item } from "../src/register/core/item.ts";
+import { CONFIG_KEY } from "../src/register/core/register-config.ts";
 import {
   append,
   collect,
@@ -407,6 +408,16 @@ describe("deletion (CASPaxos §3.1)", () => {
     expect(cluster.outcomeOf(ours)).toEqual({ kind: "unknown", reason: "lost-track" });
     expect(cluster.do("n3", read("k"))).toEqual(committed("again"));
   });
+});
+
+it("a configuration of an earlier epoch is ignored", () => {
+  const cluster = new RegisterCluster(["n1", "n2", "n3"]);
+  const members = ["n1", "n2", "n3"].map((node) => ({ node, birth: 0, joined: 0 }));
+  const config = { epoch: 2, members, next: undefined, forgotten: NO_BALLOT };
+  cluster.act("n1", (core) => core.adopt(config));
+  cluster.act("n1", (core) => core.adopt({ ...config, epoch: 1 }));
+  expect(cluster.core("n1").config.epoch).toBe(2);
+  expect(cluster.disk("n1").keys.has(CONFIG_KEY)).toBe(false);
 });
 
 describe("an acceptor that joins again", () => {

@@ -43,6 +43,7 @@ class NodeHistory {
  * changes that would lose the quorum. At the end, all nodes must be voters again.
  */
 class ChangingRun extends RaftRun {
+  protected override readonly mayDestroyData: boolean = false;
   readonly #context: SwarmContext<RaftLedger>;
   readonly #random: Random;
   readonly #histories: ReadonlyMap<string, NodeHistory>;

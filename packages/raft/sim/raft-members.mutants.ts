@@ -4,7 +4,7 @@ const CORE = "packages/raft/src/core";
 
 const mutants: MutantsOfTarget = {
   target: "raft-members",
-  maxSeeds: 2_000,
+  maxSeeds: 10_000,
   mutants: [
     {
       bug: "during a change a majority of the new voters commits alone",

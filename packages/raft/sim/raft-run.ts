@@ -34,9 +34,20 @@ export class RaftRun extends LedgerRun<RaftLedger["log"]> {
         random.fork("wal"),
       );
       const bounded = withBoundedLog(files, MAX_LOG_BYTES, clock);
-      const persist = (write: Write): ReturnType<typeof bounded.persist> => {
+      const pending = new Set<Write>();
+      const persist = async (write: Write): ReturnType<typeof bounded.persist> => {
         hooks.onWrite?.(name, write);
-        return bounded.persist(write);
+        const startMs = clock.now();
+        pending.add(write);
+        const proof = await bounded.persist(write);
+        // A crash exposes a premature proof only if it strikes before the disk has caught up.
+        const [oldest] = pending;
+        if (write !== oldest) throw new Error("a write's proof overtook an earlier write");
+        if (write.hardState && clock.now() === startMs) {
+          throw new Error("a hard state did not wait for the disk");
+        }
+        pending.delete(write);
+        return proof;
       };
       const storage = counted({ ...bounded, persist }, (counter) => context.cover(counter));
       return createRaftNode(

@@ -135,6 +135,12 @@ const mutants: MutantsOfTarget = {
       original: "if (this.#freshSequences.has(session.sequence)) this.#flush();",
       planted: "",
     },
+    {
+      bug: "two restores run concurrently, and the older one finishes last",
+      file: `${REPLICATION}/driver/snapshot/snapshot-keeper.ts`,
+      original: "this.#lastRestore.then(() => this.#restore(position));",
+      planted: "this.#restore(position);",
+    },
   ],
 };
 

@@ -5,7 +5,14 @@ import { type RaftLedger, RaftRun } from "./raft-run.ts";
 /** Raft nodes, with clients that append to a ledger. */
 const target: SimulationTarget = swarmTarget<RaftLedger>({
   name: "raft",
-  coverage: [...LEDGER_COVERAGE, "truncations", "log resets", "lost data"],
+  coverage: [
+    ...LEDGER_COVERAGE,
+    "truncations",
+    "log resets",
+    "lost data",
+    "wipes that look like a new cluster",
+    "snapshots received during a restore",
+  ],
   faults: FAULT_KINDS,
   unreliableMessages: true,
   damagedNodes: (size) => Math.floor((size - 1) / 2),

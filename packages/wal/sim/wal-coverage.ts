@@ -11,6 +11,7 @@ export const WAL_COVERAGE = [
   "rejected appends",
   "failed logs",
   "failed opens",
+  "corruption after a failed open",
   "corruption found on open",
   "corruption found by a read",
   "harmless corruption",

@@ -34,6 +34,7 @@ export class WalRun {
   readonly #latencyMs: { readonly min: number; readonly max: number };
   #operations = 0;
   #endedCleanly = true;
+  #lastOpenFailed = false;
   /** Set when corruption is found. The log cannot be used after that, so the run ends. */
   #isFinished = false;
 
@@ -93,6 +94,7 @@ export class WalRun {
     const enabled = planned && this.#isEnabled(planned.number) ? planned : undefined;
     const timer = enabled && this.#injectFault(enabled);
     const opened = await this.#open();
+    this.#lastOpenFailed = !opened;
     if (opened) await this.#use(opened, planned?.number ?? "last", enabled);
     else this.#terminate(enabled);
     timer?.cancel();
@@ -124,7 +126,8 @@ export class WalRun {
 
   /**
    * Corrupts a segment. The last segment qualifies only directly after a clean close, because
-   * otherwise corruption of its last batch cannot be distinguished from a torn write.
+   * otherwise corruption of its last batch cannot be distinguished from a torn write. Even a failed
+   * open may have discarded the seal of that close.
    */
   #corruptSegment(): void {
     const segments = this.#node.disk.names
@@ -133,7 +136,8 @@ export class WalRun {
       .filter((path) => path.endsWith(".wal"))
       .toSorted();
     const eligible = new Set(this.#endedCleanly ? segments : segments.slice(0, -1));
-    this.#node.disk.rot((path) => eligible.has(path));
+    const isCorrupted = this.#node.disk.rot((path) => eligible.has(path));
+    if (isCorrupted && this.#lastOpenFailed) this.#cover("corruption after a failed open");
   }
 
   /** Opens the log and checks its contents. Returns `undefined` if an injected fault prevents that. */

@@ -4,7 +4,7 @@ const SRC = "packages/wal/src";
 
 const mutants: MutantsOfTarget = {
   target: "wal",
-  maxSeeds: 5_000,
+  maxSeeds: 50_000,
   mutants: [
     {
       bug: "fsync skipped: a batch is acknowledged once it is in the page cache",

@@ -26,7 +26,7 @@ it("the state hashes equal those of a full scan, after any commands", async () =
         });
       }
     }),
-    { numRuns: 40, seed: 41 },
+    { numRuns: 40 },
   );
 });
 

@@ -12,6 +12,7 @@ import { currentLeader, ElectionSafety } from "../leaders.ts";
 import { LedgerClient, type SeenByClients } from "./ledger-client.ts";
 import { DurableLedger, LedgerOracle, WatchedLedger } from "./ledger-oracle.ts";
 import { useLiveSnapshots } from "./live-snapshots.ts";
+import { isFinishedSnapshot } from "./rough-disk.ts";
 import { LARGE_BYTES, Troubles } from "./troubles.ts";
 
 /** The program that runs on each simulated node. */
@@ -45,7 +46,10 @@ type SnapshotCounts = Pick<
   "snapshotsTaken" | "snapshotsReceived" | "snapshotsResumed"
 >;
 
-type Coverage = (typeof LEDGER_COVERAGE)[number] | "lost data";
+type Coverage =
+  | (typeof LEDGER_COVERAGE)[number]
+  | "lost data"
+  | "wipes that look like a new cluster";
 
 /** Node options that all algorithms share. */
 export interface LedgerSettings {
@@ -89,6 +93,8 @@ export type CreateLedgerLog<L extends ConsensusNode<WatchedLedger>> = (
  * linearizable read must see every line that any client saw earlier.
  */
 export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmRun<LedgerNode<L>> {
+  /** False in a subclass that changes the voters, because any node may then be the only one. */
+  protected readonly mayDestroyData: boolean = true;
   readonly #context: SwarmContext<LedgerNode<L>>;
   readonly #createLog: CreateLedgerLog<L>;
   readonly #oracle = new LedgerOracle();
@@ -133,6 +139,7 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
     if (environment.random.fork("live snapshots").next() < 0.5) {
       useLiveSnapshots(machine, environment.clock);
     }
+    this.#troubles.delayRestores(environment, machine);
     const settings = {
       directory: `/${name}`,
       electionTimeoutMs: 1_000,
@@ -182,7 +189,7 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
       const client = new LedgerClient(name, this.#context, this.#oracle, this.#seen, options);
       client.run().catch((error: unknown) => world.fail(error));
     }
-    this.#troubles.run().catch((error: unknown) => world.fail(error));
+    this.#troubles.run(this.mayDestroyData).catch((error: unknown) => world.fail(error));
   }
 
   check(): void {
@@ -253,7 +260,7 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
    * write.
    */
   mayRot(_node: string, path: string): boolean {
-    return path.includes("/snapshots/snapshot-") && !path.endsWith(".part");
+    return isFinishedSnapshot(path);
   }
 
   onStartFailed({ name }: SimulatedNode, error: unknown): "retry" | "leave" {
@@ -294,6 +301,7 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
     const { damaged } = world.faultAtlas;
     const blank = swarm.names.filter((each) => damaged.has(each) || !this.#hadLeader.has(each));
     const looksNew = damaged.has(name) && 2 * blank.length > swarm.names.length;
+    if (looksNew) this.#cover("wipes that look like a new cluster");
     const isGiven = this.#isBootstrapGiven || looksNew || core !== undefined;
     return isGiven ? !damaged.has(name) : undefined;
   }

@@ -143,6 +143,10 @@ export function withBoundedLog<Recovered, Write, Proof>(
   };
 }
 
+export function isFinishedSnapshot(path: string): boolean {
+  return path.includes("/snapshots/snapshot-") && !path.endsWith(".part");
+}
+
 function isSnapshotFile(path: string): boolean {
   return path.endsWith(".part");
 }

@@ -1,10 +1,11 @@
 import type { MemberStatus } from "@quorate/replication/driver";
 import type { TransportStream } from "@quorate/transport";
-import { integerBetween, pick } from "@quorate/runtime";
+import { integerBetween, pause, pick, type Random } from "@quorate/runtime";
 import type { NodeEnvironment, SimulatedNode, SwarmContext } from "@quorate/simulation";
 import { currentLeader } from "../leaders.ts";
+import type { WatchedLedger } from "./ledger-oracle.ts";
 import type { LedgerNode } from "./ledger-run.ts";
-import { RoughDisk, SLOW_SNAPSHOT_MS, TROUBLES } from "./rough-disk.ts";
+import { isFinishedSnapshot, RoughDisk, SLOW_SNAPSHOT_MS, TROUBLES } from "./rough-disk.ts";
 
 /** Size of a large command. A few of them reach `snapshotAfterBytes`. */
 export const LARGE_BYTES = 400;
@@ -21,6 +22,18 @@ const WINDOW_MS = 10_000;
  * Maximum unfinished snapshots per disk in `WINDOW_MS`, given that nodes back off after a failure.
  */
 const MAX_UNFINISHED = 40;
+const SCENARIOS = [
+  "none",
+  "early wipe",
+  "wipe",
+  "corrupt snapshot",
+  "interrupted transfer",
+  "overtaken restore",
+  "slow leader",
+  "full follower",
+  "re-election",
+  "re-election", // Twice, because only clusters of three can run it.
+] as const;
 
 /**
  * Injects faults in addition to the simulator's own: disks that are full or slow only for snapshots
@@ -37,6 +50,8 @@ export class Troubles {
   /** Followers that have been seen in normal log replication since healing. */
   readonly #caughtUp = new Set<string>();
   readonly #unfinished = new Map<string, number>();
+  /** The node whose next restore lasts until it has received another snapshot. */
+  #slowRestore: string | undefined;
   #windowEndMs = WINDOW_MS;
   #floods = 0;
   #isOutrunUntilMs = 0;
@@ -57,13 +72,33 @@ export class Troubles {
     return { ...environment, fileSystem: this.#disks.get(name)!.mount(fileSystem, clock) };
   }
 
-  /** In half of the runs, injects faults into one disk at a time until the cluster is healed. */
-  async run(): Promise<void> {
+  /** Lets this class delay a restore of `machine`. */
+  delayRestores({ name, clock }: NodeEnvironment, machine: WatchedLedger): void {
+    const restore = machine.restore.bind(machine);
+    machine.restore = async (chunks) => {
+      const log = this.#context.running().find((node) => node.name === name)?.instance?.log;
+      if (log && name === this.#slowRestore && !this.#context.core) {
+        this.#slowRestore = undefined;
+        const before = log.metrics().snapshotsReceived;
+        const received = (): number => log.metrics().snapshotsReceived - before;
+        await this.#leaveBehind(name);
+        while (received() === 0 && !this.#context.core) await pause(clock, 500, []);
+        await pause(clock, 1_000, []);
+        this.#context.cover("snapshots received during a restore", received());
+      }
+      await restore(chunks);
+    };
+  }
+
+  /**
+   * Starts most runs with a sequence of faults that a random plan rarely produces. In half of the
+   * runs, then injects faults into one disk at a time until the cluster is healed.
+   */
+  async run(mayDestroyData: boolean): Promise<void> {
     const { world, random } = this.#context;
+    await this.#runScenario(random.fork("scenario"), mayDestroyData);
     const draws = random.fork("rough");
     while (this.#isRough && !this.#context.core) {
-      if (draws.next() < 0.15) await this.#leadAgain();
-      if (draws.next() < 0.15) await this.#interrupt();
       const any = pick(draws, [...this.#disks.keys()]);
       const disk = this.#disks.get(draws.next() < 0.5 ? (this.#leader ?? any) : any)!;
       const trouble = pick(draws, TROUBLES);
@@ -74,6 +109,9 @@ export class Troubles {
       await world.sleep(integerBetween(draws, 500, 8_000));
       disk.calm();
       await world.sleep(integerBetween(draws, 0, 2_000));
+      if (this.#context.core) return;
+      if (draws.next() < 0.15) await this.#leadAgain();
+      if (draws.next() < 0.15) await this.#interrupt();
     }
   }
 
@@ -139,6 +177,95 @@ export class Troubles {
 
   get #leader(): string | undefined {
     return currentLeader(this.#context.running());
+  }
+
+  get #followers(): readonly SimulatedNode<LedgerNode>[] {
+    return this.#context.running().filter(({ name }) => name !== this.#leader);
+  }
+
+  async #runScenario(draws: Random, mayDestroyData: boolean): Promise<void> {
+    const scenario = pick(draws, SCENARIOS);
+    if (scenario === "none") return;
+    if (scenario === "early wipe" && mayDestroyData) return this.#wipe();
+    await this.#context.world.sleep(3_000); // The first election.
+    if (scenario === "wipe" && mayDestroyData) await this.#wipe();
+    if (scenario === "corrupt snapshot" && mayDestroyData) await this.#corruptSnapshot();
+    if (scenario === "interrupted transfer") await this.#interrupt();
+    if (scenario === "overtaken restore") await this.#overtakeRestore();
+    if (scenario === "slow leader") await this.#floodSlowLeader();
+    if (scenario === "full follower") await this.#sendToFullDisk();
+    if (scenario === "re-election") await this.#leadAgain();
+  }
+
+  /**
+   * Commits entries on a bare majority, and wipes one of its nodes. That node then meets only the
+   * nodes that missed the entries. If it voted, they would be a majority and lose them.
+   */
+  async #wipe(): Promise<void> {
+    const { world, nemesis, nodes } = this.#context;
+    const absent = this.#followers.slice(0, Math.floor(nodes.length / 2));
+    for (const node of absent) node.kill();
+    await world.sleep(4_000);
+    const [wiped] = this.#followers;
+    if (wiped && world.faultAtlas.mayDamage(wiped.name)) {
+      for (const node of this.#context.running()) node.crash();
+      wiped.disk.wipe();
+      for (const node of [wiped, ...absent]) nemesis.boot(node);
+      await world.sleep(4_000);
+    }
+    for (const node of nodes) nemesis.boot(node);
+  }
+
+  /** Lets the followers commit entries faster than the leader's own disk stores them. */
+  async #floodSlowLeader(): Promise<void> {
+    const disk = this.#disks.get(this.#leader ?? "");
+    disk?.begin("slow log");
+    await this.#flood(40);
+    disk?.calm();
+  }
+
+  /** Makes a follower need a snapshot for which it has no space. */
+  async #sendToFullDisk(): Promise<void> {
+    const [late] = this.#followers;
+    if (!late) return;
+    const disk = this.#disks.get(late.name)!;
+    disk.begin("no room for snapshots");
+    this.#context.cover("snapshots without room");
+    await this.#leaveBehind(late.name);
+    await this.#context.world.sleep(WINDOW_MS);
+    disk.calm();
+  }
+
+  /** Restarts a follower with a corrupt snapshot. */
+  async #corruptSnapshot(): Promise<void> {
+    await this.#flood(5);
+    await this.#context.world.sleep(2_000);
+    const node = this.#followers.find(({ disk }) => disk.rot(isFinishedSnapshot));
+    if (!node) return;
+    node.kill();
+    this.#context.nemesis.boot(node);
+  }
+
+  /** Makes a follower need a snapshot, and then another while it still restores the first. */
+  async #overtakeRestore(): Promise<void> {
+    const [late] = this.#followers;
+    if (!late) return;
+    this.#slowRestore = late.name;
+    await this.#leaveBehind(late.name);
+  }
+
+  /** Isolates a follower while the others write enough to compact their logs. */
+  async #leaveBehind(name: string): Promise<void> {
+    const { world, swarm } = this.#context;
+    const others = swarm.names.filter((other) => other !== name);
+    world.network.partition(others.map((other) => [other, name]));
+    await world.sleep(2_000); // The leader stops retaining entries for the follower.
+    await this.#flood(8);
+    await world.sleep(1_000);
+    for (const other of others) {
+      world.network.disconnect(other, name);
+      world.network.unblock(other, name);
+    }
   }
 
   /**

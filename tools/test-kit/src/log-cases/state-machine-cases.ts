@@ -1,7 +1,7 @@
 import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import type { ConsensusNode } from "@quorate/replication/driver";
-import { FileSystemError } from "@quorate/runtime";
+import { FileSystemError, pause } from "@quorate/runtime";
 import { expect, it } from "vitest";
 import { useLiveSnapshots } from "../ledger/live-snapshots.ts";
 import type { Member, VirtualCluster } from "../virtual-cluster.ts";
@@ -92,6 +92,34 @@ export function stateMachineCases(create: CreateCluster): void {
     cluster.heal();
     await cluster.until(() => taken !== undefined && follower.machine.lines.length === 2);
     await expect(cluster.settled(taken!)).resolves.toBeUndefined();
+    await cluster.stop();
+  });
+
+  it("a slow restore does not overwrite a later snapshot that arrives while it runs", async () => {
+    const options = { catchUpEntries: 0, catchUpBytes: 0 };
+    const cluster = await create(3, () => new Ledger(), options).start();
+    const leader = await cluster.leader();
+    const follower = cluster.members.find((member) => member !== leader)!;
+    await cluster.settled(leader.log.propose(LINE));
+    await cluster.until(() => follower.machine.lines.length === 1);
+    const restore = follower.machine.restore.bind(follower.machine);
+    const delaysMs = [10_000];
+    const restoredLines: number[] = [];
+    follower.machine.restore = async (chunks) => {
+      await pause(cluster.clock, delaysMs.pop() ?? 0, []);
+      await restore(chunks);
+      restoredLines.push(follower.machine.lines.length);
+    };
+    for (const count of [1, 2]) {
+      cluster.isolate(follower.name);
+      await cluster.settled(leader.log.propose(LINE));
+      await cluster.settled(leader.log.takeSnapshot());
+      cluster.heal();
+      await cluster.until(() => follower.log.metrics().snapshotsReceived === count);
+    }
+    expect(restoredLines).toEqual([]);
+    await cluster.until(() => restoredLines.length === 2);
+    expect(restoredLines).toEqual([2, 3]);
     await cluster.stop();
   });
 
