@@ -106,14 +106,14 @@ function unpinnedInternals(root: string): string[] {
       readFileSync(join(root, file), "utf8"),
     );
     return Object.entries({ ...dependencies, ...peerDependencies })
-      .filter(([, range]) => range !== "workspace:*")
+      .filter(([name, range]) => range !== "workspace:*" || peerDependencies?.[name])
       .filter(([name]) => sources.some((source) => source.includes(`"${name}/internal"`)))
       .map(([name]) => `${directory} -> ${name}`);
   });
 }
 
 describe("the workspace", () => {
-  it("imports `/internal` only from dependencies with the exact range `workspace:*`", () => {
+  it("imports `/internal` only from dependencies with the exact range `workspace:*`, and from no peer", () => {
     expect(unpinnedInternals(ROOT)).toEqual([]);
   });
 

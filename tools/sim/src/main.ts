@@ -70,7 +70,10 @@ async function hunt(command: MutantsCommand): Promise<void> {
   const postponed: string[] = [];
   const results = await runMutants(PACKAGES, options, {
     leftOut: (target, missing) => process.stderr.write(`${target}${missing}\n`),
-    postponed: (target) => postponed.push(target),
+    postponed: (target, { bug }, hasMissed) => {
+      postponed.push(target);
+      if (hasMissed) process.stderr.write(`postponed: may have escaped: ${target}: ${bug}\n`);
+    },
     ended: (result) => {
       if (!command.json && result.hunted.found) printLine(mutantLine(result));
     },

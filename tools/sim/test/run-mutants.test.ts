@@ -68,6 +68,18 @@ it("an update drops the seeds of removed bugs", async () => {
   expect(readFindingSeeds(packages, "toy")).toEqual({ bug: 7 });
 });
 
+it("with a time limit, every recorded seed is tried before any longer search", async () => {
+  const file = relative(REPOSITORY, join(packages, "toy/sim/toy.sim.ts"));
+  const mutant = { file, original: "false", planted: "true" };
+  writeMutants({ mutants: ["shifted", "shifted", "recorded"].map((bug) => ({ ...mutant, bug })) });
+  write("tools/sim/finding-seeds/toy.json", JSON.stringify({ shifted: 5, recorded: 7 }));
+  expect(await search([], new AbortController().signal)).toEqual([
+    "recorded found in 1",
+    "shifted found in 3",
+    "shifted found in 3",
+  ]);
+});
+
 it("a search that is stopped counts neither as found nor as escaped", async () => {
   exposeBugIf("(() => { for (;;); })()");
   const controller = new AbortController();
@@ -76,7 +88,7 @@ it("a search that is stopped counts neither as found nor as escaped", async () =
   expect(await searching).toEqual(["bug postponed"]);
 });
 
-it("TARGET@COMMIT selects the bugs in files that have changed since the commit", async () => {
+it("TARGET@COMMIT selects the bugs in changed files, and then all others if the simulation changed", async () => {
   const files = ["same.ts", "committed.ts", "edited.ts"];
   writeMutants({ mutants: files.map((file) => ({ bug: file, file })) });
   const git = (...args) =>
@@ -94,5 +106,11 @@ it("TARGET@COMMIT selects the bugs in files that have changed since the commit",
   expect(await search(["toy@HEAD~"], AbortSignal.abort())).toEqual([
     "committed.ts postponed",
     "edited.ts postponed",
+  ]);
+  exposeBugIf("seed === 8");
+  expect(await search(["toy@HEAD"], AbortSignal.abort())).toEqual([
+    "edited.ts postponed",
+    "same.ts postponed",
+    "committed.ts postponed",
   ]);
 });

@@ -111,7 +111,7 @@ describe(".ci/run", () => {
     expect(commands.filter((command) => command.startsWith("test:long packages"))).toEqual(
       [...HEADLINE, "kv"].toSorted().map((name) => `test:long packages/${name}/`),
     );
-    expect(commands).toContain(`sim mutants --minutes 5 zab@${base} kv`);
+    expect(commands).toContain(`sim mutants --minutes 5 kv zab@${base}`);
     expect(readRecord()).toMatchObject({
       test: head,
       simulation: head,

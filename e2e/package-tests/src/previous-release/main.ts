@@ -28,7 +28,7 @@ async function testPreviousRelease(scratch: string, paths: readonly string[]): P
   execFileSync("git", ["archive", "--output", archive, PREVIOUS_RELEASE, ...TESTS], { cwd: ROOT });
   await copy.run("git", ["rm", "-r", "--quiet", "--", ...TESTS]);
   await copy.run("tar", ["xf", archive]);
-  await removeUnchangedTests(copy);
+  await removeUnchangedTests(copy, paths);
 
   const vitest = [
     "exec",
@@ -45,12 +45,14 @@ async function testPreviousRelease(scratch: string, paths: readonly string[]): P
 }
 
 /** A test that is identical to a current one, with all that it uses, would only repeat that one. */
-async function removeUnchangedTests(copy: WorkspaceCopy): Promise<void> {
+async function removeUnchangedTests(copy: WorkspaceCopy, paths: readonly string[]): Promise<void> {
   const read = (path: string): string => readFileSync(join(copy.directory, path), "utf8");
   const list = async (...args: readonly string[]): Promise<string[]> =>
     (await copy.run("git", [...args, "-z", "--", ...TESTS])).split("\0").filter(Boolean);
   await copy.run("git", ["add", "--all"]);
   const files = await list("ls-files");
+  const unknown = paths.find((path) => !files.some((file) => file.includes(path)));
+  if (unknown) throw new Error(`no test of ${PREVIOUS_RELEASE} has ${unknown} in its path`);
   const kit = JSON.parse(read("tools/test-kit/package.json")) as {
     readonly name: string;
     readonly exports: Readonly<Record<string, string>>;

@@ -6,7 +6,7 @@ export const MUTANTS_USAGE =
 
 /** The parsed command line of `pnpm sim mutants`. */
 export interface MutantsCommand {
-  /** If empty, all targets. `TARGET@COMMIT` selects the bugs in files changed since that commit. */
+  /** If empty, all targets. `TARGET@COMMIT` selects the bugs whose file or simulation differs. */
   readonly targets: readonly string[];
   readonly json: boolean;
   /** Whether to record the seed that finds each bug. */

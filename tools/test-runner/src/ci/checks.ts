@@ -80,19 +80,12 @@ export function longChecksOfGate(passes: Passes): readonly string[] {
   );
 }
 
-/**
- * The gate's arguments for `sim mutants`. A target without a known commit needs all its bugs, and
- * comes last, so that it cannot take the time of the bugs in files that are known to have changed.
- */
+/** The gate's arguments for `sim mutants`. A target without a known commit needs all its bugs. */
 export function mutantsOfGate(passes: Passes): readonly string[] {
-  const known: string[] = [];
-  const unknown: string[] = [];
-  for (const check of checksNamed("mutants")) {
+  return checksNamed("mutants").map((check) => {
     const pass = passes.get(check);
-    if (pass?.time === undefined) unknown.push(subjectOf(check)!);
-    else known.push(`${subjectOf(check)}@${pass.commit}`);
-  }
-  return [...known, ...unknown];
+    return subjectOf(check)! + (pass?.time === undefined ? "" : `@${pass.commit}`);
+  });
 }
 
 /** The checks that have not passed on the current sources. */
