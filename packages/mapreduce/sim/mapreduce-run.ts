@@ -17,6 +17,7 @@ import { ModelledLog } from "./modelled-log.ts";
 import { SharedOutput } from "./shared-output.ts";
 import { simulatedTasks } from "./simulated-job.ts";
 import { withCoverage } from "./watched-journal.ts";
+import { lateFetches, type LinkFault, splitWorkers, staleMaster } from "./worker-links.ts";
 
 /** The number of master machines. Only a replicated journal lets the second one run a master. */
 const MASTERS = 2;
@@ -29,6 +30,7 @@ export class MapReduceRun implements SwarmRun<object> {
   /** If undefined, the master and its file journal are always on the first machine. */
   readonly #log: ModelledLog | undefined;
   readonly #disks = new Map<string, MemoryDisk>();
+  readonly #linkFault: LinkFault | undefined;
   #leader = 0;
 
   constructor(context: SwarmContext<object>) {
@@ -46,6 +48,8 @@ export class MapReduceRun implements SwarmRun<object> {
       fail,
       finished: (job, step, parts) => this.#queue.published(job, step, parts),
     });
+    const links = random.fork("links");
+    if (links.next() < 0.4) this.#linkFault = pick(links, [splitWorkers, staleMaster, lateFetches]);
     if (random.fork("journal").next() < 0.5) {
       this.#log = new ModelledLog(world.clock, random.fork("log"), mayFail);
       this.#moveLeader(world.clock);
@@ -114,7 +118,14 @@ export class MapReduceRun implements SwarmRun<object> {
     return withCoverage(journal, (what) => this.#cover(what));
   }
 
-  async #startWorker({ name, transport, clock, random }: NodeEnvironment): Promise<Worker> {
+  async #startWorker(environment: NodeEnvironment): Promise<Worker> {
+    const { name, transport, clock, random } = environment;
+    this.#linkFault?.(environment, {
+      queue: this.#queue,
+      workers: this.#context.swarm.names.slice(MASTERS),
+      fail: (error) => this.#context.world.fail(error),
+      cover: (what) => this.#cover(what),
+    });
     const disk = this.#disks.get(name) ?? new MemoryDisk();
     this.#disks.set(name, disk);
     const taskRandom = this.#context.world.random.fork(`tasks of ${name}`);

@@ -4,7 +4,7 @@ const SRC = "packages/mapreduce/src";
 
 const mutants: MutantsOfTarget = {
   target: "mapreduce",
-  maxSeeds: 300,
+  maxSeeds: 1_000,
   mutants: [
     {
       bug: "a dead worker's finished maps are not rerun",
@@ -187,6 +187,31 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/tracker/task-ledger.ts`,
       original: "worker.busy++;",
       planted: "if (task.running.length === 0) worker.busy++;",
+    },
+    {
+      bug: "invariant: unfetchable output counts as a failure of its map",
+      file: `${SRC}/tracker/tracker.ts`,
+      original:
+        'this.#countLoss(map, "workers died while running it or could not serve its output");',
+      planted: 'this.#countFailure(map, source, { code: "task-failed", message: "unfetchable" });',
+    },
+    {
+      bug: "workers that cannot reach each other all stay in the job",
+      file: `${SRC}/tracker/tracker.ts`,
+      original: "      this.#suspect(worker, source);\n",
+      planted: "",
+    },
+    {
+      bug: "a worker rejoins a job under the ID whose state it has discarded",
+      file: `${SRC}/cluster/worker.ts`,
+      original: "    if (this.#discardedSteps.has(stepKey(response))) this.#changeId();\n",
+      planted: "",
+    },
+    {
+      bug: "map output is served to a reduce of another job or step",
+      file: `${SRC}/cluster/worker.ts`,
+      original: "worker === this.id && job === this.#job && step === this.#step;",
+      planted: "worker === this.id;",
     },
   ],
 };

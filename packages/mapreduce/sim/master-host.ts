@@ -13,7 +13,7 @@ import type { JobQueue } from "./job-queue.ts";
 import type { MapReduceCoverage } from "./mapreduce-coverage.ts";
 import type { SharedOutput } from "./shared-output.ts";
 import { planOf, wordsIn } from "./simulated-job.ts";
-import { checkTrackerInvariants } from "./tracker-invariants.ts";
+import { checkTrackerInvariants, failureChecker } from "./tracker-invariants.ts";
 
 const POLL_INTERVAL_MS = 100;
 
@@ -123,11 +123,15 @@ export class MasterHost {
   /** A master appends each input right after its tracker has applied it. */
   #checkedJournal(number: number): JobJournal {
     const journal = this.#dependencies.journal(number);
+    const checkFailures = failureChecker();
     return {
       open: () => journal.open(),
       append: (record) => {
         try {
-          if (this.#master) checkTrackerInvariants(this.#master.state);
+          if (this.#master) {
+            checkTrackerInvariants(this.#master.state);
+            checkFailures(this.#master.state, record);
+          }
         } catch (error) {
           this.#dependencies.output.violation((error as Error).message);
         }

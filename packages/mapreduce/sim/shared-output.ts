@@ -41,6 +41,8 @@ interface OutputDependencies {
 export class SharedOutput {
   readonly #dependencies: OutputDependencies;
   readonly #jobs = new Map<string, JobFiles>();
+  /** The commits that were requested and have not run yet. */
+  readonly #pendingCommits: string[] = [];
 
   constructor(dependencies: OutputDependencies) {
     this.#dependencies = dependencies;
@@ -59,7 +61,16 @@ export class SharedOutput {
       write: (attempt, text) => act(() => void files.written.set(attempt, text)),
       readPrevious: (part) => act(() => this.#partsOf(job, step - 1)[part]!),
       previousParts: () => act(() => this.#partsOf(job, step - 1)),
-      commit: (attempt) => act(() => this.#commit(name, files, attempt)),
+      commit: (attempt) => {
+        const pending = this.#pendingCommits;
+        const commit = `${name}, ${attemptName(attempt)}`;
+        pending.push(commit);
+        return act(() => {
+          pending.splice(pending.indexOf(commit), 1);
+          // A failure matters most while another master's commit of the attempt is in flight.
+          this.#commit(name, files, attempt, pending.includes(commit) ? 0.8 : 0.05);
+        });
+      },
       discard: (attempt) => act(() => this.#discard(files, attempt)),
       finish: () => act(() => this.#finish(job, step)),
       abort: () =>
@@ -83,7 +94,7 @@ export class SharedOutput {
     this.violation(`${name} starts before the previous step has finished`);
   }
 
-  #commit(name: string, files: JobFiles, attempt: AttemptId): void {
+  #commit(name: string, files: JobFiles, attempt: AttemptId, failureProbability: number): void {
     const { written, committed, isFinished } = files;
     const own = attemptName(attempt);
     const there = committed.get(attempt.task);
@@ -91,7 +102,7 @@ export class SharedOutput {
     const text = written.get(own);
     if (
       text === undefined ||
-      (this.#dependencies.mayFail() && this.#dependencies.random.next() < 0.05)
+      (this.#dependencies.mayFail() && this.#dependencies.random.next() < failureProbability)
     ) {
       this.#dependencies.cover("commits failed");
       throw new Error(`${own} cannot be committed`);

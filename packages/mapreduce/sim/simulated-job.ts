@@ -153,12 +153,14 @@ async function map(
     return { report: result };
   }
   const combined = combineWords(words);
+  const origin = `job-${job.number}/${step}`;
   const file = `${folder}/out`;
   const writer = disk.create(file);
   let position = 0;
   const segments = Array.from({ length: partitions }, (_, partition) => {
     const here = combined.filter((word) => partitionOf(word, partitions) === partition);
-    const bytes = new TextEncoder().encode(JSON.stringify({ name, words: here }));
+    const content = { name, origin: `${origin} ${origin}`, words: here };
+    const bytes = new TextEncoder().encode(JSON.stringify(content));
     const sum = crc32(bytes);
     if (mayFail() && random.next() < 0.01) {
       bytes[Math.floor(random.next() * bytes.length)]! ^= 1;

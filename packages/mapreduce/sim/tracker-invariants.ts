@@ -1,3 +1,4 @@
+import type { TrackerInput } from "../src/tracker/index.ts";
 import type { Phase, TrackerState } from "../src/tracker/tracker-state.ts";
 
 /** Checks that the tasks, the counts, the idle lists and the workers agree. Changes nothing. */
@@ -9,6 +10,18 @@ export function checkTrackerInvariants({ maps, reduces, workers, outcome }: Trac
   for (const { id, busy: counted } of workers) {
     if (busy.get(id) !== counted) violated(`${id} runs ${busy.get(id)} attempts, not ${counted}`);
   }
+}
+
+/** Returns a check, for each journal record, that a failed fetch uses up no task's attempts. */
+export function failureChecker(): (state: TrackerState, record: Uint8Array) => void {
+  let failures = Infinity;
+  return ({ maps, reduces }, record) => {
+    const before = failures;
+    failures = [...maps.tasks, ...reduces.tasks].reduce((sum, task) => sum + task.failures, 0);
+    if (failures <= before) return;
+    const { kind } = JSON.parse(new TextDecoder().decode(record)) as TrackerInput;
+    if (kind === "fetch-failed") violated("a failed fetch counts as a task's failure");
+  };
 }
 
 /** @param busy The attempts on each worker, to which this phase's are added. */

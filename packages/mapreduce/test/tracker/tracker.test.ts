@@ -187,6 +187,13 @@ describe("section 3.3, fault tolerance", () => {
     expect(cutOff.length).toBeGreaterThan(0);
   });
 
+  test("output that cannot be fetched does not use up its map's attempts", () => {
+    const job = new Tracked({ maps: maps(1), reduces: 1 }, { maxFetchFailures: 1, maxAttempts: 1 });
+    job.join("w1");
+    job.finish("m0.0 w1");
+    expect(job.fetchFails("r0.0 w1", "m0.0")).toContain("start m0.1 w1");
+  });
+
   test("repeated fetch failures eventually fail the job", () => {
     const options = { maxFetchFailures: 2, maxLostWorkers: 2 };
     const job = new Tracked({ maps: maps(1), reduces: 1 }, options);
