@@ -13,6 +13,7 @@ export type LifeFault =
   | "again"
   | "clock"
   | "pauses"
+  | "slow store"
   | "slow calls";
 
 export interface PlannedLife {
@@ -58,6 +59,11 @@ export function slowLife(random: Random, number: number): PlannedLife {
     faults: ["slow calls"],
     failureProbability: pick(random, [0.05, 0.3, 1]),
   };
+}
+
+/** A life whose only fault is that the store takes longer than the checkpoint timeout. */
+export function slowStoreLife(random: Random, number: number): PlannedLife {
+  return { ...lastLife(random, number), end: "kill", afterMs: 1_000, faults: ["slow store"] };
 }
 
 /** A life without faults, which runs until the sources end. */

@@ -1,9 +1,10 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import { boundedDisorder, createPipeline, type Pipeline, type Sink } from "../src/index.ts";
 import type { Source } from "../src/connector.ts";
-import { cachedCalls } from "./branches/async-calls.ts";
+import { cachedCalls, noCalls } from "./branches/async-calls.ts";
 import type { Branch, Site } from "./branches/branch.ts";
 import { generateBranches } from "./branches/generate-branches.ts";
+import { onTime } from "./branches/processes.ts";
 import {
   FUTURE_MS,
   generateData,
@@ -30,6 +31,8 @@ export class SimulatedProgram {
   readonly sinkOf: readonly number[];
   /** Whether each run has a life with slow calls. The last branch then fills its queue. */
   readonly hasSlowCalls: boolean;
+  /** Whether the first run finishes in one subtask, while all other lives have two. */
+  readonly scalesDownAndUp: boolean;
   readonly #everyMs: number;
 
   /** With `earlier` and the same `random`, it is the same pipeline with new input. */
@@ -38,7 +41,10 @@ export class SimulatedProgram {
     const future = random.fork("future");
     this.hasFutureEvent = future.next() < 0.2;
     this.splits = this.hasFutureEvent ? withFutureEvent(this.data, future) : this.data.sources;
-    const branches = generateBranches(this.data, random.fork("branches"));
+    const branches = [...generateBranches(this.data, random.fork("branches"))];
+    if (random.fork("no calls").next() < 0.25) branches.push(noCalls(`b${branches.length}`));
+    this.scalesDownAndUp = !this.data.isLate && random.fork("scaling").next() < 0.3;
+    if (this.scalesDownAndUp) branches.push(onTime(`b${branches.length}`));
     const slow = random.fork("slow calls");
     this.hasSlowCalls = slow.next() < 0.25;
     this.branches = this.hasSlowCalls

@@ -1,5 +1,5 @@
 import { type Clock, integerBetween, type Random } from "@quorate/runtime";
-import { type ExchangeBatch, usesCredit } from "../src/core/exchange/exchange-batch.ts";
+import type { ExchangeBatch } from "../src/core/exchange/exchange-batch.ts";
 import type { Graph } from "../src/graph.ts";
 import type { SubtaskFactory } from "../src/run/attempt.ts";
 import { type LoopOptions, SubtaskLoop } from "../src/run/subtask-loop.ts";
@@ -20,6 +20,8 @@ export interface ExchangeWorld {
   readonly isDuplicated: () => boolean;
   /** Called when a subtask has committed a checkpoint. */
   readonly onCommitted: () => void;
+  /** Called when a subtask sends more than a barrier. */
+  readonly onSent: () => void;
   readonly cover: Cover;
   readonly fail: (error: Error) => void;
 }
@@ -30,8 +32,9 @@ export interface ExchangeWorld {
  */
 const MAX_BEYOND_CREDITS: number = MAX_COPIES + 2;
 
-/** The kind of an idle mark in an `ExchangeBatch`. */
+/** Kinds of marks in an `ExchangeBatch`. */
 const IDLE = 1;
+const BARRIER = 2;
 
 /** Subtasks of one attempt in one thread, with a slow network between them. */
 export function simulatedSubtasks(
@@ -100,8 +103,9 @@ class SimulatedExchange {
   #send(edge: number, subtask: number, target: number, batch: ExchangeBatch): void {
     const { credits, cover, fail } = this.#world;
     const link = `${edge}: ${subtask} to ${target}`;
-    const inFlight = (this.#inFlight.get(link) ?? 0) + (usesCredit(batch) ? 1 : 0);
+    const inFlight = (this.#inFlight.get(link) ?? 0) + (isBareBarrier(batch) ? 0 : 1);
     this.#inFlight.set(link, inFlight);
+    if (!isBareBarrier(batch)) this.#world.onSent();
     if (inFlight >= credits) cover("writers without credit");
     if (isIdle(batch)) cover("subtasks that told others that they are idle");
     if (inFlight > credits + MAX_BEYOND_CREDITS) {
@@ -140,6 +144,7 @@ function withDuplicateParts(events: SubtaskEvents, world: ExchangeWorld): Subtas
 
 /** Duplicates barrier and commit requests. */
 function withDuplicateRequests(loop: SubtaskLoop, world: ExchangeWorld): SubtaskHandle {
+  let committedId: number | undefined;
   return {
     start: () => loop.start(),
     barrier(id, isFinal) {
@@ -147,9 +152,13 @@ function withDuplicateRequests(loop: SubtaskLoop, world: ExchangeWorld): Subtask
       if (!world.isDuplicated()) return;
       world.cover("barriers that came again");
       again(world, () => loop.barrier(id, isFinal));
+      // The previous commit arrives again while this checkpoint is not stored yet.
+      const previousId = committedId;
+      if (previousId !== undefined) again(world, () => void loop.commit(previousId), 3);
     },
     async commit(id) {
       await loop.commit(id);
+      committedId = id;
       world.onCommitted();
       if (world.isDuplicated()) again(world, () => void loop.commit(id));
     },
@@ -158,10 +167,15 @@ function withDuplicateRequests(loop: SubtaskLoop, world: ExchangeWorld): Subtask
   };
 }
 
+/** Such a batch must use no credit, or back-to-back checkpoints could hold the last one forever. */
+function isBareBarrier({ timestampsMs, marks }: ExchangeBatch): boolean {
+  return timestampsMs.length === 0 && marks.at(-2) === BARRIER;
+}
+
 function isIdle({ marks }: ExchangeBatch): boolean {
   return marks.some((kind, at) => at % 3 === 1 && kind === IDLE);
 }
 
-function again({ clock, random }: ExchangeWorld, act: () => void): void {
-  clock.setTimer(integerBetween(random, 0, 100), act);
+function again({ clock, random }: ExchangeWorld, act: () => void, withinMs = 100): void {
+  clock.setTimer(integerBetween(random, 0, withinMs), act);
 }

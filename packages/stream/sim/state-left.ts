@@ -15,6 +15,7 @@ export function stateLeft(
     sinks: Array.from({ length: program.sinks }, () => NOWHERE),
     throws: () => false,
     fail: () => {},
+    cover: () => {},
     firedTimer: () => {},
     subtasks: 1,
     clock: { now: () => 0, wallTime: () => 0, setTimer: () => ({ cancel: () => {} }) },

@@ -16,6 +16,9 @@ import { textCodec } from "./text-codec.ts";
 import type { SinkWorld, TransactionalLog } from "./transactional-log.ts";
 
 const SLOW_CALL_MS = 60_000;
+const SLOW_STORE_MS = 300;
+/** A life without faults is stuck if nothing but checkpoints happens for this many, and this long. */
+const STALL = { commits: 100, ms: 3_000 };
 /** Longest time between two checkpoints in a life with slow calls. */
 const MAX_CHECKPOINT_GAP_MS = 20_000;
 /** Options for such a life. Most of it is spent waiting, which shorter periods make expensive. */
@@ -41,6 +44,8 @@ export class StreamLife {
   readonly #random: Random;
   readonly #world: StreamWorld;
   #checkpointDeadline: Timer | undefined;
+  /** The commits since the last read, call, exchange or write, and the time of the first. */
+  #stall: { commits: number; readonly sinceMs: number } | undefined;
   /** Set to stop injecting faults. */
   isCalm = false;
 
@@ -68,10 +73,14 @@ export class StreamLife {
       sinks: this.#sinks(environment, sinkRecords),
       clock,
       subtasks: this.#planned.subtasks,
-      callMs: () => (this.#injects("slow calls", 1) ? SLOW_CALL_MS : callMs * random.next()),
+      callMs: () => {
+        this.#stall = undefined;
+        return this.#injects("slow calls", 1) ? SLOW_CALL_MS : callMs * random.next();
+      },
       ...(this.#isSlow && { filledQueue: () => cover("long queues behind a slow call") }),
       throws: () => this.#injects("throws", 0.1),
       fail: this.#world.fail,
+      cover,
       firedTimer: () => isRestored && cover("timers fired after a restore"),
     });
     // A stop needs one checkpoint to succeed, and storing a large one can take seconds.
@@ -93,6 +102,7 @@ export class StreamLife {
       clock,
       ...(from && { from }),
       ...(this.#isSlow && SLOW_OPTIONS),
+      ...(this.#hasSlowStore && { checkpointTimeoutMs: SLOW_STORE_MS / 3 }),
       // Every branch either has no late records or sends them to a side output.
       onDropped: ({ total }) => this.#world.fail(new Error(`${total} records were dropped`)),
       onRestart: () => cover("restarts after a failure"),
@@ -119,7 +129,10 @@ export class StreamLife {
       maxRecords: pick(random, [1, 2, 10]),
       hasInnerPositions: random.fork("inner positions").next() < 0.5,
       cover: this.#world.cover,
-      fails: () => this.#injects("sources", 0.2),
+      fails: () => {
+        this.#stall = undefined;
+        return this.#injects("sources", 0.2);
+      },
       fail: this.#world.fail,
     };
     return this.#world.sources.map((source) => source.in(world));
@@ -133,7 +146,10 @@ export class StreamLife {
       delayMs: pick(random, this.#hasDeadline ? [0.1, 2, 20] : [0.1, 2]),
       maxRecords: sinkRecords + this.#world.program.maxPerEvent,
       life: `${this.#planned.number}`,
-      fails: (step) => this.#failsHalfway("sinks", step === "write" ? 0.2 : 1),
+      fails: (step) => {
+        if (step === "write") this.#stall = undefined;
+        return this.#failsHalfway("sinks", step === "write" ? 0.2 : 1);
+      },
       cover: this.#world.cover,
       fail: this.#world.fail,
     };
@@ -144,7 +160,7 @@ export class StreamLife {
     return {
       clock,
       random: this.#random.fork("store"),
-      delayMs: pick(this.#random, [0.1, 2, 20]),
+      delayMs: this.#hasSlowStore ? SLOW_STORE_MS : pick(this.#random, [0.1, 2, 20]),
       fails: () => this.#failsHalfway("store", 2),
       cover: this.#world.cover,
       fail: this.#world.fail,
@@ -162,13 +178,22 @@ export class StreamLife {
       credits: pick(random, [1, 2, 8]),
       delayMs: pick(random, [0.1, 2, 20]),
       isDuplicated: () => this.#injects("again", 3),
+      onSent: () => (this.#stall = undefined),
       onCommitted: () => {
+        if (!this.#hasDeadline) this.#checkProgress(clock.now());
         if (this.#isSlow) this.#world.cover("checkpoints in a life with slow calls");
         this.#expectCheckpoint(environment);
       },
       cover: this.#world.cover,
       fail: this.#world.fail,
     };
+  }
+
+  /** Fails a stuck run early, because its checkpoints until the deadline would take CPU minutes. */
+  #checkProgress(nowMs: number): void {
+    const stall = (this.#stall ??= { commits: 0, sinceMs: nowMs });
+    if (++stall.commits < STALL.commits || nowMs - stall.sinceMs < STALL.ms) return;
+    this.#world.fail(new Error("the run takes checkpoints but makes no progress"));
   }
 
   /** Slow calls must not delay checkpoints, including the one that stops the run. */
@@ -182,6 +207,10 @@ export class StreamLife {
 
   get #isSlow(): boolean {
     return this.#planned.faults.includes("slow calls");
+  }
+
+  get #hasSlowStore(): boolean {
+    return this.#planned.faults.includes("slow store");
   }
 
   /** False for the last life, which must finish however long it takes. */

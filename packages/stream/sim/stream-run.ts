@@ -19,6 +19,7 @@ import {
   lastLife,
   type PlannedLife,
   slowLife,
+  slowStoreLife,
 } from "./planned-life.ts";
 import { SimulatedProgram } from "./simulated-program.ts";
 import { SimulatedSource } from "./simulated-source.ts";
@@ -102,21 +103,43 @@ export class StreamRun {
   /** Runs the program through its planned lives until it finishes, and checks the new output. */
   async #runToEnd(random: Random, firstNumber: number): Promise<void> {
     const linesBefore = this.#logs.map(({ lines }) => lines.length);
-    const lives = [...generateLives(random.fork("lives"), firstNumber)];
-    if (this.#program.hasSlowCalls) {
-      const own = random.fork("slow life");
-      lives.splice(integerBetween(own, 0, 1), 0, slowLife(own, firstNumber + lives.length));
-    }
+    const { lives, last } = this.#plan(random, firstNumber);
     this.#lives.push(...lives);
-    for (const life of [...lives, lastLife(random, firstNumber + lives.length)]) {
+    for (const life of [...lives, last]) {
       if (this.#end !== "finished") await this.#runLife(life);
     }
     this.#checkEnd(this.#logs.map(({ lines }, at) => lines.slice(linesBefore[at])));
   }
 
-  /** In half of the seeds, the sources receive new records and the program is run again. */
+  #plan(
+    random: Random,
+    firstNumber: number,
+  ): { readonly lives: readonly PlannedLife[]; readonly last: PlannedLife } {
+    let lives = [...generateLives(random.fork("lives"), firstNumber)];
+    if (this.#program.hasSlowCalls) {
+      const own = random.fork("slow life");
+      lives.splice(integerBetween(own, 0, 1), 0, slowLife(own, firstNumber + lives.length));
+    }
+    const store = random.fork("slow store");
+    if (!this.#isOnDisk && store.next() < 0.2)
+      lives.unshift(slowStoreLife(store, firstNumber + lives.length));
+    let last = lastLife(random, firstNumber + lives.length);
+    if (this.#program.scalesDownAndUp) {
+      // An early stop stores the gates' watermarks in the middle of the input.
+      if (firstNumber === 0) {
+        lives = [{ ...last, number: 0, afterMs: integerBetween(random.fork("stop"), 10, 60) }];
+      }
+      lives = lives.map((life) => ({ ...life, subtasks: 2 }));
+      last = { ...last, number: firstNumber + lives.length, subtasks: firstNumber === 0 ? 1 : 2 };
+      if (this.#subtasksBefore === 1)
+        this.#cover("parallel runs after a finished run in one subtask");
+    }
+    return { lives, last };
+  }
+
+  /** In most seeds, the sources receive new records and the program is run again. */
   async #runWithNewInput(random: Random): Promise<void> {
-    if (random.next() < 0.5) return;
+    if (random.next() < 0.5 && !this.#program.scalesDownAndUp) return;
     this.#program = new SimulatedProgram(this.#random.fork("program"), this.#program.data);
     this.#program.splits.forEach((splits, at) => this.#sources[at]?.extend(splits, random));
     if (random.next() < 0.3) this.#switchToSavepoint();
@@ -196,6 +219,7 @@ export class StreamRun {
     if (!hasEnded() && !isLast) await this.#endLife(life, this.#planned, hasEnded);
     disturbance.cancel();
     if (failure !== undefined && (isLast || !needsProcessRestart(failure))) throw failure;
+    if (failure !== undefined) this.#cover("lives ended by a slow store");
     if (this.#end !== "finished") this.#end = undefined;
     this.#node.kill();
   }

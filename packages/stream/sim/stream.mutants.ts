@@ -4,7 +4,7 @@ const SRC = "packages/stream/src";
 
 const mutants: MutantsOfTarget = {
   target: "stream",
-  maxSeeds: 300,
+  maxSeeds: 1_000,
   mutants: [
     {
       bug: "a barrier is forwarded before it has arrived on all inputs",
@@ -270,6 +270,18 @@ const mutants: MutantsOfTarget = {
       file: `${SRC}/core/state/split-rows.ts`,
       original: "(one, other) => one.rank - other.rank",
       planted: "() => 0",
+    },
+    {
+      bug: "a restored watermark waits for a call although none is in flight",
+      file: `${SRC}/async/async-map.ts`,
+      original: "    this.#needsFlush = this.#queue.length > 0;\n",
+      planted: "",
+    },
+    {
+      bug: "a barrier without records uses a credit, so checkpoints can starve the records",
+      file: `${SRC}/core/exchange/exchange-batch.ts`,
+      original: "return timestampsMs.length > 0 || marks.at(-2) !== BARRIER;",
+      planted: "return true;",
     },
   ],
 };

@@ -23,6 +23,7 @@ import { SPLITS } from "./split-limits.ts";
 
 export const TASK_COVERAGE = [
   "crashes",
+  "crashes with an idle input",
   "idle sources",
   "commits within a message",
   "parts of rows",
@@ -48,6 +49,7 @@ interface Task {
 
 const SIDES = ["left", "right"] as const;
 const EVENTS = 150;
+const BACKLOG_EVENTS = 20;
 const END_MS = 100_000;
 /** Each of the three stages needs a few commits of every task. */
 const SETTLING_ROUNDS = 10;
@@ -57,6 +59,7 @@ const COUNT = { create: () => 0, add: (sum: number) => sum + 1, result: (sum: nu
 export class TasksRun {
   readonly coverage: Record<(typeof TASK_COVERAGE)[number], number> = {
     crashes: 0,
+    "crashes with an idle input": 0,
     "idle sources": 0,
     "commits within a message": 0,
     "parts of rows": 0,
@@ -93,10 +96,35 @@ export class TasksRun {
       }
       for (let step = 0; step < stepsPerEvent; step++) this.#step(pick(random, this.#tasks));
     }
+    if (random.next() < 0.8) this.#crashWithIdleInput();
     this.#events.push({ side: "left", key: -1, atMs: END_MS, partition: 0 });
     for (let step = 0; step < 300; step++) this.#step(pick(random, this.#tasks));
     this.#settle(SIDES);
     assert(String(this.output.toSorted()) === String(this.#expected()), "the output differs");
+  }
+
+  /** While a task is down, its idle input gets a backlog, and the other input advances everywhere. */
+  #crashWithIdleInput(): void {
+    const random = this.#random;
+    const idle = pick(random, SIDES);
+    const active = idle === "left" ? "right" : "left";
+    const crashed = pick(random, this.#tasks);
+    this.#settle([idle]);
+    this.#crash(crashed);
+    this.coverage["crashes with an idle input"]++;
+    for (let atMs = EVENTS; atMs < EVENTS + BACKLOG_EVENTS; atMs++) {
+      const key = integerBetween(random, 0, 5);
+      this.#events.push({ side: idle, key, atMs, partition: crashed.number });
+      this.#events.push({ side: active, key, atMs, partition: atMs % this.#tasks.length });
+    }
+    for (const task of this.#tasks.filter((other) => other !== crashed)) {
+      this.#read(task, active, Infinity, false);
+      this.#commit(task);
+    }
+    crashed.speed = 1;
+    crashed.job = this.#start(crashed);
+    this.#read(crashed, pick(random, SIDES), Infinity, false);
+    this.#receive(crashed, Infinity);
   }
 
   /** Lets all tasks catch up, without faults. The sources in `idle` then become idle. */
@@ -124,12 +152,14 @@ export class TasksRun {
       this.#read(task, pick(random, SIDES), integerBetween(random, 1, 20), random.next() < 0.5);
     } else if (choice < 0.7) this.#receive(task, integerBetween(random, 1, 40));
     else if (choice < 0.98) this.#commit(task);
-    else {
-      this.coverage.crashes++;
-      // The sinks' buffers stand for the open transaction.
-      task.job = undefined;
-      task.speed = 0.05;
-    }
+    else this.#crash(task);
+  }
+
+  #crash(task: Task): void {
+    this.coverage.crashes++;
+    // The sinks' buffers stand for the open transaction.
+    task.job = undefined;
+    task.speed = 0.05;
   }
 
   #start({ number: task, changelog }: Task): Job {

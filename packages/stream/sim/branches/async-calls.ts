@@ -33,6 +33,26 @@ export const asyncCalls: BranchKind = (branch, data, random) => {
   };
 };
 
+/**
+ * An `asyncMap` that receives only watermarks, so no finished call ever flushes its queue. They wait
+ * there while the source's records fill a second one downstream.
+ */
+export function noCalls(branch: string): Branch {
+  return {
+    name: `${branch}: watermarks without calls`,
+    clearsState: [],
+    maxPerEvent: 0,
+    build: ([source], { clock }) =>
+      source!
+        .filter(() => false)
+        .asyncMap((event) => event)
+        .union(source!)
+        .asyncMap((event) => pause(clock, 2, []).then(() => event), { maxInFlight: 1 })
+        .flatMap<Line>(() => []),
+    check: (lines) => sameBag(lines, []),
+  };
+}
+
 /** Number of records that `cachedCalls` makes of each event. */
 const PARTS = 40;
 

@@ -1,12 +1,14 @@
 import type { Clock, Random } from "@quorate/runtime";
 import type { DataStream } from "../../src/data-stream.ts";
 import type { SimulatedData, SimulatedEvent } from "../simulated-events.ts";
+import type { Cover } from "../stream-coverage.ts";
 import type { Line } from "../transactional-log.ts";
 
 /** The services of the process in which a branch is built. */
 export interface Site {
   /** Fails the simulation, for errors that only the operator can see. */
   readonly fail: (error: Error) => void;
+  readonly cover: Cover;
   readonly firedTimer: () => void;
   readonly subtasks: number;
   readonly clock: Clock;

@@ -2,7 +2,14 @@ import { pick } from "@quorate/runtime";
 import { type ListState, type MapState, outputTag } from "../../src/index.ts";
 import type { SimulatedEvent } from "../simulated-events.ts";
 import type { Line } from "../transactional-log.ts";
-import { type Expected, type BranchKind, groupedBy, sameBag, sameSequences } from "./branch.ts";
+import {
+  type Expected,
+  type Branch,
+  type BranchKind,
+  groupedBy,
+  sameBag,
+  sameSequences,
+} from "./branch.ts";
 import { generateInput, MAX_COPIES } from "./input.ts";
 
 /** A timer at this time fires only at the end of the input. */
@@ -144,6 +151,28 @@ export const flushedByClock: BranchKind = (branch, data, random) => {
   };
 };
 
+/** Checks that no record of any source is behind the watermark after an exchange. */
+export function onTime(branch: string): Branch {
+  return {
+    name: `${branch}: records that are on time`,
+    clearsState: [],
+    maxPerEvent: 0,
+    build: (sources, site) =>
+      sources
+        .map((source) =>
+          source
+            .keyBy(({ key }) => key)
+            .process<Line>((context) => ({
+              onRecord({ id }, atMs) {
+                if (atMs < context.watermarkMs) site.fail(new Error(`${branch}: ${id} is late`));
+              },
+            })),
+        )
+        .reduce((all, one) => all.union(one)),
+    check: (lines) => sameSequences(lines, []),
+  };
+}
+
 interface Counter {
   count: number;
 }
@@ -204,6 +233,8 @@ function modify(list: Omit<ListState<Counter>, "clear">, map: Counters, value: n
 
 /** Bookkeeping that is stored next to an expiring state. */
 interface Remembered {
+  /** The parallelism at the last write. */
+  readonly subtasks: number;
   readonly untilMs: number;
   /** No restore may move the watermark below this. */
   readonly reachedMs: number;
@@ -236,7 +267,9 @@ export const expiringState: BranchKind = (branch, data, random) => {
           const last = context.state.value<string>("last", { ttlMs, domain: "event" });
           const remembered = context.state.value<Remembered>("remembered");
           const forget = (): void => {
-            const { untilMs = Infinity, reachedMs = -Infinity } = remembered.get() ?? {};
+            const { untilMs = Infinity, reachedMs = -Infinity, subtasks } = remembered.get() ?? {};
+            if (subtasks && subtasks !== site.subtasks)
+              site.cover("expiring state read after rescaling");
             if (context.watermarkMs < reachedMs) {
               site.fail(new Error(`${branch}: the watermark went back from ${reachedMs}`));
             }
@@ -255,7 +288,7 @@ export const expiringState: BranchKind = (branch, data, random) => {
               // A later write with an earlier timestamp does not shorten the time to live.
               const expiresAtMs = Math.max(untilMs, atMs + ttlMs);
               const reachedMs = site.subtasks === 1 ? context.watermarkMs : -Infinity;
-              remembered.set({ untilMs: expiresAtMs, reachedMs });
+              remembered.set({ untilMs: expiresAtMs, reachedMs, subtasks: site.subtasks });
               context.setTimer("event", expiresAtMs);
               context.emit({ branch, key: own, text: id });
             },
