@@ -30,6 +30,7 @@ export const COVERAGE = [
   "corruption detected",
   "truncation detected",
   "interrupted conversions",
+  "killed repairs",
 ] as const;
 
 const INJECTED = "injected fault";
@@ -46,7 +47,17 @@ interface Fault {
   /** Whether the fault waits for the next sync, where the order of writes matters most. */
   readonly waitsForSync: boolean;
   readonly thenLosesPower: boolean;
+  /** If set, the incarnation only makes this many unsynced changes. */
+  readonly changes?: number;
 }
+
+/** A power loss tears the tail, its repair is killed, and the next write meets another power loss. */
+const KILLED_REPAIR: readonly Omit<Fault, "number">[] = [
+  { kind: "kill", afterOperations: 40, waitsForSync: true, thenLosesPower: true, changes: 6 },
+  { kind: "kill", afterOperations: 0, waitsForSync: true, thenLosesPower: false, changes: 1 },
+  { kind: "kill", afterOperations: 40, waitsForSync: true, thenLosesPower: true, changes: 1 },
+];
+const KILLED_REPAIRS = 4;
 
 export class EncryptionRun {
   readonly #random: Random;
@@ -73,6 +84,9 @@ export class EncryptionRun {
 
   async run({ only }: TargetOptions): Promise<TargetResult> {
     const plan = Array.from({ length: INCARNATIONS }, (_, number) => this.#planFault(number));
+    for (let round = 0; round < KILLED_REPAIRS; round++) {
+      for (const fault of KILLED_REPAIR) plan.push({ ...fault, number: plan.length });
+    }
     const enabled = plan.filter(({ number }) => only?.includes(number) ?? true);
     let failure: TargetResult["failure"];
     try {
@@ -110,7 +124,9 @@ export class EncryptionRun {
     this.#inject(fault);
     const files = new EncryptedFileSystem({ keys: this.#keys, fileSystem: this.#disk });
     if (await this.#attempt(() => files.encrypt(PATH)))
-      await this.#attempt(() => this.#work(files));
+      await this.#attempt(() =>
+        fault?.changes ? this.#changeOnly(files, fault.changes) : this.#work(files),
+      );
     else this.#cover("interrupted conversions");
     this.#inject(undefined);
     this.#oldSlots = undefined;
@@ -126,17 +142,25 @@ export class EncryptionRun {
   #inject(fault: Fault | undefined): void {
     this.#isDead = false;
     let remaining = fault?.afterOperations ?? Infinity;
+    let previous = "";
     this.#disk.onOperation = ({ operation, path }) => {
       this.#trace.push(`  ${operation} ${path}`);
       if (fault && remaining-- <= 0 && (operation === "sync" || !fault.waitsForSync)) {
         remaining = Infinity;
         this.#record(fault.kind);
         this.#isDead = fault.kind === "kill";
+        if (this.#isDead && previous === "truncate") this.#cover("killed repairs");
       } else if (!this.#isDead) {
+        previous = operation;
         return;
       }
       throw new FileSystemError("io-error", path, INJECTED);
     };
+  }
+
+  async #changeOnly(files: EncryptedFileSystem, changes: number): Promise<void> {
+    const file = await files.open(PATH);
+    for (let count = 0; count < changes; count++) await this.#change(file, false);
   }
 
   async #work(files: EncryptedFileSystem): Promise<void> {

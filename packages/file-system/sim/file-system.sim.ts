@@ -47,6 +47,7 @@ const target: SimulationTarget = swarmTarget<Machine>({
     "data corrupted",
     "key slots corrupted",
     "replica deleted",
+    "replica gone before its corruption",
     "absent replicas reported",
     "re-registered",
     "orphan retained",
@@ -194,7 +195,8 @@ class FilesRun implements SwarmRun<Machine> {
         else if (roll < 0.7) await this.#change(fs, path, environment);
         else if (roll < 0.76) await this.#read(fs, path);
         else if (roll < 0.79) await fs.purgeOrphans();
-        else if (roll < 0.85) await this.#corruptAndRead(fs, path, environment);
+        else if (roll < (this.#isEncrypted ? 0.94 : 0.85))
+          await this.#corruptAndRead(fs, path, environment);
         else if (roll < 0.99) await this.#move(fs, random);
         else await fs.drain(DRAINED_NODE).then(() => context.cover("drained"));
         context.operations++;
@@ -331,7 +333,7 @@ class FilesRun implements SwarmRun<Machine> {
       if (random.next() < 0.3) {
         await fileSystem.remove(replicaPath);
         this.#context.cover("replica deleted");
-        return await this.#checkHealth(fs, environment);
+        await this.#checkHealth(fs, environment);
       }
       const file = await fileSystem.open(replicaPath);
       try {
@@ -341,9 +343,10 @@ class FilesRun implements SwarmRun<Machine> {
       }
       this.#context.cover(this.#isEncrypted ? "key slots corrupted" : "data corrupted");
     } catch (error) {
-      // The node may have removed the replica since it was listed.
+      // The replica may have been removed since it was listed, above or by the node.
       const isRemoved = error instanceof FileSystemError && error.code === "not-found";
-      if (!isRemoved && !isDiskError(error)) throw error;
+      if (isRemoved) this.#context.cover("replica gone before its corruption");
+      else if (!isDiskError(error)) throw error;
     }
     await this.#read(fs, path);
   }

@@ -67,6 +67,12 @@ const mutants: MutantsOfTarget = {
         "...other.siblings.filter(({ dot }) => !covers(one.context, dot) && !find(one, dot)),",
       planted: "",
     },
+    {
+      bug: "a source evicts deleted keys during a full copy, unnoticed",
+      file: `${SOURCE}/core/replica.ts`,
+      original: "if (!this.isBeingCopied) {\n      this.#evictions++;",
+      planted: "{",
+    },
   ],
 };
 

@@ -1,4 +1,4 @@
-import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
+import { integerBetween, pick, type Random, seededRandom, shuffled } from "@quorate/runtime";
 import {
   sequenceDiagram,
   type SimulationTarget,
@@ -20,6 +20,7 @@ const COVERAGE = [
   "concurrent siblings",
   "full copy",
   "source restarted during a copy",
+  "source pruned during a copy",
   "forgotten",
   "restarted",
   "restored from a backup",
@@ -71,6 +72,7 @@ class CoreRun {
     const steps = integerBetween(this.#random, 50, 400);
     try {
       for (; this.#step < steps; this.#step++) this.#act();
+      if (this.#random.next() < 0.3) this.#pruneDuringCopy();
       for (let round = 0; round < 3; round++) {
         for (const to of NODES) for (const from of NODES) this.#syncFully(from, to);
       }
@@ -182,6 +184,23 @@ class CoreRun {
     for (const _ of target.finishCopy(copy)) yield;
     this.#cover("full copy");
     return true;
+  }
+
+  /** The source of a copy catches up and prunes, after deleting values that it had not received. */
+  #pruneDuringCopy(): void {
+    const [from, to] = shuffled(this.#random, NODES) as [string, string];
+    for (const _ of this.#syncs.get(to) ?? []);
+    const source = this.#replica(from);
+    const key = pick(this.#random, KEYS);
+    const { siblings } = merge(source.get(key), this.#replica(to).get(key));
+    source.apply([source.prepareWrite(key, undefined, contextOf(siblings))]);
+    this.#writes.push({ key, value: undefined, replaces: siblings.map(textOf) });
+    const copy = this.#copy(from, this.#replica(to));
+    copy.next();
+    for (const other of NODES) this.#syncFully(other, from);
+    this.#forget(from);
+    for (const _ of copy);
+    this.#cover("source pruned during a copy");
   }
 
   #forget(node: string): void {

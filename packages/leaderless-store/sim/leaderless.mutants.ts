@@ -37,12 +37,6 @@ const mutants: MutantsOfTarget = {
       planted: "return intact > 0;",
     },
     {
-      bug: "a source evicts deleted keys during a full copy, unnoticed",
-      file: `${SOURCE}/core/replica.ts`,
-      original: "if (!this.isBeingCopied) {\n      this.#evictions++;",
-      planted: "{",
-    },
-    {
       bug: "a full copy counts as complete after its first page",
       file: `${SOURCE}/core/full-copy.ts`,
       original: "this.#isComplete = isLast;",

@@ -112,7 +112,12 @@ class NodesRun {
     if (written.copies < 2) return;
     this.#cover("acknowledged");
     for (const each of replaced) this.#forbidden.add(each);
-    if (!value) return;
+    if (!value) {
+      if (this.#random.next() < 0.3) return;
+      // An isolated node has missed the deletion.
+      this.#store.network.heal();
+      return this.#list(pick(this.#random, NODES));
+    }
     this.#required.set(value, key);
     if (this.#random.next() < 0.15) await this.#checkDurability(key, value, written.copies);
   }

@@ -142,6 +142,18 @@ const mutants: MutantsOfTarget = {
       original: "(position.cancelled ??= new Map()).set(offset, isDeferrable(job));",
       planted: "",
     },
+    {
+      bug: "a late success leaves the job leased to its next worker",
+      file: "packages/message-queue/src/core/job-leases.ts",
+      original: "if (!leases?.isOrdered) leases?.held.delete(id);",
+      planted: "void leases;",
+    },
+    {
+      bug: "retention removes the jobs of a group that a Kafka tool has joined",
+      file: "packages/message-queue/src/core/positions.ts",
+      original: 'protocolType !== "worker" && !dispatches?.has(topic)',
+      planted: 'protocolType !== "worker"',
+    },
   ],
 };
 

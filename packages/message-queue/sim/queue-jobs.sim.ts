@@ -455,6 +455,8 @@ class JobsRun implements SwarmRun<MessageQueue> {
     await Promise.allSettled(this.#workers.map((node) => node.stop()));
     const broker = this.#leaderBroker();
     if (broker) await Promise.race([this.#useAsKafkaClient(broker), pause(clock, RESTART_MS, [])]);
+    // Retention runs while the group still has the protocol type of the Kafka consumer.
+    if (this.#hasRetention) await pause(clock, 1_000, []);
     this.#isRedeploying = false;
   }
 

@@ -144,6 +144,26 @@ describe("workers that share one partition", () => {
     expect(attempts).toEqual([1, 2]);
   });
 
+  it("lose the lease of a job when its previous worker reports a late success", async () => {
+    const { clock, connect, publish, sleep, broker } = await virtualQueue();
+    const leased = () =>
+      [...broker.state.groups.get("g").consumers.values()].flatMap(({ leases }) => [
+        ...leases.held,
+      ]);
+    await publish([1]);
+    (await connect()).work({}, async (_, app) => {
+      app.isCutOff = true;
+      await sleep(5_000);
+      app.isCutOff = false;
+    });
+    await clock.advance(500);
+    const next = vi.fn<typeof never>(never);
+    (await connect()).work({}, next);
+    await clock.advance(7_000);
+    expect(next).toHaveBeenCalledOnce();
+    expect(leased()).toEqual([]);
+  });
+
   it("start new jobs beside one that is retried without a delay", async () => {
     const { clock, connect, publish, sleep } = await virtualQueue();
     await publish(["failing", "a", "b"]);
@@ -159,6 +179,30 @@ describe("workers that share one partition", () => {
 });
 
 describe.each([{ ageMs: 100 }, { bytes: 1 }, { byKey: true }])("the retention %j", (retention) => {
+  it("spares the jobs of an idle group that a Kafka tool has joined", async () => {
+    const { clock, connect, publish, run, broker } = await virtualQueue(
+      { retention },
+      { cleanEveryMs: 100 },
+    );
+    const done = [];
+    const handle = ({ value }) => void done.push(value.slice(0, 6));
+    const first = (await connect()).work({}, handle);
+    await publish(["first"], { key: "k" });
+    await clock.advance(1_000);
+    await run(first.stop());
+    const tool = { group: "g", member: "tool", instance: null, client: "", host: "", isNew: true };
+    const protocol = { protocolType: "consumer", protocols: new Map([["range", ""]]) };
+    await run(
+      broker.command("joinGroup", { ...tool, ...protocol, sessionMs: 2_000, rebalanceMs: 2_000 }),
+    );
+    await run(broker.command("removeMembers", { group: "g", members: ["tool"] }));
+    for (const value of ["unread", "x".repeat(5_000)]) await publish([value], { key: "k" });
+    await clock.advance(1_000);
+    (await connect()).work({}, handle);
+    await clock.advance(1_000);
+    expect(done).toEqual(["first", "unread", "xxxxxx"]);
+  });
+
   it("removes finished jobs, and spares delayed, retrying and unread ones", async () => {
     const { clock, connect, publish, run, queue, lag } = await virtualQueue(
       { retention },
