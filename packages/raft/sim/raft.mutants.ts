@@ -5,7 +5,7 @@ const REPLICATION = "packages/replication/src";
 
 const mutants: MutantsOfTarget = {
   target: "raft",
-  maxSeeds: 300,
+  maxSeeds: 600,
   mutants: [
     {
       bug: "a voter that returns without its data votes again",

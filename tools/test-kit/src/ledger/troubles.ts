@@ -147,7 +147,7 @@ export class Troubles {
     return !leading || core.every(({ name }) => name === this.#leader || this.#caughtUp.has(name));
   }
 
-  /** Checks that a node writes one snapshot at a time to each other node. */
+  /** Checks that a node sends one snapshot at a time to each other node. */
   #watchTransfers({ name, transport }: NodeEnvironment): void {
     const receivers = new Set<string>();
     const openStream = transport.openStream.bind(transport);
@@ -157,7 +157,12 @@ export class Troubles {
       receivers.add(to);
       const [end, reset] = [stream.end.bind(stream), stream.reset.bind(stream)];
       stream.end = () => {
-        receivers.delete(to);
+        // The transfer lasts until the receiver has stored the snapshot and ends its half.
+        const response = { [Symbol.asyncIterator]: stream[Symbol.asyncIterator].bind(stream) };
+        stream[Symbol.asyncIterator] = async function* () {
+          yield* response;
+          receivers.delete(to);
+        };
         return end();
       };
       stream.reset = (reason) => {
