@@ -11,6 +11,13 @@ const TIMEOUT: Outcome = { kind: "timeout", seed: 7, reason: "stuck" };
 describe("a planted bug", () => {
   it.each([
     [true, "lost", FAILED, PASSED, false],
+    [
+      false,
+      "the patch uses an unknown name: b is not defined",
+      { ...FAILED, reason: "b is not defined" },
+      PASSED,
+      false,
+    ],
     [true, "stuck", TIMEOUT, PASSED, true],
     [false, "seed 7 also fails without the mutant: lost", FAILED, FAILED, false],
     [false, "seed 7 also fails without the mutant: stuck", TIMEOUT, TIMEOUT, true],

@@ -127,7 +127,7 @@ describe(".ci/run", () => {
       if (state !== "is missing") writeRecord(await othersPassedAt(ABSENT_COMMIT));
       const { status, started, commands } = await run([]);
       expect(status).toBe(0);
-      expect(started.toSorted()).toEqual([
+      expect(started.toSorted((a, b) => a.localeCompare(b))).toEqual([
         "changed-mutants",
         "e2e-20",
         "long:packages/kv",
@@ -140,7 +140,8 @@ describe(".ci/run", () => {
     },
   );
 
-  it("a check fails with any of its commands and is not recorded, and the others run", async () => {
+  it("a check fails with any of its commands and loses its row, and the others run", async () => {
+    writeRecord([["simulation", first]]);
     const { status, output } = await run(["simulation", "mutants"], '"sim all") exit 1;;');
     expect(status).toBe(1);
     expect(output).toMatch(/\n3 passed, 1 failed\n$/);

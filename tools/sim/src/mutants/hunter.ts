@@ -37,6 +37,9 @@ export class Hunter {
       const reason = `seed ${seed} is ${outcome.reason}, but the mutant does not declare "hangs"`;
       return { found: false, seeds, reason };
     }
+    if (/\b\w+ is not defined\b/.test(outcome.reason)) {
+      return { found: false, seeds, reason: `the patch uses an unknown name: ${outcome.reason}` };
+    }
     const baseline = await this.#baseline(targetFile, seed);
     if (baseline.kind === "passed") return { found: true, seeds, reason: outcome.reason };
     const reason = `seed ${seed} also fails without the mutant: ${baseline.reason}`;

@@ -1,5 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { basename, join } from "node:path";
+import { UsageError } from "@quorate/command-line";
 import { mapPerCore } from "../per-core.ts";
 import type { SeedRange } from "../seed-process.ts";
 import { targetFile } from "../target-files.ts";
@@ -104,6 +105,8 @@ async function selectSearches(
     }
     return wanted;
   });
+  if (options.only && searches.length === 0)
+    throw new UsageError(`no mutant that can run matches --only ${options.only}`);
   return searches.toSorted((a, b) => Number(b.isInChangedFile) - Number(a.isInChangedFile));
 }
 

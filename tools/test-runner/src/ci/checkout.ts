@@ -21,7 +21,9 @@ export function filesMatching(...patterns: readonly string[]): readonly string[]
 export function timeOf(commit: string): number | undefined {
   const args = ["log", "-1", "--no-show-signature", "--format=%ct", `${commit}^{commit}`, "--"];
   const { status, stdout } = spawnSync("git", args, { encoding: "utf8" });
-  return status === 0 ? Number(stdout) : undefined;
+  if (status !== 0) return undefined;
+  // A date in the future would keep a check out of the rotation until then.
+  return Number(stdout) > Date.now() / 1_000 ? 0 : Number(stdout);
 }
 
 /** Whether the files in a directory, including uncommitted ones, are those of a known commit. */

@@ -31,9 +31,13 @@ function run([command, ...args]: readonly string[]): readonly string[] {
     case "due":
       return dueChecks(readRecord()).map((row) => row.join(" "));
     case "record": {
-      const [check = "", commit = "", cpu, wall] = args;
+      const [outcome, check = "", commit = "", cpu, wall] = args;
       const pass = { commit, cpuSeconds: Number(cpu), wallSeconds: Number(wall) };
-      writeRecord(allChecks(), readRecord().set(check, pass));
+      const record = readRecord();
+      // An earlier pass would let later runs skip a check that has failed since.
+      if (outcome === "passed") record.set(check, pass);
+      else record.delete(check);
+      writeRecord(allChecks(), record);
       return [];
     }
     default:
