@@ -120,25 +120,34 @@ describe.each([
     },
   );
 
-  it("a second cluster does not remove members whose cluster has no ID yet", async () => {
-    const { cluster, clock, network, wipe, start, cutOff, idOf, explain } = await grow([], false);
-    // The later members never learn the storage ID of this voter.
-    await wipe([C]);
-    await start(added);
-    await wipe([A, B]);
-    expect(idOf(D)).toBeUndefined();
-    cluster.withoutClusterId.clear();
-    cutOff(added, peers);
-    await clock.advance(3_000);
-    await start(peers);
-    for (let line = 0; line < 30; line++) await cluster.write(A, "other");
-    network.heal();
-    await clock.advance(8_000);
-    for (const address of added) {
-      expect(explain(address)).not.toMatch(/no longer a member/);
-      expect(cluster.node(address).log.machine.lines).toEqual(["first"]);
-    }
-  });
+  it.each([
+    ["all its nodes", []],
+    ["only a node that they never met", [A, B]],
+  ])(
+    "a second cluster does not remove members whose cluster has no ID yet, if they reach %s",
+    async (_kind, unreachable) => {
+      const { cluster, clock, network, wipe, start, cutOff, idOf, explain } = await grow([], false);
+      // The later members never learn the storage ID of this voter.
+      await wipe([C]);
+      await start(added);
+      await wipe([A, B]);
+      expect(idOf(D)).toBeUndefined();
+      cluster.withoutClusterId.clear();
+      cutOff(added, peers);
+      await clock.advance(3_000);
+      await start(peers);
+      for (let line = 0; line < 30; line++) await cluster.write(A, "other");
+      const { leader } = cluster.node(A).log.status();
+      if (leader !== C) await clock.until(cluster.node(leader!).log.transferLeadership(C));
+      network.heal();
+      cutOff(added, unreachable);
+      await clock.advance(8_000);
+      for (const address of added) {
+        expect(explain(address)).not.toMatch(/no longer a member/);
+        expect(cluster.node(address).log.machine.lines).toEqual(["first"]);
+      }
+    },
+  );
 
   it("a node that was removed before its cluster had an ID stops when it returns", async () => {
     const { cluster, clock, network, cutOff, idOf, explain } = await grow([D], false);

@@ -2,7 +2,7 @@ import type { MutantsOfTarget } from "@quorate/sim";
 
 const mutants: MutantsOfTarget = {
   target: "zab-lifecycle",
-  maxSeeds: 40,
+  maxSeeds: 120,
   mutants: [
     {
       bug: "an empty majority creates a cluster while a peer is unreachable",
@@ -21,6 +21,12 @@ const mutants: MutantsOfTarget = {
       file: "packages/replication/src/member/cluster-watch.ts",
       original: "!this.#mayBeSecondCluster(views) &&",
       planted: "",
+    },
+    {
+      bug: "a node without a cluster ID accepts its removal while the members that it knows are down",
+      file: "packages/replication/src/member/cluster-watch.ts",
+      original: "if (peer === status.nodeId || known === undefined) return [];",
+      planted: "if (known === undefined || !omitting.some(([name]) => name === peer)) return [];",
     },
   ],
 };

@@ -139,19 +139,21 @@ export class ClusterWatch {
   }
 
   /**
-   * Whether this node has no cluster ID, and the members that omit it have been wiped, as far as it
-   * knows their storage IDs. They may have created a second cluster, which would confirm any removal.
+   * Whether this node has no cluster ID, and no member that omits it has the storage ID that this
+   * node recorded. Wiped members may have created a second cluster, which would confirm any removal.
    */
   #mayBeSecondCluster(views: ReadonlyMap<string, ClusterView>): boolean {
     if (this.#lastClusterId !== undefined) return false;
     const status = this.#log.status();
-    const wiped = allMembers(status).flatMap((peer) => {
-      const view = views.get(peer);
+    const omitting = [...views].filter(([, view]) => !allMembers(view).includes(status.nodeId));
+    // Older releases report no storage ID.
+    if (omitting.every(([, view]) => view.storageId === undefined)) return false;
+    const intact = allMembers(status).flatMap((peer) => {
       const known = this.#log.storageIdOf?.(peer);
-      if (view?.storageId === undefined || known === undefined) return [];
-      return allMembers(view).includes(status.nodeId) ? [] : known !== view.storageId;
+      if (peer === status.nodeId || known === undefined) return [];
+      return omitting.some(([name, view]) => name === peer && view.storageId === known);
     });
-    return wiped.length > 0 && wiped.every(Boolean);
+    return intact.length > 0 && !intact.includes(true);
   }
 
   /**
