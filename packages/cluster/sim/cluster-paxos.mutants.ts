@@ -4,7 +4,7 @@ const NODES = "packages/cluster/src/nodes";
 
 const mutants: MutantsOfTarget = {
   target: "cluster-paxos",
-  maxSeeds: 20,
+  maxSeeds: 60,
   mutants: [
     {
       bug: "a repaired node starts as a node that has never run",

@@ -4,7 +4,7 @@ const MEMBER = "packages/replication/src/member";
 
 const mutants: MutantsOfTarget = {
   target: "paxos-lifecycle",
-  maxSeeds: 40,
+  maxSeeds: 120,
   mutants: [
     {
       bug: "an empty majority creates a cluster while a peer is unreachable",

@@ -43,15 +43,20 @@ interface Disaster {
   /** Set once the operator has chosen the node to recover. */
   survivor?: string;
   isRecovered?: boolean;
+  /** While set, consensus messages without a cluster ID are lost, so the empty nodes stay empty. */
+  isElectionStalled?: boolean;
 }
 
 type Recover = (options: RecoverOptions, dependencies: RecoverDependencies) => Promise<unknown>;
 type MessageFilter = (message: Uint8Array) => boolean;
 
+/** Carries the consensus messages of nodes without a cluster ID. */
+const PLAIN_PROTOCOL = /^quorate\/[^/]+@[^/]+$/;
 /** A frame of `ClusterGate` starts with its kind and the cluster ID. */
 const FRAME_HEAD_BYTES = 9;
 const CONSENSUS_FRAME = 0;
 const INITIAL_SIZE = 3;
+const MAX_START_DELAY_MS = 1_000;
 /** Enough for a poll that times out and one that succeeds. */
 const INFORMED_AFTER_MS = 3_000;
 /** One of the empty nodes starts late, or the survivors cannot reach them, or neither. */
@@ -85,6 +90,7 @@ class LifecycleRun implements SwarmRun<Pod> {
   /** The directory that stands for each node's current volume. */
   #volumes = new Map<string, string>();
   #size = INITIAL_SIZE;
+  #maxStartDelayMs = MAX_START_DELAY_MS;
   #lastId = 0;
   #isOperating = true;
 
@@ -196,14 +202,17 @@ class LifecycleRun implements SwarmRun<Pod> {
   async #unmountMajority(): Promise<void> {
     const { world, random } = this.#context;
     const candidates = this.#scheduled.slice(0, INITIAL_SIZE);
-    const sparesLeader = !this.#isDisasterDue && !this.#hasRecovered && random.next() < 0.4;
+    const sparesLeader = !this.#isDisasterDue && !this.#hasRecovered && random.next() < 0.7;
     const leader = candidates.find(({ name }) => sparesLeader && name === this.leader());
     const survivor = leader ?? pick(random, candidates);
     const others = this.#scheduled.filter((node) => node !== survivor);
     const original = new Map(this.#volumes);
     if (!leader) for (const { name } of others) world.network.clog(survivor.name, name, 6_000);
+    // The requests must arrive before the leader steps down, and be pending when it is re-elected.
+    if (leader) this.#maxStartDelayMs = 50;
     this.#emptyVolumes(others);
-    await world.sleep(8_000);
+    await world.sleep(leader ? pick(random, [2_000, 4_000, 8_000]) : 8_000);
+    this.#maxStartDelayMs = MAX_START_DELAY_MS;
     this.#volumes = original;
     this.#restart(others);
     this.#context.cover("unmounted majorities");
@@ -219,6 +228,9 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#disaster = disaster;
     const course = clusterId === undefined ? "cut-off" : pick(random, DISASTER_COURSES);
     if (course === "late-start") disaster.held.add(pick(random, lost).name);
+    // Without a cluster ID, the survivors may recognize only their leader as wiped.
+    const hidden = clusterId === undefined && random.next() < 0.7 ? this.leader() : undefined;
+    if (hidden) for (const { name } of survivors) world.network.clog(hidden, name, 7_000);
     this.#emptyVolumes(lost);
     if (course === "late-start") await world.sleep(INFORMED_AFTER_MS + 2_000);
     else if (course === "cut-off") await this.#cutOffUntilCreated(survivors, lost);
@@ -258,11 +270,15 @@ class LifecycleRun implements SwarmRun<Pod> {
     const { world, random } = this.#context;
     const links = survivors.flatMap((from) => lost.map((to) => [from.name, to.name] as const));
     world.network.partition(links);
+    const disaster = this.#disaster!;
+    disaster.isElectionStalled = disaster.clusterId !== undefined && random.next() < 0.6;
     const deadlineMs = world.clock.now() + 5_000;
     const isCreated = (): boolean => lost.every(({ instance }) => instance?.isInitialVoter?.());
     while (!isCreated() && world.clock.now() < deadlineMs) await world.sleep(20);
     await world.sleep(1_000 * random.next() ** 3);
     for (const link of links) world.network.unblock(...link);
+    if (disaster.isElectionStalled) await world.sleep(2_000);
+    disaster.isElectionStalled = false;
   }
 
   #trackSurvivors(node: SimulatedNode<Pod>, pod: Pod): void {
@@ -295,8 +311,10 @@ class LifecycleRun implements SwarmRun<Pod> {
     const { clock } = this.#context.world;
     const firstSentMs = new Map<string, number>();
     const isRecovered = this.#disaster?.survivor === name;
-    const isLost = (to: string, frame: Uint8Array): boolean => {
+    const isLost = (to: string, protocol: string, frame: Uint8Array): boolean => {
       if (this.#context.core) return false;
+      if (PLAIN_PROTOCOL.test(protocol)) return this.#disaster?.isElectionStalled ?? false;
+      if (!protocol.endsWith("/cluster")) return false;
       if (this.#isDisasterDue) return this.#withholdsId;
       if (!isRecovered || frame[0] !== CONSENSUS_FRAME) return false;
       if (!this.#announcesEra?.(frame.subarray(FRAME_HEAD_BYTES))) return false;
@@ -306,8 +324,7 @@ class LifecycleRun implements SwarmRun<Pod> {
     return {
       ...transport,
       send: (to, protocol, frame, ...rest) =>
-        (protocol.endsWith("/cluster") && isLost(to, frame)) ||
-        transport.send(to, protocol, frame, ...rest),
+        isLost(to, protocol, frame) || transport.send(to, protocol, frame, ...rest),
     };
   }
 
@@ -332,7 +349,7 @@ class LifecycleRun implements SwarmRun<Pod> {
     { name, clock, random, fileSystem, transport }: NodeEnvironment,
   ): Promise<void> {
     const { swarm } = this.#context;
-    do await pause(clock, 1_000 * random.next());
+    do await pause(clock, this.#maxStartDelayMs * random.next());
     while (!this.#mayStart(name));
     const directory = this.#volumes.get(name) ?? "/data";
     const disaster = this.#disaster;
