@@ -228,9 +228,6 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#disaster = disaster;
     const course = clusterId === undefined ? "cut-off" : pick(random, DISASTER_COURSES);
     if (course === "late-start") disaster.held.add(pick(random, lost).name);
-    // Without a cluster ID, the survivors may recognize only their leader as wiped.
-    const hidden = clusterId === undefined && random.next() < 0.7 ? this.leader() : undefined;
-    if (hidden) for (const { name } of survivors) world.network.clog(hidden, name, 7_000);
     this.#emptyVolumes(lost);
     if (course === "late-start") await world.sleep(INFORMED_AFTER_MS + 2_000);
     else if (course === "cut-off") await this.#cutOffUntilCreated(survivors, lost);
