@@ -2,7 +2,7 @@ import type { MutantsOfTarget } from "@quorate/sim";
 
 const mutants: MutantsOfTarget = {
   target: "queue-jobs",
-  maxSeeds: 40,
+  maxSeeds: 100,
   mutants: [
     {
       bug: "the death of a worker is not counted for its jobs",

@@ -88,6 +88,7 @@ const target: SimulationTarget = swarmTarget<MessageQueue>({
     "added partitions",
     "Kafka commits",
     "retention",
+    "retention after a Kafka consumer",
     "ordered workers",
     "cancellations",
     "deferred jobs",
@@ -357,6 +358,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
     if (random.next() < 0.5) await this.#publish(queue, "cutting off", random, 0);
     if (this.#hasReminders) await this.#cancelReminders(queue, clock);
     await drained(queue, clock);
+    if (this.#hasRetention) await this.#publishAfterKafkaJoin(queue, clock, random);
     await this.#verify(queue);
     await this.#retryDeadLetters(queue, clock);
     this.#isVerified = true;
@@ -455,9 +457,22 @@ class JobsRun implements SwarmRun<MessageQueue> {
     await Promise.allSettled(this.#workers.map((node) => node.stop()));
     const broker = this.#leaderBroker();
     if (broker) await Promise.race([this.#useAsKafkaClient(broker), pause(clock, RESTART_MS, [])]);
-    // Retention runs while the group still has the protocol type of the Kafka consumer.
-    if (this.#hasRetention) await pause(clock, 1_000, []);
     this.#isRedeploying = false;
+  }
+
+  /** A Kafka consumer can only join a group without jobs. Retention must spare the next job. */
+  async #publishAfterKafkaJoin(queue: QueueClient, clock: Clock, random: Random): Promise<void> {
+    this.#isRedeploying = true;
+    await Promise.allSettled(this.#workers.map((node) => node.stop()));
+    const broker = this.#leaderBroker();
+    if (broker) await Promise.race([this.#useAsKafkaClient(broker), pause(clock, RESTART_MS, [])]);
+    if (broker?.state.groups.get(GROUP)?.protocolType === "consumer") {
+      this.#context.cover("retention after a Kafka consumer");
+      await this.#publish(queue, "healthy", random, 0);
+      await pause(clock, 1_500, []);
+    }
+    this.#isRedeploying = false;
+    await drained(queue, clock);
   }
 
   /** Commits the group's current offsets, as an admin tool does, and joins briefly as a consumer. */
