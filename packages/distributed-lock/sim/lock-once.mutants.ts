@@ -5,7 +5,7 @@ const TICKS = "packages/distributed-lock/src/core/completed-ticks.ts";
 
 const mutants: MutantsOfTarget = {
   target: "lock-once",
-  maxSeeds: 200,
+  maxSeeds: 1_000,
   mutants: [
     {
       bug: "only the latest tick is remembered",

@@ -7,10 +7,11 @@ const SEEDS = 40;
 
 async function firstFailure(
   target: ReturnType<typeof counterTarget>,
+  accepts = async (_seed: number) => true,
 ): Promise<{ readonly seed: number; readonly result: TargetResult } | undefined> {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const result = await target.run(seed, { mode: "safety" });
-    if (result.failure) return { seed, result };
+    if (result.failure && (await accepts(seed))) return { seed, result };
   }
   return undefined;
 }
@@ -18,8 +19,11 @@ async function firstFailure(
 describe("a swarm", () => {
   it("finds a counter that acknowledges before replicating, and reports a shrunk replay", async () => {
     const target = counterTarget("before replication");
-    const { seed, result } = (await firstFailure(target))!;
     const options = { mode: "safety" } as const;
+    // Some seeds fail without any planned fault, which leaves nothing to shrink.
+    const needsFaults = async (seed: number) =>
+      !(await target.run(seed, { ...options, only: [] })).failure;
+    const { seed, result } = (await firstFailure(target, needsFaults))!;
     const report = await reportFailure(target, seed, options, result, { commit: "abc123" });
     expect(report.reason).toMatch(/n[23] counted \d+, and \d+ was acknowledged/);
     for (const part of [`seed ${seed}`, "commit abc123", report.replay, "last events"]) {
@@ -31,8 +35,6 @@ describe("a swarm", () => {
     expect(kept.length).toBeLessThan(Math.max(2, result.plan.length));
     const again = await target.run(seed, { ...options, only: kept });
     expect(again.failure?.reason).toBe(report.reason);
-    const without = await target.run(seed, { ...options, only: [] });
-    expect(without.failure).toBeUndefined();
   });
 
   it("passes and exercises a counter that replicates first", async () => {

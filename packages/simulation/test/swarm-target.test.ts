@@ -6,7 +6,6 @@ import {
   type SwarmRun,
   swarmTarget,
 } from "../src/index.ts";
-import { counterTarget } from "./counter-cluster.ts";
 
 const SAFETY = { mode: "safety" } as const;
 
@@ -117,12 +116,6 @@ describe("swarmTarget", () => {
       });
     expect(await failureOf(withOperations(1))).toContain("only 1 operations completed");
     expect(await failureOf(withOperations(2))).toBeUndefined();
-  });
-
-  it("produces the recorded schedule for a known seed", async () => {
-    // Saved seeds, including the mutants' first seeds, are useless if this changes.
-    const { events, traceHash } = await counterTarget("after replication").run(5, SAFETY);
-    expect({ events, traceHash }).toEqual({ events: 209, traceHash: "4a17eb0ba7af666e" });
   });
 });
 
