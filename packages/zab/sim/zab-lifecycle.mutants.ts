@@ -2,7 +2,7 @@ import type { MutantsOfTarget } from "@quorate/sim";
 
 const mutants: MutantsOfTarget = {
   target: "zab-lifecycle",
-  maxSeeds: 120,
+  maxSeeds: 400,
   mutants: [
     {
       bug: "an empty majority creates a cluster while a peer is unreachable",
