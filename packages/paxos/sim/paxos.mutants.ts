@@ -45,6 +45,12 @@ const mutants: MutantsOfTarget = {
       planted:
         "const old = this.#bytes;\n    const at = this.#reserve(4 + value.length);\n    this.setUint32(at, value.length);\n    old.set(",
     },
+    {
+      bug: "a retry is appended again while its abandoned attempt is still pending",
+      file: "packages/replication/src/driver/write/proposals.ts",
+      original: "if (this.#abandoned.size === 0) return undefined;",
+      planted: "return undefined;",
+    },
   ],
 };
 

@@ -98,12 +98,25 @@ export class LedgerClient {
     const timeoutMs = this.#options.patienceMs;
     const isNew = this.#context.core !== undefined;
     this.#sequence++;
+    const abandoned = new Map<string, number>();
     for (let tries = 0; ; tries++) {
       if (tries > 0) await this.#context.world.sleep(50 + 200 * this.#random.next());
       const sessionId = this.#sessionId ?? (await this.#openSession());
       if (sessionId === undefined) continue;
       const session = { sessionId, sequence: this.#sequence, answeredBelow: this.#sequence };
-      const outcome = await this.#ask(({ log }) => log.propose(bytes, { session, timeoutMs }));
+      const outcome = await this.#ask(async ({ log }) => {
+        const { nodeId, term, lastIndex, appliedIndex } = log.status();
+        const attempt = `${nodeId} in term ${term} for session ${sessionId}`;
+        const proposal = log.propose(bytes, { session, timeoutMs });
+        if (log.status().lastIndex === lastIndex) return proposal;
+        if ((abandoned.get(attempt) ?? 0) > appliedIndex) {
+          this.#context.world.fail(new Error(`${name} was appended again by ${attempt}`));
+        }
+        const result = await proposal;
+        const hasTimedOut = result.kind === "unknown" && result.reason === "timeout";
+        if (hasTimedOut) abandoned.set(attempt, lastIndex + 1);
+        return result;
+      });
       if (outcome?.kind === "committed") {
         const line = this.#committed(command, outcome.result, tries);
         if (isNew) this.#seen.newLine ??= line;

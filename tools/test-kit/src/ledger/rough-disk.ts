@@ -10,7 +10,7 @@ export const TROUBLES = [
   "cut off within a snapshot",
 ] as const;
 
-type Trouble = (typeof TROUBLES)[number] | "hanging log";
+type Trouble = (typeof TROUBLES)[number] | "hanging log" | "hanging entries";
 
 /** Default delay for each piece of a slow snapshot. */
 export const SLOW_SNAPSHOT_MS = 200;
@@ -80,6 +80,8 @@ export class RoughDisk {
       writeDurably: async (bytes, position) => {
         if (this.#trouble === "slow log") await sleep(clock, SLOW_LOG_MS);
         while (this.#trouble === "hanging log") await sleep(clock, SLOW_LOG_MS);
+        while (this.#trouble === "hanging entries" && path.includes("/log/"))
+          await sleep(clock, SLOW_LOG_MS);
         await file.writeDurably(bytes, position);
       },
       sync: () => file.sync(),

@@ -197,7 +197,10 @@ export class Troubles {
     if (scenario === "corrupt snapshot" && mayDestroyData) await this.#corruptSnapshot();
     if (scenario === "interrupted transfer") await this.#interrupt();
     if (scenario === "overtaken restore") await this.#overtakeRestore();
-    if (scenario === "slow leader") await this.#floodSlowLeader();
+    if (scenario === "slow leader") {
+      await this.#floodSlowLeader();
+      await this.#stallEntries();
+    }
     if (scenario === "full follower") await this.#sendToFullDisk();
     if (scenario === "re-election") await this.#leadAgain();
   }
@@ -227,6 +230,19 @@ export class Troubles {
     disk?.begin("slow log");
     await this.#flood(40);
     disk?.calm();
+  }
+
+  /** Makes clients retry, and then nodes vote, while no disk finishes its write of entries. */
+  async #stallEntries(): Promise<void> {
+    const { world, nemesis } = this.#context;
+    await world.sleep(2_000);
+    for (const disk of this.#disks.values()) disk.begin("hanging entries");
+    await world.sleep(1_500);
+    const leader = this.#context.running().find(({ name }) => name === this.#leader);
+    leader?.kill();
+    await world.sleep(3_000);
+    for (const disk of this.#disks.values()) disk.calm();
+    if (leader) nemesis.boot(leader);
   }
 
   /** Makes a follower need a snapshot for which it has no space. */
