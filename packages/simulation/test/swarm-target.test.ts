@@ -6,6 +6,7 @@ import {
   type SwarmRun,
   swarmTarget,
 } from "../src/index.ts";
+import { counterTarget } from "./counter-cluster.ts";
 
 const SAFETY = { mode: "safety" } as const;
 
@@ -116,6 +117,12 @@ describe("swarmTarget", () => {
       });
     expect(await failureOf(withOperations(1))).toContain("only 1 operations completed");
     expect(await failureOf(withOperations(2))).toBeUndefined();
+  });
+
+  it("produces the recorded schedule for a known seed", async () => {
+    // The seeds that users have saved are useless if this changes.
+    const { events, traceHash } = await counterTarget("after replication").run(5, SAFETY);
+    expect({ events, traceHash }).toEqual({ events: 209, traceHash: "4a17eb0ba7af666e" });
   });
 });
 

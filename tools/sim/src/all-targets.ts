@@ -61,7 +61,7 @@ export function planTargets(
   const firstSeed = freshSeed ?? FIXED_FIRST_SEED;
   return (targets.length > 0 ? targets : targetFiles(packages).map(targetName))
     .map((name) => {
-      const count = (SEED_TABLE[name] ?? DEFAULT_SEEDS).count * factor;
+      const count = (SEED_TABLE[name] ?? DEFAULT_SEEDS) * factor;
       const seeds = { firstSeed, count, maxCount: count * COVERAGE_FACTOR };
       return { name, file: targetFile(packages, name), seeds };
     })

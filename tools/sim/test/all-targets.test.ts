@@ -72,13 +72,13 @@ describe("pnpm sim all", () => {
     [7, 7, FRESH_FACTOR],
   ])("plans a named target when the fresh seed is %s", (freshSeed, firstSeed, factor) => {
     expect(planTargets(PACKAGES, { targets: ["wal"], freshSeed })).toMatchObject([
-      { name: "wal", seeds: { firstSeed, count: SEED_TABLE["wal"].count * factor } },
+      { name: "wal", seeds: { firstSeed, count: SEED_TABLE["wal"] * factor } },
     ]);
     expect(() => planTargets(PACKAGES, { targets: ["wall"], freshSeed })).toThrow('target "wall"');
   });
 
   it("continues until every declared situation is reached, and names those that never are", async () => {
-    const count = DEFAULT_SEEDS.count * FRESH_FACTOR;
+    const count = DEFAULT_SEEDS * FRESH_FACTOR;
     const limit = count * COVERAGE_FACTOR;
     for (const [name, nth] of Object.entries({
       early: 1,
