@@ -5,6 +5,7 @@ import { cachedCalls, noCalls } from "./branches/async-calls.ts";
 import type { Branch, Site } from "./branches/branch.ts";
 import { generateBranches } from "./branches/generate-branches.ts";
 import { onTime } from "./branches/processes.ts";
+import { growingWindow } from "./branches/windows.ts";
 import {
   FUTURE_MS,
   generateData,
@@ -33,6 +34,8 @@ export class SimulatedProgram {
   readonly hasSlowCalls: boolean;
   /** Whether the first run finishes in one subtask, while all other lives have two. */
   readonly scalesDownAndUp: boolean;
+  /** Whether a window gets late records while no rescaling can reopen it. */
+  readonly checksLateRecords: boolean;
   readonly #everyMs: number;
 
   /** With `earlier` and the same `random`, it is the same pipeline with new input. */
@@ -45,6 +48,10 @@ export class SimulatedProgram {
     if (random.fork("no calls").next() < 0.25) branches.push(noCalls(`b${branches.length}`));
     this.scalesDownAndUp = !this.data.isLate && random.fork("scaling").next() < 0.3;
     if (this.scalesDownAndUp) branches.push(onTime(`b${branches.length}`));
+    const late = random.fork("late records");
+    this.checksLateRecords = this.data.isLate && late.next() < 0.3;
+    if (this.checksLateRecords)
+      branches.push(growingWindow(`b${branches.length}`, this.data, late)!);
     const slow = random.fork("slow calls");
     this.hasSlowCalls = slow.next() < 0.25;
     this.branches = this.hasSlowCalls

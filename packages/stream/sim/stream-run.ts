@@ -134,6 +134,8 @@ export class StreamRun {
       if (this.#subtasksBefore === 1)
         this.#cover("parallel runs after a finished run in one subtask");
     }
+    if (this.#program.checksLateRecords)
+      lives = lives.map((life) => ({ ...life, subtasks: last.subtasks }));
     return { lives, last };
   }
 
