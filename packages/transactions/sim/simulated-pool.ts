@@ -3,6 +3,8 @@ import type { ConnectionDriver, Lease } from "../src/sql/connection-source.ts";
 import { type Link, SimulatedConnection } from "./simulated-connection.ts";
 import type { SimulatedDatabase } from "./simulated-database.ts";
 
+export const QUEUE_FULL = "the pool's queue is full";
+
 export interface PoolSettings {
   readonly size: number;
   /** Requests beyond this many waiting ones are rejected, like `queueLimit` of mysql2. */
@@ -57,7 +59,7 @@ export class SimulatedPool implements ConnectionDriver<SimulatedConnection> {
     const { size, maxWaiting, timeoutMs } = this.#settings;
     if (this.inUse < size) return this.#lend();
     return new Promise((resolve, reject) => {
-      if (this.#waiting.size >= maxWaiting) throw new Error("the pool's queue is full");
+      if (this.#waiting.size >= maxWaiting) throw new Error(QUEUE_FULL);
       const expire = (): void => {
         this.#waiting.delete(request);
         reject(new Error("timed out waiting for the pool"));

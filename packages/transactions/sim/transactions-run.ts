@@ -4,6 +4,7 @@ import { runBurst } from "./burst.ts";
 import type { CommitSpec } from "./commit-spec.ts";
 import { Environment, type ParticipantName, PARTICIPANTS } from "./environment.ts";
 import { Faults } from "./faults.ts";
+import { QUEUE_FULL } from "./simulated-pool.ts";
 import { Workload } from "./workload.ts";
 
 const FAULTY_MS = 90_000;
@@ -114,10 +115,16 @@ export class TransactionsRun {
 
   /** Checks that every process can commit a transaction on these participants. */
   async #checkCommits(names: readonly ParticipantName[]): Promise<void> {
+    const { world } = this.#environment;
     const parts = names.map((name) => ({ name, rows: ["x"], isAction: false }));
     const plan = { parts, isConcurrent: false, options: { timeoutMs: 5_000 } };
     for (const process of this.#faults.processes) {
-      const outcome = await this.#environment.world.settled(this.#workload.run(process, plan));
+      let outcome = await world.settled(this.#workload.run(process, plan));
+      // Background work can fill a queue of one for a few milliseconds. A leak keeps it full.
+      if ("reason" in outcome && outcome.reason.endsWith(QUEUE_FULL)) {
+        await world.run(300);
+        outcome = await world.settled(this.#workload.run(process, plan));
+      }
       if (!("reason" in outcome)) continue;
       throw new Error(`no progress: ${process.node.name} cannot commit: ${outcome.reason}`);
     }
