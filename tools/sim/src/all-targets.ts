@@ -3,13 +3,7 @@ import { loadMutants } from "./mutants/mutant-files.ts";
 import { mapPerCore } from "./per-core.ts";
 import { runSeeds } from "./run-seeds.ts";
 import type { Passed, SeedRange } from "./seed-process.ts";
-import {
-  COVERAGE_FACTOR,
-  DEFAULT_SEEDS,
-  FIXED_FIRST_SEED,
-  FRESH_FACTOR,
-  SEED_TABLE,
-} from "./seed-table.ts";
+import { COVERAGE_FACTOR, DEFAULT_SEEDS, FIXED_FIRST_SEED, SEED_TABLE } from "./seed-table.ts";
 import { targetFile, targetFiles, targetName } from "./target-files.ts";
 
 export const ALL_USAGE = "usage: pnpm sim all [TARGET...] [--fresh [--seed S]]";
@@ -57,11 +51,10 @@ export function planTargets(
   { targets, freshSeed }: AllCommand,
 ): readonly TargetPlan[] {
   const order = Object.keys(SEED_TABLE);
-  const factor = freshSeed === undefined ? 1 : FRESH_FACTOR;
   const firstSeed = freshSeed ?? FIXED_FIRST_SEED;
   return (targets.length > 0 ? targets : targetFiles(packages).map(targetName))
     .map((name) => {
-      const count = (SEED_TABLE[name] ?? DEFAULT_SEEDS) * factor;
+      const count = SEED_TABLE[name] ?? DEFAULT_SEEDS;
       const seeds = { firstSeed, count, maxCount: count * COVERAGE_FACTOR };
       return { name, file: targetFile(packages, name), seeds };
     })

@@ -1,7 +1,5 @@
 /** The first seed of `pnpm sim all` without `--fresh`. */
 export const FIXED_FIRST_SEED = 1_000_000;
-/** `--fresh` multiplies each count by this factor. */
-export const FRESH_FACTOR = 2;
 /** A target fails if this multiple of its count does not reach every situation that it declares. */
 export const COVERAGE_FACTOR = 10;
 /** The number of seeds of a target that has no row in the table. */

@@ -6,13 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { parseAllCommand, planTargets, runAllTargets } from "../src/all-targets.ts";
 import { runMutants } from "../src/mutants/run-mutants.ts";
 import { runSeeds } from "../src/run-seeds.ts";
-import {
-  COVERAGE_FACTOR,
-  DEFAULT_SEEDS,
-  FIXED_FIRST_SEED,
-  FRESH_FACTOR,
-  SEED_TABLE,
-} from "../src/seed-table.ts";
+import { COVERAGE_FACTOR, DEFAULT_SEEDS, FIXED_FIRST_SEED, SEED_TABLE } from "../src/seed-table.ts";
 import { REPOSITORY } from "../src/target-files.ts";
 
 const PACKAGES = join(REPOSITORY, "packages");
@@ -68,17 +62,17 @@ describe("pnpm sim all", () => {
   });
 
   it.each([
-    [undefined, FIXED_FIRST_SEED, 1],
-    [7, 7, FRESH_FACTOR],
-  ])("plans a named target when the fresh seed is %s", (freshSeed, firstSeed, factor) => {
+    [undefined, FIXED_FIRST_SEED],
+    [7, 7],
+  ])("plans a named target when the fresh seed is %s", (freshSeed, firstSeed) => {
     expect(planTargets(PACKAGES, { targets: ["wal"], freshSeed })).toMatchObject([
-      { name: "wal", seeds: { firstSeed, count: SEED_TABLE["wal"] * factor } },
+      { name: "wal", seeds: { firstSeed, count: SEED_TABLE["wal"] } },
     ]);
     expect(() => planTargets(PACKAGES, { targets: ["wall"], freshSeed })).toThrow('target "wall"');
   });
 
   it("continues until every declared situation is reached, and names those that never are", async () => {
-    const count = DEFAULT_SEEDS * FRESH_FACTOR;
+    const count = DEFAULT_SEEDS;
     const limit = count * COVERAGE_FACTOR;
     for (const [name, nth] of Object.entries({
       early: 1,
