@@ -21,12 +21,19 @@ const FENCED: readonly string[] = [
 /** The library does not retry this error, but a new topic takes time to reach every broker. */
 const UNKNOWN_TOPIC = /^Unknown topic/;
 
+/**
+ * The broker threw an exception, as it does for a commit while it is fencing the producer. As after
+ * a timeout, the outcome is unknown, and repeating the request reveals it.
+ */
+const BROKER_EXCEPTION = "UNKNOWN_SERVER_ERROR";
+
 /** Remedies, by the text of the broker's or the library's error. */
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/^Connection/, "Check that Kafka is running, and check the options brokers, tls and sasl"],
   [/^Unknown topic|^UNKNOWN_TOPIC_OR_PARTITION/, "Create the topic, or correct its name"],
   [/^INVALID_TOPIC/, "A topic name may contain only letters, digits, dots, _ and -"],
   [/^INVALID_TRANSACTION_TIMEOUT/, "Lower transactionTimeoutMs, or raise the brokers' maximum"],
+  [/^UNKNOWN_SERVER_ERROR/, "The broker's log has the cause"],
   [/SASL/, "Check the option sasl"],
   [/AUTHORIZATION_FAILED/, "Grant this user the permission in the brokers' ACLs"],
 ];
@@ -44,7 +51,11 @@ export function isTimeout(error: unknown): boolean {
 /** Whether the same request may succeed later. */
 export function isRetriable(error: unknown): boolean {
   return leaves(error).every(
-    (leaf) => leaf.canRetry || isTimeout(leaf) || UNKNOWN_TOPIC.test(leaf.message),
+    (leaf) =>
+      leaf.canRetry ||
+      isTimeout(leaf) ||
+      leaf.apiId === BROKER_EXCEPTION ||
+      UNKNOWN_TOPIC.test(leaf.message),
   );
 }
 

@@ -33,6 +33,8 @@ export class FakeBroker implements AsyncDisposable {
   readonly sizes: number[] = [];
   /** Offsets that groups have committed. */
   readonly committed = new Map<string, number>();
+  /** The error codes of the next requests to end a transaction. */
+  endErrors: number[] = [];
   readonly #log: Stored[] = [];
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -47,6 +49,7 @@ export class FakeBroker implements AsyncDisposable {
     [10, (request) => this.#findCoordinator(request)],
     [18, () => apiVersions()],
     [22, () => Writer.create().appendInt32(0).appendInt16(NONE).appendInt64(7n).appendInt16(0)],
+    [26, () => this.#endTransaction()],
   ]);
 
   private constructor() {
@@ -155,6 +158,11 @@ export class FakeBroker implements AsyncDisposable {
         w.appendString(key).appendInt32(1).appendString("127.0.0.1").appendInt32(this.#port);
         w.appendInt16(NONE).appendString(null);
       });
+  }
+
+  #endTransaction(): Writer {
+    const code = this.endErrors.shift() ?? NONE;
+    return Writer.create().appendInt32(0).appendInt16(code);
   }
 
   #listOffsets(request: Reader): Writer {

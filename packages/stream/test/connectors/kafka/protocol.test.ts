@@ -5,6 +5,7 @@ import type { Batch } from "../../../src/index.ts";
 import { type KafkaRecord, kafkaSink, kafkaSource } from "../../../src/connectors/kafka/index.ts";
 import { KafkaClient } from "../../../src/connectors/kafka/kafka-client.ts";
 import { LATEST, offsetAt } from "../../../src/connectors/kafka/offsets.ts";
+import { endTransaction } from "../../../src/connectors/kafka/transactions.ts";
 import { FakeBroker } from "./fake-broker.ts";
 import { batchesOf, contentOf, fill, textsOf } from "./topics.ts";
 
@@ -116,6 +117,27 @@ describe("kafkaSink", () => {
       message: expect.stringMatching(/^t\/0 rejected a record .*key "big".*/),
     });
     expect(await contentOf(broker.address, "t")).toEqual(ten);
+  });
+});
+
+describe("a commit that causes an exception in the broker", () => {
+  const UNKNOWN_SERVER_ERROR = -1;
+  const PRODUCER_FENCED = 90;
+
+  it.each([
+    ["committed", [UNKNOWN_SERVER_ERROR]],
+    ["fenced", [UNKNOWN_SERVER_ERROR, UNKNOWN_SERVER_ERROR, PRODUCER_FENCED]],
+  ])("is repeated until the broker reports it as %s", async (expected, errors) => {
+    await using broker = await FakeBroker.start();
+    broker.endErrors = errors;
+    const client = new KafkaClient({ brokers: [broker.address] });
+    const name = { transactionalId: "words/1", producerId: "7", epoch: 0 };
+    const outcome = await endTransaction(client, name, "commit").then(
+      () => "committed",
+      (error) => error.code,
+    );
+    await client.close();
+    expect(outcome).toBe(expected);
   });
 });
 
