@@ -285,9 +285,17 @@ class ReplicateRun implements SwarmRun<Instance> {
       // The node waits for a member, which returns unless it is outside the core.
       if (!core || mode === "safety") return;
     }
+    this.#reconnectIfNamed(advice);
     this.#context.cover("manual repairs");
     this.#wasRepaired = true;
     node.repair().catch(() => {});
+  }
+
+  /** Only the node with the newest state can repair, so the operator lets it reach the leader. */
+  #reconnectIfNamed(advice: string): void {
+    const { core, world } = this.#context;
+    const named = core?.find(({ name }) => advice.includes(`call repair() on ${addressOf(name)}`));
+    if (named && this.#context.isBeyondReach(named, this.leader())) world.network.heal();
   }
 
   check(): void {
