@@ -54,6 +54,7 @@ describe("planted bugs", () => {
       found: false,
       seeds: 3,
       reason: "3 seeds do not find it",
+      isExhausted: true,
     });
   });
 

@@ -9,6 +9,8 @@ export interface Hunted {
   readonly seeds: number;
   /** The failure that exposed the mutant, or why it does not count as found. */
   readonly reason: string;
+  /** Whether every seed passed, so that more seeds might still find the mutant. */
+  readonly isExhausted?: boolean;
 }
 
 /** Searches for planted bugs, and checks that each failure is caused by the bug. */
@@ -29,7 +31,8 @@ export class Hunter {
   ): Promise<Hunted> {
     const outcome = await this.#run(targetFile, range, mutant, signal);
     if (outcome.kind === "passed") {
-      return { found: false, seeds: range.count, reason: `${range.count} seeds do not find it` };
+      const reason = `${range.count} seeds do not find it`;
+      return { found: false, seeds: range.count, reason, isExhausted: true };
     }
     const { seed } = outcome;
     const seeds = seed - range.firstSeed + 1;

@@ -63,7 +63,7 @@ export async function runMutants(
       if (!signal?.aborted) throw error;
       return progress.postponed(target, mutant, missed.includes(search));
     }
-    if (isFirstSeedOnly && !hunted.found) return void missed.push(search);
+    if (isFirstSeedOnly && hunted.isExhausted) return void missed.push(search);
     if (options.update && hunted.found) {
       updateFindingSeeds(packages, list, { [mutant.bug]: seeds.firstSeed + hunted.seeds - 1 });
     }
