@@ -3,7 +3,7 @@
  *
  * Each side buffers at most one window of unread bytes, so a slow reader makes the other side's
  * `write` wait. Leaving a `for await` loop early does not close the stream: a later loop continues
- * with the next chunk.
+ * with the next chunk. Data whose end has arrived stays readable if the connection is lost.
  */
 export interface TransportStream extends AsyncIterable<Uint8Array> {
   /**

@@ -116,6 +116,19 @@ export interface RequestOptions {
    * @default 10_000
    */
   readonly timeoutMs?: number;
+  /**
+   * Lets the request wait this long for a peer that is slow but alive. `timeoutMs` then limits only
+   * the time in which the peer sends nothing, not even the reply to a ping. A transport that is not
+   * built from sessions may ignore this option.
+   *
+   * @default none
+   */
+  readonly maxTimeoutMs?: number;
+  /**
+   * With `maxTimeoutMs`, receives the `timeout` error of a silent peer, while the request continues
+   * to wait. The caller can try another node, and still use a late response. It must not throw.
+   */
+  readonly onSilence?: (error: Error) => void;
 }
 
 /** Called with each message of a protocol. */

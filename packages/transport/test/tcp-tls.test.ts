@@ -1,5 +1,7 @@
+import { once } from "node:events";
+import { createServer } from "node:tls";
 import { createAuthority } from "@quorate/servers/certificates";
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { nextDiagnostic } from "./diagnostics.ts";
 import { tcpNode } from "./tcp-node.ts";
 
@@ -47,6 +49,29 @@ describe("with TLS", () => {
     await bob.start();
     await expect(bob.request("alice", "r", EMPTY)).rejects.toMatchObject({ code: "unreachable" });
     expect((await refused).reason).toMatch(/^TLS failed/);
+  });
+
+  it("a certificate that is only for servers is rejected with the missing usage", async () => {
+    const alice = tcpNode("alice", { tls: await authority.issue("alice") });
+    await alice.start();
+    const tls = await authority.issue("bob", undefined, "serverAuth");
+    const bob = tcpNode("bob", { tls, peers: { alice: alice.address } });
+    await bob.start();
+    await expect(bob.request("alice", "r", EMPTY)).rejects.toThrow("clientAuth");
+  });
+
+  it.each([
+    ["localhost", "localhost"],
+    ["127.0.0.1", false],
+  ])("dialing %s sends the server name %s", async (host, name) => {
+    const server = createServer(await authority.issue("alice"));
+    onTestFinished(() => void server.close());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const peers = { alice: { host, port: server.address().port } };
+    await tcpNode("bob", { tls: await authority.issue("bob"), peers }).start();
+    const [socket] = await once(server, "secureConnection");
+    expect(socket.servername).toBe(name);
+    socket.destroy();
   });
 
   it("NODE_TLS_REJECT_UNAUTHORIZED=0 does not disable verification in either direction", async () => {

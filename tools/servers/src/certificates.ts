@@ -14,6 +14,7 @@ export interface TestAuthority {
   issue(
     name: string,
     validity?: { readonly from: Date; readonly to: Date },
+    usage?: "serverAuth" | "clientAuth",
   ): Promise<TestCertificate>;
 }
 
@@ -27,13 +28,16 @@ export async function createAuthority(): Promise<TestAuthority> {
     ],
   });
   return {
-    async issue(name, validity) {
+    async issue(name, validity, usage) {
       const node = await generate([{ name: "commonName", value: name }], {
         keyType: "ec",
         algorithm: "sha256",
         ...(validity && { notBeforeDate: validity.from, notAfterDate: validity.to }),
         ca: { key: ca.private, cert: ca.cert },
-        extensions: [{ name: "subjectAltName", altNames: [subject(name)] }],
+        extensions: [
+          { name: "subjectAltName", altNames: [subject(name)] },
+          ...(usage ? [{ name: "extKeyUsage" as const, [usage]: true }] : []),
+        ],
       });
       return { ca: ca.cert, cert: node.cert, key: node.private };
     },

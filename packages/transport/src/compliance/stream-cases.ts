@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import type { TransportStream } from "../transport-stream.ts";
 import { bytes, pattern, text } from "./bytes.ts";
-import { deferred } from "./events.ts";
+import { deferred, nextPeerEvent } from "./events.ts";
 import {
   COMPLIANCE_LIMITS,
   eachWithFixture,
@@ -166,6 +166,20 @@ export function streamCases(factory: TransportClusterFactory): void {
       expect(await reading).toEqual([reset, reset]);
     });
 
+    it("can be read to an end that arrived before the connection broke", async () => {
+      const { alice, bob, cluster } = fixture();
+      const [near, far] = await opened(fixture());
+      bob.onRequest("barrier", (_, message) => message);
+      await near.write(bytes("all of it"));
+      await near.end();
+      await alice.request("bob", "barrier", bytes(""));
+      const down = nextPeerEvent(bob, "alice", "down");
+      cluster.disconnect("alice", "bob");
+      await down;
+      expect((await readAll(far)).toString()).toBe("all of it");
+      await expect(far.write(bytes("x"))).rejects.toMatchObject({ code: "stream-reset" });
+    });
+
     it("remain readable after a loop exits early", async () => {
       const [near, far] = await opened(fixture());
       await near.write(bytes("header"));
@@ -176,6 +190,28 @@ export function streamCases(factory: TransportClusterFactory): void {
       await near.write(bytes("body"));
       await near.end();
       expect((await readAll(far)).toString()).toBe("body");
+    });
+  });
+
+  describe("streams whose windows exceed the queue", () => {
+    const windowBytes = 2 * COMPLIANCE_LIMITS.maxQueuedBytesPerPeer;
+    const fixture = eachWithFixture((limits) =>
+      factory({ ...limits, streamWindowBytes: windowBytes }),
+    );
+
+    it("leave room for messages and requests", async () => {
+      const { alice, bob } = fixture();
+      const [near, far] = await opened(fixture());
+      bob.onRequest("r", (_, message) => message);
+      const reading = readAll(far);
+      for (let round = 0; round < 3; round++) {
+        const writing = near.write(new Uint8Array(windowBytes));
+        expect(alice.send("bob", "m", bytes("through"))).toBe(true);
+        expect(text(await alice.request("bob", "r", bytes("through")))).toBe("through");
+        await writing;
+      }
+      await near.end();
+      expect((await reading).length).toBe(3 * windowBytes);
     });
   });
 }

@@ -21,6 +21,7 @@ export const FRAME = {
   END: 11,
   /** Aborts the stream in both directions. The payload is a human-readable reason. */
   RESET: 12,
+  /** Asks for a `PONG` with the same `id`. */
   PING: 13,
   PONG: 14,
   /** The trace context of the next `REQUEST`, as JSON. Sent only to a peer that `acceptsTraces`. */
@@ -42,4 +43,11 @@ export interface Link {
   push(kind: FrameKind, number: number, id: number, payload: Uint8Array): void;
   /** Bytes that were pushed and have not left this process yet. Used for backpressure. */
   readonly queuedBytes: number;
+  /**
+   * Whether the session limits the stream data in transit to what arrives in about 200 ms. Set it
+   * if the link may be slow, so that other frames never wait long behind a stream.
+   *
+   * @default false
+   */
+  readonly pacesStreams?: boolean;
 }

@@ -1,7 +1,8 @@
 import { is, messageOf } from "@quorate/runtime/options";
-import { inScopeOf } from "@quorate/runtime/tracing";
+import { inScopeOf, outsideTraces } from "@quorate/runtime/tracing";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, RequestHandler } from "../transport.ts";
+import { Backlog } from "./backlog.ts";
 import { encodeReason, type FailureCode, failureNumber } from "./failure.ts";
 import { FRAME, type Link } from "./frame.ts";
 import { decodeTraces, HANDLERS, type RequestTraces, withBatchTraces } from "./request-traces.ts";
@@ -13,13 +14,24 @@ import type { SessionContext } from "./session-context.ts";
  */
 const NEVER_ABORTED: AbortSignal = new AbortController().signal;
 
-/** The peer's requests that are being handled on one connection. */
+interface WaitingRequest {
+  readonly protocol: string;
+  readonly payload: Uint8Array;
+  readonly traces: Uint8Array | undefined;
+}
+
+/**
+ * The peer's requests that are being handled on one connection. A response that does not fit in the
+ * queue waits for room, and no further handler starts until then.
+ */
 export class IncomingRequests {
   readonly #peer: NodeId;
   readonly #link: Link;
   readonly #context: SessionContext;
   readonly #maxResponseBytes: number;
   readonly #running = new Map<number, AbortController | undefined>();
+  readonly #requests: Backlog<WaitingRequest>;
+  readonly #responses: Backlog<{ readonly payload: Uint8Array }>;
   #nextTraces: Uint8Array | undefined;
   #closed = false;
 
@@ -28,6 +40,8 @@ export class IncomingRequests {
     this.#link = link;
     this.#context = context;
     this.#maxResponseBytes = maxResponseBytes;
+    this.#requests = new Backlog(context.limits.maxQueuedBytesPerPeer);
+    this.#responses = new Backlog(context.limits.maxQueuedBytesPerPeer);
   }
 
   /** Receives the trace context of the request that follows. */
@@ -37,31 +51,43 @@ export class IncomingRequests {
 
   /** @throws {TransportError} `protocol-violation` if a request with this ID is still running. */
   serve(protocol: string, id: number, message: Uint8Array): void {
-    if (this.#running.has(id)) {
+    const { items: requests } = this.#requests;
+    const { items: responses } = this.#responses;
+    const isBehind = responses.size + requests.size > 0;
+    if (this.#running.has(id) || (isBehind && (requests.has(id) || responses.has(id)))) {
       throw new TransportError("protocol-violation", `request ID ${id} is already in use`);
     }
-    const { handlers, limits, nodeId } = this.#context;
-    const handler = handlers.requests.get(protocol);
+    const { limits, nodeId } = this.#context;
     const traces = this.#nextTraces;
     this.#nextTraces = undefined;
-    if (!handler) {
-      this.#fail(id, "no-handler", `${nodeId} has no request handler for protocol ${protocol}`);
-    } else if (this.#running.size >= limits.maxRequestsInFlightPerPeer) {
-      const reason = `${nodeId} is already handling ${this.#running.size} requests from this node`;
+    const count = this.#running.size + requests.size + responses.size;
+    if (count >= limits.maxRequestsInFlightPerPeer) {
+      const reason = `${nodeId} is already handling ${count} requests from this node`;
       this.#fail(id, "overloaded", `${reason} (maxRequestsInFlightPerPeer)`);
-    } else if (this.#link.queuedBytes > limits.maxQueuedBytesPerPeer) {
+    } else if (!isBehind) {
+      this.#start(protocol, id, message, traces);
+    } else if (!this.#requests.add(id, { protocol, payload: message, traces: traces?.slice() })) {
       this.#fail(id, "overloaded", `the queue from ${nodeId} to this node is full`);
-    } else {
-      const wantsSignal = handler.length !== 1 && handler.length !== 2;
-      const isTraced = HANDLERS.hasSubscribers;
-      const run = isTraced
-        ? traced(handler, protocol, traces ? decodeTraces(traces) : {})
-        : handler;
-      this.#run(run, wantsSignal, id, message);
+    }
+  }
+
+  /** Sends the responses that now fit, and then starts the requests that have waited. */
+  drained(): void {
+    for (const [id, { payload }] of this.#responses.items) {
+      if (!this.#fits(payload)) return;
+      this.#responses.delete(id);
+      this.#link.push(FRAME.RESPONSE, 0, id, payload);
+    }
+    for (const [id, { protocol, payload, traces }] of this.#requests.items) {
+      if (this.#responses.items.size > 0) return;
+      this.#requests.delete(id);
+      outsideTraces(() => this.#start(protocol, id, payload, traces));
     }
   }
 
   cancel(id: number): void {
+    this.#requests.delete(id);
+    this.#responses.delete(id);
     const controller = this.#running.get(id);
     this.#running.delete(id);
     controller?.abort(new TransportError("connection-lost", `${this.#peer} cancelled the request`));
@@ -71,7 +97,23 @@ export class IncomingRequests {
     this.#closed = true;
     const running = [...this.#running.values()];
     this.#running.clear();
+    this.#requests.clear();
+    this.#responses.clear();
     for (const controller of running) controller?.abort(error);
+  }
+
+  #start(protocol: string, id: number, message: Uint8Array, traces: Uint8Array | undefined): void {
+    const { handlers, nodeId } = this.#context;
+    const handler = handlers.requests.get(protocol);
+    if (!handler) {
+      this.#fail(id, "no-handler", `${nodeId} has no request handler for protocol ${protocol}`);
+      return;
+    }
+    const wantsSignal = handler.length !== 1 && handler.length !== 2;
+    const run = HANDLERS.hasSubscribers
+      ? traced(handler, protocol, traces ? decodeTraces(traces) : {})
+      : handler;
+    this.#run(run, wantsSignal, id, message);
   }
 
   #run(handler: RequestHandler, wantsSignal: boolean, id: number, message: Uint8Array): void {
@@ -104,7 +146,7 @@ export class IncomingRequests {
 
   #respond(id: number, response: Uint8Array): void {
     if (this.#closed) return;
-    const { nodeId, limits } = this.#context;
+    const { nodeId } = this.#context;
     if (!(response instanceof Uint8Array) && !is.bytes.accepts(response)) {
       // The value may be secret, so only its type is sent to the peer.
       const type = Object.prototype.toString.call(response).slice("[object ".length, -1);
@@ -116,11 +158,17 @@ export class IncomingRequests {
     } else if (response.length > this.#maxResponseBytes) {
       const size = `${response.length} bytes, but maxMessageBytes is ${this.#maxResponseBytes}`;
       this.#fail(id, "remote-error", `the response from ${nodeId} is too large: ${size}`);
-    } else if (this.#link.queuedBytes + response.length > limits.maxQueuedBytesPerPeer) {
-      this.#fail(id, "remote-error", `${nodeId} dropped the response because its queue is full`);
-    } else {
+    } else if (this.#fits(response)) {
       this.#link.push(FRAME.RESPONSE, 0, id, response);
+    } else if (!this.#responses.add(id, { payload: response })) {
+      const reason = `${nodeId} dropped the response because its queue is full`;
+      const remedy = "send fewer requests at a time, or raise its maxQueuedBytesPerPeer";
+      this.#fail(id, "remote-error", `${reason}; ${remedy}`);
     }
+  }
+
+  #fits(response: Uint8Array): boolean {
+    return this.#link.queuedBytes + response.length <= this.#context.limits.maxQueuedBytesPerPeer;
   }
 
   #fail(id: number, code: FailureCode, reason: string): void {

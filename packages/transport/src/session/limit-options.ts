@@ -16,8 +16,8 @@ export interface LimitOptions {
   readonly maxMessageBytes?: number;
   /**
    * Maximum size of the send queue for one peer, at least `maxMessageBytes`. While the queue is
-   * full, messages are dropped and counted, requests fail with `overloaded`, and stream writes
-   * wait.
+   * full, messages are dropped and counted, and requests fail with `overloaded`. Streams use about
+   * half of it at most. As many bytes of responses, and of the peer's requests, may wait for room.
    *
    * @default 64 MiB, or maxMessageBytes if that is more
    */

@@ -3,11 +3,22 @@ import type { NodeId, RequestOptions } from "../transport.ts";
 import { Deadline } from "./deadlines.ts";
 import { decodeReason, failureCode } from "./failure.ts";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
+import { throwUncaught } from "./handler-table.ts";
 import type { SessionContext } from "./session-context.ts";
 
 export const DEFAULT_TIMEOUT_MS = 10_000;
 
 const MAX_ID = 0xffff_ffff;
+
+/** The state of a request with `maxTimeoutMs`. */
+interface Patience {
+  readonly maxTimeoutMs: number;
+  readonly endMs: number;
+  readonly onSilence: RequestOptions["onSilence"];
+  /** When the request was sent, or the peer was last known to be alive. */
+  silentSinceMs: number;
+  hasPinged: boolean;
+}
 
 /** This node's requests that are waiting for a response on one connection. */
 export class OutgoingRequests {
@@ -16,6 +27,9 @@ export class OutgoingRequests {
   readonly #context: SessionContext;
   readonly #pending = new Map<number, OutgoingRequest>();
   #lastId = 0;
+  #patientRequests = 0;
+  #heardAtMs = -Infinity;
+  #isPinging = false;
 
   constructor(peer: NodeId, link: Link, context: SessionContext) {
     this.#peer = peer;
@@ -28,15 +42,29 @@ export class OutgoingRequests {
   }
 
   send(protocol: number, message: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    const { signal, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, maxTimeoutMs, onSilence } = options;
     return new Promise((resolve, reject) => {
       const id = this.#freeId();
       const request = new OutgoingRequest(this, id, timeoutMs, resolve, reject, signal);
       this.#pending.set(id, request);
-      this.#context.deadlines.add(request, timeoutMs);
+      if (maxTimeoutMs === undefined) {
+        this.#context.deadlines.add(request, timeoutMs);
+      } else {
+        const silentSinceMs = this.#context.clock.now();
+        const endMs = silentSinceMs + maxTimeoutMs;
+        request.patience = { maxTimeoutMs, endMs, onSilence, silentSinceMs, hasPinged: false };
+        this.#patientRequests++;
+        this.#context.deadlines.add(request, Math.min(timeoutMs / 2, maxTimeoutMs));
+      }
       this.#context.counters.requestsSent++;
       this.#link.push(FRAME.REQUEST, protocol, id, message);
     });
+  }
+
+  /** Notes that something has arrived from the peer. */
+  heard(): void {
+    this.#isPinging = false;
+    if (this.#patientRequests > 0) this.#heardAtMs = this.#context.clock.now();
   }
 
   /** Resolves a request. A response to a cancelled request is ignored. */
@@ -57,13 +85,41 @@ export class OutgoingRequests {
     this.#link.push(FRAME.CANCEL, 0, id, NO_BYTES);
   }
 
+  /** A patient request pings a peer that is silent for half of its timeout. */
   expire(id: number, timeoutMs: number): void {
-    const message = `no response from ${this.#peer} within ${timeoutMs} ms`;
-    this.cancel(id, new TransportError("timeout", message));
+    const request = this.#pending.get(id)!;
+    const { patience } = request;
+    if (!patience) return this.cancel(id, this.#timeoutError(timeoutMs));
+    const nowMs = this.#context.clock.now();
+    if (nowMs >= patience.endMs) return this.cancel(id, this.#timeoutError(patience.maxTimeoutMs));
+    const waitUntil = (atMs: number): void =>
+      this.#context.deadlines.add(request, Math.max(1, Math.min(atMs, patience.endMs) - nowMs));
+    if (this.#heardAtMs > patience.silentSinceMs) {
+      patience.silentSinceMs = this.#heardAtMs;
+      patience.hasPinged = false;
+      waitUntil(this.#heardAtMs + timeoutMs / 2);
+    } else if (!patience.hasPinged) {
+      if (!this.#isPinging) this.#link.push(FRAME.PING, 0, 0, NO_BYTES);
+      patience.hasPinged = this.#isPinging = true;
+      waitUntil(nowMs + timeoutMs / 2);
+    } else if (patience.onSilence) {
+      waitUntil(patience.endMs);
+      try {
+        patience.onSilence(this.#timeoutError(timeoutMs));
+      } catch (error) {
+        throwUncaught(error);
+      }
+    } else {
+      this.cancel(id, this.#timeoutError(timeoutMs));
+    }
   }
 
   close(error: TransportError): void {
     for (const id of this.#pending.keys()) this.#fail(id, error);
+  }
+
+  #timeoutError(timeoutMs: number): TransportError {
+    return new TransportError("timeout", `no response from ${this.#peer} within ${timeoutMs} ms`);
   }
 
   #fail(id: number, reason: unknown): void {
@@ -78,6 +134,7 @@ export class OutgoingRequests {
     if (!request) return undefined;
     this.#pending.delete(id);
     this.#context.deadlines.remove(request);
+    if (request.patience) this.#patientRequests--;
     request.stopListening();
     return request;
   }
@@ -90,6 +147,7 @@ export class OutgoingRequests {
 }
 
 class OutgoingRequest extends Deadline {
+  patience: Patience | undefined;
   readonly resolve: (response: Uint8Array) => void;
   readonly reject: (reason: unknown) => void;
   readonly #requests: OutgoingRequests;

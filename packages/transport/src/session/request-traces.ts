@@ -37,10 +37,18 @@ let handledBatch: BatchTraces | undefined;
  * @internal
  */
 export function withTraces(options: RequestOptions, traces: RequestTraces): RequestOptions {
-  const { signal, timeoutMs, [TRACES]: earlier } = options as TracedOptions;
+  const {
+    signal,
+    timeoutMs,
+    maxTimeoutMs,
+    onSilence,
+    [TRACES]: earlier,
+  } = options as TracedOptions;
   const traced: TracedOptions = {
     ...(signal && { signal }),
     ...(timeoutMs !== undefined && { timeoutMs }),
+    ...(maxTimeoutMs !== undefined && { maxTimeoutMs }),
+    ...(onSilence && { onSilence }),
     [TRACES]: { ...earlier, ...traces },
   };
   return traced;

@@ -27,6 +27,8 @@ export const DEFAULT_FLUSH_TIMEOUT_MS = 1_000;
 const REQUEST_RULES: OptionRules<RequestOptions> = {
   signal: is.abortSignal,
   timeoutMs: CALL_TIMEOUT,
+  maxTimeoutMs: CALL_TIMEOUT,
+  onSilence: is.function,
 };
 const STREAM_RULES: OptionRules<Pick<RequestOptions, "signal">> = { signal: is.abortSignal };
 
@@ -192,8 +194,10 @@ export abstract class SessionTransport implements Transport {
 /** Recognizes the usual valid options without allocating. All others go through the validator. */
 function areUsualOptions(options: RequestOptions): boolean {
   if (options?.constructor !== Object) return false;
-  for (const key in options) if (key !== "timeoutMs" && key !== "signal") return false;
-  const { timeoutMs, signal } = options;
+  for (const key in options) if (!(key in REQUEST_RULES)) return false;
+  const { timeoutMs, maxTimeoutMs, onSilence, signal } = options;
+  if (maxTimeoutMs !== undefined && !CALL_TIMEOUT.accepts(maxTimeoutMs)) return false;
+  if (onSilence !== undefined && typeof onSilence !== "function") return false;
   if (signal !== undefined && !(signal instanceof AbortSignal)) return false;
   return timeoutMs === undefined || CALL_TIMEOUT.accepts(timeoutMs);
 }

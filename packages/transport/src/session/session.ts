@@ -98,6 +98,7 @@ export class Session implements Route {
    */
   receive(kind: number, number: number, id: number, payload: Uint8Array): void {
     if (this.#closedBy) return;
+    this.#outgoing.heard();
     switch (kind) {
       case FRAME.MESSAGE:
         this.#deliver(number, payload);
@@ -134,14 +135,21 @@ export class Session implements Route {
         this.#link.push(FRAME.PONG, 0, id, NO_BYTES);
         break;
       case FRAME.PONG:
-        break; // Any received frame shows that the peer is alive.
+        if (id > 0) this.#streams.acknowledged(id);
+        break;
       default:
         throw new TransportError("protocol-violation", `unknown frame kind ${kind}`);
     }
   }
 
-  /** Resumes waiting stream writes. Call it when the link's `queuedBytes` has decreased. */
+  /** Call it when a part of a frame has arrived, which shows that the peer is alive. */
+  receivedPart(): void {
+    this.#outgoing.heard();
+  }
+
+  /** Resumes waiting responses and writes. Call it when the link's `queuedBytes` has decreased. */
   drained(): void {
+    this.#incoming.drained();
     this.#streams.pump();
   }
 

@@ -11,7 +11,14 @@ import {
 } from "./failure.ts";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
 import type { RemoteLimits, SessionContext } from "./session-context.ts";
-import { MAX_DATA_BYTES, type StreamOwner, WindowedStream } from "./windowed-stream.ts";
+import { StreamPacer } from "./stream-pacer.ts";
+import { type StreamOwner, WindowedStream } from "./windowed-stream.ts";
+
+/** Longer chunks are split into several frames, so that they do not delay messages. */
+const MAX_DATA_BYTES = 64 * 1_024;
+
+const STREAM_LIMIT_HINT =
+  "(maxStreamsPerPeer). A stream stays open until both sides call end(), or one calls reset()";
 
 interface Opening {
   readonly resolve: (stream: TransportStream) => void;
@@ -24,14 +31,18 @@ interface Opening {
  */
 export class StreamTable implements StreamOwner {
   readonly link: Link;
-  readonly maxQueuedBytes: number;
-  readonly maxDataBytes: number;
+  /** Streams leave the other half of the queue to messages and requests, which cannot wait. */
+  readonly #maxQueuedBytes: number;
+  readonly #maxDataBytes: number;
+  readonly #pacer: StreamPacer | undefined;
   readonly #peer: NodeId;
   readonly #context: SessionContext;
   readonly #remote: RemoteLimits;
   readonly #parity: 0 | 1;
   readonly #streams = new Map<number, WindowedStream>();
   readonly #opening = new Map<number, Opening>();
+  /** The streams that wait for room on the connection, in the order of their turns. */
+  readonly #waiting = new Set<WindowedStream>();
   #nextId: number;
 
   constructor(
@@ -43,8 +54,9 @@ export class StreamTable implements StreamOwner {
   ) {
     this.#peer = peer;
     this.link = link;
-    this.maxQueuedBytes = context.limits.maxQueuedBytesPerPeer;
-    this.maxDataBytes = Math.min(MAX_DATA_BYTES, remote.maxMessageBytes);
+    this.#maxQueuedBytes = Math.floor(context.limits.maxQueuedBytesPerPeer / 2);
+    this.#maxDataBytes = Math.min(MAX_DATA_BYTES, remote.maxMessageBytes);
+    if (link.pacesStreams) this.#pacer = new StreamPacer(link, context.clock, this.#maxQueuedBytes);
     this.#context = context;
     this.#remote = remote;
     this.#parity = dialed ? 1 : 0;
@@ -58,7 +70,7 @@ export class StreamTable implements StreamOwner {
   open(protocol: number, signal: AbortSignal | undefined): Promise<TransportStream> {
     const { counters, limits } = this.#context;
     if (this.#streams.size >= limits.maxStreamsPerPeer) {
-      const message = `${this.#streams.size} streams with ${this.#peer} are already open (maxStreamsPerPeer)`;
+      const message = `${this.#streams.size} streams with ${this.#peer} are already open ${STREAM_LIMIT_HINT}`;
       return Promise.reject(new TransportError("overloaded", message));
     }
     const id = this.#freeId();
@@ -82,7 +94,7 @@ export class StreamTable implements StreamOwner {
       this.#reject(
         id,
         "overloaded",
-        `${nodeId} already has ${this.#streams.size} streams with this node`,
+        `${nodeId} already has ${this.#streams.size} streams with this node ${STREAM_LIMIT_HINT}`,
       );
     } else {
       const stream = this.#create(id);
@@ -121,20 +133,42 @@ export class StreamTable implements StreamOwner {
     }
   }
 
-  /** Resumes the writes that were waiting for the connection's queue. */
+  /** Handles the `PONG` with which the peer confirms this much data. */
+  acknowledged(bytes: number): void {
+    this.#pacer?.acknowledged(bytes);
+    this.pump();
+  }
+
+  schedule(stream: WindowedStream): void {
+    this.#waiting.add(stream);
+    this.pump();
+  }
+
+  /** Lets the waiting streams send one frame each in turn, while the connection has room. */
   pump(): void {
-    for (const stream of this.#streams.values()) stream.pump();
+    for (const stream of this.#waiting) {
+      const room = this.#pacer?.room ?? this.#maxQueuedBytes - this.link.queuedBytes;
+      if (room <= 0) return;
+      this.#waiting.delete(stream);
+      const bytes = stream.sendData(Math.min(room, this.#maxDataBytes));
+      this.#pacer?.sent(bytes);
+      if (stream.hasDataToSend) this.#waiting.add(stream);
+    }
   }
 
   close(error: TransportError): void {
     for (const [id, stream] of this.#streams) {
       this.#opening.get(id)?.reject(error);
-      stream.fail(new TransportError("stream-reset", error.message, { cause: error }));
+      const reset = new TransportError("stream-reset", error.message, { cause: error });
+      if (error.code === "stopped") stream.fail(reset);
+      else stream.disconnect(reset);
     }
     this.#opening.clear();
   }
 
   remove(id: number): void {
+    const stream = this.#streams.get(id);
+    if (stream) this.#waiting.delete(stream);
     this.#streams.delete(id);
   }
 

@@ -5,9 +5,6 @@ import { PAYLOAD, validate } from "../validate.ts";
 import { encodeReason, failureNumber } from "./failure.ts";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
 
-/** Longer chunks are split into several frames, so that they do not delay messages. */
-export const MAX_DATA_BYTES: number = 64 * 1_024;
-
 /** Maximum number of pending `write` calls. Further calls reject with `overloaded`. */
 const MAX_WAITING_WRITES = 1_024;
 
@@ -25,8 +22,8 @@ interface Read {
 
 export interface StreamOwner {
   readonly link: Link;
-  readonly maxQueuedBytes: number;
-  readonly maxDataBytes: number;
+  /** Asks for calls of `sendData` when the connection has room. */
+  schedule(stream: WindowedStream): void;
   /** Called when no more frames of the stream are expected. */
   remove(id: number): void;
 }
@@ -48,7 +45,8 @@ export class WindowedStream implements TransportStream {
   #ending = false;
   #sentEnd = false;
   #receivedEnd = false;
-  #failure: TransportError | undefined;
+  #readFailure: TransportError | undefined;
+  #writeFailure: TransportError | undefined;
 
   /** Called when no more frames will be sent or received. */
   onClosed: () => void = () => {};
@@ -80,11 +78,12 @@ export class WindowedStream implements TransportStream {
   }
 
   reset(reason: string): void {
-    if (this.#failure || (this.#sentEnd && this.#receivedEnd && this.#unread === 0)) return;
+    const isClosed = this.#writeFailure !== undefined || (this.#sentEnd && this.#receivedEnd);
+    if (isClosed && this.#unread === 0) return;
     // This runs in cleanup code and must not throw, so a reason of any type is accepted.
     const message = messageOf(reason ?? "the stream was reset");
     const { link } = this.#owner;
-    if (!(this.#sentEnd && this.#receivedEnd)) {
+    if (!isClosed) {
       link.push(FRAME.RESET, failureNumber("stream-reset"), this.#id, encodeReason(message));
     }
     this.fail(new TransportError("stream-reset", message));
@@ -97,13 +96,17 @@ export class WindowedStream implements TransportStream {
 
   /** Rejects all pending and future reads and writes. Sends nothing to the peer. */
   fail(error: TransportError): void {
-    if (this.#failure) return;
-    this.#failure = error;
+    this.#readFailure ??= error;
     this.#received.length = 0;
     this.#unread = 0;
-    for (const write of this.#writes.splice(0)) write.reject(error);
     for (const read of this.#reads.splice(0)) read.reject(error);
-    this.#close();
+    this.#failWrites(error);
+  }
+
+  /** Same as `fail`, but data whose end has arrived stays readable. */
+  disconnect(error: TransportError): void {
+    if (this.#receivedEnd) this.#failWrites(error);
+    else this.fail(error);
   }
 
   /** @throws {TransportError} `protocol-violation` if the peer exceeded its credit. */
@@ -133,28 +136,48 @@ export class WindowedStream implements TransportStream {
 
   receiveCredit(bytes: number): void {
     this.#credit += bytes;
-    this.pump();
+    this.#continueWrites();
   }
 
-  /** Sends pending writes until the credit is used up or the connection's queue is full. */
-  pump(): void {
-    const { link, maxQueuedBytes, maxDataBytes } = this.#owner;
-    for (let write = this.#writes[0]; write; write = this.#writes[0]) {
-      while (write.rest && write.rest.length > 0) {
-        const length = Math.min(write.rest.length, this.#credit, maxDataBytes);
-        if (length === 0 || link.queuedBytes > maxQueuedBytes) return;
-        this.#credit -= length;
-        link.push(FRAME.DATA, 0, this.#id, write.rest.subarray(0, length));
-        write.rest = write.rest.subarray(length);
-      }
+  /** Whether data is pending, and the peer has granted credit for it. */
+  get hasDataToSend(): boolean {
+    return this.#writes.length > 0 && this.#credit > 0;
+  }
+
+  /** Sends one frame, and returns the size of its payload. Requires `hasDataToSend`. */
+  sendData(maxBytes: number): number {
+    const write = this.#writes[0]!;
+    const data = write.rest!.subarray(0, Math.min(this.#credit, maxBytes));
+    write.rest = write.rest!.subarray(data.length);
+    this.#credit -= data.length;
+    this.#owner.link.push(FRAME.DATA, 0, this.#id, data);
+    this.#finishWrites();
+    return data.length;
+  }
+
+  #continueWrites(): void {
+    this.#finishWrites();
+    if (this.hasDataToSend) this.#owner.schedule(this);
+  }
+
+  /** Resolves the writes that have nothing left to send. */
+  #finishWrites(): void {
+    for (let write = this.#writes[0]; write && !write.rest?.length; write = this.#writes[0]) {
       this.#writes.shift();
       if (!write.rest) this.#sendEnd();
       write.resolve();
     }
   }
 
+  #failWrites(error: TransportError): void {
+    if (this.#writeFailure) return;
+    this.#writeFailure = error;
+    for (const write of this.#writes.splice(0)) write.reject(error);
+    this.#close();
+  }
+
   #enqueue(rest: Uint8Array | undefined): Promise<void> {
-    if (this.#failure) return Promise.reject(this.#failure);
+    if (this.#writeFailure) return Promise.reject(this.#writeFailure);
     // `end` is exempt, because it is called only once and could not be retried.
     if (rest && this.#writes.length >= MAX_WAITING_WRITES) {
       const message = `${MAX_WAITING_WRITES} writes are already pending on this stream; await each write`;
@@ -162,7 +185,7 @@ export class WindowedStream implements TransportStream {
     }
     return new Promise((resolve, reject) => {
       this.#writes.push({ rest, resolve, reject });
-      if (this.#writes.length === 1) this.pump();
+      if (this.#writes.length === 1) this.#continueWrites();
     });
   }
 
@@ -188,7 +211,7 @@ export class WindowedStream implements TransportStream {
       this.#consumed(chunk.length);
       return Promise.resolve({ done: false, value: chunk });
     }
-    if (this.#failure) return Promise.reject(this.#failure);
+    if (this.#readFailure) return Promise.reject(this.#readFailure);
     if (this.#receivedEnd) return Promise.resolve({ done: true, value: undefined });
     return new Promise((resolve, reject) => this.#reads.push({ resolve, reject }));
   }

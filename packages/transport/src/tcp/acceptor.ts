@@ -2,6 +2,7 @@ import type { AddressInfo, Server, Socket } from "node:net";
 import type { Server as TlsServer } from "node:tls";
 import type { Clock } from "@quorate/runtime";
 import { TransportError } from "../transport-error.ts";
+import type { AcceptPriority } from "./accept-priority.ts";
 import { describeAddress, type TcpAddress } from "./address.ts";
 import { type CertificateProblem, peerCertificate, subjectOf } from "./certificate.ts";
 import type { Credentials } from "./credentials.ts";
@@ -30,7 +31,12 @@ export class Acceptor {
   /** Number of open sockets whose greeting has arrived. */
   #greeted = 0;
 
-  constructor(identity: Identity, clock: Clock, onIncoming: (incoming: Incoming) => void) {
+  constructor(
+    identity: Identity,
+    clock: Clock,
+    priority: AcceptPriority,
+    onIncoming: (incoming: Incoming) => void,
+  ) {
     this.#identity = identity;
     this.#clock = clock;
     this.#onIncoming = onIncoming;
@@ -39,6 +45,7 @@ export class Acceptor {
       onUntrusted: (socket, problem) => this.#rejectCertificate(socket, problem),
     });
     this.#server.on("connection", (socket: Socket) => {
+      priority.accepted();
       this.#sockets.add(socket);
       socket.once("close", () => this.#sockets.delete(socket));
       this.#limitHandshakes(socket);

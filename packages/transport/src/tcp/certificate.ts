@@ -29,9 +29,13 @@ export function verifyPeer(socket: TLSSocket): CertificateProblem | undefined {
   if (!leaf) return { subject: "", reason: "no TLS certificate was presented", outOfDate: false };
   if (socket.authorized) return undefined;
   const subject = subjectOf(leaf);
-  const dates = chain.map(validityProblem).find((problem) => problem !== undefined);
+  const dates = chain.map(validityProblem).find((found) => found !== undefined);
   const code = String(socket.authorizationError);
-  const reason = dates ?? `the TLS certificate for ${subject} is not trusted by tls.ca (${code})`;
+  const problem =
+    code === "INVALID_PURPOSE"
+      ? "was not issued for this use; a node needs extendedKeyUsage=serverAuth,clientAuth"
+      : "is not trusted by tls.ca";
+  const reason = dates ?? `the TLS certificate for ${subject} ${problem} (${code})`;
   return { subject, reason, outOfDate: dates !== undefined };
 }
 

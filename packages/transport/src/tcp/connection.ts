@@ -5,9 +5,20 @@ import { FRAME, NO_BYTES } from "../session/frame.ts";
 import { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";
+import type { AcceptPriority } from "./accept-priority.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import type { Greeting } from "./greeting.ts";
 import { Outbox } from "./outbox.ts";
+
+/** How often a caller hears that its large request is still arriving. */
+const REQUEST_PROGRESS_MS = 100;
+/** A chunk may hold thousands of frames, and reading the clock for each would slow them down. */
+const FRAMES_PER_PROGRESS_CHECK = 16;
+
+/** The state that all connections of one transport share. */
+export interface ConnectionContext extends SessionContext {
+  readonly acceptPriority: AcceptPriority;
+}
 
 /** A socket that has completed its handshake, with its session and keep-alive timer. */
 export class Connection {
@@ -22,6 +33,10 @@ export class Connection {
   readonly #onClosed: (error: TransportError) => void;
   #bytesReceived = 0;
   #bytesAtLastCheck = 0;
+  #framesReceived = 0;
+  /** The time of the first input since the last write, and the number of writes by then. */
+  #unansweredSinceMs = 0;
+  #writesAtLastInput = -1;
   #pinged = false;
   #timer: Timer | undefined;
   #probe: Timer | undefined;
@@ -31,7 +46,7 @@ export class Connection {
   constructor(
     socket: Socket,
     remote: Greeting,
-    context: SessionContext,
+    context: ConnectionContext,
     keepAliveMs: number,
     dialed: boolean,
     onClosed: (error: TransportError) => void,
@@ -43,9 +58,17 @@ export class Connection {
     this.#onClosed = onClosed;
     this.#outbox = new Outbox(socket, () => this.session.drained());
     this.session = new Session(remote.from, this.#outbox, context, remote, dialed);
-    const receive = this.session.receive.bind(this.session);
-    this.#decoder = new FrameDecoder(context.limits.maxMessageBytes, receive);
-    socket.on("data", (chunk: Buffer) => outsideTraces(() => this.#receive(chunk)));
+    this.#decoder = new FrameDecoder(
+      context.limits.maxMessageBytes,
+      (kind, number, id, payload) => {
+        this.session.receive(kind, number, id, payload);
+        if (++this.#framesReceived % FRAMES_PER_PROGRESS_CHECK === 0) this.#reportProgress();
+      },
+    );
+    socket.on("data", (chunk: Buffer) => {
+      if (context.acceptPriority.postpones(socket, chunk)) return;
+      outsideTraces(() => this.#receive(chunk));
+    });
     socket.on("error", (cause) => this.close(this.#lost(cause.message, cause)));
     socket.on("close", () => this.close(this.#lost("the peer closed it")));
     this.#scheduleKeepAlive();
@@ -120,11 +143,34 @@ export class Connection {
     this.#bytesReceived += chunk.length;
     try {
       this.#decoder.push(chunk);
+      if (this.#decoder.incompleteKind !== undefined) this.session.receivedPart();
+      this.#reportProgress();
       this.#checkQueue();
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       this.close(error);
     }
+  }
+
+  /**
+   * Sends a `PONG` after an interval with input but no output, because the peer's own ping waits
+   * behind its data. A timer would not fire while slow listeners work through a backlog.
+   */
+  #reportProgress(): void {
+    const nowMs = this.#context.clock.now();
+    if (this.#outbox.writes === this.#writesAtLastInput) {
+      const { keepAliveMs = this.#keepAliveMs } = this.remote;
+      const isRequest = this.#decoder.incompleteKind === FRAME.REQUEST;
+      const intervalMs = isRequest ? Math.min(REQUEST_PROGRESS_MS, keepAliveMs) : keepAliveMs;
+      if (nowMs - this.#unansweredSinceMs < intervalMs) return;
+      this.#outbox.push(FRAME.PONG, 0, 0, NO_BYTES);
+      this.#outbox.flush();
+      // A TLS socket completes only one write per iteration of the event loop.
+      this.#socket.pause();
+      setImmediate(() => this.#socket.resume());
+    }
+    this.#writesAtLastInput = this.#outbox.writes;
+    this.#unansweredSinceMs = nowMs;
   }
 
   /** Bounds the replies that cannot be dropped, such as failures, which a peer's frames trigger. */
@@ -156,7 +202,7 @@ export class Connection {
 
   #closeIfSilent(): void {
     if (this.#isClosed || this.#endedBy) return;
-    if (this.#bytesReceived === this.#bytesAtLastCheck) {
+    if (this.#bytesReceived + this.#socket.readableLength === this.#bytesAtLastCheck) {
       this.close(this.#lost(`the peer was silent for ${2 * this.#keepAliveMs} ms`));
     } else {
       this.#pinged = false;

@@ -21,6 +21,8 @@ export class DialAttempt {
    * True once the greeting is sent. The other side may then consider the connection established.
    */
   greeted = false;
+  /** Whether the attempt has timed out although the peer's kernel had accepted the connection. */
+  hasHandshakeExpired = false;
   readonly #peer: NodeId | undefined;
   readonly #address: TcpAddress;
   readonly #identity: Identity;
@@ -28,6 +30,8 @@ export class DialAttempt {
   readonly #outcome: DialOutcome;
   readonly #socket: Socket;
   #timer: Timer;
+  #timeoutFactor = 1;
+  #isConnected = false;
   #finished = false;
   #isResolving = false;
   #cancelLookup: (() => void) | undefined;
@@ -56,7 +60,15 @@ export class DialAttempt {
     this.#socket = dial(address, identity.credentials, lookup, () => this.#greet());
     if (identity.options.unref) this.#socket.unref();
     this.#socket.on("error", (cause) => this.#socketFailed(cause));
-    this.#timer = this.#failAfter(identity.options.connectTimeoutMs, "was not reached");
+    this.#socket.prependOnceListener("connect", () => this.#connected());
+    this.#timer = this.#startTimer();
+  }
+
+  /** Multiplies the timeouts that apply once the TCP connection exists. */
+  setTimeoutFactor(factor: number): void {
+    if (factor === this.#timeoutFactor) return;
+    this.#timeoutFactor = factor;
+    if (this.#isConnected) this.#restartTimer();
   }
 
   /** Cancels the attempt without reporting an outcome. */
@@ -65,11 +77,14 @@ export class DialAttempt {
     this.#socket.destroy();
   }
 
+  #connected(): void {
+    this.#isConnected = true;
+    if (this.#timeoutFactor > 1) this.#restartTimer();
+  }
+
   #greet(): void {
-    const { handshakeTimeoutMs } = this.#identity.options;
-    this.#timer.cancel();
-    this.#timer = this.#failAfter(handshakeTimeoutMs, "did not complete the handshake");
     this.greeted = true;
+    this.#restartTimer();
     this.#socket.write(encodeGreeting(this.#identity.greeting(this.#peer)));
     readGreeting(
       this.#socket,
@@ -126,8 +141,17 @@ export class DialAttempt {
     return this.greeted ? "" : `${busy}, or it is not a Quorate node with the tls option set`;
   }
 
-  #failAfter(timeoutMs: number, problem: string): Timer {
+  #restartTimer(): void {
+    this.#timer.cancel();
+    this.#timer = this.#startTimer();
+  }
+
+  #startTimer(): Timer {
+    const { connectTimeoutMs, handshakeTimeoutMs } = this.#identity.options;
+    const timeoutMs = this.#timeoutFactor * (this.greeted ? handshakeTimeoutMs : connectTimeoutMs);
+    const problem = this.greeted ? "did not complete the handshake" : "was not reached";
     return this.#clock.setTimer(timeoutMs, () => {
+      this.hasHandshakeExpired = this.#isConnected;
       const hint = this.#isResolving ? ", because the DNS lookup did not finish" : "";
       this.#fail(`${problem} within ${timeoutMs} ms${hint}`);
     });

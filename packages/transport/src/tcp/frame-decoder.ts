@@ -20,6 +20,11 @@ export class FrameDecoder {
     this.#onFrame = onFrame;
   }
 
+  /** The kind of the frame whose payload has partly arrived, if any. */
+  get incompleteKind(): number | undefined {
+    return this.#payload && this.#header[4];
+  }
+
   /**
    * Adds a chunk and emits each frame that it completes. The chunk must not be modified afterwards.
    *

@@ -28,6 +28,8 @@ export interface Greeting {
   readonly streamWindowBytes: number;
   /** Whether the sender knows `TRACE` frames. */
   readonly acceptsTraces?: boolean;
+  /** How often the sender must hear from a peer that is reading its data. */
+  readonly keepAliveMs?: number;
 }
 
 /** Sent instead of a greeting to reject the connection. */
@@ -102,7 +104,8 @@ function isGreeting(value: unknown): value is Greeting {
   if (fields.version !== PROTOCOL_VERSION) return true;
   const { clusterId, from, to, incarnation } = fields;
   const texts = [clusterId, from, to, incarnation];
-  const numbers = [fields.sequence, fields.maxMessageBytes, fields.streamWindowBytes];
+  const { sequence, maxMessageBytes, streamWindowBytes, keepAliveMs = 0 } = fields;
+  const numbers = [sequence, maxMessageBytes, streamWindowBytes, keepAliveMs];
   return (
     texts.every((text) => typeof text === "string" && text.length > 0) &&
     Buffer.byteLength(from as string) <= MAX_NAME_BYTES &&

@@ -30,7 +30,7 @@ export class Identity {
 
   /** Creates the greeting for a node. Without `to`, the greeting only queries the node's ID. */
   greeting(to: NodeId | undefined): Greeting {
-    const { nodeId, clusterId, limits } = this.options;
+    const { nodeId, clusterId, limits, keepAliveMs } = this.options;
     return {
       version: PROTOCOL_VERSION,
       clusterId,
@@ -41,6 +41,7 @@ export class Identity {
       maxMessageBytes: limits.maxMessageBytes,
       streamWindowBytes: limits.streamWindowBytes,
       acceptsTraces: true,
+      keepAliveMs,
     };
   }
 

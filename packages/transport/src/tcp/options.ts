@@ -41,7 +41,8 @@ export interface TcpTransportOptions<
    */
   readonly connectTimeoutMs?: number;
   /**
-   * Time that the other side has to send its greeting after the connection opens.
+   * Time that the other side has to send its greeting after the connection opens. After each
+   * expiry, a dialer doubles this time and that for the TLS handshake, up to 16 times their values.
    *
    * @default 3_000
    */

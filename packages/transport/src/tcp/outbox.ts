@@ -14,6 +14,7 @@ const UNACKNOWLEDGED_KINDS =
  * after the I/O callbacks have run. A system call costs more than encoding a frame.
  */
 export class Outbox implements Link {
+  readonly pacesStreams = true;
   readonly #socket: Socket;
   readonly #onDrain: () => void;
   #slab = Buffer.allocUnsafeSlow(SLAB_BYTES);
@@ -21,15 +22,15 @@ export class Outbox implements Link {
   #written = 0;
   #filled = 0;
   #bytesSent = 0;
+  #writes = 0;
   #kindsSent = 0;
   #scheduled = false;
   #closed = false;
 
-  /** `onDrain` is called when the socket has accepted all queued frames. */
+  /** `onDrain` is called whenever the kernel has accepted a write. */
   constructor(socket: Socket, onDrain: () => void) {
     this.#socket = socket;
     this.#onDrain = onDrain;
-    socket.on("drain", onDrain);
   }
 
   get queuedBytes(): number {
@@ -39,6 +40,11 @@ export class Outbox implements Link {
   /** Total size of all frames pushed so far. */
   get bytesSent(): number {
     return this.#bytesSent;
+  }
+
+  /** The number of writes to the socket so far. */
+  get writes(): number {
+    return this.#writes;
   }
 
   /** Whether a message, response or stream data was ever pushed, and so may still be in transit. */
@@ -63,7 +69,8 @@ export class Outbox implements Link {
     if (this.#closed || this.#filled === this.#written) return;
     const part = this.#slab.subarray(this.#written, this.#filled);
     this.#written = this.#filled;
-    this.#socket.write(part);
+    this.#writes++;
+    this.#socket.write(part, this.#onDrain);
     // If the kernel accepted everything, the buffer can be reused.
     if (this.#socket.writableLength === 0) this.#written = this.#filled = 0;
   }
@@ -76,7 +83,6 @@ export class Outbox implements Link {
   readonly #flushLater = (): void => {
     this.#scheduled = false;
     this.flush();
-    if (!this.#closed && !this.#socket.writableNeedDrain) this.#onDrain();
   };
 
   #renew(): void {

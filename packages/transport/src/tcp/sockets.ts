@@ -6,7 +6,14 @@
  * The functions here check its result with `verifyPeer`, and pass on only sockets that are
  * verified.
  */
-import { connect, createServer, type LookupFunction, type Server, type Socket } from "node:net";
+import {
+  connect,
+  createServer,
+  isIP,
+  type LookupFunction,
+  type Server,
+  type Socket,
+} from "node:net";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
 import type { TcpAddress } from "./address.ts";
 import { type CertificateProblem, verifyPeer } from "./certificate.ts";
@@ -27,6 +34,8 @@ export function dial(
     host,
     port,
     lookup,
+    // For proxies that route by name. RFC 6066 allows neither an IP address nor a final dot.
+    ...(isIP(host) === 0 && { servername: host.replace(/\.$/, "") }),
     secureContext: credentials.secureContext,
     rejectUnauthorized: false,
     // The certificate must name the node ID, not the dialed host. The handshake checks that.

@@ -2,13 +2,12 @@ import type { Socket } from "node:net";
 import { Backoff, type Clock, type Random, type Timer } from "@quorate/runtime";
 import { DEFAULT_TIMEOUT_MS } from "../session/outgoing-requests.ts";
 import type { Route } from "../session/route.ts";
-import type { SessionContext } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";
 import type { TransportStream } from "../transport-stream.ts";
 import type { NodeId, RequestOptions } from "../transport.ts";
 import type { TcpAddress } from "./address.ts";
 import { ConnectQueue } from "./connect-queue.ts";
-import { Connection } from "./connection.ts";
+import { Connection, type ConnectionContext } from "./connection.ts";
 import {
   downChannel,
   refusedChannel,
@@ -29,6 +28,9 @@ type State =
 
 const IDLE: State = { kind: "idle" };
 
+/** The largest multiple of its timeouts that a handshake gets. */
+const MAX_TIMEOUT_FACTOR = 16;
+
 /**
  * Maintains the single connection to one peer, which either side may have opened. At most one
  * incoming connection is held without a response, until the fate of a connection with priority is
@@ -37,7 +39,7 @@ const IDLE: State = { kind: "idle" };
 export class TcpPeer implements Route {
   readonly id: NodeId;
   readonly #identity: Identity;
-  readonly #context: SessionContext;
+  readonly #context: ConnectionContext;
   readonly #clock: Clock;
   readonly #backoff: Backoff;
   readonly #queue: ConnectQueue;
@@ -47,13 +49,15 @@ export class TcpPeer implements Route {
   #held: Incoming | undefined;
   #lastError: TransportError | undefined;
   #flush: { readonly error: TransportError; readonly resolve: () => void } | undefined;
+  /** Doubles with each handshake that expires, because a retry rejoins the peer's listen queue. */
+  #timeoutFactor = 1;
   #removed = false;
 
   /** `onGone` is called when there is neither a connection nor an address to dial. */
   constructor(
     id: NodeId,
     identity: Identity,
-    context: SessionContext,
+    context: ConnectionContext,
     random: Random,
     onGone: () => void,
   ) {
@@ -91,6 +95,7 @@ export class TcpPeer implements Route {
 
   /** Sets the address to dial. An existing connection stays open. */
   setAddress(address: TcpAddress): void {
+    if (address.host !== this.#address?.host || address.port !== this.#address.port) this.#hurry();
     this.#address = address;
     if (this.#state.kind === "waiting") this.#state.timer.cancel();
     if (this.#state.kind === "idle" || this.#state.kind === "waiting") this.#dial();
@@ -109,12 +114,15 @@ export class TcpPeer implements Route {
     if (this.#state.kind === "connected") {
       return this.#state.connection.session.request(protocol, message, options);
     }
-    const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
-    const waitMs = Math.min(timeoutMs, this.#identity.options.connectTimeoutMs);
+    const { timeoutMs = DEFAULT_TIMEOUT_MS, maxTimeoutMs = Infinity, signal } = options;
+    const waitMs = Math.min(timeoutMs, maxTimeoutMs, this.#identity.options.connectTimeoutMs);
     const copy = new Uint8Array(message);
     return this.#queue.call(copy.length, waitMs, signal, (session, waitedMs) => {
-      const leftMs = Math.max(1, timeoutMs - waitedMs);
-      return session.request(protocol, copy, { ...options, timeoutMs: leftMs });
+      const left =
+        options.maxTimeoutMs === undefined
+          ? { timeoutMs: Math.max(1, timeoutMs - waitedMs) }
+          : { maxTimeoutMs: Math.max(1, maxTimeoutMs - waitedMs) };
+      return session.request(protocol, copy, { ...options, ...left });
     });
   }
 
@@ -144,6 +152,7 @@ export class TcpPeer implements Route {
     const hasPriority = this.#identity.options.nodeId < this.id;
     if (this.#state.kind === "dialling" && this.#state.attempt.greeted && hasPriority) {
       this.#hold(incoming); // Held until this node's own attempt succeeds or fails.
+      this.#hurry();
     } else {
       this.#accept(incoming);
     }
@@ -192,15 +201,32 @@ export class TcpPeer implements Route {
 
   #dial(): void {
     if (!this.#address) return;
-    const attempt = new DialAttempt(this.id, this.#address, this.#identity, this.#clock, {
-      onEstablished: (socket, remote, rest) => {
-        this.#refuseHeld();
-        this.#establish(socket, remote, rest, true);
+    const attempt: DialAttempt = new DialAttempt(
+      this.id,
+      this.#address,
+      this.#identity,
+      this.#clock,
+      {
+        onEstablished: (socket, remote, rest) => {
+          this.#refuseHeld();
+          this.#establish(socket, remote, rest, true);
+        },
+        onFailed: (error) => {
+          const factor = attempt.hasHandshakeExpired ? 2 * this.#timeoutFactor : 1;
+          this.#timeoutFactor = Math.min(factor, MAX_TIMEOUT_FACTOR);
+          this.#attemptFailed(error);
+        },
+        onRedundant: () => this.#retryLater(), // The peer's own connection is about to arrive.
       },
-      onFailed: (error) => this.#attemptFailed(error),
-      onRedundant: () => this.#retryLater(), // The peer's own connection is about to arrive.
-    });
+    );
+    attempt.setTimeoutFactor(this.#timeoutFactor);
     this.#state = { kind: "dialling", attempt };
+  }
+
+  /** Returns to the usual timeouts, because the peer may no longer be where it was dialed. */
+  #hurry(): void {
+    this.#timeoutFactor = 1;
+    if (this.#state.kind === "dialling") this.#state.attempt.setTimeoutFactor(1);
   }
 
   #attemptFailed(error: TransportError): void {
@@ -244,6 +270,7 @@ export class TcpPeer implements Route {
     const connection = new Connection(socket, remote, this.#context, keepAliveMs, dialed, lost);
     this.#state = { kind: "connected", connection, sinceMs: this.#clock.now() };
     this.#lastError = undefined;
+    this.#timeoutFactor = 1;
     this.#queue.dispatchAll(connection.session);
     this.#publish(upChannel, "");
     this.#context.handlers.emitPeer(this.id, "up");

@@ -7,6 +7,7 @@ import { SessionTransport } from "../session/session-transport.ts";
 import { TransportError } from "../transport-error.ts";
 import type { NodeId, Transport } from "../transport.ts";
 import { CALL_TIMEOUT, DEPENDENCY_RULES, NAME, validate } from "../validate.ts";
+import { AcceptPriority } from "./accept-priority.ts";
 import { Acceptor } from "./acceptor.ts";
 import { type NetworkAddress, type TcpAddress, toTcpAddress } from "./address.ts";
 import { nameProblem } from "./certificate.ts";
@@ -140,6 +141,7 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   readonly #addresses: Map<NodeId, TcpAddress>;
   readonly #self: MemoryConnection;
   readonly #queries: IdentifyQueries;
+  readonly #acceptPriority = new AcceptPriority(this.context.clock);
   #acceptor: Acceptor | undefined;
   #stoppedBy: TransportError | undefined;
   #isOpen = false;
@@ -246,7 +248,7 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   protected override async open(): Promise<void> {
     const { listen } = this.#options;
     if (listen) {
-      const acceptor = new Acceptor(this.#identity, this.#clock, (incoming) =>
+      const acceptor = new Acceptor(this.#identity, this.#clock, this.#acceptPriority, (incoming) =>
         this.#handleIncoming(incoming),
       );
       await acceptor.listen(listen);
@@ -307,7 +309,8 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     const gone = (): void => {
       if (this.#peers.get(id) === peer && !this.#isCutOff) this.#peers.delete(id);
     };
-    const peer = new TcpPeer(id, this.#identity, this.context, this.#random, gone);
+    const context = { ...this.context, acceptPriority: this.#acceptPriority };
+    const peer = new TcpPeer(id, this.#identity, context, this.#random, gone);
     this.#peers.set(id, peer);
     return peer;
   }

@@ -1,0 +1,72 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { setImmediate as turn } from "node:timers/promises";
+import type { VirtualClock } from "@quorate/runtime/testing";
+
+const STEP_MS = 20;
+/** Iterations of the event loop in which a chunk and its reply cross the loopback interface. */
+const TURNS_PER_STEP = 4;
+
+/**
+ * A TCP proxy on loopback whose bandwidth is measured in virtual time. It buffers without limit, so
+ * a sender's socket shows no backpressure.
+ */
+export class SlowLink implements Disposable {
+  /** The bandwidth in each direction. At 0, the peers appear frozen. */
+  bytesPerSecond: number;
+  bytesCarried = 0;
+  readonly #clock: VirtualClock;
+  readonly #server = createServer({ noDelay: true });
+  readonly #queues = new Map<Socket, Buffer[]>();
+
+  constructor(clock: VirtualClock, bytesPerSecond: number) {
+    this.#clock = clock;
+    this.bytesPerSecond = bytesPerSecond;
+  }
+
+  /** Resolves to the address at which the link leads to this local port. */
+  async open(port: number): Promise<string> {
+    this.#server.on("connection", (near) => {
+      const far = connect({ host: "127.0.0.1", port, noDelay: true });
+      this.#forward(near, far);
+      this.#forward(far, near);
+    });
+    await once(this.#server.listen(0, "127.0.0.1"), "listening");
+    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  }
+
+  /** Advances the clock and carries bytes until `work` settles. */
+  async until<T>(work: Promise<T>): Promise<T> {
+    const progress = { isSettled: false };
+    void Promise.allSettled([work]).then(() => (progress.isSettled = true));
+    while (!progress.isSettled) {
+      for (const [to, queue] of this.#queues) this.#carry(queue, to);
+      for (let at = 0; at < TURNS_PER_STEP; at++) await turn();
+      await this.#clock.advance(STEP_MS);
+    }
+    return work;
+  }
+
+  [Symbol.dispose](): void {
+    this.#server.close();
+    for (const socket of this.#queues.keys()) socket.destroy();
+  }
+
+  #forward(from: Socket, to: Socket): void {
+    const queue: Buffer[] = [];
+    this.#queues.set(to, queue);
+    from.on("data", (chunk: Buffer) => queue.push(chunk));
+    from.on("error", () => {}).on("close", () => to.destroy());
+  }
+
+  #carry(queue: Buffer[], to: Socket): void {
+    let room = Math.ceil((this.bytesPerSecond * STEP_MS) / 1_000);
+    while (room > 0 && queue.length > 0) {
+      const chunk = queue.shift()!;
+      if (chunk.length > room) queue.unshift(chunk.subarray(room));
+      to.write(chunk.subarray(0, room));
+      this.bytesCarried += Math.min(room, chunk.length);
+      room -= chunk.length;
+    }
+  }
+}
