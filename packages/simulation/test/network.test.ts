@@ -101,6 +101,21 @@ describe("a simulated network", () => {
     world.network.heal();
   });
 
+  it("keeps its bandwidth after healing, and lets a message pass a long stream", async () => {
+    const { world, a, b, received } = await pair({ bytesPerSecond: 100_000 });
+    world.network.heal();
+    let bytes = 0;
+    b.onStream("s", async (_, stream) => {
+      for await (const chunk of stream) bytes += chunk.length;
+    });
+    void a.openStream("b", "s").then((stream) => stream.write(new Uint8Array(1_000_000)));
+    await world.run(4_500);
+    a.send("b", "m", Uint8Array.of(1));
+    await world.run(500);
+    expect(received).toHaveLength(1);
+    expect(bytes / 500_000).toBeCloseTo(1, 1);
+  });
+
   it("drops messages in a two-way partition, and breaks the connection after silenceMs", async () => {
     const { world, a, received } = await pair({ silenceMs: { min: 2_000, max: 2_000 } });
     const states: string[] = [];

@@ -60,8 +60,9 @@ export class Direction {
   arrivalMs(nowMs: number, bytes: number): number {
     if (this.isLoopback) return nowMs;
     let departsAtMs = nowMs;
-    if (this.bytesPerSecond !== undefined) {
-      const freeAtMs = Math.max(nowMs, this.#freeAtMs) + (1_000 * bytes) / this.bytesPerSecond;
+    const bytesPerSecond = Math.min(this.bytesPerSecond ?? Infinity, this.options.bytesPerSecond);
+    if (bytesPerSecond < Infinity) {
+      const freeAtMs = Math.max(nowMs, this.#freeAtMs) + (1_000 * bytes) / bytesPerSecond;
       departsAtMs = Math.min(freeAtMs, nowMs + MAX_QUEUE_MS);
       this.#freeAtMs = departsAtMs;
     }

@@ -47,6 +47,10 @@ export class FaultyLink implements Link {
     return this.#queuedBytes;
   }
 
+  get pacesStreams(): boolean {
+    return this.#direction.options.bytesPerSecond < Infinity;
+  }
+
   /** The scheduled arrival time of the last queued frame. */
   get emptyAtMs(): number {
     return this.#lastArrivesAtMs;

@@ -3,7 +3,7 @@ import type { LimitOptions } from "@quorate/transport";
 import { checkRange, DURATION, PROBABILITY, validate } from "../validation.ts";
 
 /**
- * Steady-state behavior of the network. Partitions, clogs and bandwidth limits are injected with
+ * Steady-state behavior of the network. Partitions, clogs and slow links are injected with
  * the methods of `SimulatedNetwork`.
  */
 export interface NetworkOptions extends LimitOptions {
@@ -13,6 +13,13 @@ export interface NetworkOptions extends LimitOptions {
    * @default { min: 0, mean: 1, max: 20 }
    */
   readonly latencyMs?: LatencyOptions;
+  /**
+   * Bandwidth of every link, which remains after `heal()`. Connections that open under a limit pace
+   * their streams as the TCP transport does.
+   *
+   * @default Infinity
+   */
+  readonly bytesPerSecond?: number;
   /**
    * Probability that a message is lost. As with TCP, a lost request or stream frame arrives
    * `retransmitMs` late instead.
@@ -65,6 +72,7 @@ export const NETWORK_RULES: OptionRules<NetworkOptions> = {
     "delay",
     "delayMs",
   ]),
+  bytesPerSecond: is.number({ min: 1, max: Infinity }),
   lossProbability: critical(PROBABILITY, [
     "loss",
     "lossRate",
@@ -95,6 +103,7 @@ export const NETWORK_RULES: OptionRules<NetworkOptions> = {
 export function checkedNetworkOptions(options: NetworkOptions): CheckedNetworkOptions {
   const {
     latencyMs = { min: 0, mean: 1, max: 20 },
+    bytesPerSecond = Infinity,
     lossProbability = 0,
     duplicationProbability = 0,
     reorderProbability = 0,
@@ -107,6 +116,7 @@ export function checkedNetworkOptions(options: NetworkOptions): CheckedNetworkOp
   checkRange("silenceMs", silenceMs);
   return {
     latencyMs,
+    bytesPerSecond,
     lossProbability,
     duplicationProbability,
     reorderProbability,

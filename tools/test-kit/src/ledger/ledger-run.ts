@@ -28,6 +28,7 @@ export const LEDGER_COVERAGE = [
   "snapshots taken",
   "snapshots received",
   "snapshots resumed",
+  "snapshots over limited bandwidth",
   "restarts",
   "failed storages",
   "damage found",
@@ -111,6 +112,7 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
   readonly #hasLargeCommands: boolean;
   readonly #isBootstrapGiven: boolean;
   readonly #isThrottled: boolean;
+  readonly #hasLimitedBandwidth: boolean;
   readonly #troubles: Troubles;
   #operationsAtHealing: number | undefined;
 
@@ -128,6 +130,12 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
     this.#isThrottled = shape.next() < 0.5 && !isMuchWritten;
     // With fewer sessions than clients, opening a session expires another client's.
     this.#maxSessions = context.random.fork("sessions").next() < 0.25 ? 4 : 10_000;
+    const bandwidth = context.random.fork("bandwidth");
+    this.#hasLimitedBandwidth = bandwidth.next() < 0.25;
+    if (this.#hasLimitedBandwidth) {
+      const bytesPerSecond = pick(bandwidth, [100_000, 1_000_000]);
+      context.world.network.setFaults({ ...context.swarm.network, bytesPerSecond });
+    }
   }
 
   async boot(environment: NodeEnvironment): Promise<LedgerNode<L>> {
@@ -198,7 +206,9 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
       const now = instance!.log.metrics();
       const before = this.#snapshots.get(instance!);
       this.#cover("snapshots taken", now.snapshotsTaken - (before?.snapshotsTaken ?? 0));
-      this.#cover("snapshots received", now.snapshotsReceived - (before?.snapshotsReceived ?? 0));
+      const received = now.snapshotsReceived - (before?.snapshotsReceived ?? 0);
+      this.#cover("snapshots received", received);
+      if (this.#hasLimitedBandwidth) this.#cover("snapshots over limited bandwidth", received);
       this.#cover("snapshots resumed", now.snapshotsResumed - (before?.snapshotsResumed ?? 0));
       this.#snapshots.set(instance!, now);
     }
