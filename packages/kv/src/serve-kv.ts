@@ -30,6 +30,8 @@ import { WatchServer } from "./watch/watch-server.ts";
 const MAX_WATCH_MESSAGE_BYTES = 4_194_304;
 /** How long `stop` waits for requests in flight. */
 const DRAIN_TIMEOUT_MS = 5_000;
+/** A log that has ignored a request's timeout for this long is stuck. */
+const STUCK_AFTER_MS = 100;
 const UNSUPPORTED: Reply = { kind: "refused", code: "unsupported-version" };
 
 /** Options for `serveKv`. */
@@ -96,6 +98,7 @@ const TRANSPORT = is.transport("onRequest", "onStream");
 /** The parts that handle one store's requests. */
 interface Served {
   readonly log: ReplicatedLog<KvStateMachine>;
+  readonly clock: Clock;
   readonly leases: LeaseKeeper;
   readonly reads: Readonly<Record<ReadConsistency, ReadBatcher>>;
   readonly gate: WriteGate;
@@ -138,7 +141,7 @@ export function serveKv(
     stale: new ReadBatcher(log, "stale"),
   };
   const gate = new WriteGate(clock);
-  const served: Served = { log, leases: keeper, reads, gate, versions, inFlight: new Set() };
+  const served: Served = { log, clock, leases: keeper, reads, gate, versions, inFlight: new Set() };
   const watchServer = new WatchServer(log, hub, { clock, maxMessageBytes: watchMessageBytes });
   const trimmer = new HistoryTrimmer(log, clock);
   const cleanups: (() => void)[] = [() => gate.open(), () => versions.stop(), () => trimmer.stop()];
@@ -183,7 +186,15 @@ function handleMessage(served: Served, message: Uint8Array): Promise<Uint8Array>
       const store = isConfirmed ? identityOf(served.log) : undefined;
       return encodeReplies(all, maxBytes, version, store);
     });
-    const untrack = (): void => void served.inFlight.delete(encoded);
+    // Clients wait for a node that is alive, so it must reply even if its log does not.
+    const timeoutMs = requests.reduce((ms, each) => Math.max(ms, each.timeoutMs), 0);
+    const stuck = served.clock.setTimer(timeoutMs + STUCK_AFTER_MS, () =>
+      replies.failed(0, new Error(`the log did not respond within ${timeoutMs} ms`)),
+    );
+    const untrack = (): void => {
+      stuck.cancel();
+      served.inFlight.delete(encoded);
+    };
     served.inFlight.add(encoded);
     encoded.then(untrack, untrack);
     return encoded;

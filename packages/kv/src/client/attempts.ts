@@ -11,7 +11,7 @@ import type { StoreTracker } from "./store-tracker.ts";
 
 /** An operation that is retried until it has a result. */
 export interface Task<R> {
-  /** Timeout for one attempt, in ms. Applies if it is shorter than the client's. */
+  /** The longest time for one attempt, in ms, even on a node that is alive. */
   readonly maxAttemptMs?: number;
   /** The trace in which the node continues the task. */
   readonly traceHeaders?: TraceHeaders | undefined;
@@ -74,6 +74,10 @@ export class Attempts {
     return this.#leader.target;
   }
 
+  now(): number {
+    return this.#clock.now();
+  }
+
   /** Maximum consecutive redirects that are followed without a delay. */
   get maxRedirects(): number {
     return this.#options.nodes().length;
@@ -102,16 +106,27 @@ export class Attempts {
     return pause(this.#clock, Math.min(ms, leftMs), [signal, this.#stopping], until);
   }
 
-  send(node: NodeId, task: Task<unknown>, { atMs }: Deadline, handler: ReplyHandler): void {
-    const maxMs = Math.min(this.#options.attemptTimeoutMs, task.maxAttemptMs ?? Infinity);
-    const leftMs = Math.min(maxMs, atMs - this.#clock.now());
+  /**
+   * Makes one attempt.
+   *
+   * @param slowestMs The longest time after which a node has replied without a result. The next
+   * node may wait twice as long for the rest of its cluster.
+   */
+  send(
+    node: NodeId,
+    task: Task<unknown>,
+    { atMs }: Deadline,
+    slowestMs: number,
+    handler: ReplyHandler,
+  ): void {
+    const { attemptTimeoutMs } = this.#options;
+    const maxMs = Math.max(1, Math.min(task.maxAttemptMs ?? Infinity, atMs - this.#clock.now()));
+    const silenceMs = Math.min(attemptTimeoutMs, maxMs);
+    // Multiples of one value keep the retries of a batch together.
+    const factor = Math.max(1, 2 * Math.round(slowestMs / attemptTimeoutMs));
     // The wire format needs a positive integer.
-    this.#sender.send(
-      node,
-      task.request(Math.max(1, Math.ceil(leftMs))),
-      handler,
-      task.traceHeaders,
-    );
+    const request = task.request(Math.ceil(Math.min(factor * attemptTimeoutMs, maxMs)));
+    this.#sender.send(node, request, { silenceMs, maxMs }, handler, task.traceHeaders);
   }
 
   /** Picks the next node after a failed attempt. Returns whether to retry without a delay. */

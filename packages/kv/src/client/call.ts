@@ -19,6 +19,9 @@ export class Call<R extends object> implements ReplyHandler {
   readonly #caller: Caller<R>;
   #node: NodeId = "";
   #redirects = 0;
+  #sentAtMs = 0;
+  #slowestMs = 0;
+  #hasEnded = false;
   #backoff: Backoff | undefined;
 
   constructor(attempts: Attempts, task: Task<R>, deadline: Deadline, caller: Caller<R>) {
@@ -30,27 +33,48 @@ export class Call<R extends object> implements ReplyHandler {
 
   /** Makes the next attempt. `last` is the failure of the previous one. */
   next(last?: Reply | Error): void {
+    if (this.#hasEnded) return;
     const end = this.#attempts.checkDeadline(this.#deadline, last);
-    if (end) return this.#caller.ended(end);
+    if (end) return this.#end(end);
     const { signal } = this.#deadline;
     this.#node = this.#attempts.target;
     const handler = signal ? this.#abortable(signal) : this;
-    this.#attempts.send(this.#node, this.#task, this.#deadline, handler);
+    this.#sentAtMs = this.#attempts.now();
+    this.#attempts.send(this.#node, this.#task, this.#deadline, this.#slowestMs, handler);
   }
 
   settle(last: Reply | Error): void {
+    this.#handle(last, true);
+  }
+
+  /** A result holds whichever attempt it is from. A failure says nothing about the current one. */
+  late(reply: Reply): void {
+    if (reply.kind === "value" || reply.kind === "committed") this.#handle(reply, false);
+  }
+
+  #handle(last: Reply | Error, isCurrent: boolean): void {
+    if (this.#hasEnded) return;
     try {
       const result = last instanceof Error ? this.#task.onError(last) : this.#task.onReply(last);
-      if (result === undefined) this.#retry(last);
-      else this.#caller.ended(result);
+      if (result !== undefined) this.#end(result);
+      else if (isCurrent) this.#retry(last);
     } catch (error) {
+      this.#hasEnded = true;
       this.#caller.failed(error);
     }
+  }
+
+  #end(result: R | Abandoned): void {
+    this.#hasEnded = true;
+    this.#caller.ended(result);
   }
 
   #retry(last: Reply | Error): void {
     // The first request of a batch is never deferred, so this cannot loop forever.
     if (!(last instanceof Error) && last.kind === "deferred") return this.next(last);
+    if (!(last instanceof Error)) {
+      this.#slowestMs = Math.max(this.#slowestMs, this.#attempts.now() - this.#sentAtMs);
+    }
     // Two nodes may each name the other as leader, so immediate redirects are limited.
     const isImmediate = this.#attempts.retarget(this.#node, last);
     if (isImmediate && this.#redirects++ < this.#attempts.maxRedirects) return this.next(last);
@@ -70,6 +94,6 @@ export class Call<R extends object> implements ReplyHandler {
     };
     const abort = (): void => settle(new TransportError("connection-lost", "the call was aborted"));
     signal.addEventListener("abort", abort);
-    return { settle };
+    return { settle, late: (reply) => this.late(reply) };
   }
 }

@@ -1,4 +1,4 @@
-import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
+import { Backoff, type Clock, pause, type Random, type Timer } from "@quorate/runtime";
 import { type NodeId, type Transport, TransportError } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
 import { decodeExportResponse, encodeExportRequest, withHashes } from "../backup/export-codec.ts";
@@ -70,14 +70,20 @@ export class ClientExports {
       controller.abort();
       for (const each of signals) each?.removeEventListener("abort", end);
     };
+    let timer: Timer | undefined;
+    const restartTimer = (): void => {
+      timer?.cancel();
+      timer = this.#clock.setTimer(timeoutMs, () =>
+        controller.abort(new Error(`${node} sent nothing for ${timeoutMs} ms`)),
+      );
+    };
     /** Runs `call` with a timeout, which resets the stream. */
     const withTimeout = async <T>(call: () => Promise<T>): Promise<T> => {
-      const silence = new Error(`${node} sent nothing for ${timeoutMs} ms`);
-      const timer = this.#clock.setTimer(timeoutMs, () => controller.abort(silence));
+      restartTimer();
       try {
         return await call();
       } finally {
-        timer.cancel();
+        timer?.cancel();
       }
     };
     try {
@@ -93,7 +99,7 @@ export class ClientExports {
       const request: Uint8Array[] = [];
       addFrame(request, encodeExportRequest({ fromRevision, timeoutMs }));
       await stream.write(Buffer.concat(request));
-      const frames = readFrames(stream);
+      const frames = readFrames(stream, restartTimer);
       const next = async (): Promise<Uint8Array> => {
         const { value, done } = await withTimeout(() => frames.next());
         if (!done) return value;

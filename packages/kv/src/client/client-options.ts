@@ -28,7 +28,8 @@ export interface KvClientOptions {
    */
   readonly timeoutMs?: number;
   /**
-   * Timeout for one attempt, in ms. The client then retries on another node.
+   * Time after which the client tries another node, in ms, if one is silent or cannot reach its
+   * cluster. A node that is receiving the request or sending the reply has until the deadline.
    *
    * @default 1_000
    */

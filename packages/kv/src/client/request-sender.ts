@@ -17,10 +17,23 @@ import type { StoreTracker } from "./store-tracker.ts";
 /** How long the client uses version 1 with a node before it checks for an upgrade. */
 const OLD_VERSION_MS = 60_000;
 
+/** A batch ends at its earliest deadline, so their distances may differ only by this share. */
+const DEADLINE_TOLERANCE = 0.05;
+
 /** Receives the outcome of one attempt. */
 export interface ReplyHandler {
   /** Called once, with the reply or with the error that prevented one. */
   settle(last: Reply | Error): void;
+  /** Called with a reply that arrives after the node's silence has settled the attempt. */
+  late(reply: Reply): void;
+}
+
+/** How long an attempt waits, in ms. */
+export interface Patience {
+  /** For a node that sends nothing. */
+  readonly silenceMs: number;
+  /** For a node that is alive. */
+  readonly maxMs: number;
 }
 
 /** Requests for one node that share a message. They have the same kind and timeout. */
@@ -30,10 +43,16 @@ class Batch {
   readonly handlers: ReplyHandler[] = [];
   /** The trace of each request. Undefined while none has one. */
   traces: (TraceHeaders | undefined)[] | undefined;
+  /** That of the first request. */
+  readonly patience: Patience;
+  /** The least `maxMs` of all requests. */
+  maxMs: number;
   #bytes = 0;
 
-  constructor(node: NodeId) {
+  constructor(node: NodeId, patience: Patience) {
     this.node = node;
+    this.patience = patience;
+    this.maxMs = patience.maxMs;
   }
 
   add(request: Request, handler: ReplyHandler, trace: TraceHeaders | undefined): void {
@@ -44,12 +63,14 @@ class Batch {
   }
 
   /** Only similar requests share a batch, so that a slow kind does not delay a fast one. */
-  accepts(node: NodeId, request: Request): boolean {
+  accepts(node: NodeId, request: Request, { maxMs }: Patience): boolean {
     const first = this.requests[0]!;
     return (
       this.node === node &&
       first.kind === request.kind &&
       first.timeoutMs === request.timeoutMs &&
+      maxMs >= this.patience.maxMs * (1 - DEADLINE_TOLERANCE) &&
+      maxMs <= this.patience.maxMs * (1 + DEADLINE_TOLERANCE) &&
       (first.kind !== "read" ||
         request.kind !== "read" ||
         first.consistency === request.consistency) &&
@@ -81,12 +102,19 @@ export class RequestSender {
     this.#store = store;
   }
 
-  send(node: NodeId, request: Request, handler: ReplyHandler, trace?: TraceHeaders): void {
-    let batch = this.#batches.findLast((each) => each.accepts(node, request));
+  send(
+    node: NodeId,
+    request: Request,
+    patience: Patience,
+    handler: ReplyHandler,
+    trace?: TraceHeaders,
+  ): void {
+    let batch = this.#batches.findLast((each) => each.accepts(node, request, patience));
     if (!batch) {
-      batch = new Batch(node);
+      batch = new Batch(node, patience);
       if (this.#batches.push(batch) === 1) queueMicrotask(() => outsideTraces(() => this.#flush()));
     }
+    batch.maxMs = Math.min(batch.maxMs, patience.maxMs);
     batch.add(request, handler, trace);
   }
 
@@ -98,15 +126,25 @@ export class RequestSender {
 
   #send(batch: Batch): void {
     const { node, requests, traces } = batch;
-    const { timeoutMs } = requests[0]!;
+    const { generation } = this.#store;
+    let isLate = false;
+    const onSilence = (error: Error): void => {
+      isLate = true;
+      this.#fail(batch, error);
+    };
+    const limits = { timeoutMs: batch.patience.silenceMs, maxTimeoutMs: batch.maxMs, onSilence };
     const maxReplyBytes = Math.min(MAX_REPLY_BYTES, this.#transport.maxMessageBytes >>> 1);
     const version = this.#versionFor(node);
     try {
       const message = encodeRequests({ version, maxReplyBytes, requests });
-      const options = traces ? withTraces({ timeoutMs }, { batch: traces }) : { timeoutMs };
+      const options = traces ? withTraces(limits, { batch: traces }) : limits;
       this.#transport.request(node, this.#protocol, message, options).then(
-        (reply) => this.#receive(batch, version, reply),
-        (error: unknown) => this.#fail(batch, asError(error)),
+        (reply) => {
+          // A late reply may come from a store that has been replaced since.
+          if (isLate && generation !== this.#store.generation) return;
+          this.#receive(batch, version, reply, isLate);
+        },
+        (error: unknown) => isLate || this.#fail(batch, asError(error)),
       );
     } catch (error) {
       this.#fail(batch, asError(error));
@@ -120,28 +158,31 @@ export class RequestSender {
     return VERSION_WITH_IDENTITY;
   }
 
-  #receive(batch: Batch, sentVersion: Version, bytes: Uint8Array): void {
+  #receive(batch: Batch, sentVersion: Version, bytes: Uint8Array, isLate: boolean): void {
     const { node, handlers } = batch;
     const message = decodeFor(handlers.length, bytes);
-    if (message instanceof Error) return this.#fail(batch, message);
+    if (message instanceof Error) return isLate ? undefined : this.#fail(batch, message);
     const { version, store, replies } = message;
     const first = replies[0]!;
     if (version < sentVersion && first.kind === "refused" && first.code === "unsupported-version") {
       this.#oldNodes.set(node, this.#clock.now() + OLD_VERSION_MS);
-      return this.#send(batch);
+      return isLate ? undefined : this.#send(batch);
     }
     // This comes first, so that no caller acts on a new store's reply while it holds old leases.
     if (store) this.#store.observe(store);
-    for (const [at, handler] of handlers.entries()) handler.settle(replies[at] ?? first);
+    for (const [at, handler] of handlers.entries()) {
+      if (isLate) handler.late(replies[at] ?? first);
+      else handler.settle(replies[at] ?? first);
+    }
   }
 
-  #fail({ node, requests, handlers, traces }: Batch, error: Error): void {
+  #fail({ node, requests, handlers, traces, patience }: Batch, error: Error): void {
     // The node's message limit may be lower than ours. Resend the requests separately, so that
     // only those that are too large on their own fail.
     const isBatch = requests.length > 1;
     if (isBatch && error instanceof TransportError && error.code === "too-large") {
       for (const [at, request] of requests.entries()) {
-        const alone = new Batch(node);
+        const alone = new Batch(node, patience);
         alone.add(request, handlers[at]!, traces?.[at]);
         this.#send(alone);
       }

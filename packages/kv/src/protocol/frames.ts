@@ -20,16 +20,23 @@ export function addFrame(chunk: Uint8Array[], ...parts: readonly Uint8Array[]): 
  * Splits a byte stream into frames, which may be views of its chunks. If the stream ends within a
  * frame, that frame is dropped.
  *
+ * @param onPart Called for each chunk from the middle of a frame.
  * @throws {KvError} `malformed` if a frame is larger than `MAX_FRAME_BYTES`.
  */
-export async function* readFrames(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* readFrames(
+  chunks: AsyncIterable<Uint8Array>,
+  onPart?: () => void,
+): AsyncGenerator<Uint8Array> {
   let parts: Uint8Array[] = [];
   let bytes = 0;
   let needed = LENGTH_BYTES;
   for await (const chunk of chunks) {
     parts.push(chunk);
     bytes += chunk.length;
-    if (bytes < needed) continue;
+    if (bytes < needed) {
+      onPart?.();
+      continue;
+    }
     const buffer = asBuffer(parts.length === 1 ? chunk : Buffer.concat(parts, bytes));
     let at = 0;
     for (;;) {

@@ -170,7 +170,7 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
         transport,
         results: this.#clientResults,
         history: this.#actionListeners.history,
-        read: (use, readMs) => this.#read(use, { timeoutMs: readMs }),
+        catchUp: (readMs) => this.#read(() => {}, { timeoutMs: readMs }),
       });
     this.#running = { member, calls, peers, sender, sync, upkeep, server };
     member.onError((error) => this.#failed(error));

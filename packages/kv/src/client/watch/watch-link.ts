@@ -152,9 +152,9 @@ export class WatchLink implements WatchSource {
       connection.stream = await this.#transport.openStream(node, this.#protocol, { signal });
       for (const watch of this.#watches.values()) this.#sendWatch(connection, watch);
       this.#sendProgress(connection);
-      for await (const frame of readFrames(connection.stream)) {
+      for await (const frame of readFrames(connection.stream, () => this.#onData(connection))) {
         if (signal.aborted) break;
-        this.#onFrame(connection);
+        this.#onData(connection);
         this.#dispatch(decodeUpdate(frame), frame.length);
       }
     } catch (error) {
@@ -173,7 +173,7 @@ export class WatchLink implements WatchSource {
     return connection.isServing;
   }
 
-  #onFrame(connection: Connection): void {
+  #onData(connection: Connection): void {
     connection.silence?.cancel();
     connection.silence = undefined;
     if (connection.isServing) return;

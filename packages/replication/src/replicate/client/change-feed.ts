@@ -49,7 +49,8 @@ export class ChangeFeed {
     this.#isFollowing = true;
     let wait = this.#link.retries();
     while (this.#subscriptions.size > 0) {
-      const reply = await this.#link.send(encode({ kind: "changes", after: this.#cursor }));
+      const request = encode({ kind: "changes", after: this.#cursor });
+      const reply = await this.#link.send(request, Infinity);
       if (reply.kind !== "changes") {
         await wait();
         continue;

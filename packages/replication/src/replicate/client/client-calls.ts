@@ -19,6 +19,8 @@ interface Pending {
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
   mayBeApplied: boolean;
+  /** Cancels the requests of a query. */
+  requests?: AbortController;
 }
 
 interface Parts {
@@ -108,15 +110,14 @@ export class ClientCalls {
     });
   }
 
-  async #sendQuery(pending: Pending): Promise<void> {
-    const { link } = this.#parts;
+  #sendQuery(pending: Pending): Promise<void> {
     const [query, args] = pending.call;
     const request = encode({ kind: "query", query, args });
-    for (const wait = link.retries(); this.#pending.has(pending); await wait()) {
-      const reply = await link.send(request);
-      if (reply.kind === "results") return this.#deliver(pending, reply.results[0]!);
-      if (reply.kind === "rejected") return this.#fail(pending, reply.problem);
-    }
+    pending.requests = new AbortController();
+    return this.#parts.link.query(request, pending.requests.signal, (reply) => {
+      if (reply.kind === "results") this.#deliver(pending, reply.results[0]!);
+      if (reply.kind === "rejected") this.#fail(pending, reply.problem);
+    });
   }
 
   async #sendAll(): Promise<void> {
@@ -137,13 +138,13 @@ export class ClientCalls {
 
   /** Resolves to false if the batch was not applied, so that its calls can form another. */
   async #sendBatch(batch: readonly Pending[], wait: () => Promise<void>): Promise<boolean> {
-    const { caller, link } = this.#parts;
+    const { caller, link, timeoutMs } = this.#parts;
     const calls = batch.map(({ call }) => call);
     const request = encode({ kind: "calls", caller, sequence: ++this.#sequence, calls });
     let mayBeApplied = false;
     for (const pending of batch) pending.mayBeApplied = true;
     do {
-      const reply = await link.send(request);
+      const reply = await link.send(request, timeoutMs);
       if (reply.kind === "results") {
         for (const [at, pending] of batch.entries()) this.#deliver(pending, reply.results[at]!);
         return true;
@@ -185,6 +186,7 @@ export class ClientCalls {
   #settle(pending: Pending): boolean {
     if (!this.#pending.delete(pending)) return false;
     pending.timer.cancel();
+    pending.requests?.abort("the query has ended");
     this.#pendingBytes -= pending.bytes;
     this.durations.record(this.#parts.clock.now() - pending.startedMs);
     if (this.#pending.size === 0) this.#onDrained?.();

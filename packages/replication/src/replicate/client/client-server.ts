@@ -20,9 +20,11 @@ import {
   type Cursor,
   encode,
   encodeResult,
+  type QueryRequest,
   type Reply,
   type Request,
 } from "./protocol.ts";
+import { QueryTurns } from "./query-turns.ts";
 
 /** Limits on the clients of one node. */
 export interface ClientLimits {
@@ -59,8 +61,8 @@ interface Parts {
   readonly results: ClientResults;
   readonly history: ActionHistory;
   readonly clock: Clock;
-  /** Calls `use` when the state has every acknowledged call. */
-  readonly read: (use: () => Reply, timeoutMs: number) => Promise<Reply>;
+  /** Resolves when the state has every acknowledged call. */
+  readonly catchUp: (timeoutMs: number) => Promise<void>;
 }
 
 const MAX_CHANGES_BYTES = 1024 * 1024;
@@ -70,14 +72,16 @@ export class ClientServer {
   readonly #parts: Parts;
   readonly #clients = new Set<string>();
   readonly #subscriptions: Unsubscribe[];
+  readonly #turns: QueryTurns;
   #batchesInFlight = 0;
 
   constructor(parts: Parts) {
     const { transport } = parts;
     this.#parts = parts;
+    this.#turns = new QueryTurns(parts.clock);
     this.#subscriptions = [
-      transport.onRequest(CLIENT_PROTOCOL, async (from, bytes) =>
-        encode(await this.#serve(from, bytes)),
+      transport.onRequest(CLIENT_PROTOCOL, async (from, bytes, signal) =>
+        encode(await this.#serve(from, bytes, signal)),
       ),
       transport.onPeer(({ peer, state }) => state === "down" && this.#clients.delete(peer)),
     ];
@@ -95,7 +99,7 @@ export class ClientServer {
     for (const unsubscribe of this.#subscriptions) unsubscribe();
   }
 
-  async #serve(from: string, bytes: Uint8Array): Promise<Reply> {
+  async #serve(from: string, bytes: Uint8Array, signal: AbortSignal): Promise<Reply> {
     const { maxClients = 1_000, maxRequestBytes = 1024 * 1024 } = this.#parts.limits;
     if (!this.#clients.has(from) && this.#clients.size >= maxClients) {
       return retry("overloaded", `it already has ${maxClients} clients (maxClients)`);
@@ -107,8 +111,7 @@ export class ClientServer {
     }
     const request = decodeValue(bytes) as Request;
     if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request);
-    if (request.kind === "query")
-      return this.#obstacle() ?? this.#query(request.query, request.args);
+    if (request.kind === "query") return this.#obstacle() ?? this.#query(from, request, signal);
     if (request.kind === "changes") return this.#obstacle() ?? this.#changes(request.after);
     return retry("unavailable", "it does not understand the request");
   }
@@ -196,8 +199,12 @@ export class ClientServer {
     return { kind: "rejected", problem: { code: "unavailable", message }, actions };
   }
 
-  async #query(name: string, args: readonly unknown[]): Promise<Reply> {
-    const { program, log, read } = this.#parts;
+  async #query(
+    from: string,
+    { query: name, args }: QueryRequest,
+    signal: AbortSignal,
+  ): Promise<Reply> {
+    const { program, log, readiness, catchUp } = this.#parts;
     const query = program.queries.get(name);
     if (!query) {
       const message = `the definition has no query ${describeValue(name)}`;
@@ -205,13 +212,15 @@ export class ClientServer {
       return { kind: "retry", problem, mayBeApplied: false, isPermanent: true };
     }
     const run = (): Reply => {
+      if (!readiness.isReadable) throw readiness.unavailable("cannot read the state");
       const result = resultOf(() => runQuery(log.machine.state, (view) => query(view, ...args)));
       if (result.length <= MAX_RESULT_BYTES) return { kind: "results", results: [result] };
       const message = `the result takes ${result.length} bytes, and the limit is ${MAX_RESULT_BYTES}`;
       return { kind: "rejected", problem: { code: "too-large", message } };
     };
     try {
-      return await read(run, ATTEMPT_MS);
+      await catchUp(ATTEMPT_MS);
+      return await this.#turns.run(from, signal, run);
     } catch (error) {
       if (!(error instanceof ReplicationError)) throw error;
       if (error.code !== "not-storable") return retry("unavailable", error.message);

@@ -1,14 +1,14 @@
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
-import { TransportError } from "@quorate/transport";
+import { type RequestOptions, TransportError } from "@quorate/transport";
 import type { MemberList } from "../../member/member-list.ts";
 import { decodeValue } from "../state/state-codec.ts";
-import { ATTEMPT_MS, CLIENT_PROTOCOL, type Problem, type Reply } from "./protocol.ts";
+import { CLIENT_PROTOCOL, type Problem, type Reply } from "./protocol.ts";
 
 /** After these transport errors, the node has not seen the request. */
 const NOT_SENT = new Set(["unknown-peer", "unreachable", "refused", "overloaded", "no-handler"]);
-/** Time for a reply to arrive after the node's own limit. */
-const REPLY_MARGIN_MS = 500;
+/** A node that sends nothing for this long is left. */
+const SILENCE_MS = 2_500;
 const RETRY_BACKOFF = { minBackoffMs: 10, maxBackoffMs: 250 };
 
 /** Sends a client's requests to one node, and moves to the next when that cannot serve. */
@@ -61,22 +61,70 @@ export class NodeLink {
     };
   }
 
-  /** Makes one attempt. Never rejects. */
-  async send(request: Uint8Array): Promise<Reply> {
-    const { addresses, view, transport } = this.#members;
+  /** Makes one attempt, which waits up to `maxTimeoutMs` for a live node. Never rejects. */
+  send(request: Uint8Array, maxTimeoutMs: number): Promise<Reply> {
+    const options = { maxTimeoutMs: Math.max(SILENCE_MS, maxTimeoutMs) };
+    return this.#sendTo(this.#currentNode(), request, options);
+  }
+
+  /**
+   * Repeats a query until the signal aborts, and passes on each reply. A silent node may be busy
+   * with this very query, so its request stays open while the next node is tried.
+   */
+  async query(
+    request: Uint8Array,
+    signal: AbortSignal,
+    onReply: (reply: Reply) => void,
+  ): Promise<void> {
+    const asked = new Set<string>();
+    for (const wait = this.retries(); !signal.aborted; await wait()) {
+      const all = this.#members.addresses;
+      for (let left = all.length; left > 0 && asked.has(this.#currentNode()); left--) {
+        this.leave(this.#node);
+      }
+      const node = this.#currentNode();
+      if (asked.has(node)) continue;
+      asked.add(node);
+      await new Promise<void>((next) => {
+        const onSilence = (error: Error): void => {
+          this.#record(node, replyFor(error));
+          next();
+        };
+        const options = { maxTimeoutMs: Infinity, signal, onSilence };
+        void this.#sendTo(node, request, options).then((reply) => {
+          asked.delete(node);
+          onReply(reply);
+          next();
+        });
+      });
+      if (signal.aborted) return;
+    }
+  }
+
+  #currentNode(): string {
+    const { addresses, view } = this.#members;
     // The leader needs one hop less.
     if (!addresses.includes(this.#node!))
       this.#node = addresses.find((node) => node === view.leader);
-    const node = (this.#node ??= addresses[0] ?? "");
+    return (this.#node ??= addresses[0] ?? "");
+  }
+
+  async #sendTo(node: string, request: Uint8Array, limits: RequestOptions): Promise<Reply> {
+    const { transport } = this.#members;
     let reply: Reply;
     try {
-      const options = { timeoutMs: ATTEMPT_MS + REPLY_MARGIN_MS };
+      const options = { timeoutMs: SILENCE_MS, ...limits };
       reply = decodeValue(
         await transport.request(node, CLIENT_PROTOCOL, request, options),
       ) as Reply;
     } catch (error) {
       reply = replyFor(error);
     }
+    return limits.signal?.aborted ? reply : this.#record(node, reply);
+  }
+
+  /** Leaves a node that cannot serve. Returns a rejection instead if none ever will. */
+  #record(node: string, reply: Reply): Reply {
     if (reply.kind !== "retry") this.#problems.clear();
     else {
       const { problem } = reply;

@@ -10,7 +10,7 @@ import { ValueCopier } from "../state/value-copier.ts";
 export const CLIENT_PROTOCOL = "quorate.replicate/client";
 /** Starts the `caller` of a client's batches. Those of nodes have no slash. */
 export const CLIENT_PREFIX = "client/";
-/** The longest time for which a node works on one request. */
+/** The longest time for which a request waits for the rest of the cluster. */
 export const ATTEMPT_MS = 2_000;
 
 /** A place in the actions of one cluster. */
@@ -27,9 +27,15 @@ export interface CallsRequest {
   readonly calls: readonly Call[];
 }
 
+export interface QueryRequest {
+  readonly kind: "query";
+  readonly query: string;
+  readonly args: readonly unknown[];
+}
+
 export type Request =
   | CallsRequest
-  | { readonly kind: "query"; readonly query: string; readonly args: readonly unknown[] }
+  | QueryRequest
   /** Waits for the actions after the cursor. */
   | { readonly kind: "changes"; readonly after: Cursor | undefined };
 

@@ -1,0 +1,97 @@
+import { setMaxListeners } from "node:events";
+import { pause, seededRandom } from "@quorate/runtime";
+import { VirtualClock } from "@quorate/runtime/testing";
+import { createMemoryNetwork } from "@quorate/transport";
+import { describe, expect, it } from "vitest";
+import { ClientCalls } from "../src/replicate/client/client-calls.ts";
+import { NodeLink } from "../src/replicate/client/node-link.ts";
+import { CLIENT_PROTOCOL, encode, encodeResult } from "../src/replicate/client/protocol.ts";
+import { QueryTurns } from "../src/replicate/client/query-turns.ts";
+
+const { signal } = new AbortController();
+setMaxListeners(0, signal);
+
+describe.each([1, 15, 150, 1_500])("a burst of queries that take %i ms each", (workMs) => {
+  function burst(burstSignal = signal) {
+    const clock = new VirtualClock();
+    const runs = [];
+    const busy = {
+      now: () => clock.now() + runs.length * workMs,
+      setTimer: clock.setTimer.bind(clock),
+    };
+    const turns = new QueryTurns(busy);
+    const run = (client, own = signal) =>
+      turns.run(client, own, () => runs.push({ client, turn: clock.now() }));
+    const all = Promise.allSettled(Array.from({ length: 100 }, () => run("busy", burstSignal)));
+    return { clock, runs, run, all };
+  }
+
+  it("blocks the node for one query or one slice at a time, and pauses only briefly", async () => {
+    const { clock, runs, all } = burst();
+    await clock.until(all);
+    expect(runs).toHaveLength(100);
+    const perTurn = runs.map(({ turn }) => runs.filter((other) => other.turn === turn).length);
+    expect(Math.max(...perTurn) * workMs).toBeLessThanOrEqual(20 + workMs);
+    expect(clock.now()).toBeLessThan(0.15 * 100 * workMs);
+  });
+
+  it("delays another client by one query", async () => {
+    const { clock, runs, run } = burst();
+    const before = runs.length;
+    expect(await clock.until(run("other"))).toBe(before + 2);
+  });
+
+  it("ends when its client gives up", async () => {
+    const client = new AbortController();
+    setMaxListeners(0, client.signal);
+    const { clock, runs, all } = burst(client.signal);
+    const before = runs.length;
+    client.abort();
+    await all;
+    await clock.advance(60_000);
+    expect(runs).toHaveLength(before);
+  });
+});
+
+describe("a query that silences the node which runs it", () => {
+  it.each([
+    [3_000, ["a", "b"]],
+    [30_000, ["a", "b", "c"]],
+  ])("returns after %i ms, and is sent to no node twice", async (workMs, expected) => {
+    const clock = new VirtualClock();
+    const asked = [];
+    const request = async (node, _protocol, _message, options) => {
+      asked.push({ node, signal: options.signal });
+      clock.setTimer(options.timeoutMs, () => options.onSilence(new Error("silent")));
+      await pause(clock, workMs);
+      return encode({ kind: "results", results: [encodeResult(false, node)] });
+    };
+    const members = { addresses: ["a", "b", "c"], view: { leader: "a" }, transport: { request } };
+    const link = new NodeLink(members, clock, seededRandom(1), signal);
+    const calls = new ClientCalls({ caller: "client/1", timeoutMs: 40_000, link, clock });
+    expect(await clock.until(calls.query("report", []))).toBe("a");
+    expect(asked.map(({ node }) => node)).toEqual(expected);
+    expect(asked.every((each) => each.signal.aborted)).toBe(true);
+  });
+});
+
+describe.each(["query", "call"])("a %s on a node that is slow but alive", (method) => {
+  it.each([3_000, 30_000])("runs once if it takes %i ms", async (workMs) => {
+    const clock = new VirtualClock();
+    const network = createMemoryNetwork({}, { clock });
+    const [transport, ...nodes] = ["client", "a", "b"].map((name) => network.transport(name));
+    let runs = 0;
+    for (const node of nodes) {
+      node.onRequest(CLIENT_PROTOCOL, async () => {
+        runs++;
+        await pause(clock, workMs);
+        return encode({ kind: "results", results: [encodeResult(false, runs)] });
+      });
+    }
+    await Promise.all([transport, ...nodes].map((each) => each.start()));
+    const members = { addresses: ["a", "b"], view: { leader: "a" }, transport };
+    const link = new NodeLink(members, clock, seededRandom(1), signal);
+    const calls = new ClientCalls({ caller: "client/1", timeoutMs: 40_000, link, clock });
+    expect(await clock.until(calls[method]("report", []))).toBe(1);
+  });
+});
