@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/runtime";
 import type { Decisions } from "../src/decisions.ts";
+import { prefixMatcher } from "../src/prefix-matcher.ts";
 
 /** Delivers one call to the store, for example over a faulty link. */
 type Deliver = <T>(call: () => T) => Promise<T>;
@@ -47,8 +48,9 @@ export class SagaRecords {
   }
 
   #prune(prefix: string, olderThanMs: number, except: readonly string[]): void {
+    const isRetained = prefixMatcher(except);
     for (const key of this.keys(prefix)) {
-      if (this.#ageMs(key) <= olderThanMs || except.some((each) => key.startsWith(each))) continue;
+      if (this.#ageMs(key) <= olderThanMs || isRetained(key)) continue;
       this.onPrune(key);
       this.#records.delete(key);
     }

@@ -167,8 +167,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "one stuck branch stops all pruning",
       file: `${SRC}/pruning.ts`,
-      original: "retained.length > MAX_RETAINED_PREFIXES",
-      planted: "retained.length > 0",
+      original: "if (decisions.prune)",
+      planted: "if (decisions.prune && retained.length === 0)",
     },
     {
       bug: "the decision of a stuck branch is pruned",

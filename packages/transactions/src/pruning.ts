@@ -6,7 +6,6 @@ import { type Clock, pause, systemClock } from "@quorate/runtime";
 import type { Decisions } from "./decisions.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Sagas } from "./saga/sagas.ts";
-import { TransactionsError } from "./transactions-error.ts";
 
 export interface PruningOptions {
   readonly decisions: Decisions;
@@ -21,8 +20,6 @@ export interface PruningOptions {
 const PASSES_PER_KEEP = 10;
 /** Longest time between two checks of whether a pass is due. */
 const CHECK_MS = 600_000;
-/** With more old branches and sagas than this, nothing is pruned. */
-const MAX_RETAINED_PREFIXES = 10_000;
 
 /** A cancel that finds no record leaves a tombstone, which rejects a late `try` for this long. */
 export const TOMBSTONE_MS: number = 7 * 24 * 3_600_000;
@@ -72,10 +69,6 @@ async function pruneOnce(
   // decision is younger than its branches, and half of `keepMs` is the margin for a slow pass.
   const old = (await recovery.branches()).filter(({ ageMs }) => ageMs >= keepMs / 2);
   const retained = [...old.map(({ id }) => id), ...(await sagas.retainedPrefixes(keepMs))];
-  if (retained.length > MAX_RETAINED_PREFIXES) {
-    const message = "no decisions are pruned until the old branches and sagas are resolved";
-    throw new TransactionsError("unsuitable", `${message}: there are too many to retain`);
-  }
   if (signal.aborted) return;
   if (decisions.prune) await decisions.prune("", keepMs, retained);
   else if (retained.length === 0) await decisions.forget("", keepMs);

@@ -302,6 +302,34 @@ describe.skipIf(noPostgres)("PostgreSQL sessions and tables", () => {
     },
   );
 
+  it("sends no retained prefixes to the server, and prunes no key that is written concurrently", async () => {
+    await server.column(`insert into quorate_decisions
+      select 'many/' || n || '/''"\\,', 'old', '2000-01-01' from generate_series(10000, 20100) n`);
+    const writer = postgresDecisions(server.pool());
+    const written: string[] = [];
+    const sent: string[] = [];
+    const pool = server.pool().on("connect", (client) => {
+      const query = client.query.bind(client) as (...args: unknown[]) => Promise<unknown>;
+      const writeFirst = async (...args: unknown[]) => {
+        sent.push(JSON.stringify(args));
+        // One key in each batch.
+        for (const first of [10_000, 15_000, 20_000]) {
+          const key = `many/${first + sent.length}/'"\\,`;
+          await writer.remove(key);
+          await writer.decide([key], "new");
+          written.push(key);
+        }
+        return query(...args);
+      };
+      Object.assign(client, { query: writeFirst });
+    });
+    const except = Array.from({ length: 20_000 }, (_, n) => `many/${20_100 + n}/`);
+    await postgresDecisions(pool).prune!("many/", 86_400_000, except);
+    const left = (await writer.list("many/")).map(({ key }) => key);
+    expect(left.sort()).toEqual([...written.sort(), `many/20100/'"\\,`]);
+    expect(sent.filter((text) => text.includes(except.at(-1)!)).length).toBe(0);
+  });
+
   it("prunes old tombstones during recovery, and does not read the others", async () => {
     const pool = server.pool({ max: 1 });
     await pool.query(`insert into quorate_actions (branch, action, tried_at)

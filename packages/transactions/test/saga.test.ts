@@ -9,6 +9,7 @@ import {
   TransactionsError,
 } from "../src/index.ts";
 import { MAX_CRASHED_TAKEOVERS } from "../src/saga/saga-takeovers.ts";
+import { encodeValue } from "../src/stored-value.ts";
 import { SagaRecords } from "../sim/saga-records.ts";
 
 const OVERDUE_MS = 1_000;
@@ -456,6 +457,20 @@ describe("recovery", () => {
     expect(reported).toEqual([expect.stringContaining("this process does not define it")]);
     expect(await tx.openSagas()).toMatchObject([{ ...T1, state: "stuck", step: "flight" }]);
     expect(keys()).toEqual(["travel/saga/open/trip/t1", "travel/saga/steps/trip/t1/hotel"]);
+  });
+
+  it("prunes ended sagas, however many old ones are open", async () => {
+    await release().run("ended");
+    const store = records.decisions();
+    const open = Array.from({ length: 1_500 }, (_, n) => `travel/saga/open/trip/${n}`);
+    await store.decide(open, encodeValue({ owner: "crashed" }, "an open record"));
+    await clock.advance(2 * KEEP_MS);
+    // The sagas have no other records, and each listing would scan the whole store.
+    const list = async (prefix: string) => (prefix.endsWith("/open/") ? store.list(prefix) : []);
+    await using tx = coordinator({ list });
+    await tx.start();
+    await advance(50);
+    expect(keys()).toEqual(open);
   });
 
   it("closes a saga whose process crashed after recording the end", async () => {

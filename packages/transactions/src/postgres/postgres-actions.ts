@@ -12,7 +12,7 @@ import {
 } from "./postgres-client.ts";
 import { qualified, withClient } from "./postgres-connections.ts";
 import { postgresHandle } from "./postgres-handle.ts";
-import { deleteBatch } from "./postgres-keys.ts";
+import { deleteOld } from "./postgres-keys.ts";
 import { ensureSchema } from "./postgres-schema.ts";
 
 /** An action on a PostgreSQL database. */
@@ -143,10 +143,7 @@ export async function actionsInDoubt(
 
 async function deleteOldTombstones(pool: PostgresPool): Promise<void> {
   const key = { table: tableOf(pool), column: "branch" };
-  const deleteAfter = (after?: string): Promise<string | undefined> =>
-    withClient(pool, "control", (client) => deleteBatch(client, key, "", IS_OLD_TOMBSTONE, after));
-  let last = await deleteAfter();
-  while (last !== undefined) last = await deleteAfter(last);
+  await deleteOld(pool, { ...key, prefix: "", isOld: IS_OLD_TOMBSTONE });
 }
 
 /** Maintenance is optional: a role without the right to perform it must still work. */

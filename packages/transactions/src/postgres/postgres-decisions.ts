@@ -6,7 +6,7 @@ import { durableCommit, PostgresBranch } from "./postgres-branch.ts";
 import { codeOf, type PostgresPool, quoted } from "./postgres-client.ts";
 import { qualified, withClient } from "./postgres-connections.ts";
 import { validatePool } from "./postgres-driver.ts";
-import { deleteBatch, hasPrefix, type KeyColumn } from "./postgres-keys.ts";
+import { deleteOld, hasPrefix, type KeyColumn } from "./postgres-keys.ts";
 import { ensureSchema } from "./postgres-schema.ts";
 
 /** The SQL that creates the decision store's table. `start` runs it if the table is missing. */
@@ -133,7 +133,6 @@ async function findEarlier(
   return find(pool, keys);
 }
 
-/** Each batch is a transaction of its own, and takes a connection only while it runs. */
 async function prune(
   pool: PostgresPool,
   prefix: string,
@@ -142,15 +141,8 @@ async function prune(
 ): Promise<void> {
   rejectNul([prefix, ...except]);
   const limit = `${quoted(String(olderThanMs))}::float8`;
-  const condition = `extract(epoch from now() - decided_at) * 1000 > ${limit}
-    and not key ^@ any (array[${except.map(quoted).join(", ")}]::text[])`;
-  let last: string | undefined;
-  do {
-    const after = last;
-    last = await withClient(pool, "control", (client) =>
-      deleteBatch(client, keyOf(pool), prefix, condition, after),
-    );
-  } while (last !== undefined);
+  const isOld = `extract(epoch from now() - decided_at) * 1000 > ${limit}`;
+  await deleteOld(pool, { ...keyOf(pool), prefix, isOld, except });
 }
 
 function rejectNul(strings: readonly string[]): void {

@@ -4,7 +4,9 @@
  * PostgreSQL turns a prefix into an index range only under the collation "C". These conditions
  * compute a range that contains all matches, which `starts_with` then filters.
  */
-import { type PostgresClient, quoted } from "./postgres-client.ts";
+import { prefixMatcher } from "../prefix-matcher.ts";
+import { type PostgresPool, quoted } from "./postgres-client.ts";
+import { withClient } from "./postgres-connections.ts";
 
 /** A text column with a B-tree index. */
 export interface KeyColumn {
@@ -23,33 +25,65 @@ export function hasPrefix(key: KeyColumn, prefix: string): string {
   return `${inRange(key, prefix)} and starts_with(${key.column}, ${quoted(prefix)})`;
 }
 
+/** The rows that `deleteOld` deletes. */
+interface OldRows extends KeyColumn {
+  readonly prefix: string;
+  /** An SQL condition. */
+  readonly isOld: string;
+  /** Prefixes of keys to retain. */
+  readonly except?: readonly string[];
+}
+
 /**
- * Reads the next batch of keys that start with `prefix`, and deletes the rows that satisfy
- * `condition`.
- *
- * @param after The result of the previous call, or `undefined` for the first batch.
- * @returns The last key that was read, or `undefined` after the last batch.
+ * Deletes rows in one pass over the index, and releases the connection between statements. The
+ * retained prefixes are matched here, because the server would compare each row with all of them.
  */
-export async function deleteBatch(
-  client: PostgresClient,
-  key: KeyColumn,
-  prefix: string,
-  condition: string,
+export async function deleteOld(pool: PostgresPool, rows: OldRows): Promise<void> {
+  const { table, column, isOld, except = [] } = rows;
+  const isRetained = prefixMatcher(except);
+  let after: string | undefined;
+  do {
+    const batch = await readBatch(pool, rows, after);
+    after = batch.last;
+    const keys = batch.old.filter((key) => !isRetained(key)).map(quoted);
+    if (keys.length === 0) continue;
+    // The subquery hides the number of keys from the planner, which might otherwise scan the table.
+    const isListed = `${column} = any (array(select unnest(array[${keys.join(", ")}])))`;
+    // A key may have been written again since it was read.
+    await readCommitted(pool, `delete from ${table} where ${isListed} and ${isOld}`);
+  } while (after !== undefined);
+}
+
+/** Returns the old keys of the next batch and, if the batch is full, its last key. */
+async function readBatch(
+  pool: PostgresPool,
+  rows: OldRows,
   after: string | undefined,
-): Promise<string | undefined> {
-  const { table, column } = key;
-  const matches = `starts_with(${column}, ${quoted(prefix)}) and ${condition}`;
-  // A serializable scan would make the application's transactions fail.
-  const results = await client.query(`set transaction isolation level read committed;
-    with batch as (
-      select ${column}, ${matches} as is_match from ${table}
-      where ${inRange(key, prefix, after)} order by ${column} limit ${BATCH_ROWS}
-    ), deleted as (
-      delete from ${table}
-      where ${column} = any (array(select ${column} from batch where is_match)) and ${condition}
-    )
-    select max(${column}) as last from batch having count(*) = ${BATCH_ROWS}`);
-  return [results].flat().at(-1)?.rows[0]?.["last"] as string | undefined;
+): Promise<{ readonly old: readonly string[]; readonly last: string | undefined }> {
+  const { table, column, prefix, isOld } = rows;
+  const found = await readCommitted(
+    pool,
+    `with batch as (
+       select ${column}, starts_with(${column}, ${quoted(prefix)}) and ${isOld} as is_old
+       from ${table} where ${inRange(rows, prefix, after)} order by ${column} limit ${BATCH_ROWS}
+     )
+     select 'old' as kind, ${column} as key from batch where is_old
+     union all select 'last', max(${column}) from batch having count(*) = ${BATCH_ROWS}`,
+  );
+  const keysOf = (kind: string): string[] =>
+    found.filter((row) => row["kind"] === kind).map(({ key }) => String(key));
+  return { old: keysOf("old"), last: keysOf("last")[0] };
+}
+
+/** Runs one statement. A serializable scan would make the application's transactions fail. */
+async function readCommitted(
+  pool: PostgresPool,
+  statement: string,
+): Promise<readonly Readonly<Record<string, unknown>>[]> {
+  const results = await withClient(pool, "control", (client) =>
+    client.query(`set transaction isolation level read committed; ${statement}`),
+  );
+  return [results].flat().at(-1)?.rows ?? [];
 }
 
 function inRange({ table, column }: KeyColumn, prefix: string, after?: string): string {
