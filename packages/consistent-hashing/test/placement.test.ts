@@ -301,3 +301,19 @@ describe("bugs known from other libraries", () => {
     }
   });
 });
+
+it.each(Object.keys(ALGORITHMS))(
+  "only a ring and rendezvous hashing promote the replicas of a removed node: %s",
+  (name) => {
+    const locator = ALGORITHMS[name]!(names(10));
+    const moved = keys(10_000).filter((key) => locator.locate(key) === "node-9");
+    const replicas = moved.map((key) => locator.locateAll(key, 2)[1]);
+    expect(moved.map((key) => locator.locateWhere(key, (node) => node !== "node-9"))).toEqual(
+      replicas,
+    );
+    locator.remove("node-9");
+    const promoted = moved.filter((key, at) => locator.locate(key) === replicas[at]);
+    const [share, digits] = ["ring", "rendezvous"].includes(name) ? [1, 9] : [1 / 9, 1];
+    expect(promoted.length / moved.length).toBeCloseTo(share, digits);
+  },
+);
