@@ -16,6 +16,23 @@ describe("thousands of concurrent callers", () => {
     expect(flaky.calls.filter((call) => call === "join")).toHaveLength(1_000);
   });
 
+  it.each([1_000, 2_100])(
+    "can be revoked by token or all together, as %i readers",
+    async (count) => {
+      const world = new LockWorld();
+      const { read, write } = world.process().locks.readWriteLock("menu");
+      const held = await world.until(
+        Promise.all(Array.from({ length: count }, () => read.acquire())),
+      );
+      const writing = write.acquire();
+      const { token } = held.pop()!;
+      expect(await world.until(read.forceRelease({ token }))).toMatchObject([{ token }]);
+      const revoked = await world.until(read.forceRelease());
+      expect(revoked.map((each) => each.token)).toEqual(held.map((each) => each.token));
+      expect((await world.until(writing)).isValid).toBe(true);
+    },
+  );
+
   it("do not starve renewals on a store that drops requests that queue for long", async () => {
     const world = new LockWorld();
     const { clock } = world;

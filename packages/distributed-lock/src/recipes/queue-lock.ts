@@ -15,6 +15,8 @@ import type { Contender, Role, StoreCall } from "../store/coordination-store.ts"
 import type { ForceOptions, ListOptions, Lock, LockContender } from "./lock.ts";
 
 const MAX_LISTED = 1_000;
+/** Each request has its own timeout, which must not pass while it waits behind the others. */
+const MAX_CONCURRENT_REVOCATIONS = 100;
 
 const FORCE_RULES: OptionRules<ForceOptions> = {
   ...SIGNAL_RULES,
@@ -72,7 +74,7 @@ export class QueueLock implements Lock {
 
   async list(options?: ListOptions): Promise<readonly LockContender[]> {
     const { signal } = validate.options("list", options, SIGNAL_RULES);
-    const contenders = await this.#contenders(signal);
+    const contenders = await this.#contenders(MAX_LISTED, signal);
     const holders = this.countHolders(contenders);
     return contenders.map((contender, index) => this.describe(contender, index < holders));
   }
@@ -84,15 +86,13 @@ export class QueueLock implements Lock {
       throw new LockError("invalid-option", message);
     }
     const { store } = this.#acquirer.env;
-    const contenders = await this.#contenders(signal);
-    const revoked = contenders
-      .slice(0, this.countHolders(contenders))
-      .filter((holder) => token === undefined || holder.token === token);
-    await Promise.all(
-      revoked.map((holder) =>
-        this.#send(signal, (call) => store.leave(holder, holder.token, call)),
-      ),
-    );
+    const holders = await this.#holders(signal);
+    const revoked = holders.filter((holder) => token === undefined || holder.token === token);
+    const revoke = (holder: Contender): Promise<void> =>
+      this.#send(signal, (call) => store.leave(holder, holder.token, call));
+    for (let at = 0; at < revoked.length; at += MAX_CONCURRENT_REVOCATIONS) {
+      await Promise.all(revoked.slice(at, at + MAX_CONCURRENT_REVOCATIONS).map(revoke));
+    }
     return revoked.map((holder) => this.describe(holder, true));
   }
 
@@ -130,9 +130,18 @@ export class QueueLock implements Lock {
     return hold;
   }
 
-  #contenders(signal: AbortSignal | undefined): Promise<readonly Contender[]> {
+  /** Returns all holders, from one read of the queue. A read lock can have any number. */
+  async #holders(signal: AbortSignal | undefined): Promise<readonly Contender[]> {
+    for (let limit = MAX_LISTED; ; limit *= 2) {
+      const contenders = await this.#contenders(limit, signal);
+      const count = this.countHolders(contenders);
+      if (count < limit) return contenders.slice(0, count);
+    }
+  }
+
+  #contenders(limit: number, signal: AbortSignal | undefined): Promise<readonly Contender[]> {
     const { store } = this.#acquirer.env;
-    return this.#send(signal, (call) => store.contenders(this.name, MAX_LISTED, call));
+    return this.#send(signal, (call) => store.contenders(this.name, limit, call));
   }
 
   #send<T>(signal: AbortSignal | undefined, send: (call: StoreCall) => Promise<T>): Promise<T> {
