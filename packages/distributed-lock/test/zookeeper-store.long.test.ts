@@ -161,6 +161,40 @@ onServer(ZOOKEEPER, (bench) => {
     await held.release();
   });
 
+  it("lists a queue whose holder changes during every round of reads", async () => {
+    const { store: busy } = await bench.connect(bench.server.port, 60_000);
+    const { id: sessionId } = await busy.openSession(40_000);
+    let joins = 0;
+    const join = async () => {
+      const place = { queue: "busy", sessionId, id: `${sessionId}.${++joins}`, role: "exclusive" };
+      const blockers = { roles: "any", limit: 0 };
+      return { ...place, ...(await busy.join({ ...place, metadata: "", blockers })) };
+    };
+    const queued = [await join(), await join(), await join()];
+    const handOver = async () => {
+      const holder = queued.shift();
+      await busy.leave(holder, holder.token);
+      queued.push(await join());
+    };
+    const listings: string[][] = [];
+    await using store = createZooKeeperStore(
+      (sessionTimeoutMs) => {
+        const client = connectZooKeeper(bench.server.port)(sessionTimeoutMs);
+        const getChildren = client.getChildren.bind(client);
+        client.getChildren = (path, watcher, done) =>
+          getChildren(path, watcher, (...response) => {
+            if (listings.push(queued.map(({ ref }) => ref)) >= 10) done(...response);
+            else void handOver().then(() => done(...response));
+          });
+        return client;
+      },
+      { requestTimeoutMs: 60_000 },
+    );
+    const listed = await store.contenders("busy", 1_000);
+    expect(listings).toHaveLength(2);
+    expect(listed.map(({ ref }) => ref)).toEqual(listings[1]);
+  });
+
   it("stops even if the server hangs", async () => {
     const store = createZooKeeperStore(connectZooKeeper(bench.server.port), {
       requestTimeoutMs: 2_000,

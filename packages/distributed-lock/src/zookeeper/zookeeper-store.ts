@@ -210,12 +210,18 @@ export class ZooKeeperStore implements CoordinationStore, AsyncDisposable {
 
   async contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
     return this.#viaReader(call, async () => {
+      // A node never changes, so it is read once. Otherwise the front of a busy queue would leave
+      // during every attempt.
+      let known = new Map<string, Contender>();
       for (;;) {
         const first = (await this.#reader.contenders(queue)).slice(0, limit);
-        const found = await Promise.all(first.map((node) => this.#reader.contender(queue, node)));
+        const found = await Promise.all(
+          first.map(async (node) => known.get(node.name) ?? this.#reader.contender(queue, node)),
+        );
         const contenders = found.filter((contender) => contender !== undefined);
-        // If a contender left between the two reads, the listing is outdated, so start over.
+        // If a contender left before it was read, the listing is incomplete, so list again.
         if (contenders.length === first.length) return contenders;
+        known = new Map(contenders.map((contender) => [contender.ref, contender]));
       }
     });
   }
