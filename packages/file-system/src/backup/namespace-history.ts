@@ -32,6 +32,7 @@ const MAX_CHANGED_BYTES = 64 * 2 ** 20;
 /** Approximate memory for one change, not counting its key and values. */
 const CHANGE_OVERHEAD_BYTES = 200;
 const PROGRESS_INTERVAL_MS = 50;
+/** Longest wait for the next change. */
 const CHANGES_TIMEOUT_MS = 60_000;
 
 /** Reads past states of the namespace from the metadata store. */
@@ -80,11 +81,11 @@ export class NamespaceHistory {
       progress: true,
       signal: deadline.signal,
     });
+    let lastChangeAtMs = this.#clock.now();
     // Usually no entry changed at `until`, so only a progress mark shows that nothing is missing.
-    const deadlineMs = this.#clock.now() + CHANGES_TIMEOUT_MS;
     const poll = (): void => {
-      if (this.#clock.now() > deadlineMs) {
-        const message = `the metadata store did not report its changes up to revision ${until} within ${CHANGES_TIMEOUT_MS} ms`;
+      if (this.#clock.now() > lastChangeAtMs + CHANGES_TIMEOUT_MS) {
+        const message = `the metadata store did not report its changes up to revision ${until}, and has sent none for ${CHANGES_TIMEOUT_MS} ms`;
         return deadline.abort(new DfsError("unavailable", message));
       }
       watch.requestProgress?.();
@@ -92,7 +93,7 @@ export class NamespaceHistory {
     };
     let timer = this.#clock.setTimer(0, poll);
     try {
-      return await this.#collect(watch, until);
+      return await this.#collect(watch, until, () => (lastChangeAtMs = this.#clock.now()));
     } catch (error) {
       if (isCompacted(error)) return undefined;
       throw error;
@@ -101,10 +102,15 @@ export class NamespaceHistory {
     }
   }
 
-  async #collect(watch: KvWatch, until: number): Promise<EntryChange[] | undefined> {
+  async #collect(
+    watch: KvWatch,
+    until: number,
+    onChanges: () => void,
+  ): Promise<EntryChange[] | undefined> {
     const changes = new Map<string, EntryChange>();
     let bytes = 0;
     for await (const { events, revision, isFragment } of watch) {
+      if (events.length > 0) onChanges();
       for (const { kind, kv, prevKv } of events) {
         if (kv.modRevision > until) break;
         const key = utf8(kv.key).slice(this.#prefix.length);
