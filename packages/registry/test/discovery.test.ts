@@ -235,6 +235,20 @@ describe("a watch of a service", () => {
     expect(found.map(({ id }) => id)).toEqual(ids);
   });
 
+  it("`instances` reads all pages at one revision while instances change", async () => {
+    const bed = await TestBed.open();
+    const ids = Array.from({ length: 110 }, (_, at) => `i${100 + at}`);
+    await registered(bed, ...ids);
+    const { registry, link, client } = await bed.process();
+    link.range = async (keys, options) => {
+      expect(options, "a count would visit all later pages").toMatchObject({ skipCount: true });
+      const page = await client.range(keys, options);
+      await client.delete(keys);
+      return page;
+    };
+    expect((await bed.until(registry.instances("orders"))).map(({ id }) => id)).toEqual(ids);
+  });
+
   it("failed reads and invalid arguments throw RegistryError", async () => {
     const bed = await TestBed.open();
     const { registry, link, client } = await bed.process();

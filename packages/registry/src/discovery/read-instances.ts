@@ -24,7 +24,7 @@ export async function readInstances(
   const instances: Instance[] = [];
   const malformedKeys: Uint8Array[] = [];
   const { rangeEnd } = withPrefix(keyPrefix);
-  const options = { limit: PAGE_SIZE, ...(signal && { signal }) };
+  const options = { limit: PAGE_SIZE, skipCount: true, ...(signal && { signal }) };
   let revision = 0;
   let start: string | Uint8Array = keyPrefix;
   for (;;) {
