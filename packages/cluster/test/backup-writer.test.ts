@@ -210,6 +210,12 @@ describe("pruning", () => {
     expect(sectionParts.map(({ timeMs }) => timeMs)).not.toContain(times[0]);
   });
 
+  it("reads every retained restore point, also beyond one batch", async () => {
+    for (let at = 0; at < 18; at++, nowMs += DAY_MS) await addChange({ kind: "full" });
+    await pruneBackups(place, { days: 0, daily: 30 }, clock);
+    expect(await verifyBackups(place)).toMatchObject({ restorePoints: { length: 18 }, faults: [] });
+  });
+
   it("retains what a running backup extends, although a newer full backup exists", async () => {
     await addChange();
     nowMs += DAY_MS;

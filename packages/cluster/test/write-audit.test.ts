@@ -63,3 +63,17 @@ it("retries while there is no majority to read from", async () => {
     "info: none of the 1 orders acknowledged around the failure is missing",
   ]);
 });
+
+it("reads back more orders than it has readers, while further ones are acknowledged", async () => {
+  const {
+    clock,
+    reported,
+    audit: own,
+  } = audit(async (at) => {
+    own.acknowledged("later");
+    return at !== "o39";
+  });
+  for (let at = 0; at < 40; at++) own.acknowledged(`o${at}`);
+  await Promise.all([own.run(), clock.advance(3_000)]);
+  expect(reported).toEqual(["error: 1 of 40 acknowledged orders are missing"]);
+});

@@ -79,6 +79,21 @@ onServer(POSTGRES, (bench) => {
     });
   });
 
+  it("frees a lock whose session expired after more sessions than one call deletes", async () => {
+    await using app = PG.open(
+      { port: bench.server.port },
+      { schema: "reaped", requestTimeoutMs: 60_000 },
+    );
+    await joinQueue(app.store, "held");
+    await admin(`UPDATE reaped.sessions SET ends_at = now() - interval '1 minute';
+      INSERT INTO reaped.sessions
+      SELECT n, '1 hour', now() - interval '1 hour' FROM generate_series(1, 550) n`);
+    await using locks = createLocks(app.store, { ttlMs: 600_000 });
+    const { token } = await locks.mutex("held").acquire();
+    expect(await app.store.contenders("held", 2)).toMatchObject([{ token }]);
+    expect(await admin("SELECT id FROM reaped.sessions WHERE ends_at < now()")).toEqual([]);
+  });
+
   it("a contender cannot be removed until its record write has committed", async () => {
     await using app = PG.open({ port: bench.server.port }, { requestTimeoutMs: 60_000 });
     const { place, token } = await joinQueue(app.store, "writing");

@@ -64,6 +64,34 @@ function layoutCases(bench: Workbench): void {
     expect(await admin.keys("*")).toEqual([`${BASE}:token`]);
   });
 
+  it("cleans up more sessions and places than one script returns, while others join", async () => {
+    const { store } = await bench.connect(bench.server.port, 60_000);
+    const admin = connect(bench);
+    await admin.flushall();
+    const expired = await Promise.all(Array.from({ length: 40 }, () => joinQueue(store, "crowd")));
+    const { sessionId } = expired[0]!;
+    const request = {
+      queue: "crowd",
+      sessionId,
+      role: "exclusive",
+      metadata: "",
+      blockers: { roles: "any", limit: 1 },
+    };
+    await Promise.all(
+      Array.from({ length: 1_100 }, (_, at) =>
+        store.join({ ...request, id: `${sessionId}.${at}` }),
+      ),
+    );
+    await admin.zadd(`${BASE}:deadlines`, ...expired.flatMap((each) => [1, each.sessionId]));
+    const refs: string[] = [];
+    while ((await admin.zcount(`${BASE}:deadlines`, 0, 1)) > 0) {
+      const { ref, ahead } = await joinQueue(store, "crowd");
+      expect(ahead).toEqual(refs.slice(-1));
+      refs.push(ref);
+    }
+    expect(await admin.zrange(`${BASE}:order:crowd`, 0, -1)).toEqual(refs);
+  });
+
   it("a release leaves only the session and the last token", async () => {
     const { store } = await bench.connect();
     const admin = connect(bench);

@@ -139,3 +139,16 @@ describe("a file of format version 1", () => {
     }
   });
 });
+
+it("finds the proof that a corrupt frame was durable megabytes after it", async () => {
+  const disk = new MemoryFileSystem();
+  const file = await new EncryptedFileSystem({ keys, fileSystem: disk }).open(PATH, {
+    create: "new",
+  });
+  await file.writeDurably(Buffer.alloc(2_200_000, 1), 0);
+  // Without its sync mark, only a later frame distinguishes corruption from a torn write.
+  const corrupted = () => flipped(flipped(storedBytes(disk), 4_096), HEADER_BYTES);
+  expect(await outcome(corrupted())).toBe("");
+  await file.write(Buffer.from("later"), 0);
+  expect(await outcome(corrupted())).toBe("damaged");
+});

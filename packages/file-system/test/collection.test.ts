@@ -44,6 +44,30 @@ describe("garbage collection", () => {
     await until(async () => expect((await world.kv.range(ALL_KEYS)).count).toBe(4));
   });
 
+  it("frees more entries and blocks than one transaction holds, and none written in between", async () => {
+    const { fs, world } = await inMemory(1, { copies: 1 });
+    await Promise.all(Array.from({ length: 130 }, (_, at) => fs.writeFile(`/a/${at}`, "")));
+    await fs.writeFile("/a/large", bytesOf(130 * 1_024), { blockBytes: 1_024 });
+    await fs.remove("/a", { recursive: true });
+    const clock = new VirtualClock();
+    const store = new Store({ graceMs: 1 }, { ...world, clock });
+    const commit = store.commit.bind(store);
+    let written = 0;
+    store.commit = async (...transaction) => {
+      await fs.writeFile(`/a/${written++}`, CONTENT);
+      return commit(...transaction);
+    };
+    const collector = new Collector(store, new NodeCalls(store));
+    for (const _ of ["mark", "free"]) {
+      await collector.collect(new AbortController().signal);
+      await clock.advance(1);
+    }
+    const counts = [store.trash, store.entries, store.blocks].map((table) => table.count());
+    expect(await Promise.all(counts)).toEqual([0, written + 1, written]);
+    for (let at = 0; at < written; at++)
+      expect((await fs.readFile(`/a/${at}`)).equals(CONTENT)).toBe(true);
+  });
+
   it("deletes the replicas on a node that was down while their file was collected", async () => {
     const { fs, nodes, hasFiles } = await inMemory(3, FAST);
     await until(() => fs.writeFile("/f", CONTENT));

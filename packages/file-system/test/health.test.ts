@@ -1,7 +1,9 @@
 import { FileSystemError } from "@quorate/runtime";
 import { describe, expect, it, vi } from "vitest";
+import { blockId } from "../src/core/entries.ts";
 import { createFileSystem } from "../src/index.ts";
 import { decodeRequest } from "../src/node-protocol.ts";
+import { Store } from "../src/store.ts";
 import { bytesOf, inMemory, until } from "./fixtures.ts";
 
 const BLOCKS = 20;
@@ -116,4 +118,23 @@ it("health() marks a node of an earlier version, which cannot check its disk", a
   const { underReplicated, nodes } = await fs.health();
   expect(underReplicated).toBe(0);
   expect(nodes.map(({ isUnchecked }) => isUnchecked)).toEqual([true, undefined, undefined]);
+});
+
+it("health() checks more than one batch of blocks while files are written", async () => {
+  const { fs, world } = await inMemory(1, { deadAfterMs: 6_000_000, copies: 1 });
+  const store = new Store({}, world);
+  await fs.writeFile("/f", bytesOf(5_000));
+  const { value: intact } = await store.blocks.all().next();
+  // These records have no files, and sort before all others.
+  const lost = Array.from({ length: 1_100 }, (_, at) =>
+    store.blocks.put(blockId("0".repeat(24), at), intact.value),
+  );
+  while (lost.length > 0) await store.commit([], lost.splice(0, 100));
+  let batches = 0;
+  const checker = clientWith(world, async (_node, kind, send) => {
+    const response = await send();
+    if (kind === "absent" && ++batches === 1) await fs.writeFile("/later", bytesOf(5_000));
+    return response;
+  });
+  expect(await checker.health()).toMatchObject({ blocks: 1_102, missing: 1_100 });
 });

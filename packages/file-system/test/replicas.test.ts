@@ -238,3 +238,11 @@ it("drains a node while a block is being written to it, and admits it again", as
   await nodes[name].start();
   expect((await fs.health()).nodes).toHaveLength(2);
 });
+
+it("stores a replica that is synced before its last packet, during another write", async () => {
+  const { fs } = await inMemory(1, { copies: 1 });
+  const large = Buffer.alloc(9.5 * 2 ** 20, CONTENT);
+  await Promise.all([fs.writeFile("/large", large), fs.writeFile("/small", CONTENT)]);
+  expect(await fs.health()).toMatchObject({ blocks: 2, missing: 0 });
+  expect((await fs.readFile("/large")).equals(large)).toBe(true);
+});

@@ -140,6 +140,16 @@ describe("dead letters", () => {
     expect(await valuesOf(queue.topic("t").read())).toEqual(upTo(600));
   });
 
+  it("are each retried once if their bytes fill several commands", async () => {
+    const queue = await started();
+    await addLetters(
+      queue,
+      upTo(5).map((at) => `${at}`.padEnd(200_000)),
+    );
+    expect(await queue.topic("t").deadLetters().retry("all")).toMatchObject({ resolved: 5 });
+    expect(await valuesOf(queue.topic("t").read())).toEqual(upTo(5));
+  });
+
   it("stay resolved after a restart and in a backup, and no group shows that", async () => {
     const fileSystem = new MemoryFileSystem();
     const before = await started({ directory: "/q" }, { fileSystem });

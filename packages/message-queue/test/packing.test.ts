@@ -1,7 +1,7 @@
 import { type Clock, systemClock } from "@quorate/runtime";
 import fc from "fast-check";
 import { expect, it, vi } from "vitest";
-import { captureForPacking, pack, unpack, unpackInSteps } from "../src/packing.ts";
+import { captureForPacking, pack, Pieces, unpack, unpackInSteps } from "../src/packing.ts";
 import { upTo } from "./fixtures.ts";
 
 it("packing in steps gives the same value as pack, to both kinds of unpacking", async () => {
@@ -36,4 +36,10 @@ it("yields after every 10,000 jobs, and ignores changes after the capture", asyn
   expect(pack(await unpackInSteps(packed, clock)).equals(expected)).toBe(true);
   expect(setTimer).toHaveBeenCalledTimes(9);
   expect(pack(unpack(packed)).equals(expected)).toBe(true);
+});
+
+it("chunks have the bytes of large and small pieces in order", () => {
+  const pieces = [3, 2_200_000, 0, 5].map((length, at) => Buffer.alloc(length, `${at}abcdef`));
+  const chunks = [...new Pieces(pieces).chunks()];
+  expect([chunks.length, Buffer.concat(chunks).equals(Buffer.concat(pieces))]).toEqual([3, true]);
 });

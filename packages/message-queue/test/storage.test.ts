@@ -3,7 +3,9 @@ import { MemoryFileSystem } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { keyOf } from "../src/core/state.ts";
+import { recordsOf } from "../src/records.ts";
 import { compact } from "../src/storage/compaction.ts";
+import { readSnapshot, writeSnapshot } from "../src/storage/snapshot.ts";
 import { started, threeNodes, until, upTo, valuesOf } from "./fixtures.ts";
 
 const segmentsIn = async (fileSystem) =>
@@ -155,4 +157,72 @@ it("retains a tombstone for tombstoneMs after its value is removed, whatever its
   expect(await valuesOf(await add(messages, later))).toEqual([null, 2]);
   expect(await valuesOf(await add([], later + 1))).toEqual([null, 2]);
   expect(await valuesOf(await add([], later + 2))).toEqual([2]);
+});
+
+it("compacts more keys than one pass holds while messages arrive, and revives none", async () => {
+  const queue = await started({ segmentBytes: 1_024, cleanEveryMs: 3_600_000 });
+  await queue.createTopic("t", { retention: { byKey: true } });
+  const partition = keyOf((await queue.describeTopic("t")).id, 0);
+  const { machine } = queue.raft;
+  const expected = new Map();
+  const publish = async (at) => {
+    const message = { key: `${at % 11}`, value: at % 4 === 0 ? null : at };
+    await queue.topic("t").publish(message);
+    await machine.checkpoint();
+    expected.delete(message.key);
+    if (message.value !== null) expected.set(message.key, at);
+  };
+  for (const at of upTo(30)) await publish(at);
+  const options = { tombstoneMs: 1, maxKeys: 4, signal: new AbortController().signal };
+  for (const pass of upTo(10)) {
+    await Promise.all([
+      compact(machine, partition, { ...options, nowMs: pass }),
+      pass < 9 && publish(30 + pass),
+    ]);
+    expect(machine.logOf(partition).compacted.upTo).toBe(Math.min(4 * (pass + 1), 39));
+    const latest = new Map();
+    for await (const { key, value } of queue.topic("t").read()) latest.set(key, value);
+    expect(new Map([...latest].filter(([, value]) => value !== null))).toEqual(expected);
+  }
+  await compact(machine, partition, { ...options, nowMs: 10 });
+  expect(await valuesOf(queue.topic("t").read())).toEqual([...expected.values()]);
+});
+
+it("a snapshot of several parts has exactly the messages that preceded it", async () => {
+  const [source, target] = [await started(), await started()];
+  await source.createTopic("t");
+  const key = keyOf((await source.describeTopic("t")).id, 0);
+  const values = upTo(6).map((at) => `${at}`.repeat(900_000));
+  await stored(source, values);
+  const { machine } = source.raft;
+  const chunks = writeSnapshot(machine.state, new Map([[key, machine.logOf(key)]]), systemClock);
+  async function* betweenWrites() {
+    for await (const chunk of chunks) {
+      await stored(source, ["later"]);
+      yield chunk;
+    }
+  }
+  await target.createTopic("t");
+  const { files } = target.raft.machine.logOf(key);
+  const { logs } = await readSnapshot(betweenWrites(), files, {
+    segmentBytes: 2 ** 21,
+    clock: systemClock,
+  });
+  const copied = [];
+  for await (const batches of logs.get(key).read(0, Infinity))
+    copied.push(...batches.flatMap(({ bytes }) => recordsOf(bytes)));
+  expect(copied.map(({ value }) => values.indexOf(JSON.parse(String(value))))).toEqual(upTo(6));
+});
+
+it("reads hundreds of batches from memory while they move to disk and others arrive", async () => {
+  const queue = await started({ checkpointBytes: 2 ** 24 });
+  await queue.createTopic("t");
+  for (const value of upTo(520)) await queue.topic("t").publish({ value });
+  const log = queue.raft.machine.logOf(keyOf((await queue.describeTopic("t")).id, 0));
+  const offsets = [];
+  for await (const batches of log.read(0, 520)) {
+    offsets.push(...batches.map(({ offset }) => offset));
+    if (offsets.length > 500) await stored(queue, ["later"]);
+  }
+  expect(offsets).toEqual(upTo(520));
 });

@@ -24,3 +24,16 @@ it("rescheduling does not grow the leader's index, and loses no job that still w
   expect(due.filter((offset) => !cancelled.has(offset))).toEqual(kept);
   expect(due.length).toBeLessThanOrEqual(2 * kept.length);
 });
+
+it("yields more due jobs than it sorts at a time, each once, while others become due", async () => {
+  const clock = new VirtualClock();
+  const waiting = new WaitingJobs({ clock, random: seededRandom("waiting") }, () => true);
+  const state = timedJob(0, clock.wallTime() + 1, 1);
+  let added = 0;
+  const add = () => waiting.add({ key: keyOf(1, 0), offset: added++, state });
+  for (let count = 0; count < 21_000; count++) add();
+  await clock.advance(1);
+  const due: number[] = [];
+  for (let job; (job = waiting.takeDue());) if (due.push(job.offset) % 100 === 0) add();
+  expect([due.length, due.every((offset, at) => offset === at)]).toEqual([added, true]);
+});

@@ -138,6 +138,20 @@ describe("a Raft node", () => {
     await cluster.stop();
   });
 
+  it("a follower catches up through several disk reads while proposals continue", async () => {
+    const cluster = await started({ maxLogBytesInMemory: 100_000 });
+    const first = await cluster.leader();
+    const behind = cluster.members.find((member) => member !== first)!;
+    cluster.isolate(behind.name);
+    for (let at = 0; at < 12; at++) await propose(cluster, first, `${at}`.padEnd(200_000));
+    cluster.heal();
+    while (behind.machine.lines.length < 12) await propose(cluster, first, "later");
+    await cluster.until(() => behind.machine.lines.length === first.machine.lines.length);
+    expect(behind.machine.lines).toEqual(first.machine.lines);
+    expect(behind.log.metrics().snapshotsReceived).toBe(0);
+    await cluster.stop();
+  });
+
   it("a leader replaces its corrupt snapshot when a follower needs it", async () => {
     const cluster = await started({ snapshotAfterBytes: 300, catchUpEntries: 0 });
     const first = await cluster.leader();

@@ -145,3 +145,9 @@ describe("readRecords", () => {
     expect(call).toThrow(message);
   });
 });
+
+it("reads a chunk that is larger than several reads", async () => {
+  const lines = Array.from({ length: 200 }, (_, at) => `${at}`.padEnd(1_000, "."));
+  const records = readRecords(Readable.from([lines.join("\n")]), textLines());
+  expect(await Readable.from(records).toArray()).toEqual(lines);
+});

@@ -162,3 +162,15 @@ describe("RecordCutter", () => {
     expect(records.map((record) => record.text)).toEqual(["a,b", "1,2", '""']);
   });
 });
+
+it("continues after a full batch with the next offset and line", () => {
+  const cutter = new RecordCutter({ maxRecordBytes: 10 });
+  cutter.filled(Buffer.from("a\n".repeat(70_000)).copy(cutter.room(140_000)));
+  expect(cutter.cut().count).toBe(65_536);
+  const rest = cutter.cut();
+  expect([rest.count, rest.offset + rest.starts[0], lineOf(rest, 0)]).toEqual([
+    70_000 - 65_536,
+    2 * 65_536,
+    65_537,
+  ]);
+});

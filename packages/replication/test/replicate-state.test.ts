@@ -264,6 +264,18 @@ describe("an action on tracked state", () => {
     expect(runAction(state, (s) => list.forEach((n) => change(s, n)), false).threw).toBe(false);
   });
 
+  test("inserts and restores more array items than one splice takes", () => {
+    const items = Array.from({ length: 21_000 }, (_item, n) => n);
+    const state = { list: ["first", "last"] };
+    runAction(state, (s) => void s.list.splice(1, 0, ...items), false);
+    const failing = (s) => {
+      s.list.splice(1, items.length);
+      throw new Error("rolled back");
+    };
+    expect(runAction(state, failing, false).threw).toBe(true);
+    expect(state.list.join()).toBe(["first", ...items, "last"].join());
+  });
+
   test("keeps the digests that are stored in existing logs", () => {
     const action = (s) =>
       run(

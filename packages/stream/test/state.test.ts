@@ -392,3 +392,32 @@ describe.each(backends)("state $name", ({ runForTest, keyedRows, runs }) => {
     return signed >= 0 ? signed : signed === -(2 ** 31) ? 0 : -signed;
   }
 });
+
+it("a layer has the rows at the barrier, although thousands are grouped between changes", () => {
+  const rows = new KeyedRows<string>();
+  rows.declare("value");
+  const put = (at: number, value: unknown): void => {
+    rows.select(`key ${at}`);
+    rows.put(0, value);
+  };
+  for (let at = 0; at < 4_200; at++) put(at, at);
+  const before = valuesOf(rows);
+  const pieces = keyedLayer(rows, 0, {
+    keyGroups: 16,
+    codec: v8Codec,
+    pieces: { rows: 512, atOnceRows: 0 },
+  });
+  let piece = pieces.next();
+  for (let step = 0; !piece.done; step++, piece = pieces.next()) {
+    for (const at of [step, 4_199 - step, 5_000 + step]) put(at, "later");
+    put(4_100 + step, undefined);
+  }
+  const restored = new KeyedRows<string>();
+  restored.declare("value");
+  restoreKeyed(restored, new KeyTimers(restored), [piece.value], v8Codec);
+  expect(valuesOf(restored)).toEqual(before);
+});
+
+function valuesOf(rows: KeyedRows<string>): string[] {
+  return [...rows].map(({ key, slots }) => JSON.stringify([key, slots])).toSorted();
+}

@@ -28,6 +28,33 @@ describe("LogCleaner", () => {
     expect(await recordsOf(await open(disk))).toEqual(["live"]);
   });
 
+  it("finishes a log of several steps while records are superseded", async () => {
+    const wal = await open(new MemoryFileSystem(), { segmentBytes: 2 ** 20 });
+    const versions = new Map<number, number>();
+    const write = (key: number) => {
+      versions.set(key, (versions.get(key) ?? 0) + 1);
+      return wal.append([Buffer.concat([Buffer.of(key, versions.get(key)!)], 200_000)]);
+    };
+    for (let at = 0; at < 30; at++) await write(Math.min(at, 7));
+    const writes: Promise<unknown>[] = [];
+    await using cleaner = new LogCleaner(wal, 0, {
+      live: () => versions.size,
+      lastSettled: () => {
+        writes.push(write(writes.length % 8));
+        return Infinity;
+      },
+      isLive: (_, [key, version]) => versions.get(key!) === version,
+      moved: () => {},
+    });
+    cleaner.run();
+    while (wal.lastIndex - wal.firstIndex >= 16) await setImmediate();
+    await Promise.all([cleaner.stop(), ...writes]);
+    expect(writes.length).toBeGreaterThan(2);
+    const stored = new Map();
+    for await (const { record } of wal.read(wal.firstIndex)) stored.set(record[0], record[1]);
+    expect(stored).toEqual(versions);
+  });
+
   it("drops nothing after the last settled record", async () => {
     const { wal } = await compact({ lastSettled: () => 5 });
     expect(wal.firstIndex).toBe(6);

@@ -511,3 +511,14 @@ describe("customInput", () => {
     await expect(readSplit(input, split)).rejects.toMatchObject({ code: "invalid-input", cause });
   });
 });
+
+it("numbers the lines of a split that starts megabytes into its file", async () => {
+  const disk = diskWith({ "/a": `${"x".repeat(999)}\n`.repeat(3_000) });
+  const input = textLines("/a", {}, { disk });
+  const split = (await input.splits({ splitBytes: 2_500_000 })).at(-1)!;
+  const lines: number[] = [];
+  for await (const batch of input.read(split, { maxRecordBytes: 1e6 }))
+    lines.push(batch.lineOf!(batch.count - 1));
+  expect(split.start).toBeGreaterThan(2 ** 20);
+  expect(lines.at(-1)).toBe(3_000);
+});

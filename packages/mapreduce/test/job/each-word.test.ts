@@ -1,3 +1,4 @@
+import { gzipSync } from "node:zlib";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { uint } from "../../src/codec/numbers.ts";
@@ -88,3 +89,12 @@ it("a word ends with its record, even if the next record is adjacent", () =>
       expect(found).toEqual(expected(texts));
     }),
   ));
+
+it("counts each word once in a batch that is scanned in several runs", async () => {
+  const lines = Array.from({ length: 5_000 }, (_, at) => `word ${at % 97}`);
+  const disk = new MemoryDisk();
+  putFile(disk, "/in/a.gz", gzipSync(lines.join("\n"))); // A compressed file is one split.
+  expect(await counted(disk, textLines("/in", {}, { disk }), 16_000_000, sum)).toEqual(
+    expected(lines),
+  );
+});

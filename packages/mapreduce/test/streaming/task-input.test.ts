@@ -112,3 +112,12 @@ describe("a mapper's output", () => {
     expect(await output(job, "a\n", env)).toContain("contains a CR");
   });
 });
+
+it("combines more distinct keys than its table holds, and loses no count", async () => {
+  const words = Array.from({ length: 200_000 }, (_, at) => `w${at}`);
+  const job = wordCount({ input: textLines("unused") });
+  const lines = await output(job, `a a ${words.join(" ")}\na a a\n`, {
+    quorate_map_combine: "true",
+  });
+  expect(lines === `a\t2\n${words.join("\t1\n")}\t1\na\t3\n`).toBe(true);
+});

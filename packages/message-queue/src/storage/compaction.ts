@@ -16,6 +16,8 @@ export interface CompactionOptions {
   readonly minLagMs?: number;
   /** Messages from this offset on neither are removed nor replace earlier ones. */
   readonly limit?: number;
+  /** @default MAX_KEYS */
+  readonly maxKeys?: number;
   readonly signal: AbortSignal;
 }
 
@@ -54,7 +56,7 @@ export async function compact(
     return Math.min(tombstonesDueMs, firstNewMs + (hasDoubled ? minLagMs : tombstoneMs));
 
   const pass = new Pass(partition.aborted, areDue ? tombstones.upTo : 0);
-  await pass.findLatest(log, firstNew, end, signal);
+  await pass.findLatest(log, firstNew, end, options);
   log.passes++;
   log.compactedUpTo = Math.max(log.compactedUpTo, pass.upTo);
   // Segments are rewritten oldest first, so a crash never leaves a value without its tombstone.
@@ -91,7 +93,7 @@ class Pass {
     log: PartitionLog,
     from: number,
     to: number,
-    signal: AbortSignal,
+    { maxKeys = MAX_KEYS, signal }: CompactionOptions,
   ): Promise<void> {
     this.upTo = from;
     for await (const batches of log.read(from, to)) {
@@ -102,7 +104,7 @@ class Pass {
         for (const { key, offset } of recordsOf(bytes))
           if (key) this.#latest.set(nameOf(key), offset);
       }
-      if (this.#latest.size >= MAX_KEYS || signal.aborted) return;
+      if (this.#latest.size >= maxKeys || signal.aborted) return;
     }
   }
 

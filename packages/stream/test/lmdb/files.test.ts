@@ -11,6 +11,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { keyGroup } from "../../src/core/state/key-groups.ts";
 import { keyedLayer } from "../../src/core/state/keyed-layers.ts";
 import type { OperatorLayer } from "../../src/core/state/layer.ts";
 import { StreamError } from "../../src/index.ts";
@@ -72,6 +73,21 @@ describe("a state file", () => {
     expect(again.contents).toEqual(contents);
     expect(again.rows.inMemory).toBe(0);
     expect(wholeLayer(again.rows, 1, KEY_GROUPS).groups.size).toBe(0);
+  });
+
+  it("merges, scans and restores more rows of one key group than a transaction holds", async () => {
+    const keys: string[] = [];
+    for (let at = 0; keys.length < 4_200; at++)
+      if (keyGroup(`${at}`, KEY_GROUPS) === 0) keys.push(`${at}`);
+    const memory = new State([]);
+    const state = open({ maxRowsInMemory: 2_048 });
+    for (const key of keys) for (const each of [memory, state]) each.put(key, "one", 1);
+    takeLayer(state);
+    for (const key of keys.slice(0, 300)) state.put(key, "one", "lost");
+    await state.close();
+    const { contents } = memory;
+    expect(open()).toMatchObject({ groupsRead: 0, contents });
+    expect(open({ directory: join(directory, "empty") }).contents).toEqual(contents);
   });
 
   it("is reused after a crash, whether or not its last layer was stored", async () => {

@@ -31,3 +31,21 @@ it("a topic without records stays awaited, and all tasks together name it once a
     [expect.stringMatching(/topic never,.*idleAfterMs/), expect.anything()],
   ]);
 });
+
+it("finds a record in the last of more partitions than one check queries", async () => {
+  const queried: number[] = [];
+  const client = {
+    partitionCount: async () => 10,
+    retrying: async (action: string) => {
+      queried.push(Number(/\d+$/.exec(action)![0]));
+      return Number(queried.at(-1) === 9);
+    },
+  } as unknown as KafkaClient;
+  const clock = new VirtualClock();
+  const empty = new EmptyPartitions(client, undefined, clock);
+  for (let check = 0; check < 5; check++) {
+    await empty.check([{ topic: "t", partition: 0, offset: 0n }]).next();
+    await clock.advance(14_000);
+  }
+  expect(queried.filter((partition) => partition === 9)).toHaveLength(1);
+});

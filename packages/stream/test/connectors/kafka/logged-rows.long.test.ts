@@ -41,6 +41,27 @@ describe("rows of a changelog", () => {
     return new LoggedRows({ client, range, topicId, codec: v8Codec, nowMs });
   };
 
+  it("have the operators of a last commit that is longer than the first search", async () => {
+    await broker.createTopic("long", 1);
+    const limits = { transactionTimeoutMs: 10_000, maxRequestBytes: 900_000 };
+    const producer = new Producer(client, { ...limits, compression: "none" });
+    await producer.start();
+    const operators = new Map(
+      Array.from({ length: 100 }, (_, at) => [`op ${at}`, layerOf(1, { a: 1 })]),
+    );
+    const changes = changesOf({ id: 1, operators }, v8Codec);
+    await producer.send(changes.map((change) => changelogRecord("long", 0, change)));
+    const range = await changelogRange(client, "long", 0);
+    const [layer] = await new LoggedRows({
+      client,
+      range,
+      topicId,
+      codec: v8Codec,
+      nowMs: 0,
+    }).layers();
+    expect([...layer!.operators.keys()]).toEqual([...operators.keys()]);
+  });
+
   it("are read by all operators together, from the position of the one furthest behind", async () => {
     expect(await (await open()).layers()).toEqual([]);
     const limits = { transactionTimeoutMs: 10_000, maxRequestBytes: 900_000 };

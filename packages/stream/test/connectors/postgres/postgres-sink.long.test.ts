@@ -47,6 +47,23 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     expect(await (await sink.open(context)).prepare(2)).toBeUndefined();
   });
 
+  it("stages one large write in several parts, and commits no later record with them", async () => {
+    const written: number[] = [];
+    const sink = postgresSink<number>(pool, {
+      write: async (_, records) => written.push(...records),
+      maxRecords: 2,
+    });
+    await sink.recover(context, []);
+    const writer = await sink.open(context);
+    const numbers = Array.from({ length: 10_001 }, (_, at) => at);
+    await writer.write(numbers);
+    const transaction = await writer.prepare(1);
+    await Promise.all([writer.write(numbers), writer.commit(transaction)]);
+    expect(written).toEqual(numbers);
+    await writer.commit(await writer.prepare(2));
+    expect(written).toEqual([...numbers, ...numbers]);
+  });
+
   it("recovery writes exactly the checkpoint's records after a crash before the commit", async () => {
     const sink = postgresSink<string>(pool, { write: insert });
     await sink.recover(context, []);
