@@ -92,7 +92,7 @@ export class RegisterChange {
   }
 
   *#copyAll(config: RegisterConfig): Steps<Ballot | undefined> {
-    const quorums = quorumsOf(config);
+    const quorums = quorumsOf({ ...config, next: undefined });
     let copiedFrom = NOBODY;
     let { forgotten } = config;
     for (const { node } of config.members) {

@@ -35,7 +35,8 @@ const NO_VERSION = "none";
  * - An acceptor's promise never decreases, and it reports only durable promises and votes.
  * - A ballot has one value, which derives from the highest vote of a phase-1 quorum.
  * - The chosen values of a key form a chain.
- * - An operation commits only with a version that the durable votes of a quorum have chosen.
+ * - An operation commits only with a version that the durable votes of a quorum have chosen. A
+ *   copy may instead rely on the votes of a quorum in any ballots of its epoch.
  */
 export class CheckedRegisterCluster extends RegisterCluster {
   readonly #acceptors = new Map<string, AcceptorRecord>();
@@ -89,6 +90,8 @@ export class CheckedRegisterCluster extends RegisterCluster {
       if (outcome.kind !== "committed" || attempts.some((one) => this.#chosenVersions.has(one))) {
         continue;
       }
+      if (operation.kind === "copy" && this.#isRewritten(operation.key, this.core(id).config))
+        continue;
       throw new Error(
         `${id} reports version ${attempts.at(-1)} of "${operation.key}", which is not chosen`,
       );
@@ -193,8 +196,17 @@ export class CheckedRegisterCluster extends RegisterCluster {
       const quorum = promises.filter(
         ([, vote]) => compareBallots(vote?.ballot ?? NO_BALLOT, highest?.ballot ?? NO_BALLOT) <= 0,
       );
-      return isMajority(new Set(quorum.map(([id]) => id)), config.members);
+      const nodes = new Set(quorum.map(([id]) => id));
+      return isMajority(nodes, config.members) && isMajority(nodes, config.next ?? config.members);
     });
+  }
+
+  #isRewritten(key: string, { epoch, members, next = members }: RegisterConfig): boolean {
+    const ballots = [...this.#ballots.values()].filter(
+      (each) => each.key === key && each.config.epoch === epoch,
+    );
+    const voters = new Set(ballots.flatMap((each) => Array.from(each.voters)));
+    return isMajority(voters, members) && isMajority(voters, next);
   }
 
   #choose(record: BallotRecord): void {

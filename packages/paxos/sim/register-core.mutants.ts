@@ -23,8 +23,14 @@ const mutants: MutantsOfTarget = {
     {
       bug: "new members need not accept during a change of members",
       file: `${REGISTER}/core/config-quorums.ts`,
-      original: "isOld(set) && isNew(set)",
-      planted: "isOld(set) && (isNew(set) || true)",
+      original: "isPhase2Quorum: isQuorum",
+      planted: "isPhase2Quorum: isOld",
+    },
+    {
+      bug: "new members need not promise during a change of members",
+      file: `${REGISTER}/core/config-quorums.ts`,
+      original: "isPhase1Quorum: isQuorum",
+      planted: "isPhase1Quorum: isOld",
     },
     {
       bug: "a key's acceptor replies before its state is durable",

@@ -121,6 +121,18 @@ const mutants: MutantsOfTarget = {
       planted: "const fence = config.forgotten;",
     },
     {
+      bug: "a scan ends at the joint configuration's record, and misses keys that moved past it",
+      file: `${REGISTER}/storage/log-register-storage.ts`,
+      original: "    if (!found) return undefined;",
+      planted: "    if (!found || this.#index.get(hash)! > this.#metaPlace) return undefined;",
+    },
+    {
+      bug: "a scan skips the key after each page",
+      file: `${REGISTER}/storage/key-scans.ts`,
+      original: "known ? cursor : snapshot.start",
+      planted: "known ? cursor + 1 : snapshot.start",
+    },
+    {
       bug: "the cleaner restores a record that is being replaced",
       file: `${REGISTER}/storage/log-register-storage.ts`,
       original: "    if (this.#isPending(found.key)) return false;",

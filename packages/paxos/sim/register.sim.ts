@@ -25,6 +25,7 @@ import {
   type RegisterStorage,
 } from "../src/register/index.ts";
 import { Admissions } from "./admissions.ts";
+import { ChosenValues } from "./chosen-values.ts";
 import { DurableStates } from "./durable-states.ts";
 import { RegisterChanger } from "./register-changer.ts";
 import { REGISTER_COVERAGE, type RegisterCoverage } from "./register-coverage.ts";
@@ -39,6 +40,8 @@ const MAX_PENDING_BYTES = 20_000;
 /** The most that a log may have pending. Every record counts as one `FLOOD_VALUE`. */
 const MAX_LOG_BYTES = 4 * MAX_PENDING_BYTES;
 const FLOOD_VALUE = new Uint8Array(400);
+/** Keys that are written only once, so that nothing but the copy takes them to new members. */
+const IDLE_KEYS = 8;
 /** Limit of the linearizability search, a few seconds. These histories need far less. */
 const MAX_STEPS = 20_000_000;
 
@@ -57,6 +60,8 @@ class RegisterRun implements SwarmRun<RegisterNode> {
   readonly #changer: RegisterChanger | undefined;
   readonly #collectAfterMs: number;
   readonly #cacheBytes: number;
+  readonly #pageBytes: number;
+  readonly #chosen = new ChosenValues(() => this.#cover("chosen values checked after a change"));
   readonly #booted = new Set<string>();
   readonly #births = new Map<string, number>();
   readonly #durable = new DurableStates();
@@ -74,6 +79,8 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     this.#collectAfterMs = pick(draws, [20, 200, 2_000]);
     // The small cache makes about every other request read its key from disk.
     this.#cacheBytes = pick(draws, [500, 1_000_000]);
+    // One key per page, about three, or all but a flood.
+    this.#pageBytes = pick(context.random.fork("pages"), [1, 400, 8_000]);
     const cover = (name: RegisterCoverage): void => this.#cover(name);
     this.#world = { context, keys: this.#keys, history: this.#history, cover };
     const thinkMs = pick(draws, [20, 100, 500]);
@@ -121,6 +128,8 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     const { world } = this.#context;
     const all = this.#users.map((user) => user.run());
     if (this.#changer) all.push(this.#changer.run());
+    this.#limitBandwidth().catch((error: unknown) => world.fail(error));
+    this.#writeIdleKeys().catch((error: unknown) => world.fail(error));
     this.#flood().catch((error: unknown) => world.fail(error));
     this.#working = Promise.all(all).catch((error: unknown) => world.fail(error));
   }
@@ -168,6 +177,32 @@ class RegisterRun implements SwarmRun<RegisterNode> {
     throw new Error(`${name} could not start`, { cause: error });
   }
 
+  /** In half of the runs, limits all links. The end of a fault lifts a limit, so it is renewed. */
+  async #limitBandwidth(): Promise<void> {
+    const { world, random, swarm } = this.#context;
+    const bytesPerSecond = pick(random.fork("bandwidth"), [0, 0, 30_000, 300_000]);
+    if (bytesPerSecond === 0) return;
+    this.#cover("runs with limited bandwidth");
+    while (!this.#hasEnded) {
+      for (const from of swarm.names) {
+        const clear = swarm.names.filter((to) => to !== from && world.network.isClear(from, to));
+        for (const to of clear) world.network.slow(from, to, bytesPerSecond);
+      }
+      await world.sleep(500);
+    }
+  }
+
+  async #writeIdleKeys(): Promise<void> {
+    const { world, random } = this.#context;
+    const draws = random.fork("idle keys");
+    for (let at = 0; at < IDLE_KEYS; at++) {
+      await world.sleep(200 * at);
+      const running = this.#context.running();
+      if (running.length > 0)
+        void pick(draws, running).instance!.set(`idle/${at}`, Uint8Array.of(at));
+    }
+  }
+
   /** In some runs, writes separate keys much faster than one of the disks can persist them. */
   async #flood(): Promise<void> {
     const { world, random, swarm } = this.#context;
@@ -211,6 +246,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
   #counted(name: string, storage: LogRegisterStorage): RegisterStorage {
     let records = 0;
     let waiting = 0;
+    let cleanings = 0;
     let resetSinceMs: number | undefined;
     const { world } = this.#context;
     let last: Promise<void> = Promise.resolve();
@@ -219,6 +255,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
         const loaded = await storage.load();
         if (this.#births.get(name) !== loaded.identity.birth) this.#durable.lost(name);
         this.#births.set(name, loaded.identity.birth);
+        this.#chosen.loaded(name, loaded.config);
         await this.#durable.check(name, storage).catch((error: unknown) => {
           if (isDiskError(error)) throw error;
           this.#context.world.fail(error);
@@ -236,6 +273,7 @@ class RegisterRun implements SwarmRun<RegisterNode> {
       },
       persist: async (write) => {
         this.#durable.started(name, write);
+        const countVotes = this.#chosen.started(name, write);
         const bytes = write.records.length * FLOOD_VALUE.length;
         if (waiting > 0 && waiting + bytes > MAX_LOG_BYTES) {
           throw new Error(`${waiting} bytes wait for the disk, and ${bytes} more do not fit`);
@@ -245,19 +283,37 @@ class RegisterRun implements SwarmRun<RegisterNode> {
         if (isReset) resetSinceMs = world.clock.now();
         // Complete writes in order, as a disk does.
         last = last.then(() => (this.#slow === name ? this.#context.world.sleep(50) : undefined));
-        const [persisted] = await Promise.all([storage.persist(write), last]);
+        const [persisted] = await Promise.all([
+          storage.persist(write).then((proof) => (countVotes(), proof)),
+          last,
+        ]);
         waiting -= bytes;
         if (isReset) resetSinceMs = undefined;
         this.#durable.done(name, write);
         const now = storage.metrics().records;
-        if (now < records) this.#cover("logs cleaned");
+        if (now < records) {
+          cleanings++;
+          this.#cover("logs cleaned");
+        }
         records = now;
         return persisted;
       },
       ...this.#admissions?.observe(storage),
-      keys: (cursor) => storage.keys(cursor),
+      keys: this.#smallPages(storage, () => cleanings),
       metrics: () => storage.metrics(),
       close: () => storage.close(),
+    };
+  }
+
+  #smallPages(storage: RegisterStorage, cleanings: () => number): RegisterStorage["keys"] {
+    let cleaningsBefore = 0;
+    return (cursor) => {
+      if (cursor > 0) {
+        this.#cover("later pages of a scan");
+        this.#cover("logs cleaned during a scan", cleanings() - cleaningsBefore);
+      }
+      cleaningsBefore = cleanings();
+      return storage.keys(cursor, this.#pageBytes);
     };
   }
 

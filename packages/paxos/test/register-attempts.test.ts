@@ -5,6 +5,7 @@ import { Attempts } from "../src/register/core/attempts.ts";
 import { type Cell, type Mark, MAX_MARKS, written } from "../src/register/core/cell.ts";
 import { unanimousQuorumsOf, quorumsOf } from "../src/register/core/config-quorums.ts";
 import { nodesOf, type RegisterConfig } from "../src/register/core/register-config.ts";
+import { RewriteTally } from "../src/register/core/rewrite-tally.ts";
 import { parseVersion, showVersion } from "../src/register/core/version.ts";
 
 const OWN = 1_000;
@@ -73,11 +74,24 @@ describe("the quorums of a configuration", () => {
             // Quorums intersect within each step and from the first to the second. From the second
             // to the third, safety holds because the second step rewrote all keys.
             expect(intersect(step, later)).toBe(true);
+            // A promise must also stop the lower ballots of the next step.
+            expect(intersect(later, step)).toBe(true);
           }
         }
       }),
       { numRuns: 60 },
     );
+  });
+
+  it("a key counts as rewritten only when the ballots of both majorities have risen", () => {
+    const [a, b] = ["a", "b"].map((node) => [{ node, birth: 0, joined: 0 }]);
+    const tally = new RewriteTally(quorumsOf(config(a!, b)));
+    const report = (from: string, round: number): boolean => {
+      tally.add(from, { ...NO_BALLOT, round });
+      return tally.isQuorum;
+    };
+    expect([5, 6].map((round) => report("a", round))).toEqual([false, false]);
+    expect([5, 5, 4, 7].map((round) => report("b", round))).toEqual([false, false, false, true]);
   });
 
   it("a unanimous quorum needs all old and new members", () => {

@@ -202,5 +202,5 @@ export function collect(key: string): Operation {
 
 /** Rewrites the current value, which copies it to acceptors that are missing it. */
 export function carry(key: string): Operation {
-  return createOperation(key, "write", () => ({ kind: "keep", result: true }));
+  return createOperation(key, "copy", () => ({ kind: "keep", result: true }));
 }

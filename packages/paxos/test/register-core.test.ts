@@ -4,6 +4,7 @@ import type { Item } from "../src/register/core/item.ts";
 import { CONFIG_KEY } from "../src/register/core/register-config.ts";
 import {
   append,
+  carry,
   collect,
   compareAndSet,
   type Envelope,
@@ -241,6 +242,34 @@ describe("one key", () => {
   });
 });
 
+describe("a large value", () => {
+  const LARGE = "x".repeat(10_000);
+
+  it.each([1, 5_000])("is resent once, when a link that lost it for %i ms works again", (ms) => {
+    const cluster = new RegisterCluster(["n1", "n2"]);
+    cluster.do("n1", put("k", "tea"));
+    cluster.delivers = () => false;
+    const written = cluster.submit("n1", put("k", LARGE));
+    cluster.run(ms);
+    cluster.delivers = () => true;
+    cluster.run(1_000);
+    expect(cluster.outcomeOf(written)).toEqual(committed(undefined));
+    expect(cluster.sentOf("accept")).toHaveLength(3);
+  });
+});
+
+it("at most 20,000 requests wait for disk reads, and later ones are served again", () => {
+  const core = new RegisterCluster(NODES).core("n1");
+  const items = Array.from({ length: 20_001 }, (_, id): Item => ({ type: "query", id, key: "k" }));
+  const replies = [items, [{ ...items.at(-1)!, key: "other" }]].map((some) => {
+    core.receive("n2", { kind: "items", epoch: 0, items: some });
+    for (const key of core.ready().reads) core.loaded(key, undefined);
+    const { message } = core.ready().messages[0] ?? {};
+    return message?.kind === "items" ? message.items.length : 0;
+  });
+  expect(replies).toEqual([20_000, 1]);
+});
+
 describe("durability", () => {
   it("no reply depends on state that a crash could lose", () => {
     const cluster = new RegisterCluster(NODES);
@@ -418,6 +447,30 @@ it("a configuration of an earlier epoch is ignored", () => {
   cluster.act("n1", (core) => core.adopt({ ...config, epoch: 1 }));
   expect(cluster.core("n1").config.epoch).toBe(2);
   expect(cluster.disk("n1").keys.has(CONFIG_KEY)).toBe(false);
+});
+
+it("an unfinished proposal of a joint configuration cannot replace a later write", () => {
+  const cluster = new RegisterCluster([...NODES, "n4"], {}, "test", NODES);
+  const first = cluster.core("n1").config;
+  const next = ["n1", "n2", "n4"].map((node) => ({ node, birth: 0, joined: 0 }));
+  const adopt = (config: typeof first): void => {
+    for (const id of cluster.nodes) cluster.act(id, (core) => core.adopt(config));
+  };
+  const within =
+    (...side: string[]) =>
+    ({ from, to }: Envelope) =>
+      side.includes(from) && side.includes(to);
+  cluster.do("n2", put("k", "old"));
+  adopt({ ...first, epoch: 1, next });
+  cluster.do("n2", carry("k"));
+  // A majority of the old members raises its ballots, unseen by a majority of the new ones.
+  cluster.delivers = within("n1", "n3");
+  for (const key of ["a", "b", "c", "k"]) cluster.do("n3", { ...append(key, "?"), deadlineMs: 0 });
+  adopt({ ...first, epoch: 2, members: next });
+  cluster.delivers = within("n2", "n4");
+  expect(cluster.do("n2", put("k", "new"))).toEqual(committed(undefined));
+  cluster.delivers = within("n1", "n2");
+  expect(cluster.do("n2", read("k"))).toEqual(committed("new"));
 });
 
 describe("an acceptor that joins again", () => {

@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { NO_BALLOT, Write } from "../src/index.ts";
 import type { RegisterRecord } from "../src/register/core/register-record.ts";
+import type { KeyPage } from "../src/register/index.ts";
 import { KeyHasher, type KeyHash } from "../src/register/storage/key-hash.ts";
 import { LogRegisterStorage } from "../src/register/storage/log-register-storage.ts";
 import { PlaceIndex } from "../src/register/storage/place-index.ts";
@@ -244,6 +245,55 @@ describe("LogRegisterStorage", () => {
     const again = await opened(disk);
     expect(await allKeys(again.storage)).toEqual(["k2"]);
     await again.storage.close();
+  });
+
+  it("a scan ends and lists every key, whatever is written, cleaned or restarted between pages", async () => {
+    const keys = Array.from({ length: 40 }, (_, at) => `k${at}`);
+    const scenario = fc.record({
+      maxBytes: fc.constantFrom(1, 300, 3_000),
+      busy: fc.subarray(keys),
+      interruptedAt: fc.nat(5),
+      interruption: fc.constantFrom("none", "restart", "other scans"),
+    });
+    const property = fc.asyncProperty(
+      scenario,
+      async ({ maxBytes, busy, interruptedAt, interruption }) => {
+        const disk = new MemoryFileSystem();
+        let { storage } = await opened(disk, true);
+        const write = (some: string[]) =>
+          storage.persist(
+            new Write(
+              1,
+              some.map((key) => record(key, 1, "x")),
+            ),
+          );
+        await write(keys);
+        const listed: string[] = [];
+        for (let cursor: number | undefined = 0, pages = 0; cursor !== undefined; pages++) {
+          expect(pages).toBeLessThan(2 * keys.length);
+          const writing = write([...busy, `new${pages}`]);
+          const page: KeyPage = await storage.keys(cursor, maxBytes);
+          await writing;
+          listed.push(...page.keys);
+          cursor = page.next;
+          if (pages !== interruptedAt || interruption === "none") continue;
+          if (interruption === "restart") {
+            await storage.close();
+            storage = new LogRegisterStorage(
+              { ...BASE, segmentBytes: 4_096 },
+              disk,
+              seededRandom("other hashes"),
+            );
+            await storage.load();
+          }
+          for (let left = interruption === "restart" ? 1 : 10; left > 0; left--)
+            await storage.keys(0, 1);
+        }
+        expect(listed).toEqual(expect.arrayContaining(keys));
+        await storage.close();
+      },
+    );
+    await fc.assert(property, { numRuns: 20 });
   });
 
   it("load reports keys without a value", async () => {

@@ -20,7 +20,11 @@ export interface RegisterDependencies {
 export interface CallOptions {
   /** Ends the call with reason `aborted`. If the outcome is `unknown`, it may still take effect. */
   readonly signal?: AbortSignal;
-  /** Timeout in ms, at least 1. @default the node's `timeoutMs`, or 60_000 for `changeMembers` */
+  /**
+   * Timeout in ms, at least 1.
+   *
+   * @default the node's `timeoutMs`, or for `changeMembers` 60_000 since its last progress
+   */
   readonly timeoutMs?: number;
 }
 
@@ -91,12 +95,14 @@ export interface RegisterNode extends AsyncDisposable {
   /** Deletes a key. The result is whether it had a value. Its space is reclaimed later. */
   delete(key: string, options?: CallOptions): Promise<RegisterOutcome<boolean>>;
   /**
-   * Makes `members` the acceptors. New members receive every key before they count toward a quorum.
-   * To restore the vote of a node that lost its data, include it in `members`.
+   * Makes `members` the acceptors. Every key is sent to them, and a majority of them stores it
+   * before the change commits. To restore the vote of a node that lost its data, include it in
+   * `members`.
    *
    * The outcome is `rejected` with reason `unavailable` if a majority of the new members is
    * unreachable, because the change would stop the cluster. After `unknown`, the cluster uses the
-   * old members, or both sets, until any node calls this method again.
+   * old members, or both sets, until any node calls this method again. The same node resumes the
+   * copy where it stopped.
    *
    * The call retries an unreachable new member until its timeout, and `explain()` names that node.
    * The old and new members together must be at most 31.

@@ -38,7 +38,12 @@ export interface RegisterOptions {
    * @default 1_000
    */
   readonly drainTimeoutMs?: number;
-  /** Initial delay before an unanswered message is resent, in ms. It then doubles. @default 200 */
+  /**
+   * Initial delay before an unanswered message is resent, in ms. It then doubles. Large values and
+   * bursts are resent only after probes show that they are no longer queued.
+   *
+   * @default 200
+   */
   readonly retransmitMs?: number;
   /** Upper bound of the random backoff after the second rejected ballot, in ms. @default 5 */
   readonly minBackoffMs?: number;

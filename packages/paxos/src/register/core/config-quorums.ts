@@ -3,10 +3,10 @@ import { type QuorumSystem, requireNodes } from "../../core/quorum/quorum-system
 import { type Member, nodesOf, type RegisterConfig } from "./register-config.ts";
 
 /**
- * Returns the quorums of a configuration. During a membership change ("grow the accept set";
- * CASPaxos, §2.3), promises come from the old members, and a value is chosen only when majorities
- * of the old *and* the new members accept it. The new members thus hold every chosen value before
- * any proposer relies on them alone.
+ * Returns the quorums of a configuration. During a membership change (CASPaxos, §2.3), both phases
+ * need majorities of the old *and* the new members. Their acceptances give the new members every
+ * chosen value. Their promises keep them from later choosing a value in a lower ballot, which an
+ * unfinished proposal of this configuration would then replace.
  *
  * @throws {PaxosError} `invalid-option` for no nodes or more than 31.
  */
@@ -15,7 +15,8 @@ export function quorumsOf(config: RegisterConfig): QuorumSystem {
   requireNodes(nodes);
   const isOld = majorityOf(config.members, nodes);
   const isNew = majorityOf(config.next ?? config.members, nodes);
-  return { nodes, isPhase1Quorum: isOld, isPhase2Quorum: (set) => isOld(set) && isNew(set) };
+  const isQuorum = (set: NodeSet): boolean => isOld(set) && isNew(set);
+  return { nodes, isPhase1Quorum: isQuorum, isPhase2Quorum: isQuorum };
 }
 
 /** Returns quorums that need every node in both phases, as garbage collection does. */

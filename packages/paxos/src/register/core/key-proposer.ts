@@ -16,6 +16,7 @@ import { KeyCollection } from "./key-collection.ts";
 import type { Operation } from "./operation.ts";
 import type { RegisterOutcome } from "./outcome.ts";
 import { QueryTally } from "./query-tally.ts";
+import { RewriteTally } from "./rewrite-tally.ts";
 
 /** The dependencies that all key proposers of a node share. */
 export interface KeyProposerParts {
@@ -30,6 +31,7 @@ export interface KeyProposerParts {
   readonly nextMark: () => Mark;
   /** Allocates a request ID that routes replies to `proposer`, and releases the ID `replaced`. */
   readonly route: (proposer: KeyProposer, replaced: number) => number;
+  /** Retransmits a request to one acceptor. */
   readonly send: (to: string, request: Request) => void;
   readonly broadcast: (request: Request) => void;
   readonly settle: (operation: Operation, outcome: RegisterOutcome<unknown>) => void;
@@ -92,6 +94,8 @@ export class KeyProposer {
   #isReady = false;
   #attempts: Attempts<readonly Settlement[]> | undefined;
   #backoff: Backoff | undefined;
+  /** Present once a batch with a `copy` has backed off in the current epoch. */
+  #rewrites: RewriteTally | undefined;
   #rejections = 0;
   #sinceSentMs = 0;
   #resent = 0;
@@ -179,6 +183,7 @@ export class KeyProposer {
 
   /** Handles a configuration change: restarts the current batch with the new quorums. */
   reconfigured(): void {
+    this.#rewrites = undefined;
     this.#isReady = false;
     if (this.#phase === IDLE) return;
     if (this.#phase.name === "collect") return this.#collected(false);
@@ -301,7 +306,7 @@ export class KeyProposer {
   }
 
   #answered(from: string, { accepted }: Answer): void {
-    if (this.#phase.name !== "query") return;
+    if (this.#phase.name !== "query") return this.#countRewrite(from, accepted);
     const { tally } = this.#phase;
     tally.add(from, accepted);
     const { agreed } = tally;
@@ -311,6 +316,15 @@ export class KeyProposer {
     } else if (!tally.mayAgree) {
       this.#prepare();
     }
+  }
+
+  #countRewrite(from: string, accepted: Proposal<Cell> | undefined): void {
+    if (accepted) this.#rewrites?.add(from, accepted.ballot);
+    if (!this.#rewrites?.isQuorum) return;
+    const copies = this.#batch.filter(isCopy);
+    this.#batch = this.#batch.filter((operation) => !isCopy(operation));
+    for (const copy of copies) this.#parts.settle(copy, { kind: "committed", result: undefined });
+    if (this.#batch.length === 0) this.#finish();
   }
 
   #rejected(from: string, { ballot, promised }: Nack): void {
@@ -337,6 +351,9 @@ export class KeyProposer {
     const { minBackoffMs, maxBackoffMs } = options;
     this.#backoff ??= new Backoff({ minBackoffMs, maxBackoffMs }, random);
     this.#phase = { name: "backoff", remainingMs: this.#backoff.next() };
+    if (!this.#batch.some(isCopy)) return;
+    this.#rewrites ??= new RewriteTally(this.#parts.quorums());
+    this.#parts.broadcast({ type: "query", id: this.#id, key: this.key });
   }
 
   #lostTrack(): void {
@@ -379,6 +396,7 @@ export class KeyProposer {
     this.#batch = NO_OPERATIONS;
     this.#attempts = undefined;
     this.#backoff = undefined;
+    this.#rewrites = undefined;
     this.#rejections = 0;
     if (this.#queue.length > 0) this.#start(this.#takeBatch());
     else this.#parts.idle(this);
@@ -415,4 +433,8 @@ export class KeyProposer {
       }
     }
   }
+}
+
+function isCopy({ kind }: Operation): boolean {
+  return kind === "copy";
 }

@@ -27,9 +27,11 @@ export interface Operation<R = unknown> {
   /**
    * - `read`: changes nothing.
    * - `write`: may change the value. It runs in a ballot even if it does not.
+   * - `copy`: same as a `write` that changes nothing, but it also commits, without a result, once a
+   *   quorum has accepted other proposals of this epoch.
    * - `collect`: removes the key from all acceptors if it has no value.
    */
-  readonly kind: "read" | "write" | "collect";
+  readonly kind: "read" | "write" | "copy" | "collect";
   /** Must be pure. Called once for each ballot in which the operation is proposed. */
   decide(current: Current): Decision<R>;
   /** The time at which the operation times out, in ms on the core's clock. */

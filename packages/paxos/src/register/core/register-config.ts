@@ -20,7 +20,7 @@ export interface RegisterConfig {
   readonly epoch: number;
   /** The current members. A majority of them must promise and accept. */
   readonly members: readonly Member[];
-  /** The new members during a change. A majority of them must also accept, but need not promise. */
+  /** The new members during a change. A majority of them must also promise and accept. */
   readonly next: readonly Member[] | undefined;
   /** The lowest garbage-collection fence that a member may have; see `ForgottenKeys`. */
   readonly forgotten: Ballot;

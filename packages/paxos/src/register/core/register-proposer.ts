@@ -3,6 +3,7 @@ import { KeptProposers } from "./kept-proposers.ts";
 import { KeyProposer, type KeyProposerParts } from "./key-proposer.ts";
 import type { Reply } from "./item.ts";
 import type { Operation } from "./operation.ts";
+import { Retransmissions } from "./retransmissions.ts";
 import { Routes } from "./routes.ts";
 
 /** Limits on the operations in flight and on the cached promises. */
@@ -32,6 +33,7 @@ export class RegisterProposer {
   readonly #kept: KeptProposers;
   /** The proposers that have operations in flight, by request ID. */
   readonly #busy: Routes<KeyProposer>;
+  readonly #retransmissions: Retransmissions;
   #operations = 0;
 
   constructor(
@@ -41,8 +43,18 @@ export class RegisterProposer {
     this.#options = options;
     this.#kept = new KeptProposers(options.maxPromisedKeys, options.maxPromisedBytes);
     this.#busy = new Routes(firstRequestId(parts.random, parts.incarnation));
+    this.#retransmissions = new Retransmissions({
+      retransmitMs: parts.options.retransmitMs,
+      routes: this.#busy,
+      send: parts.send,
+    });
     this.#parts = {
       ...parts,
+      send: (to, request) => this.#retransmissions.resend(to, request),
+      broadcast: (request) => {
+        this.#retransmissions.sent(request);
+        parts.broadcast(request);
+      },
       route: (proposer, replaced) => this.#route(proposer, replaced),
       idle: (proposer) => this.#idle(proposer),
       settle: (operation, outcome) => {
@@ -80,6 +92,7 @@ export class RegisterProposer {
 
   /** Passes a reply to its proposer. A reply to a finished request is ignored. */
   receive(from: string, reply: Reply): void {
+    this.#retransmissions.received(from, reply);
     this.#busy.get(reply.id)?.receive(from, reply);
   }
 
@@ -89,6 +102,7 @@ export class RegisterProposer {
       proposer.cancel(isExpired, "timeout");
       proposer.tick(elapsedMs);
     }
+    this.#retransmissions.tick(nowMs);
   }
 
   abort(operation: Operation): void {
@@ -100,6 +114,7 @@ export class RegisterProposer {
   }
 
   reconfigured(): void {
+    this.#retransmissions.clear();
     this.#kept.clear(this.#busy.all());
     for (const proposer of this.#busy.all()) proposer.reconfigured();
   }

@@ -36,6 +36,11 @@ export class Routes<T> {
     return this.#last;
   }
 
+  /** Returns a new ID that routes to no item. */
+  reserve(): number {
+    return ++this.#last;
+  }
+
   delete(number: number): void {
     const slot = this.#slotOf(number);
     if (this.#numbers[slot] !== number || this.#slots[slot] === undefined) return;

@@ -4,7 +4,7 @@ import type { RegisterOutcome } from "../core/outcome.ts";
 /** An operation that a caller is waiting for. */
 export class Call<R> implements Operation<R> {
   readonly key: string;
-  readonly kind: "read" | "write";
+  readonly kind: Operation["kind"];
   deadlineMs: number;
   readonly #decide: (current: Current) => Decision<R>;
   readonly #signal: AbortSignal | undefined;
@@ -15,7 +15,7 @@ export class Call<R> implements Operation<R> {
 
   constructor(
     key: string,
-    kind: "read" | "write",
+    kind: Operation["kind"],
     decide: (current: Current) => Decision<R>,
     deadlineMs: number,
     signal: AbortSignal | undefined,

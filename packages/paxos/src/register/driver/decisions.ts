@@ -36,6 +36,8 @@ export const getting: Decide<Versioned | undefined> = (current) => ({
   result: versioned(current),
 });
 
+export const copying: Decide<undefined> = () => ({ kind: "keep", result: undefined });
+
 export function setting(value: Uint8Array): Decide<Version> {
   const copy = COPIES.copy(value);
   return () => ({ kind: "change", value: copy, result: showVersion });

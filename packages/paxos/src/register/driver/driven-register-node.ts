@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { Engine, type Persisted, startTicking, warnOfFailure } from "@quorate/replication/driver";
 import { type Clock, emitWarning, Listeners, type Random, type Timer } from "@quorate/runtime";
 import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
@@ -26,9 +27,11 @@ import type {
 import type { ValidatedRegisterOptions } from "../register-options.ts";
 import type { RegisterStorage } from "../storage/register-storage.ts";
 import { Call } from "./call.ts";
-import { comparing, deleting, getting, setting, updating } from "./decisions.ts";
+import { ChangeDeadline } from "./change-deadline.ts";
+import { comparing, copying, deleting, getting, setting, updating } from "./decisions.ts";
 import { explainRegister } from "./explain-register.ts";
 import { FrameLink } from "./frame-link.ts";
+import { KeyCopy } from "./key-copy.ts";
 import { MemberChange, type MemberChangeParts } from "./member-change.ts";
 import { serveMembers } from "./member-service.ts";
 import { REGISTER_METRICS } from "../../metric-tables.ts";
@@ -38,7 +41,6 @@ const CALL_RULES: OptionRules<CallOptions> = {
   timeoutMs: is.number({ min: 1, max: Infinity }),
 };
 const NO_OPTIONS: CallOptions = {};
-const MEMBER_CHANGE_TIMEOUT_MS = 60_000;
 const TICKS_PER_RETRANSMIT = 4;
 const MAX_BYTES_PER_CHARACTER = 3;
 const ENCODER = new TextEncoder();
@@ -68,6 +70,8 @@ export class DrivenRegisterNode implements RegisterNode {
   #ticker: Timer | undefined;
   #hasWarned = false;
   #change: MemberChange | undefined;
+  /** The copy of the current joint configuration, which the next `changeMembers` resumes. */
+  #copy: KeyCopy | undefined;
   /** Ends the wait of `stop` for operations in flight. */
   #endDrain: (() => void) | undefined;
 
@@ -117,6 +121,7 @@ export class DrivenRegisterNode implements RegisterNode {
       ready: (ready) => {
         this.#carryOut(engine, ready);
         admission.update();
+        if (this.#copy?.config.epoch !== engine.core.config.epoch) this.#copy = undefined;
         this.#ensureTicking(engine);
         if (engine.core.proposer.operations === 0) this.#endDrain?.();
       },
@@ -210,22 +215,23 @@ export class DrivenRegisterNode implements RegisterNode {
     options?: CallOptions,
   ): Promise<RegisterOutcome<readonly string[]>> {
     requireNodes(members, "members");
-    const checked = validate.options("changeMembers", options, CALL_RULES);
-    const { signal, timeoutMs = MEMBER_CHANGE_TIMEOUT_MS } = checked;
+    const { signal, timeoutMs } = validate.options("changeMembers", options, CALL_RULES);
     const engine = this.#requireStarted();
     if (this.#change) return { kind: "rejected", reason: "overloaded" };
-    const { clock } = this.#dependencies;
-    const deadlineMs = clock.now() + timeoutMs;
-    const parts = this.#memberChangeParts(engine, () => {
-      if (this.#stopping) return "stopped";
-      if (signal?.aborted) return "aborted";
-      return clock.now() >= deadlineMs ? "timeout" : undefined;
-    });
+    // Each concurrent write adds a listener, which would cause a warning on the caller's signal.
+    const own = new AbortController();
+    setMaxListeners(Infinity, own.signal);
+    const abort = (): void => own.abort();
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+    const deadline = new ChangeDeadline(this.#dependencies.clock, timeoutMs);
+    const parts = this.#memberChangeParts(engine, deadline, own.signal);
     this.#change = new MemberChange(parts, [...members]);
     try {
       return await this.#change.run();
     } finally {
       this.#change = undefined;
+      signal?.removeEventListener("abort", abort);
     }
   }
 
@@ -290,7 +296,7 @@ export class DrivenRegisterNode implements RegisterNode {
 
   #call<R>(
     key: string,
-    kind: "read" | "write",
+    kind: "read" | "write" | "copy",
     decide: (current: Current) => Decision<R>,
     options?: CallOptions,
   ): RegisterOutcome<R> | Promise<RegisterOutcome<R>> {
@@ -298,7 +304,7 @@ export class DrivenRegisterNode implements RegisterNode {
       options === undefined ? NO_OPTIONS : validate.options("an operation", options, CALL_RULES);
     const engine = this.#requireStarted();
     if (this.#stopping) return { kind: "rejected", reason: "stopped" };
-    if (kind === "write" && engine.core.pendingBytes >= this.#options.maxPendingBytes) {
+    if (kind !== "read" && engine.core.pendingBytes >= this.#options.maxPendingBytes) {
       return { kind: "rejected", reason: "overloaded" };
     }
     if (signal?.aborted) return { kind: "rejected", reason: "aborted" };
@@ -326,7 +332,8 @@ export class DrivenRegisterNode implements RegisterNode {
 
   #memberChangeParts(
     engine: RegisterEngine,
-    cancellation: MemberChangeParts["cancellation"],
+    deadline: ChangeDeadline,
+    signal: AbortSignal,
   ): MemberChangeParts {
     const { transport, clock } = this.#dependencies;
     return {
@@ -335,13 +342,25 @@ export class DrivenRegisterNode implements RegisterNode {
       clock,
       maxOperations: this.#options.maxOperations,
       config: () => engine.core.config,
-      write: async (key, decide) => this.#call(key, "write", decide),
+      deadline,
+      copyOf: (config) => {
+        if (this.#copy?.config.epoch !== config.epoch) this.#copy = new KeyCopy(config);
+        return this.#copy;
+      },
+      write: async (key, decide) => this.#call(key, "write", decide, { signal }),
+      // A shorter timeout would only queue the same values again on a slow link.
+      rewrite: async (key) =>
+        this.#call(key, "copy", copying, { signal, timeoutMs: deadline.remainingMs }),
       adopt: (config, nodes) =>
         engine.input((core) => {
           core.adopt(config);
           core.announce(new Set(nodes));
         }),
-      cancellation,
+      cancellation: () => {
+        if (this.#stopping) return "stopped";
+        if (signal.aborted) return "aborted";
+        return deadline.hasExpired ? "timeout" : undefined;
+      },
     };
   }
 

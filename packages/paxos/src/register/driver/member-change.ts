@@ -1,13 +1,14 @@
 import type { Clock } from "@quorate/runtime";
 import { type Transport, TransportError } from "@quorate/transport";
 import { type Ballot, higherBallot } from "../../core/ballot.ts";
-import { MAX_NODES, NOBODY, withNode } from "../../core/quorum/node-set.ts";
+import { MAX_NODES } from "../../core/quorum/node-set.ts";
 import { PaxosError } from "../../paxos-error.ts";
 import { decodeConfig, encodeConfig } from "../core/codec/config-codec.ts";
-import { quorumsOf } from "../core/config-quorums.ts";
 import type { Current, Decision } from "../core/operation.ts";
 import type { RegisterOutcome } from "../core/outcome.ts";
 import { CONFIG_KEY, type Member, nodesOf, type RegisterConfig } from "../core/register-config.ts";
+import type { ChangeDeadline } from "./change-deadline.ts";
+import type { KeyCopy } from "./key-copy.ts";
 import {
   decodeDescription,
   decodeHello,
@@ -15,7 +16,6 @@ import {
   type Description,
   encodeMemberRequest,
   type Hello,
-  type Keys,
 } from "./member-protocol.ts";
 
 /** The node's services that a membership change uses. */
@@ -25,6 +25,11 @@ export interface MemberChangeParts {
   readonly clock: Clock;
   readonly maxOperations: number;
   readonly config: () => RegisterConfig;
+  readonly deadline: ChangeDeadline;
+  /** Returns the copy for a joint configuration, with the progress of earlier calls. */
+  readonly copyOf: (config: RegisterConfig) => KeyCopy;
+  /** Runs a `copy` operation, until the deadline. */
+  readonly rewrite: (key: string) => Promise<RegisterOutcome<undefined>>;
   /** Runs a write operation, with the node's default timeout. */
   readonly write: <R>(
     key: string,
@@ -42,13 +47,11 @@ const RETRY_DELAY_MS = 50;
  * Time that a majority of the new members has to become reachable before the change is rejected.
  */
 const REACHABILITY_TIMEOUT_MS = 3_000;
-/** Maximum number of keys that are copied concurrently. */
-const MAX_CONCURRENT_COPIES = 256;
 
 /**
  * Coordinates a membership change (CASPaxos, §2.3) in three steps:
  *
- * 1. Decide a joint configuration, in which the old and the new members must both accept.
+ * 1. Decide a joint configuration, in which the old and the new members must both agree.
  * 2. Write every key again, which copies it to the new members.
  * 3. Decide the configuration of the new members alone.
  *
@@ -227,55 +230,31 @@ export class MemberChange {
     this.#parts.adopt(to, [...nodesOf(from), ...nodesOf(to)]);
   }
 
-  /**
-   * Rewrites every key that a quorum of the old members stores, so that the new members accept all
-   * values chosen earlier. Returns the highest garbage-collection fence in that quorum, or
-   * undefined if the step must be retried.
-   */
-  async #copyAll(config: RegisterConfig): Promise<Ballot | undefined> {
-    const quorums = quorumsOf(config);
-    let copiedFrom = NOBODY;
-    let forgotten = config.forgotten;
-    for (const { node } of config.members) {
-      const highest = await this.#copyFrom(node, config);
-      if (!highest) continue;
-      forgotten = higherBallot(forgotten, highest);
-      copiedFrom = withNode(copiedFrom, quorums.nodes, node);
-      if (quorums.isPhase1Quorum(copiedFrom)) return forgotten;
-    }
-    return undefined;
+  /** Same as `KeyCopy.resume`. */
+  #copyAll(config: RegisterConfig): Promise<Ballot | undefined> {
+    const { maxOperations, deadline, rewrite, cancellation, copyOf } = this.#parts;
+    return copyOf(config).resume({
+      maxOperations,
+      list: async (node, cursor, timeoutMs) => {
+        const request = encodeMemberRequest({ kind: "keys", epoch: config.epoch, cursor });
+        const limitMs = Math.min(timeoutMs, deadline.remainingMs);
+        const response = await this.#request(node, request, limitMs);
+        return response instanceof TransportError ? response : decodeKeys(response);
+      },
+      rewrite: async (key) => (await rewrite(key)).kind === "committed",
+      progressed: () => deadline.progressed(),
+      isCanceled: () => cancellation() !== undefined,
+    });
   }
 
-  /** Rewrites the keys of one node. Returns its fence, or undefined after a failure. */
-  async #copyFrom(node: string, { epoch }: RegisterConfig): Promise<Ballot | undefined> {
-    const concurrency = Math.min(MAX_CONCURRENT_COPIES, this.#parts.maxOperations);
-    for (let cursor: number | undefined = 0; ;) {
-      if (this.#parts.cancellation()) return undefined;
-      const request = encodeMemberRequest({ kind: "keys", epoch, cursor });
-      const response = await this.#request(node, request);
-      if (response instanceof TransportError) return undefined;
-      const page: Keys = decodeKeys(response);
-      for (let at = 0; at < page.keys.length; at += concurrency) {
-        const some = page.keys.slice(at, at + concurrency);
-        const outcomes = await Promise.all(some.map((key) => this.#copy(key)));
-        if (!outcomes.every(Boolean)) return undefined;
-      }
-      if (page.next === undefined) return page.forgotten;
-      // The remaining records are not durable yet.
-      if (page.next === cursor) await this.#pause();
-      cursor = page.next;
-    }
-  }
-
-  async #copy(key: string): Promise<boolean> {
-    const outcome = await this.#parts.write(key, () => ({ kind: "keep", result: true }));
-    return outcome.kind === "committed";
-  }
-
-  async #request(node: string, bytes: Uint8Array): Promise<Uint8Array | TransportError> {
+  async #request(
+    node: string,
+    bytes: Uint8Array,
+    timeoutMs: number = REQUEST_TIMEOUT_MS,
+  ): Promise<Uint8Array | TransportError> {
     const { transport, protocol } = this.#parts;
     try {
-      return await transport.request(node, protocol, bytes, { timeoutMs: REQUEST_TIMEOUT_MS });
+      return await transport.request(node, protocol, bytes, { timeoutMs });
     } catch (error) {
       if (error instanceof TransportError) return error;
       throw error;

@@ -1,5 +1,6 @@
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import { PaxosError } from "../../paxos-error.ts";
+import { CONFIG_KEY } from "../core/register-config.ts";
 import type { RegisterCore } from "../core/register-core.ts";
 import type { RegisterStorage } from "../storage/register-storage.ts";
 import {
@@ -8,6 +9,9 @@ import {
   encodeHello,
   encodeKeys,
 } from "./member-protocol.ts";
+
+/** Upper bound on the size of a page without its keys. */
+const PAGE_OVERHEAD_BYTES = 1_024;
 
 /** Serves the requests of the coordinator of a membership change. */
 export function serveMembers(
@@ -33,8 +37,11 @@ export function serveMembers(
         : encodeDescription({ config: core.config, holdsKeys });
     }
     requireEpoch(request.epoch);
-    const { keys, next } = await storage.keys(request.cursor);
+    const maxBytes = transport.maxMessageBytes - PAGE_OVERHEAD_BYTES;
+    const page = await storage.keys(request.cursor, maxBytes);
     requireEpoch(request.epoch);
-    return encodeKeys({ keys, next, forgotten: core.forgotten });
+    // The coordinator recognizes older versions by their empty pages; see `cursorAfter`.
+    const keys = page.keys.length > 0 ? page.keys : [CONFIG_KEY];
+    return encodeKeys({ keys, next: page.next, forgotten: core.forgotten });
   });
 }

@@ -16,9 +16,15 @@ import { POSITIVE_INTEGER, STORAGE_RULES } from "../../node-options.ts";
 import { PaxosError, validate } from "../../paxos-error.ts";
 import { translateError } from "../../storage/translate-error.ts";
 import type { KeyState, RegisterRecord } from "../core/register-record.ts";
-import { KeyHasher } from "./key-hash.ts";
-
-import { decodeRecord, encodeRecord, headOfRecord, type RegisterMeta } from "./log-record.ts";
+import { type KeyHash, KeyHasher } from "./key-hash.ts";
+import { KeyScans, type SizedKey } from "./key-scans.ts";
+import {
+  decodeRecord,
+  encodeRecord,
+  headOfRecord,
+  type LogRecord,
+  type RegisterMeta,
+} from "./log-record.ts";
 import { PlaceIndex } from "./place-index.ts";
 import type {
   KeyPage,
@@ -62,7 +68,7 @@ const RULES: OptionRules<LogRegisterStorageOptions> = {
 const DEFAULT_SEGMENT_BYTES = 64 * 1024 * 1024;
 const DEFAULT_SLACK_RECORDS = 50_000;
 const LARGEST_SEED = 2 ** 32 - 1;
-/** Bytes of the log that are read for one page of keys. */
+/** Maximum size of the records of one page of keys, which also limits a copy's bytes in flight. */
 const PAGE_BYTES = 256 * 1024;
 /** Maximum number of tombstones that `load` reports. */
 const MAX_EMPTY = 10_000;
@@ -87,6 +93,7 @@ export class LogRegisterStorage implements RegisterStorage {
   readonly #writer = new ByteWriter();
   #log!: Wal;
   #cleaner!: LogCleaner;
+  #scans!: KeyScans;
   #meta!: RegisterMeta;
   #metaPlace = -1;
   /** The number of reset records in flight. */
@@ -133,12 +140,16 @@ export class LogRegisterStorage implements RegisterStorage {
   }
 
   read(key: string): KeyState | Promise<KeyState> {
-    const place = this.#index.get(this.#hasher.hash(key));
-    return place === undefined ? undefined : this.#readAt(key, place);
+    const hash = this.#hasher.hash(key);
+    return this.#index.get(hash) === undefined ? undefined : this.#stateOf(key, hash);
   }
 
   async persist(write: Write<RegisterRecord>): Promise<Persisted> {
-    await this.#append(this.#encode(write.records));
+    const { config } = this.#meta;
+    const encoded = this.#encode(write.records);
+    // A scan serves the membership change of one epoch.
+    if (this.#meta.config !== config) this.#scans.clear();
+    await this.#append(encoded);
     return write.persisted();
   }
 
@@ -174,24 +185,8 @@ export class LogRegisterStorage implements RegisterStorage {
     this.#cleaner.run();
   }
 
-  async keys(cursor: number): Promise<KeyPage> {
-    const log = this.#log;
-    const keys: string[] = [];
-    let next = Math.max(cursor, log.firstIndex);
-    if (next > log.lastIndex) return { keys, next: undefined };
-    try {
-      for await (const { index, place, record } of log.read(next, { maxBytes: PAGE_BYTES })) {
-        next = index + 1;
-        const found = headOfRecord(record);
-        if (found.kind === "state" && this.#index.get(this.#hasher.hash(found.key)) === place)
-          keys.push(found.key);
-      }
-    } catch (error) {
-      // The cleaner dropped these records, after copying the live ones to the end of the log.
-      if (!isDropped(error)) throw error;
-      next = Math.max(next, log.firstIndex);
-    }
-    return { keys, next: next > log.lastIndex ? undefined : next };
+  async keys(cursor: number, maxBytes: number = PAGE_BYTES): Promise<KeyPage> {
+    return this.#scans.page(cursor, Math.min(maxBytes, PAGE_BYTES));
   }
 
   metrics(): RegisterStorageMetrics {
@@ -227,6 +222,11 @@ export class LogRegisterStorage implements RegisterStorage {
     const record = encodeRecord({ kind: "meta", meta: this.#meta });
     const [place] = await this.#log.appendPlaced([record]);
     this.#metaPlace = place!;
+    this.#scans = new KeyScans({
+      incarnation: identity.incarnation,
+      hashes: () => this.#index.hashes(),
+      keyOf: (hash) => this.#keyOf(hash),
+    });
     return { ...this.#meta, empty: [...empty] };
   }
 
@@ -288,18 +288,34 @@ export class LogRegisterStorage implements RegisterStorage {
     return { keys, records, hasReset, hasMeta };
   }
 
-  async #readAt(key: string, place: number): Promise<KeyState> {
-    let record: ReturnType<typeof decodeRecord>;
+  /** Reads the current record of a key. Resolves to undefined if the key has none. */
+  async #recordOf(hash: KeyHash): Promise<{ record: LogRecord; bytes: number } | undefined> {
+    const place = this.#index.get(hash);
+    if (place === undefined) return undefined;
     try {
-      record = decodeRecord(await this.#log.readAt(place));
+      const encoded = await this.#log.readAt(place);
+      return { record: decodeRecord(encoded), bytes: encoded.length };
     } catch (error) {
       // The cleaner moved the record during the read.
-      const moved = this.#index.get(this.#hasher.hash(key));
-      if (moved !== undefined && moved !== place) return this.#readAt(key, moved);
+      const moved = this.#index.get(hash);
+      if (moved !== undefined && moved !== place) return this.#recordOf(hash);
       // The key was garbage-collected during the read.
       if (moved === undefined && isDropped(error)) return undefined;
       throw translateError(error);
     }
+  }
+
+  async #keyOf(hash: KeyHash): Promise<SizedKey | undefined> {
+    const found = await this.#recordOf(hash);
+    if (!found) return undefined;
+    const { record, bytes } = found;
+    if (record.kind === "state") return { key: record.key, bytes };
+    throw new PaxosError("invariant-broken", `the key index points to a ${record.kind} record`);
+  }
+
+  async #stateOf(key: string, hash: KeyHash): Promise<KeyState> {
+    const record = (await this.#recordOf(hash))?.record;
+    if (!record) return undefined;
     if (record.kind === "state" && record.key === key) return record.state;
     const other = record.kind === "state" ? record.key : record.kind;
     throw new PaxosError(

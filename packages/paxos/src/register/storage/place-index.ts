@@ -45,6 +45,17 @@ export class PlaceIndex {
     if (this.#size > MAX_LOAD * this.#places.length) this.#grow();
   }
 
+  /** Returns a copy of all hashes, each as its high half followed by its low half. */
+  hashes(): Uint32Array {
+    const hashes = new Uint32Array(2 * this.#size);
+    for (let slot = 0, at = 0; slot < this.#places.length; slot++) {
+      if (this.#places[slot] === EMPTY) continue;
+      hashes[at++] = this.#high[slot]!;
+      hashes[at++] = this.#low[slot]!;
+    }
+    return hashes;
+  }
+
   clear(): void {
     this.#high = new Uint32Array(FIRST_SLOTS);
     this.#low = new Uint32Array(FIRST_SLOTS);

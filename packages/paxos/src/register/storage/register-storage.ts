@@ -36,10 +36,12 @@ export interface RegisterStorage extends IdentityStorage {
   persist(write: Write<RegisterRecord>): Promise<Persisted>;
   /**
    * Returns a page of keys in no particular order, starting with cursor 0. Every key that exists
-   * throughout the scan is returned. A key that is written during the scan may appear several
-   * times.
+   * throughout the scan is returned, possibly several times. The scan must end even if writes
+   * continue. A cursor may be passed again, also after a restart.
+   *
+   * @param maxBytes Maximum encoded size of a page that has more than one key.
    */
-  keys(cursor: number): Promise<KeyPage>;
+  keys(cursor: number, maxBytes?: number): Promise<KeyPage>;
   metrics(): RegisterStorageMetrics;
   close(): Promise<void>;
 }
