@@ -5,7 +5,7 @@ import { type BackupPart, exportBackup } from "./backup/export-backup.ts";
 import { importBackup, type ImportOptions } from "./backup/import-backup.ts";
 import type { ByteString } from "./byte-string.ts";
 import { ByteWriter } from "./codec/byte-writer.ts";
-import { decodeCommand } from "./codec/decode-operation.ts";
+import { decodeCommand, decodeQuery } from "./codec/decode-operation.ts";
 import { checkLength } from "./codec/encode-operation.ts";
 import { writeResult } from "./codec/encode-result.ts";
 import { requireKnownEntry } from "./command-versions.ts";
@@ -206,7 +206,9 @@ export class KvStateMachine implements StateMachine {
    * The result of any other command is `refused` with `not-a-read`.
    */
   query(command: Uint8Array): Uint8Array {
-    return this.#resultOrRefusal(() => this.#encode(this.#query(this.#decodeAndCheck(command))));
+    return this.#resultOrRefusal(() =>
+      this.#encode(this.#query(this.#decodeAndCheck(command, true))),
+    );
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
@@ -266,7 +268,7 @@ export class KvStateMachine implements StateMachine {
   }
 
   #apply(index: number, bytes: Uint8Array): Uint8Array {
-    const command = this.#decodeAndCheck(bytes);
+    const command = this.#decodeAndCheck(bytes, false);
     const store = this.#store;
     try {
       checkSpace(store, command, this.#options.quotaBytes);
@@ -313,10 +315,10 @@ export class KvStateMachine implements StateMachine {
     throw new KvError("not-a-read", "a query may contain only ranges; propose writes to the log");
   }
 
-  #decodeAndCheck(command: Uint8Array): DecodedCommand {
+  #decodeAndCheck(command: Uint8Array, isQuery: boolean): DecodedCommand {
     checkLength(command);
-    const decoded = decodeCommand(command);
-    if (isOperation(decoded)) checkOperation(decoded, this.#store.engine.maxKeyBytes);
+    const decoded = isQuery ? decodeQuery(command) : decodeCommand(command);
+    if (isOperation(decoded)) checkOperation(decoded, this.#store.engine.maxKeyBytes, isQuery);
     return decoded;
   }
 

@@ -59,7 +59,7 @@ export interface RangeResult<B = Uint8Array> {
   readonly kvs: readonly KeyValue<B>[];
   /** Whether `limit` left keys out. */
   readonly more: boolean;
-  /** The number of keys in the range, ignoring `limit` and the revision filters. */
+  /** The number of keys in the range, ignoring `limit` and the revision filters. See `skipCount`. */
   readonly count: number;
 }
 

@@ -95,6 +95,13 @@ export interface Range<B = BytesLike> {
    */
   readonly countOnly?: boolean;
   /**
+   * Lets a client's `range` or `read` skip counting the keys beyond `limit`, so that `count` is
+   * only a lower bound. Use it for pages: on LMDB or at a past revision, counting visits every key.
+   *
+   * @default false
+   */
+  readonly skipCount?: boolean;
+  /**
    * The revision to read at, between the compacted and the current one. 0 means the current one.
    *
    * @default 0
@@ -235,7 +242,8 @@ export type DecodedCommand =
 export type DecodedOperation = DecodedPut | DecodedDelete | DecodedRange | DecodedTransaction;
 export type DecodedPut = Required<Put<ByteString>>;
 export type DecodedDelete = Required<Delete<ByteString>>;
-export type DecodedRange = Required<Range<ByteString>>;
+export type DecodedRange = Required<Omit<Range<ByteString>, "skipCount">> &
+  Pick<Range, "skipCount">;
 export type DecodedCompare =
   | Required<CompareNumber<ByteString>>
   | Required<CompareValue<ByteString>>;

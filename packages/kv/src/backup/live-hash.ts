@@ -26,10 +26,10 @@ interface Checkpoint {
   readonly keys: number;
 }
 
-/** The number of keys or changes that are read with one call. */
+/** The number of keys that are read with one call, and of revisions that are hashed together. */
 const BATCH_ENTRIES = 256;
-/** The work between two pauses, in bytes hashed. It takes a few milliseconds. */
-const SLICE_BYTES = 262_144;
+/** The work between two pauses, in bytes read. Each version counts at least 64. */
+const SLICE_BYTES = 393_216;
 /** Each round applies the writes made during the previous one, so that few are left. */
 const CATCH_UP_ROUNDS = 3;
 /** The maximum number of attempts, if compactions or a restore keep invalidating the hash. */
@@ -114,7 +114,9 @@ class LiveHash {
     for (;;) {
       // Apply the writes made during the last pause without pausing again, so that a busy store
       // cannot outrun this loop.
-      while (this.#revision !== store.revision) if (!this.#step(store.revision)) return false;
+      const slices = this.#slicesTo(store.revision);
+      while (!slices.next().done) this.#bytesSincePause = 0;
+      if (this.#revision !== store.revision) return false;
       if (this.#cursor === undefined) break;
       this.#scan(this.#cursor);
       if (this.#bytesSincePause >= SLICE_BYTES) await this.#rest();
@@ -124,45 +126,58 @@ class LiveHash {
     return true;
   }
 
-  /** Moves to a revision. Returns false if the history in between is compacted. */
+  /** Moves to a revision. If the history in between is compacted, returns false and is invalid. */
   async moveTo(revision: number): Promise<boolean> {
-    while (this.#revision !== revision) {
-      if (!this.#step(revision)) return false;
-      if (this.#bytesSincePause >= SLICE_BYTES) await this.#rest();
-    }
-    return true;
+    for (const _ of this.#slicesTo(revision)) await this.#rest();
+    return this.#revision === revision;
   }
 
   #scan(cursor: ByteString): void {
-    const entries = this.#store.reads.range(cursor, "\0", BATCH_ENTRIES);
+    const entries = this.#store.reads.range(cursor, "\0", BATCH_ENTRIES, SLICE_BYTES);
     for (const entry of entries) this.#count(entry, 1);
-    const last = entries[BATCH_ENTRIES - 1];
+    const last = entries.at(-1);
     this.#cursor = last && `${last.key}\0`;
   }
 
-  /** Moves at most one batch of revisions toward `target`. */
-  #step(target: number): boolean {
-    const { reads, compactRevision } = this.#store;
-    const from = this.#revision;
-    if (Math.min(from, target) < compactRevision) return false;
-    const to = Math.max(from - BATCH_ENTRIES, Math.min(from + BATCH_ENTRIES, target));
-    for (const key of this.#changedKeys(Math.min(from, to), Math.max(from, to))) {
-      if (this.#cursor !== undefined && key >= this.#cursor) continue;
-      for (const entry of reads.rangeAt(from, key, "")) this.#count(entry, -1);
-      for (const entry of reads.rangeAt(to, key, "")) this.#count(entry, 1);
+  /**
+   * Moves to `target`, and yields when a pause is due, also within a revision. Ends early if the
+   * history is compacted.
+   */
+  *#slicesTo(target: number): Generator<void> {
+    const { reads } = this.#store;
+    while (this.#revision !== target) {
+      const from = this.#revision;
+      const isCompacted = (): boolean => Math.min(from, target) < this.#store.compactRevision;
+      if (isCompacted()) return;
+      const to = Math.max(from - BATCH_ENTRIES, Math.min(from + BATCH_ENTRIES, target));
+      const hashed = new Set<ByteString>();
+      for (const change of this.#changes(Math.min(from, to), Math.max(from, to))) {
+        if (this.#bytesSincePause >= SLICE_BYTES) {
+          yield;
+          if (isCompacted()) return;
+        }
+        this.#bytesSincePause += sizeOf(change);
+        const { key } = change;
+        if (hashed.has(key) || (this.#cursor !== undefined && key >= this.#cursor)) continue;
+        hashed.add(key);
+        for (const entry of reads.rangeAt(from, key, "")) this.#count(entry, -1);
+        for (const entry of reads.rangeAt(to, key, "")) this.#count(entry, 1);
+      }
+      this.#revision = to;
     }
-    this.#revision = to;
-    return true;
   }
 
-  #changedKeys(after: number, upTo: number): Set<ByteString> {
-    const keys = new Set<ByteString>();
-    for (let next = after + 1; next <= upTo;) {
-      const changes = this.#store.reads.changes(next, BATCH_ENTRIES);
-      for (const { key, modRevision } of changes) if (modRevision <= upTo) keys.add(key);
-      next = (changes.at(-1)?.modRevision ?? upTo) + 1;
+  /** Iterates over a view, which stays valid during pauses. */
+  *#changes(after: number, upTo: number): Generator<Entry> {
+    const view = this.#store.engine.view();
+    try {
+      for (const change of view.changes(after + 1)) {
+        if (change.modRevision > upTo) return;
+        yield change;
+      }
+    } finally {
+      view.release();
     }
-    return keys;
   }
 
   #count(entry: Entry, sign: 1 | -1): void {

@@ -34,6 +34,7 @@ const RANGE_FIELDS: OptionRules<Omit<Range, "kind" | "key" | "rangeEnd">> = {
   }),
   keysOnly: is.boolean,
   countOnly: is.boolean,
+  skipCount: is.boolean,
   revision: REVISION,
   minModRevision: NATURAL,
   maxModRevision: NATURAL,

@@ -10,7 +10,7 @@ import {
 import type { Transport } from "@quorate/transport";
 import type { BackupPart } from "../backup/export-backup.ts";
 import { BYTES_LIKE_RULE, type BytesLike, utf8 } from "../byte-string.ts";
-import { encodeCommand } from "../codec/encode-operation.ts";
+import { encodeCommand, encodeQuery } from "../codec/encode-operation.ts";
 import { encodeHold, holdsOf } from "../cut/write-gate.ts";
 import { commandErrorCode, validate } from "../kv-error.ts";
 import type { Lease } from "../lease/lease-table.ts";
@@ -58,6 +58,7 @@ import {
 } from "./client-options.ts";
 import { ClientExports } from "./client-exports.ts";
 import { ClientSessions } from "./client-sessions.ts";
+import { skipsCount, withCountFallback } from "./count-fallback.ts";
 import { expected } from "./expected.ts";
 import { importParts, type RestoreOptions } from "./import-parts.ts";
 import type {
@@ -352,11 +353,14 @@ class RetryingKvClient implements ExtendedKvClient {
     pick: ResultPicker<T>,
   ): Promise<T> {
     return new Promise((resolve, reject) => {
-      const task = new ReadTask(encodeCommand(read), options.consistency ?? "linearizable");
+      const consistency = options.consistency ?? "linearizable";
+      const task = new ReadTask(encodeCommand(read), consistency);
       const deadline = this.#limits.deadline(options);
       if (!this.#limits.enter()) throw this.#limits.overloaded();
       const call = new ReadCall(this.#limits, deadline, pick, resolve, reject);
-      this.#attempts.start(task, deadline, call);
+      if (!skipsCount(read)) return this.#attempts.start(task, deadline, call);
+      const caller = withCountFallback(call, () => this.#attempts.start(task, deadline, call));
+      this.#attempts.start(new ReadTask(encodeQuery(read), consistency), deadline, caller);
     });
   }
 

@@ -43,7 +43,7 @@ export async function* scan(
   const page = async (range: KeyRange): Promise<RangeResult> => {
     for (;;) {
       try {
-        return await kv.range(range, { ...options, limit });
+        return await kv.range(range, { ...options, limit, skipCount: true });
       } catch (error) {
         const isTooLarge = error instanceof KvError && error.code === "result-too-large";
         if (!isTooLarge || limit === 1) throw error;

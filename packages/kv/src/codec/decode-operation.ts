@@ -26,13 +26,22 @@ import {
  * nested too deeply to be valid.
  */
 export function decodeCommand(bytes: Uint8Array): DecodedCommand {
+  return decode(bytes, false);
+}
+
+/** Same as `decodeCommand`, for a read that bypasses the log. Its ranges may have `skipCount`. */
+export function decodeQuery(bytes: Uint8Array): DecodedCommand {
+  return decode(bytes, true);
+}
+
+function decode(bytes: Uint8Array, isQuery: boolean): DecodedCommand {
   const reader = versionedReader(bytes);
-  const command = readCommand(reader, reader.oneOf(KINDS));
+  const command = readCommand(reader, reader.oneOf(KINDS), isQuery);
   reader.end();
   return command;
 }
 
-function readCommand(reader: ByteReader, kind: Kind): DecodedCommand {
+function readCommand(reader: ByteReader, kind: Kind, isQuery: boolean): DecodedCommand {
   switch (kind) {
     case "compact":
     case "advance-revision":
@@ -55,11 +64,16 @@ function readCommand(reader: ByteReader, kind: Kind): DecodedCommand {
     case "delete":
     case "range":
     case "transaction":
-      return readOperation(reader, kind, 0);
+      return readOperation(reader, kind, 0, isQuery);
   }
 }
 
-function readOperation(reader: ByteReader, kind: Kind, depth: number): DecodedOperation {
+function readOperation(
+  reader: ByteReader,
+  kind: Kind,
+  depth: number,
+  isQuery: boolean,
+): DecodedOperation {
   switch (kind) {
     case "put":
       return readPut(reader);
@@ -68,9 +82,9 @@ function readOperation(reader: ByteReader, kind: Kind, depth: number): DecodedOp
       return { kind, key: reader.byteString(), rangeEnd: reader.byteString(), prevKv };
     }
     case "range":
-      return readRange(reader);
+      return readRange(reader, isQuery);
     case "transaction":
-      return readTransaction(reader, depth + 1);
+      return readTransaction(reader, depth + 1, isQuery);
     case "refused":
     case "compact":
     case "advance-revision":
@@ -101,12 +115,12 @@ function readPut(reader: ByteReader): DecodedPut {
 
 const PUT_FLAGS = FLAGS.prevKv | FLAGS.ignoreValue | FLAGS.ignoreLease | FLAGS.lease;
 
-function readRange(reader: ByteReader): DecodedRange {
-  const flags = readFlags(reader, RANGE_FLAGS);
+function readRange(reader: ByteReader, isQuery: boolean): DecodedRange {
+  const flags = readFlags(reader, RANGE_FLAGS | (isQuery ? FLAGS.skipCount : 0));
   const target = reader.oneOf(SORT_TARGETS);
   const limit = reader.varint();
   const hasRevisions = (flags & FLAGS.revisions) !== 0;
-  return {
+  const range: DecodedRange = {
     kind: "range",
     keysOnly: (flags & FLAGS.keysOnly) !== 0,
     countOnly: (flags & FLAGS.countOnly) !== 0,
@@ -120,11 +134,12 @@ function readRange(reader: ByteReader): DecodedRange {
     key: reader.byteString(),
     rangeEnd: reader.byteString(),
   };
+  return (flags & FLAGS.skipCount) === 0 ? range : { ...range, skipCount: true };
 }
 
 const RANGE_FLAGS = FLAGS.keysOnly | FLAGS.countOnly | FLAGS.descending | FLAGS.revisions;
 
-function readTransaction(reader: ByteReader, depth: number): DecodedTransaction {
+function readTransaction(reader: ByteReader, depth: number, isQuery: boolean): DecodedTransaction {
   // Each level of nesting counts as an operation, so this limit also bounds the recursion.
   if (depth > MAX_OPERATIONS + 1) {
     throw new KvError(
@@ -135,8 +150,8 @@ function readTransaction(reader: ByteReader, depth: number): DecodedTransaction 
   return {
     kind: "transaction",
     compares: readMany(reader, () => readCompare(reader)),
-    success: readMany(reader, () => readOperation(reader, reader.oneOf(KINDS), depth)),
-    failure: readMany(reader, () => readOperation(reader, reader.oneOf(KINDS), depth)),
+    success: readMany(reader, () => readOperation(reader, reader.oneOf(KINDS), depth, isQuery)),
+    failure: readMany(reader, () => readOperation(reader, reader.oneOf(KINDS), depth, isQuery)),
   };
 }
 

@@ -24,10 +24,19 @@ const COMMAND_KIND_RULE = is.oneOf(...KINDS.filter((kind) => kind !== "refused")
  * number is not an integer from 0 to 2^53 - 1.
  */
 export function encodeCommand(command: Command): Uint8Array {
+  return encode(command, false);
+}
+
+/** Same as `encodeCommand`, but includes `skipCount`, which must never enter the log. */
+export function encodeQuery(read: Operation): Uint8Array {
+  return encode(read, true);
+}
+
+function encode(command: Command, isQuery: boolean): Uint8Array {
   validate.argument("command.kind", command?.kind, COMMAND_KIND_RULE);
   const bytes = writer.message(() => {
     writer.byte(CODEC_VERSION);
-    writeCommand(command);
+    writeCommand(command, isQuery);
   });
   checkLength(bytes);
   return bytes;
@@ -45,7 +54,7 @@ export function checkLength(command: Uint8Array): void {
   );
 }
 
-function writeCommand(command: Command): void {
+function writeCommand(command: Command, isQuery: boolean): void {
   switch (command.kind) {
     case "compact":
     case "advance-revision":
@@ -72,7 +81,7 @@ function writeCommand(command: Command): void {
     case "delete":
     case "range":
     case "transaction":
-      writeOperation(command);
+      writeOperation(command, isQuery);
   }
 }
 
@@ -91,7 +100,7 @@ function writeLoad({ revision, leases, kvs }: Load): void {
   }
 }
 
-function writeOperation(operation: Operation): void {
+function writeOperation(operation: Operation, isQuery: boolean): void {
   writer.byte(KINDS.indexOf(operation.kind));
   switch (operation.kind) {
     case "put":
@@ -102,14 +111,14 @@ function writeOperation(operation: Operation): void {
       writeKeys(operation);
       return;
     case "range":
-      writeRange(operation);
+      writeRange(operation, isQuery);
       return;
     case "transaction":
       writer.varint(operation.compares.length);
       for (const compare of operation.compares) writeCompare(compare);
       for (const branch of [operation.success, operation.failure]) {
         writer.varint(branch.length);
-        for (const each of branch) writeOperation(each);
+        for (const each of branch) writeOperation(each, isQuery);
       }
   }
 }
@@ -126,13 +135,14 @@ function writePut({ key, value, lease = 0, prevKv, ignoreValue, ignoreLease }: P
   writeBytes("value", value);
 }
 
-function writeRange(range: Range): void {
+function writeRange(range: Range, isQuery: boolean): void {
   const { limit = 0, sort, keysOnly = false, countOnly = false } = range;
   if (sort?.order !== undefined) validate.argument("sort.order", sort.order, SORT_ORDER_RULE);
   const revisions = REVISIONS.map((name) => checked(name, range[name] ?? 0));
   const hasRevisions = revisions.some((revision) => revision !== 0);
   writer.byte(
     (keysOnly ? FLAGS.keysOnly : 0) |
+      (isQuery && range.skipCount ? FLAGS.skipCount : 0) |
       (countOnly ? FLAGS.countOnly : 0) |
       (sort?.order === "descending" ? FLAGS.descending : 0) |
       (hasRevisions ? FLAGS.revisions : 0),

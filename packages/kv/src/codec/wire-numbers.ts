@@ -39,6 +39,8 @@ export const COMPARE_TARGETS: readonly Compare["target"][] = [
 /** Bit flags for the options of an operation. */
 export const FLAGS = {
   prevKv: 1,
+  /** Only for a range in a query. In the log, every version rejects it as malformed. */
+  skipCount: 1,
   keysOnly: 2,
   countOnly: 4,
   descending: 8,

@@ -60,11 +60,25 @@ export class MemoryEngine implements StoreEngine {
     rangeEnd: ByteString,
     max: number = Infinity,
   ): Entry[] {
-    const pick = (history: KeyHistory): Entry | undefined => history.at(revision);
-    const live = this.#live.range(key, rangeEnd, max, pick);
-    const dead = this.#dead.range(key, rangeEnd, max, pick);
-    if (dead.length === 0) return live;
-    return [...live, ...dead].toSorted((a, b) => (a.key < b.key ? -1 : 1)).slice(0, max);
+    if (rangeEnd === "") {
+      const entry = (this.#live.get(key) ?? this.#dead.get(key))?.at(revision);
+      return entry ? [entry] : [];
+    }
+    // The trees advance together, so that neither is read beyond the last key that is returned.
+    const liveKeys = this.#live.between(key, rangeEnd);
+    const deadKeys = this.#dead.between(key, rangeEnd);
+    let live = liveKeys.next().value;
+    let dead = deadKeys.next().value;
+    const found: Entry[] = [];
+    while (found.length < max) {
+      const history = live && (!dead || live.key < dead.key) ? live : dead;
+      if (!history) break;
+      if (history === live) live = liveKeys.next().value;
+      else dead = deadKeys.next().value;
+      const entry = history.at(revision);
+      if (entry) found.push(entry);
+    }
+    return found;
   }
 
   changes(revision: number, max: number): Entry[] {

@@ -2,25 +2,36 @@ import type { ByteString } from "../byte-string.ts";
 import type { Entry } from "../history/entry.ts";
 import type { Records } from "./records.ts";
 
-/** Read access to an engine's versions. Ranges follow the conventions of `Range`. @internal */
+/**
+ * Read access to an engine's versions. Ranges follow the conventions of `Range`. An engine that
+ * copies values may also stop once those that it returns exceed `maxBytes`.
+ *
+ * @internal
+ */
 export interface StoreReads {
   /** The current number of keys. */
   readonly size: number;
   /** Returns the current version of a key, or undefined if the key does not exist. */
   get(key: ByteString): Entry | undefined;
   /** Returns the current versions in a range, in ascending key order, at most `max`. */
-  range(key: ByteString, rangeEnd: ByteString, max?: number): Entry[];
+  range(key: ByteString, rangeEnd: ByteString, max?: number, maxBytes?: number): Entry[];
   /** Returns the current versions in a range, in descending key order, at most `max`. */
-  rangeDown(key: ByteString, rangeEnd: ByteString, max: number): Entry[];
+  rangeDown(key: ByteString, rangeEnd: ByteString, max: number, maxBytes?: number): Entry[];
   /** Counts the current keys in a range. */
   count(key: ByteString, rangeEnd: ByteString): number;
   /** Same as `range`, at a revision that is not before the compacted one. */
-  rangeAt(revision: number, key: ByteString, rangeEnd: ByteString, max?: number): Entry[];
+  rangeAt(
+    revision: number,
+    key: ByteString,
+    rangeEnd: ByteString,
+    max?: number,
+    maxBytes?: number,
+  ): Entry[];
   /**
    * Returns the changes from `revision` onward in write order, including tombstones. Stops after
    * the revision that reaches `max` changes. `revision` must not be before the compacted one.
    */
-  changes(revision: number, max: number): Entry[];
+  changes(revision: number, max: number, maxBytes?: number): Entry[];
 }
 
 /** The result of `sweep`. @internal */

@@ -73,6 +73,14 @@ export class KeyTree {
     return found;
   }
 
+  /** Iterates over a range that has an end. The tree must not change during iteration. */
+  *between(key: ByteString, rangeEnd: ByteString): Generator<KeyHistory, undefined> {
+    for (const [at, history] of this.#tree.entries(key)) {
+      if (rangeEnd !== FROM_KEY && at >= rangeEnd) return;
+      yield history;
+    }
+  }
+
   /** Returns at most `max` keys of a range, in descending order. */
   rangeDown(key: ByteString, rangeEnd: ByteString, max: number): KeyHistory[] {
     if (rangeEnd === "") return this.range(key, rangeEnd, max, (history) => history);

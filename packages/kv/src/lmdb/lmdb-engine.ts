@@ -15,20 +15,16 @@ import {
   type LiveEntry,
 } from "./entry-codec.ts";
 import { LmdbTable } from "./lmdb-table.ts";
-import {
-  changeKey,
-  escaped,
-  MAX_KEY_BYTES,
-  partsOf,
-  pastKey,
-  pastOf,
-  placeOf,
-  revisionOf,
-} from "./table-key.ts";
+import { PastVersions } from "./past-versions.ts";
+import { changeKey, MAX_KEY_BYTES, pastKey, placeOf, revisionOf } from "./table-key.ts";
+import type { Row } from "./write-buffer.ts";
 
 /** Selects which of two sets of tables holds the state. A restore fills the other set. */
 const GENERATION = Buffer.from("generation");
 const HEAD = "head";
+
+/** A row of the `changes` table. */
+type Version = readonly [change: ByteString, entry: Entry];
 
 /** The data needed to roll back one write of the current transaction. */
 interface Undo {
@@ -58,6 +54,7 @@ export class LmdbEngine implements StoreEngine {
   readonly #changes: LmdbTable;
   readonly #past: LmdbTable;
   readonly #records: LmdbTable;
+  readonly #versions: PastVersions;
   readonly #uncommitted: Undo[] = [];
   /** Changes before this revision were swept. */
   #head: number;
@@ -83,6 +80,7 @@ export class LmdbEngine implements StoreEngine {
     this.#changes = table("changes");
     this.#past = table("past");
     this.#records = table("records");
+    this.#versions = new PastVersions(this.#live, this.#changes, this.#past);
     this.#head = Number(Buffer.from(this.#records.get(HEAD) ?? NO_BYTES).toString());
     this.records = recordsOf(this.#records);
   }
@@ -128,24 +126,14 @@ export class LmdbEngine implements StoreEngine {
     return this.#liveEntry(key)?.entry;
   }
 
-  range(key: ByteString, rangeEnd: ByteString, max: number = Infinity): Entry[] {
+  range(key: ByteString, rangeEnd: ByteString, max?: number, maxBytes?: number): Entry[] {
     if (rangeEnd === "") return this.#one(key);
-    const found: Entry[] = [];
-    for (const [at, bytes] of this.#live.range(key, endOf(rangeEnd))) {
-      found.push(decodeLiveEntry(at, bytes).entry);
-      if (found.length >= max) break;
-    }
-    return found;
+    return take(this.#live.range(key, endOf(rangeEnd)), entryOfLiveRow, max, maxBytes);
   }
 
-  rangeDown(key: ByteString, rangeEnd: ByteString, max: number): Entry[] {
+  rangeDown(key: ByteString, rangeEnd: ByteString, max: number, maxBytes?: number): Entry[] {
     if (rangeEnd === "") return this.#one(key);
-    const found: Entry[] = [];
-    for (const [at, bytes] of this.#live.rangeDown(key, endOf(rangeEnd))) {
-      if (found.length >= max) break;
-      found.push(decodeLiveEntry(at, bytes).entry);
-    }
-    return found;
+    return take(this.#live.rangeDown(key, endOf(rangeEnd)), entryOfLiveRow, max, maxBytes);
   }
 
   count(key: ByteString, rangeEnd: ByteString): number {
@@ -159,29 +147,26 @@ export class LmdbEngine implements StoreEngine {
     revision: number,
     key: ByteString,
     rangeEnd: ByteString,
-    max: number = Infinity,
+    max?: number,
+    maxBytes?: number,
   ): Entry[] {
-    const found = new Map<ByteString, Entry>();
-    for (const entry of this.range(key, rangeEnd)) {
-      if (entry.modRevision <= revision) found.set(entry.key, entry);
+    if (rangeEnd === "") {
+      const entry = this.#versions.get(revision, key, this.get(key));
+      return entry ? [entry] : [];
     }
-    const changes = new Map<ByteString, ByteString>();
-    for (const [past] of this.#past.range(pastOf(key), pastEndOf(key, rangeEnd))) {
-      const { key: of, change } = partsOf(past);
-      if (revisionOf(change) <= revision && !found.has(of)) changes.set(of, change);
-    }
-    for (const [of, change] of changes) {
-      const entry = decodeEntry(this.#changes.get(change)!);
-      if (!isTombstone(entry)) found.set(of, entry);
-    }
-    return [...found.values()].toSorted((a, b) => (a.key < b.key ? -1 : 1)).slice(0, max);
+    const entries = this.#versions.range(revision, { start: key, end: endOf(rangeEnd) });
+    return take(entries, (entry) => entry, max, maxBytes);
   }
 
-  changes(revision: number, max: number): Entry[] {
+  changes(revision: number, max: number, maxBytes: number = Infinity): Entry[] {
     const found: Entry[] = [];
+    let foundBytes = 0;
     for (const [change, bytes] of this.#changes.range(changeKey(revision, 0), undefined)) {
-      if (found.length >= max && revisionOf(change) !== found.at(-1)!.modRevision) break;
-      found.push(decodeEntry(bytes));
+      const isFull = found.length >= max || foundBytes > maxBytes;
+      if (isFull && revisionOf(change) !== found.at(-1)!.modRevision) break;
+      const entry = decodeEntry(bytes);
+      found.push(entry);
+      foundBytes += entry.value.length;
     }
     return found;
   }
@@ -219,7 +204,7 @@ export class LmdbEngine implements StoreEngine {
   }
 
   sweep(below: number, max: number): Swept {
-    const taken: [ByteString, Entry][] = [];
+    const taken: Version[] = [];
     let upTo = below;
     for (const [change, bytes] of this.#changes.range(
       changeKey(this.#head, 0),
@@ -232,8 +217,7 @@ export class LmdbEngine implements StoreEngine {
       }
       taken.push([change, decodeEntry(bytes)]);
     }
-    const removed: Entry[] = [];
-    for (const [change, entry] of taken) this.#pruneBefore(entry, change, removed);
+    const removed = this.#prune(taken);
     this.#moveHead(upTo);
     return { removed, upTo };
   }
@@ -325,15 +309,32 @@ export class LmdbEngine implements StoreEngine {
     this.#records.put(HEAD, Buffer.from(String(revision)));
   }
 
-  #pruneBefore(entry: Entry, change: ByteString, removed: Entry[]): void {
-    const start = pastOf(entry.key);
-    const gone = [...this.#past.range(start, start + change)].map(([past]) => partsOf(past).change);
-    if (isTombstone(entry)) gone.push(change);
-    for (const each of gone) {
-      removed.push(decodeEntry(this.#changes.get(each)!));
-      this.#changes.delete(each);
-      this.#past.delete(start + each);
+  /**
+   * Removes the versions that `swept` supersedes, and its tombstones. Changes are swept in order,
+   * so each has one predecessor left, or none if it created its key.
+   */
+  #prune(swept: readonly Version[]): Entry[] {
+    const obsolete: Version[] = [];
+    const latest = new Map<ByteString, Version>();
+    for (const version of swept) {
+      const [change, entry] = version;
+      if (entry.version !== 1) {
+        const before = latest.get(entry.key) ?? this.#versionBefore(entry.key, change);
+        if (before) obsolete.push(before);
+      }
+      if (isTombstone(entry)) obsolete.push(version);
+      else latest.set(entry.key, version);
     }
+    for (const [change, { key }] of obsolete) {
+      this.#changes.delete(change);
+      this.#past.delete(pastKey(key, change));
+    }
+    return obsolete.map(([, entry]) => entry);
+  }
+
+  #versionBefore(key: ByteString, change: ByteString): Version | undefined {
+    const before = this.#versions.changeBefore(key, change);
+    return before === undefined ? undefined : [before, decodeEntry(this.#changes.get(before)!)];
   }
 }
 
@@ -343,10 +344,25 @@ function endOf(rangeEnd: ByteString): ByteString | undefined {
   return rangeEnd === FROM_KEY ? undefined : rangeEnd;
 }
 
-/** Returns the end of a key range in the `past` table. */
-function pastEndOf(key: ByteString, rangeEnd: ByteString): ByteString | undefined {
-  if (rangeEnd === "") return `${escaped(key)}\0\u0001`;
-  return rangeEnd === FROM_KEY ? undefined : pastOf(rangeEnd);
+function entryOfLiveRow([key, bytes]: Row): Entry {
+  return decodeLiveEntry(key, bytes).entry;
+}
+
+/** Collects entries until there are `max`, or their values exceed `maxBytes`. */
+function take<T>(
+  rows: Iterable<T>,
+  entryOf: (row: T) => Entry,
+  max: number = Infinity,
+  maxBytes: number = Infinity,
+): Entry[] {
+  const found: Entry[] = [];
+  let bytes = 0;
+  for (const row of rows) {
+    const entry = entryOf(row);
+    bytes += entry.value.length;
+    if (found.push(entry) >= max || bytes > maxBytes) break;
+  }
+  return found;
 }
 
 function recordsOf(table: LmdbTable): Records {

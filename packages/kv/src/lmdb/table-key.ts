@@ -40,6 +40,11 @@ export function pastOf(key: ByteString): ByteString {
   return escaped(key) + END;
 }
 
+/** Returns the exclusive end of the entries of `key` in the `past` table. */
+export function pastEndOf(key: ByteString): ByteString {
+  return `${escaped(key)}\0\u0001`;
+}
+
 /** Splits a key of the `past` table into the user's key and the change key. */
 export function partsOf(past: ByteString): {
   readonly key: ByteString;
@@ -50,7 +55,7 @@ export function partsOf(past: ByteString): {
   return { key, change: past.slice(end) };
 }
 
-export function escaped(key: ByteString): ByteString {
+function escaped(key: ByteString): ByteString {
   return key.includes("\0") ? key.replace(ZEROS, "\0\u00ff") : key;
 }
 

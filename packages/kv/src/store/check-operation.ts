@@ -10,8 +10,12 @@ import type { DecodedOperation, DecodedPut, DecodedTransaction } from "../operat
  * @throws {KvError} `empty-key`, `too-many-operations`, `value-provided`, `lease-provided`,
  * `key-too-large`, `duplicate-key`.
  */
-export function checkOperation(operation: DecodedOperation, maxKeyBytes: number): void {
-  checkShape(operation, MAX_OPERATIONS, maxKeyBytes);
+export function checkOperation(
+  operation: DecodedOperation,
+  maxKeyBytes: number,
+  isQuery: boolean,
+): void {
+  checkShape(operation, MAX_OPERATIONS, maxKeyBytes, isQuery);
   if (operation.kind !== "transaction") return;
   for (const branch of [operation.success, operation.failure]) {
     // A single simple operation cannot conflict with itself.
@@ -20,10 +24,19 @@ export function checkOperation(operation: DecodedOperation, maxKeyBytes: number)
 }
 
 /** `budget` is the number of operations that are still allowed at this depth. */
-function checkShape(operation: DecodedOperation, budget: number, maxKeyBytes: number): void {
+function checkShape(
+  operation: DecodedOperation,
+  budget: number,
+  maxKeyBytes: number,
+  isQuery: boolean,
+): void {
   if (operation.kind !== "transaction") {
-    checkKey(operation.key, maxKeyBytes);
-    if (operation.kind !== "put" && operation.rangeEnd.length > maxKeyBytes) {
+    // The bound that follows a page is its last key plus a zero byte. In the log, all versions must
+    // apply the same limit.
+    const isPage = isQuery && operation.kind === "range" && operation.rangeEnd !== "";
+    const maxBytes = isPage ? maxKeyBytes + 1 : maxKeyBytes;
+    checkKey(operation.key, maxBytes);
+    if (operation.kind !== "put" && operation.rangeEnd.length > maxBytes) {
       throw keyTooLarge(maxKeyBytes);
     }
     if (operation.kind === "put") checkPut(operation);
@@ -38,8 +51,8 @@ function checkShape(operation: DecodedOperation, budget: number, maxKeyBytes: nu
     );
   }
   for (const { key } of compares) checkKey(key, maxKeyBytes);
-  for (const each of success) checkShape(each, budget - longest, maxKeyBytes);
-  for (const each of failure) checkShape(each, budget - longest, maxKeyBytes);
+  for (const each of success) checkShape(each, budget - longest, maxKeyBytes, isQuery);
+  for (const each of failure) checkShape(each, budget - longest, maxKeyBytes, isQuery);
 }
 
 /** @throws {KvError} `empty-key`, `key-too-large`. */

@@ -1,6 +1,7 @@
 import type { ByteString } from "../byte-string.ts";
 import type { Entry } from "../history/entry.ts";
 import { KvError } from "../kv-error.ts";
+import { MAX_RESULT_BYTES } from "../limits.ts";
 import type { KeyValue, RangeResult } from "../operation-result.ts";
 import type { DecodedRange, SortTarget } from "../operation.ts";
 import type { Store } from "./store.ts";
@@ -45,7 +46,7 @@ export function checkReadable(store: Store, revision: number, current: number): 
 
 interface Found {
   readonly found: readonly Entry[];
-  /** The number of keys in the range. Undefined if only part of the range was read. */
+  /** The number of keys in the range. Undefined if they must still be counted. */
   readonly count: number | undefined;
 }
 
@@ -55,10 +56,12 @@ function inOrder(store: Store, range: DecodedRange, max: number): Found {
   const isFiltered = hasBounds(range);
   const isDown = order === "descending";
   if (target === "key" && !isFiltered && !(isDown && isPast(store, range))) {
+    // More bytes than this make the result too large, whatever follows them.
+    const maxBytes = range.keysOnly ? Infinity : MAX_RESULT_BYTES;
     const found = isDown
-      ? store.reads.rangeDown(range.key, range.rangeEnd, max)
-      : readAscending(store, range, max);
-    return { found, count: found.length < max ? found.length : undefined };
+      ? store.reads.rangeDown(range.key, range.rangeEnd, max, maxBytes)
+      : readAscending(store, range, max, maxBytes);
+    return { found, count: found.length < max || range.skipCount ? found.length : undefined };
   }
   const all = readAscending(store, range, Infinity);
   const within = isFiltered ? all.filter((entry) => isWithin(entry, range)) : all;
@@ -67,11 +70,11 @@ function inOrder(store: Store, range: DecodedRange, max: number): Found {
   return { found: within, count: all.length };
 }
 
-function readAscending(store: Store, range: DecodedRange, max: number): Entry[] {
+function readAscending(store: Store, range: DecodedRange, max: number, maxBytes?: number): Entry[] {
   const { reads } = store;
   return isPast(store, range)
-    ? reads.rangeAt(range.revision, range.key, range.rangeEnd, max)
-    : reads.range(range.key, range.rangeEnd, max);
+    ? reads.rangeAt(range.revision, range.key, range.rangeEnd, max, maxBytes)
+    : reads.range(range.key, range.rangeEnd, max, maxBytes);
 }
 
 function countOf(store: Store, range: DecodedRange): number {

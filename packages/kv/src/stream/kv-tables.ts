@@ -125,7 +125,11 @@ export class KvTables<Table extends string = string> {
   ): Promise<{ readonly startMs: number; readonly revision: number }> {
     const prefix = `${this.#options.prefix}${table}/`;
     const sort = { target: "key", order: "descending" } as const;
-    const { kvs, revision } = await kv.range(withPrefix(prefix), { limit: 1, sort });
+    const { kvs, revision } = await kv.range(withPrefix(prefix), {
+      limit: 1,
+      sort,
+      skipCount: true,
+    });
     const time = kvs[0] && utf8(kvs[0].key).slice(prefix.length).split("/")[0];
     return { startMs: Number(time ?? 0), revision };
   }

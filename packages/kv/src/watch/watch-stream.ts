@@ -50,6 +50,8 @@ export class WatchStream {
   readonly #ready = new TurnQueue<Watcher>();
   #nextId = 1;
   #isTaking = false;
+  /** The steps of history that this stream has read since its caller last yielded. */
+  #work = 0;
 
   constructor(groups: WatchGroups, history: HistoryReader, options: WatchStreamOptions) {
     const checked = validate.options("openStream", options, RULES);
@@ -101,9 +103,16 @@ export class WatchStream {
 
   /**
    * Returns the next message, or undefined if there is none until `onReadable` is called. `working`
-   * means that a step through history found no events: yield to other work, then call again.
+   * follows a step through history: yield to other work, then call again.
    */
   next(): WatchMessage | "working" | undefined {
+    const { work } = this.#history;
+    const taken = this.#work >= 1 && this.#ready.size > 0 ? "working" : this.#take();
+    this.#work = typeof taken === "object" ? this.#work + this.#history.work - work : 0;
+    return taken;
+  }
+
+  #take(): WatchMessage | "working" | undefined {
     this.#isTaking = true;
     try {
       for (let watcher = this.#ready.take(); watcher; watcher = this.#ready.take()) {
