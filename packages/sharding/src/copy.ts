@@ -152,7 +152,7 @@ export class Copy {
     const wanted = Math.min(maxKeys, this.#maxPageKeys);
     return readFitting(wanted, (limit) => {
       if (limit < wanted) this.#maxPageKeys = limit;
-      return this.#source.range(userKeys(extent), { limit });
+      return this.#source.range(userKeys(extent), { limit, skipCount: true });
     });
   }
 

@@ -13,7 +13,7 @@ import {
 import { backoffBoundMs, type Clock, pause, timeOrderedId } from "@quorate/runtime";
 import { Copy } from "./copy.ts";
 import type { CopyResult, Effects, GroupState, Procedure, StrayKey } from "./core/effects.ts";
-import { type Extent, type Ownership, successor } from "./core/ownership.ts";
+import type { Extent, Ownership } from "./core/ownership.ts";
 import {
   commitMetadata,
   entriesOf,
@@ -191,13 +191,14 @@ class StoreEffects implements AsyncEffects {
   }
 
   async purge(dropped: Ownership, extent: Extent): Promise<void> {
-    const page = { limit: PURGE_PAGE_KEYS, keysOnly: true };
+    const page = { limit: PURGE_PAGE_KEYS, keysOnly: true, skipCount: true };
     for (let { start } = extent; ;) {
       const rest = userKeys({ start, end: extent.end });
       const { kvs, more } = await this.#kv(dropped.group).range(rest, page);
       const last = kvs.at(-1);
       if (!last) return;
-      const end = more ? successor(keyOf(last.key)) : extent.end;
+      // The last key starts the next page, because its successor may exceed the store's key size.
+      const end = more ? keyOf(last.key) : extent.end;
       // Evidence: the `dropped` record still exists, so no range has moved in since.
       const isDeleted = await this.#deleteIf(
         dropped.group,
@@ -226,7 +227,7 @@ class StoreEffects implements AsyncEffects {
     const { succeeded, results } = await readFitting(ADOPT_PAGE_KEYS, (limit) =>
       this.#kv(group).read({
         compares: [lastAdmissionIs(lastAdmission)],
-        success: [range(userKeys(extent), { limit })],
+        success: [range(userKeys(extent), { limit, skipCount: true })],
         failure: [],
       }),
     );

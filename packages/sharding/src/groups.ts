@@ -29,7 +29,11 @@ type Failure = Exclude<WriteOutcome<unknown>, { readonly kind: "committed" }>;
 export const MAX_OPERATIONS = 100;
 
 /** Options of `range` that read only the last key. */
-export const LAST_KEY = { limit: 1, sort: { target: "key", order: "descending" } } as const;
+export const LAST_KEY = {
+  limit: 1,
+  skipCount: true,
+  sort: { target: "key", order: "descending" },
+} as const;
 
 /** Maximum time for which an administrative step waits for a store. */
 export const STEP_TIMEOUT_MS = 10_000;

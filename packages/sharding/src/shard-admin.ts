@@ -1,4 +1,4 @@
-import type { BytesLike } from "@quorate/kv";
+import { type BytesLike, scan } from "@quorate/kv";
 import { type Clock, systemClock } from "@quorate/runtime";
 import { is, type OptionRules, renamedTo, required } from "@quorate/runtime/options";
 import { adopt } from "./core/adopt.ts";
@@ -11,14 +11,7 @@ import { initialize, listRanges, merge, requireNotLost, split } from "./core/ran
 import { tidy } from "./core/tidy.ts";
 import { Directory } from "./directory.ts";
 import { execute, type ExecutorOptions } from "./executor.ts";
-import {
-  groupOf,
-  GROUPS,
-  type Groups,
-  readFitting,
-  STEP_TIMEOUT_MS,
-  validateGroups,
-} from "./groups.ts";
+import { groupOf, GROUPS, type Groups, STEP_TIMEOUT_MS, validateGroups } from "./groups.ts";
 import { bytesOf, keyArgument, keyOf, requireUserKey, userKeys } from "./keys.ts";
 import { ShardedKv } from "./sharded-kv.ts";
 import { ShardingError, validate } from "./sharding-error.ts";
@@ -57,6 +50,7 @@ export interface TidyResult {
 
 /** Maximum number of keys that `balance` lists to find a split point. */
 const MAX_LISTED_KEYS = 50_000;
+const LISTED_PAGE_KEYS = 1_000;
 
 const MOVE_RULES: OptionRules<MoveOptions> = {
   to: required(is.string),
@@ -259,11 +253,13 @@ export class ShardAdmin {
 
   async #splitInHalf({ start, end, group, keys }: ShardRange): Promise<boolean> {
     const range = userKeys({ start: keyOf(start), end: keyOf(end) });
-    const { kvs } = await readFitting(Math.min(MAX_LISTED_KEYS, Math.ceil(keys / 2)) + 1, (limit) =>
-      groupOf(this.#groups, group).range(range, { keysOnly: true, limit }),
-    );
-    const middle = kvs.slice(1).at(-1);
-    return middle !== undefined && this.split(middle.key);
+    const middle = Math.min(MAX_LISTED_KEYS, Math.ceil(keys / 2));
+    const pages = { keysOnly: true, pageKeys: Math.min(middle + 1, LISTED_PAGE_KEYS) };
+    let listed = 0;
+    for await (const { key } of scan(groupOf(this.#groups, group), range, pages)) {
+      if (listed++ === middle) return this.split(key);
+    }
+    return false;
   }
 
   get #names(): string[] {

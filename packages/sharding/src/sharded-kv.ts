@@ -174,7 +174,7 @@ export class ShardedKv {
     const endIn = (served: Extent): Key => (reachesEndOf(served, extent) ? extent.end : served.end);
     const { result, served } = await readFitting(maxKeys, (limit) =>
       this.#read(extent.start, (owner) =>
-        range(userKeys({ start: extent.start, end: endIn(owner) }), { limit }),
+        range(userKeys({ start: extent.start, end: endIn(owner) }), { limit, skipCount: true }),
       ),
     );
     const kvs = entriesOf(result);

@@ -53,6 +53,18 @@ describe("adopting a store that was filled outside the key space", () => {
     expect((await groups.g3.range(withPrefix("order/"))).kvs.length).toBeGreaterThan(0);
   });
 
+  it("transfers several pages while keys between them are written", async () => {
+    const adopted = await fill("g2", 1);
+    await admin.initialize("g1");
+    const written = {};
+    const write = async () => {
+      for (let at = 0; at < 1_000; at += 30)
+        await db.put(`order/${at}`, (written[`order/${at}`] = "new"));
+    };
+    await Promise.all([admin.adopt("g2"), write()]);
+    expect(await all()).toEqual({ ...adopted, ...written });
+  });
+
   it("completes an interrupted call", async () => {
     const expected = await fill("g2", 0);
     await admin.initialize("g1");

@@ -73,6 +73,27 @@ describe("a move", () => {
     },
   );
 
+  it("does not make a scan skip or repeat a key between two pages", async () => {
+    await fill(0, 1_200);
+    const keys = [];
+    for await (const { key } of db.scan(withPrefix("order/"))) {
+      if (keys.push(utf8(key)) !== 1) continue;
+      await admin.split(keyAt(900));
+      await admin.move(keyAt(900), { to: "g2" });
+      await fill(990, 20, "1");
+    }
+    expect(keys).toEqual(Array.from({ length: 1_200 }, (_, at) => keyAt(at)));
+  });
+
+  it("is found by a new client that looks up more ranges than one page lists", async () => {
+    await fill(0, 110);
+    for (let at = 1; at < 110; at++) await admin.split(keyAt(at));
+    db = createShardedKv({ groups: { g1, g2 } });
+    await Promise.all([admin.move(keyAt(5), { to: "g2" }), fill(0, 110, "1")]);
+    const held = new Map([...(await heldBy(g1)), ...(await heldBy(g2))]);
+    expect([...held.values()]).toEqual(Array(110).fill("1"));
+  });
+
   it("finishes although ascending keys are inserted faster than they are copied", async () => {
     await fill(0, 300);
     let count = 300;
