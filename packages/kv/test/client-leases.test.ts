@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type KvClient, type KvLease, utf8 } from "../src/index.ts";
+import { MAX_KEEP_ALIVES } from "../src/protocol/protocol.ts";
 import { RaftCluster } from "./raft-cluster.ts";
 
 let cluster: RaftCluster;
@@ -102,6 +103,17 @@ describe("leases through the client", () => {
     const requests = cluster.keepAlives - before;
     expect(requests).toBeGreaterThan(20);
     expect(requests).toBeLessThan(45);
+  });
+
+  it("more leases than fit in one request are all renewed", async () => {
+    const leases: KvLease[] = [];
+    while (leases.length <= MAX_KEEP_ALIVES) {
+      const grants = Array.from({ length: 700 }, () => client.grantLease({ ttlSeconds: 6 }));
+      leases.push(...(await cluster.settled(Promise.all(grants))));
+    }
+    await cluster.clock.advance(8_000);
+    expect(leases.some(({ lost }) => lost.aborted)).toBe(false);
+    expect(await cluster.settled(client.leases())).toHaveLength(leases.length);
   });
 
   it("a partitioned client loses its lease before the store revokes it", async () => {

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { integerBetween, seededRandom } from "@quorate/runtime";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { encodeCommand, KvStateMachine, WatchHub, withPrefix } from "../src/index.ts";
@@ -242,6 +243,40 @@ describe("LmdbEngine", () => {
 
   it("rejects a missing path instead of opening a temporary database", () => {
     expect(() => LmdbEngine.open(undefined as never)).toThrow(/path must be a non-empty string/);
+  });
+
+  it("pages and sweeps a long history like the memory engine, while writes continue", async () => {
+    const random = seededRandom("pages");
+    const memory = new KvStateMachine();
+    const disk = new KvStateMachine({}, { engine: openAt("pages") });
+    const write = (command): void => {
+      run(memory, command);
+      disk.durable!.batch(() => run(disk, command));
+    };
+    const change = (): void => {
+      const key = `${integerBetween(random, 0, random.next() < 0.2 ? 20 : 2_500)}`;
+      write(random.next() < 0.4 ? { kind: "delete", key } : put(key));
+    };
+    const states = new Map();
+    for (const changes of [6_000, 2_000, 100]) {
+      for (let at = 0; at < changes; at++) change();
+      states.set(memory.revision, JSON.stringify(memory.reads.range("\0", "9")));
+    }
+    await disk.durable!.flush();
+    for (const [revision, expected] of states) {
+      for (const { reads } of [memory, disk]) {
+        for (const limit of [50, Infinity]) {
+          const found = reads.rangeAt(revision, "\0", "9", limit);
+          for (let length = 0; length < found.length; change()) {
+            ({ length } = found);
+            found.push(...reads.rangeAt(revision, `${found.at(-1)!.key}\0`, "9", limit));
+          }
+          expect(JSON.stringify(found)).toBe(expected);
+        }
+      }
+    }
+    write({ kind: "compact", revision: memory.revision });
+    for (let step = 0; step < 3; step++, change()) expect(disk.hash()).toBe(memory.hash());
   });
 
   it("watches read their history from the disk", () => {

@@ -44,3 +44,24 @@ it("a large store is hashed in slices, between which it accepts writes", async (
   expect(pauses).toBeGreaterThan(5);
   expect(hashes).toEqual({ start: naiveHash(store, 699), end: naiveHash(store, revision) });
 });
+
+it.each([0, 1, 2, 4, 6])(
+  "a large delete is hashed in slices, and a compaction in pause %i gives no wrong hash",
+  async (compactAt) => {
+    const store = new KvStateMachine();
+    for (let at = 0; at < 150; at++) run(store, put(`key/${at}`, "v".repeat(10_000)));
+    const { end: start } = await store.exportFrom(0).stateHashes!();
+    run(store, { kind: "delete", key: "key/", rangeEnd: "key/9" });
+    const { revision } = store;
+    const end = naiveHash(store, revision);
+    let pauses = 0;
+    const hashes = await store.exportFrom(revision).stateHashes!(async () => {
+      run(store, put(`key/${++pauses}`));
+      if (pauses === compactAt) run(store, { kind: "compact", revision: store.revision });
+    });
+    expect(pauses).toBeGreaterThanOrEqual(compactAt || 6);
+    expect(hashes.start).toBe(compactAt ? undefined : start);
+    expect(compactAt ? [end, undefined] : [end]).toContain(hashes.end);
+    expect((await store.exportFrom(0).stateHashes!()).end).toBe(naiveHash(store, store.revision));
+  },
+);

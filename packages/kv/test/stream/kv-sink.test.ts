@@ -55,6 +55,17 @@ describe("a store as a sink", () => {
     expect(() => writer().write([{ of, count: 1 }])).toThrow("keyOf returned a promise");
   });
 
+  it("writes a checkpoint in several transactions, while a killed process repeats the one before", async () => {
+    const own = writer();
+    const transactions = [1, 2].map((count) => {
+      void own.write(Array.from({ length: 250 }, (_, at) => ({ of: `${at}`, count })));
+      return own.prepare(count);
+    });
+    await own.commit(transactions[0]);
+    await Promise.all(transactions.toReversed().map(async (each) => own.commit(each)));
+    expect(Object.values(await found())).toEqual(Array(250).fill("2"));
+  });
+
   it("holds the latest checkpoint despite reordered and repeated commits", async () => {
     const commits = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 });
     await fc.assert(
