@@ -15,7 +15,7 @@ import {
 import { messageOf } from "@quorate/runtime/options";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import type { TargetOptions, TargetResult } from "@quorate/simulation";
-import { SYNC_MARK_AT } from "../src/file-header.ts";
+import { HEADER_BYTES, SYNC_MARK_AT } from "../src/file-header.ts";
 import { EncryptedFileSystem, type KeyService } from "../src/index.ts";
 import { NumberedKeys } from "./numbered-keys.ts";
 import { contentOf, diskWith, flipped, PATH, readAll, storedBytes } from "./stored-files.ts";
@@ -207,6 +207,7 @@ export class EncryptionRun {
     if (!isDurable) return;
     await this.#checkDurable();
     await this.#checkOldSlots();
+    await this.#checkLostMark();
   }
 
   async #sync(file: File): Promise<void> {
@@ -259,6 +260,17 @@ export class EncryptionRun {
     const afterCut = await readCopy(stored.subarray(0, Math.max(at, SYNC_MARK_AT)), this.#keys);
     assert(afterCut === "damaged", `a truncation to ${at} bytes was not detected`);
     this.#cover("truncation detected");
+  }
+
+  /** A power loss during the last write could have torn both its frame and the sync mark. */
+  async #checkLostMark(): Promise<void> {
+    const stored = storedBytes(this.#disk);
+    const torn = flipped(stored, stored.length - 1).fill(0, SYNC_MARK_AT, HEADER_BYTES);
+    const fileSystem = await diskWith(torn);
+    const file = await new EncryptedFileSystem({ keys: this.#keys, fileSystem }).open(PATH);
+    await file.sync();
+    const afterCut = await readCopy(storedBytes(fileSystem).subarray(0, -1), this.#keys);
+    assert(afterCut === "damaged", "a truncation after a repair was not detected");
   }
 
   async #checkOldSlots(): Promise<void> {

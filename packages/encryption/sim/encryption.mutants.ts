@@ -21,6 +21,12 @@ const mutants: MutantsOfTarget = {
     await this.#syncFile();`,
     },
     {
+      bug: "a sync leaves a stale sync mark after a torn frame was the only proof",
+      file: `${SRC}/encrypted-file.ts`,
+      original: " && !this.#isMarkBehind()",
+      planted: "",
+    },
+    {
       bug: "opening a file truncates its torn tail",
       file: `${SRC}/recovery.ts`,
       original: "  return { keys, index, durable, syncMarkBytes, storedBytes };",

@@ -4,6 +4,7 @@ import { POOLED_BYTES, withBuffer } from "./buffer-pool.ts";
 import { dataKey, type DataKeys, slotHasKey } from "./data-keys.ts";
 import type { Extent } from "./extents.ts";
 import {
+  decodeSyncMark,
   encodeSyncMark,
   FileHeader,
   HEADER_BYTES,
@@ -259,12 +260,19 @@ export class EncryptedFile implements File {
   async #markDurable(mark: SyncMark): Promise<void> {
     const state = this.#state;
     if (this.#syncFailure) throw this.#syncFailure.error;
-    if (mark.durable <= state.durable) return;
+    if (mark.durable < state.durable) return;
+    if (mark.durable === state.durable && !this.#isMarkBehind()) return;
     if (state.keys.hasSyncMark) {
       state.syncMarkBytes = encodeSyncMark(dataKey(state.keys, 0), mark);
       await this.#file.write(state.syncMarkBytes, SYNC_MARK_AT);
     }
     state.durable = mark.durable;
+  }
+
+  /** Recovery may have learned the durable offset from a torn frame, which the repair removes. */
+  #isMarkBehind(): boolean {
+    const { keys, syncMarkBytes, durable } = this.#state;
+    return keys.hasSyncMark && decodeSyncMark(dataKey(keys, 0), syncMarkBytes)?.durable !== durable;
   }
 }
 

@@ -59,6 +59,15 @@ describe.each([
   });
 });
 
+it("a sync restores a lost sync mark, although a torn frame has proved the same", async () => {
+  const { stored } = await syncedFile({ method: "writeDurably" });
+  const disk = await diskWith(flipped(stored, stored.length - 1).fill(0, 4_096, HEADER_BYTES));
+  const file = await new EncryptedFileSystem({ keys, fileSystem: disk }).open(PATH);
+  await file.sync();
+  expect(await outcome(storedBytes(disk))).toBe("soup;soup;");
+  expect(await outcome(storedBytes(disk).subarray(0, -1))).toBe("damaged");
+});
+
 it("a flipped bit in a file with index frames never gives other contents", async () => {
   await expectFlipsDetected(await syncedFile({ writes: 66 }), 61);
 });
