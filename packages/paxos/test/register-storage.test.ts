@@ -307,6 +307,21 @@ describe("LogRegisterStorage", () => {
     await storage.close();
   });
 
+  it("load reports 10,000 keys without a value, and the next load reports the rest", async () => {
+    const disk = new MemoryFileSystem();
+    const open = () => opened(disk, true, { segmentBytes: 2 ** 22, slackRecords: 50_000 });
+    let { storage, loaded } = await open();
+    let records = Array.from({ length: 10_005 }, (_, at) => record(`k${at}`, 1, undefined));
+    for (const reported of [10_000, 5]) {
+      await storage.persist(new Write(1, records));
+      await storage.close();
+      ({ storage, loaded } = await open());
+      expect(loaded.empty.length).toBe(reported);
+      records = loaded.empty.map((key) => ({ kind: "key", key, state: undefined }));
+    }
+    await storage.close();
+  });
+
   it("an empty directory without bootstrap has no vote, and another node's is rejected", async () => {
     const disk = new MemoryFileSystem();
     const { storage, loaded } = await opened(disk);

@@ -16,6 +16,7 @@ import { POSITIVE_INTEGER, STORAGE_RULES } from "../../node-options.ts";
 import { PaxosError, validate } from "../../paxos-error.ts";
 import { translateError } from "../../storage/translate-error.ts";
 import type { KeyState, RegisterRecord } from "../core/register-record.ts";
+import { EmptyKeys } from "./empty-keys.ts";
 import { type KeyHash, KeyHasher } from "./key-hash.ts";
 import { KeyScans, type SizedKey } from "./key-scans.ts";
 import {
@@ -70,8 +71,6 @@ const DEFAULT_SLACK_RECORDS = 50_000;
 const LARGEST_SEED = 2 ** 32 - 1;
 /** Maximum size of the records of one page of keys, which also limits a copy's bytes in flight. */
 const PAGE_BYTES = 256 * 1024;
-/** Maximum number of tombstones that `load` reports. */
-const MAX_EMPTY = 10_000;
 
 /**
  * Stores a node's data in a write-ahead log, in which the last record of a key is its state. An
@@ -233,7 +232,7 @@ export class LogRegisterStorage implements RegisterStorage {
   /** Rebuilds the index by reading the whole log. A torn tail was never acknowledged. */
   async #replay(): Promise<{ meta: RegisterMeta | undefined; empty: ReadonlySet<string> }> {
     let meta: RegisterMeta | undefined;
-    const empty = new Set<string>();
+    const empty = new EmptyKeys();
     for await (const { place, record: bytes } of this.#log.read(this.#log.firstIndex)) {
       const record = decodeRecord(bytes);
       if (record.kind === "meta") {
@@ -250,8 +249,8 @@ export class LogRegisterStorage implements RegisterStorage {
       if (record.kind === "state") this.#index.set(hash, place);
       else this.#index.delete(hash);
       const isEmpty = record.kind === "state" && !record.state.accepted?.value.value;
-      if (!isEmpty) empty.delete(key);
-      else if (empty.size < MAX_EMPTY) empty.add(key);
+      if (isEmpty) empty.add(key, hash, place);
+      else empty.delete(key, hash);
     }
     if (!meta && this.#log.lastIndex >= this.#log.firstIndex) {
       throw new PaxosError(
@@ -259,7 +258,7 @@ export class LogRegisterStorage implements RegisterStorage {
         `${this.#options.directory} has no record of the node that it belongs to`,
       );
     }
-    return { meta, empty };
+    return { meta, empty: await empty.list((hash) => this.#keyOf(hash)) };
   }
 
   /** Encodes a write: the reset and the metadata first, then the last record of each key. */
