@@ -66,7 +66,7 @@ describe.each([1_500, 8_000])("a read that takes %i ms", (workMs) => {
       clock.setTimer(workMs, () => (link.bytesPerSecond = 1e6));
       return read(...args);
     };
-    expect(await link.until(client.get("first"))).toBeDefined();
+    expect(await link.until(client.get("first"))).toMatchObject({ version: 1 });
   });
 });
 

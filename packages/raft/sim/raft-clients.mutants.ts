@@ -21,8 +21,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a client's query reads a replica that lags",
       file: `${SOURCE}/client/client-server.ts`,
-      original: "return await read(run, ATTEMPT_MS);",
-      planted: "return run();",
+      original: "await catchUp(ATTEMPT_MS);",
+      planted: "",
     },
     {
       bug: "a timer that was postponed runs at its earlier time",

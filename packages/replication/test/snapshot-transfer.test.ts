@@ -31,7 +31,8 @@ interface Sender {
 class Nodes {
   readonly taken: SnapshotOffer[] = [];
   readonly disk = new MemoryFileSystem();
-  readonly #network = createMemoryNetwork();
+  /** A snapshot that fits in the window would arrive whole before a cut. */
+  readonly #network = createMemoryNetwork({ streamWindowBytes: BODY_BYTES / 4 });
   readonly #transports = new Map<string, Transport>();
 
   /** Starts a node on its existing disk. */

@@ -11,4 +11,15 @@ export interface ChangedExpectation {
   readonly reason: string;
 }
 
-export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [];
+export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
+  {
+    file: "packages/replication/test/snapshot-transfer.test.ts",
+    tests: [
+      "snapshot transfers > an interrupted transfer resumes, even after both sides restart",
+      "snapshot transfers > another leader resumes the transfer if it has the same bytes",
+      "snapshot transfers > the intact prefix is reused if a crash corrupted the end of a partial file",
+      "snapshot transfers > a node retains one partial file, and deletes it when it is replaced or obsolete",
+    ],
+    reason: "They expect a lost connection to discard a stream whose data and end have arrived.",
+  },
+];
