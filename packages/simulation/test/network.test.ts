@@ -116,6 +116,20 @@ describe("a simulated network", () => {
     expect(bytes / 500_000).toBeCloseTo(1, 1);
   });
 
+  it.each([15, 150, 400])("lets a stream fill a link with %i ms of latency", async (ms) => {
+    const latencyMs = { min: ms, mean: ms, max: ms };
+    const { world, a, b } = await pair({ bytesPerSecond: 300_000, latencyMs });
+    let bytes = 0;
+    b.onStream("s", async (_, stream) => {
+      for await (const chunk of stream) bytes += chunk.length;
+    });
+    void a.openStream("b", "s").then((stream) => stream.write(new Uint8Array(7_000_000)));
+    await world.run(10_000);
+    bytes = 0;
+    await world.run(10_000);
+    expect(bytes / 3_000_000).toBeCloseTo(1, 1);
+  });
+
   it("drops messages in a two-way partition, and breaks the connection after silenceMs", async () => {
     const { world, a, received } = await pair({ silenceMs: { min: 2_000, max: 2_000 } });
     const states: string[] = [];

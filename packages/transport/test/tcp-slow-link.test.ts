@@ -1,3 +1,4 @@
+import { buffer } from "node:stream/consumers";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { createAuthority } from "@quorate/servers/certificates";
 import { SlowLink } from "@quorate/servers/slow-link";
@@ -61,6 +62,19 @@ describe.each(["TCP", "TLS"])("%s", (kind) => {
       }
       expect(Math.min(...received)).toBeGreaterThan((4 * rate) / count);
     });
+  });
+
+  it("delivers the stream data that waits for its turn when the sender stops", async () => {
+    const bob = tcpNode("bob", tlsOf("bob"));
+    const received = deferred();
+    bob.onStream("s", (_, stream) => received.resolve(buffer(stream)));
+    await bob.start();
+    const peers = { bob: bob.address };
+    const alice = tcpClient("alice", { ...tlsOf("alice"), peers, flushTimeoutMs: 60_000 });
+    await Promise.all([nextPeerEvent(alice, "bob", "up"), alice.start()]);
+    const stream = await alice.openStream("bob", "s");
+    await Promise.all([stream.write(new Uint8Array(200_000)), stream.end(), alice.stop()]);
+    expect((await received.promise).length).toBe(200_000);
   });
 
   it("leaves a peer that freezes during a transfer", async () => {

@@ -44,7 +44,7 @@ export interface Link {
   /** Bytes that were pushed and have not left this process yet. Used for backpressure. */
   readonly queuedBytes: number;
   /**
-   * Whether the session limits the stream data in transit to what arrives in about 200 ms. Set it
+   * Whether the session limits the stream data that queues on the way to about 200 ms. Set it
    * if the link may be slow, so that other frames never wait long behind a stream.
    *
    * @default false

@@ -135,7 +135,7 @@ export class Session implements Route {
         this.#link.push(FRAME.PONG, 0, id, NO_BYTES);
         break;
       case FRAME.PONG:
-        if (id > 0) this.#streams.acknowledged(id);
+        this.#streams.receivePong(id);
         break;
       default:
         throw new TransportError("protocol-violation", `unknown frame kind ${kind}`);
@@ -151,6 +151,11 @@ export class Session implements Route {
   drained(): void {
     this.#incoming.drained();
     this.#streams.pump();
+  }
+
+  /** Sends the stream data that waits only for its turn. Call it before a graceful close. */
+  flushStreams(): void {
+    this.#streams.flush();
   }
 
   /** Rejects pending requests with `error`, aborts running handlers and resets all streams. */

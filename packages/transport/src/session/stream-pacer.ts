@@ -1,21 +1,27 @@
 import type { Clock } from "@quorate/runtime";
 import { FRAME, type Link, NO_BYTES } from "./frame.ts";
 
-/** Twice the bytes that the peer receives in this time may be in transit. */
-const PERIOD_MS = 100;
+/** The data that the peer receives in one round trip and this time may be in transit. */
+const QUEUE_MS = 200;
 const MIN_TRANSIT_BYTES = 32 * 1_024;
-const MAX_TRANSIT_BYTES = 2 ** 30;
+/** TLS delivers a whole record at once, so a measurement can include that much earlier data. */
+const RECORD_BYTES = 16 * 1_024;
 const PARTS = 8;
+/** All other pings have the ID 0. */
+const PING_ID = 1;
 
 /**
  * Limits the stream data in transit on one connection, because every other frame waits behind it
- * in the buffers of kernels and proxies. A `PING` follows each part of the limit. Its ID is the
- * number of bytes since the previous one, so the `PONG` acknowledges them.
+ * in the buffers of kernels and proxies. A `PING` follows each part of the limit, and its `PONG`
+ * acknowledges that part.
  */
 export class StreamPacer {
   readonly #link: Link;
   readonly #clock: Clock;
   readonly #maxBytes: number;
+  /** The unanswered pings, oldest first. */
+  readonly #pings: { readonly atMs: number; readonly bytes: number }[] = [];
+  #minRoundTripMs = Infinity;
   #bytesInTransit = 0;
   #bytesSincePing = 0;
   #periodStartMs = -Infinity;
@@ -25,7 +31,7 @@ export class StreamPacer {
   constructor(link: Link, clock: Clock, maxBytes: number) {
     this.#link = link;
     this.#clock = clock;
-    this.#maxBytes = Math.min(maxBytes, MAX_TRANSIT_BYTES);
+    this.#maxBytes = maxBytes;
   }
 
   /** The maximum size of the next frame. 0 while streams must wait. */
@@ -40,10 +46,19 @@ export class StreamPacer {
     this.#pingIfDue();
   }
 
-  acknowledged(bytes: number): void {
+  /** Measures the round trip before any data can delay it. */
+  streamOpened(): void {
+    if (this.#pings.length === 0) this.#ping();
+  }
+
+  receivePong(id: number): void {
+    const ping = id === PING_ID && this.#pings.shift();
+    if (!ping) return;
+    const { atMs, bytes } = ping;
     const nowMs = this.#clock.now();
+    this.#minRoundTripMs = Math.min(this.#minRoundTripMs, nowMs - atMs);
     // A period starts with an acknowledgement, so latency and pauses do not count as slowness.
-    if (nowMs - this.#periodStartMs > PERIOD_MS) {
+    if (nowMs - this.#periodStartMs > (this.#minRoundTripMs + QUEUE_MS) / 2) {
       this.#periodStartMs = nowMs;
       this.#bytesInLastPeriod = this.#bytesInPeriod;
       this.#bytesInPeriod = 0;
@@ -54,13 +69,17 @@ export class StreamPacer {
   }
 
   get #limit(): number {
-    const measured = 2 * Math.max(this.#bytesInPeriod, this.#bytesInLastPeriod);
+    const measured = 2 * Math.max(this.#bytesInPeriod, this.#bytesInLastPeriod) - RECORD_BYTES;
     return Math.min(this.#maxBytes, Math.max(MIN_TRANSIT_BYTES, measured));
   }
 
   #pingIfDue(): void {
-    if (this.#bytesSincePing < this.#limit / PARTS) return;
-    this.#link.push(FRAME.PING, 0, this.#bytesSincePing, NO_BYTES);
+    if (this.#bytesSincePing >= this.#limit / PARTS) this.#ping();
+  }
+
+  #ping(): void {
+    this.#link.push(FRAME.PING, 0, PING_ID, NO_BYTES);
+    this.#pings.push({ atMs: this.#clock.now(), bytes: this.#bytesSincePing });
     this.#bytesSincePing = 0;
   }
 }

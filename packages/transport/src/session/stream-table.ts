@@ -133,9 +133,8 @@ export class StreamTable implements StreamOwner {
     }
   }
 
-  /** Handles the `PONG` with which the peer confirms this much data. */
-  acknowledged(bytes: number): void {
-    this.#pacer?.acknowledged(bytes);
+  receivePong(id: number): void {
+    this.#pacer?.receivePong(id);
     this.pump();
   }
 
@@ -153,6 +152,17 @@ export class StreamTable implements StreamOwner {
       const bytes = stream.sendData(Math.min(room, this.#maxDataBytes));
       this.#pacer?.sent(bytes);
       if (stream.hasDataToSend) this.#waiting.add(stream);
+    }
+  }
+
+  flush(): void {
+    const { maxQueuedBytesPerPeer } = this.#context.limits;
+    for (const stream of this.#waiting) {
+      while (stream.hasDataToSend) {
+        if (this.link.queuedBytes > maxQueuedBytesPerPeer) return;
+        stream.sendData(this.#maxDataBytes);
+      }
+      this.#waiting.delete(stream);
     }
   }
 
@@ -176,6 +186,7 @@ export class StreamTable implements StreamOwner {
     const { streamWindowBytes } = this.#context.limits;
     const stream = new WindowedStream(id, this, streamWindowBytes, this.#remote.streamWindowBytes);
     this.#streams.set(id, stream);
+    this.#pacer?.streamOpened();
     return stream;
   }
 

@@ -216,10 +216,10 @@ export class WindowedStream implements TransportStream {
     return new Promise((resolve, reject) => this.#reads.push({ resolve, reject }));
   }
 
-  /** Grants credit after half a window was read, which needs fewer frames than one per chunk. */
+  /** Grants credit for each eighth of a window, so that little of the window is ever withheld. */
   #consumed(bytes: number): void {
     this.#readSinceCredit += bytes;
-    if (this.#receivedEnd || this.#readSinceCredit * 2 < this.#windowBytes) return;
+    if (this.#receivedEnd || this.#readSinceCredit * 8 < this.#windowBytes) return;
     const credit = new Uint8Array(4);
     new DataView(credit.buffer).setUint32(0, this.#readSinceCredit, true);
     this.#readSinceCredit = 0;

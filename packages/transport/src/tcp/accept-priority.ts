@@ -1,4 +1,3 @@
-import type { Socket } from "node:net";
 import type { Clock } from "@quorate/runtime";
 
 /** The longest time for which established connections wait, plus one iteration of the loop. */
@@ -10,7 +9,7 @@ const MAX_PRIORITY_MS = 50;
  */
 export class AcceptPriority {
   readonly #clock: Clock;
-  readonly #paused: Socket[] = [];
+  readonly #waiting: (() => void)[] = [];
   #untilMs: number | undefined;
   #hasAccepted = false;
 
@@ -20,17 +19,19 @@ export class AcceptPriority {
 
   accepted(): void {
     this.#hasAccepted = true;
-    if (this.#untilMs !== undefined) return;
+    if (this.isActive) return;
     this.#untilMs = Infinity;
     setImmediate(() => this.#endIteration());
   }
 
-  /** Returns true if the socket will emit this chunk again later. */
-  postpones(socket: Socket, chunk: Uint8Array): boolean {
-    if (this.#untilMs === undefined) return false;
-    socket.pause().unshift(chunk);
-    this.#paused.push(socket);
-    return true;
+  get isActive(): boolean {
+    return this.#untilMs !== undefined;
+  }
+
+  /** Calls `work` after this iteration's I/O, or when new connections lose their priority. */
+  later(work: () => void): void {
+    if (this.isActive) this.#waiting.push(work);
+    else setImmediate(work);
   }
 
   #endIteration(): void {
@@ -42,6 +43,6 @@ export class AcceptPriority {
       return;
     }
     this.#untilMs = undefined;
-    for (const socket of this.#paused.splice(0)) socket.resume();
+    for (const work of this.#waiting.splice(0)) work();
   }
 }

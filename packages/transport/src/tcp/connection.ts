@@ -5,9 +5,9 @@ import { FRAME, NO_BYTES } from "../session/frame.ts";
 import { Session } from "../session/session.ts";
 import type { SessionContext } from "../session/session-context.ts";
 import { TransportError } from "../transport-error.ts";
-import type { AcceptPriority } from "./accept-priority.ts";
 import { FrameDecoder } from "./frame-decoder.ts";
 import type { Greeting } from "./greeting.ts";
+import { Inbox, type InboxContext } from "./inbox.ts";
 import { Outbox } from "./outbox.ts";
 
 /** How often a caller hears that its large request is still arriving. */
@@ -16,9 +16,7 @@ const REQUEST_PROGRESS_MS = 100;
 const FRAMES_PER_PROGRESS_CHECK = 16;
 
 /** The state that all connections of one transport share. */
-export interface ConnectionContext extends SessionContext {
-  readonly acceptPriority: AcceptPriority;
-}
+export type ConnectionContext = SessionContext & InboxContext;
 
 /** A socket that has completed its handshake, with its session and keep-alive timer. */
 export class Connection {
@@ -28,6 +26,7 @@ export class Connection {
   readonly #socket: Socket;
   readonly #context: SessionContext;
   readonly #keepAliveMs: number;
+  readonly #inbox: Inbox;
   readonly #outbox: Outbox;
   readonly #decoder: FrameDecoder;
   readonly #onClosed: (error: TransportError) => void;
@@ -65,12 +64,10 @@ export class Connection {
         if (++this.#framesReceived % FRAMES_PER_PROGRESS_CHECK === 0) this.#reportProgress();
       },
     );
-    socket.on("data", (chunk: Buffer) => {
-      if (context.acceptPriority.postpones(socket, chunk)) return;
-      outsideTraces(() => this.#receive(chunk));
-    });
-    socket.on("error", (cause) => this.close(this.#lost(cause.message, cause)));
-    socket.on("close", () => this.close(this.#lost("the peer closed it")));
+    this.#inbox = new Inbox(socket, context, (chunk) => outsideTraces(() => this.#receive(chunk)));
+    const lose = (error: TransportError): void => this.#inbox.afterChunks(() => this.close(error));
+    socket.on("error", (cause) => lose(this.#lost(cause.message, cause)));
+    socket.on("close", () => lose(this.#lost("the peer closed it")));
     this.#scheduleKeepAlive();
   }
 
@@ -116,6 +113,7 @@ export class Connection {
     if (!this.#outbox.hasSentData) this.close(error);
     if (this.#isClosed || this.#endedBy) return;
     this.#endedBy = error;
+    this.session.flushStreams();
     this.#stopSending();
     this.#socket.end();
     this.session.close(error);
@@ -165,9 +163,6 @@ export class Connection {
       if (nowMs - this.#unansweredSinceMs < intervalMs) return;
       this.#outbox.push(FRAME.PONG, 0, 0, NO_BYTES);
       this.#outbox.flush();
-      // A TLS socket completes only one write per iteration of the event loop.
-      this.#socket.pause();
-      setImmediate(() => this.#socket.resume());
     }
     this.#writesAtLastInput = this.#outbox.writes;
     this.#unansweredSinceMs = nowMs;
@@ -202,7 +197,7 @@ export class Connection {
 
   #closeIfSilent(): void {
     if (this.#isClosed || this.#endedBy) return;
-    if (this.#bytesReceived + this.#socket.readableLength === this.#bytesAtLastCheck) {
+    if (this.#bytesReceived === this.#bytesAtLastCheck && this.#inbox.isEmpty) {
       this.close(this.#lost(`the peer was silent for ${2 * this.#keepAliveMs} ms`));
     } else {
       this.#pinged = false;

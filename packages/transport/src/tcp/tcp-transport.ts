@@ -142,6 +142,7 @@ class SocketTransport extends SessionTransport implements TcpTransport {
   readonly #self: MemoryConnection;
   readonly #queries: IdentifyQueries;
   readonly #acceptPriority = new AcceptPriority(this.context.clock);
+  readonly #readAhead = { bytes: 0 };
   #acceptor: Acceptor | undefined;
   #stoppedBy: TransportError | undefined;
   #isOpen = false;
@@ -309,7 +310,11 @@ class SocketTransport extends SessionTransport implements TcpTransport {
     const gone = (): void => {
       if (this.#peers.get(id) === peer && !this.#isCutOff) this.#peers.delete(id);
     };
-    const context = { ...this.context, acceptPriority: this.#acceptPriority };
+    const context = {
+      ...this.context,
+      acceptPriority: this.#acceptPriority,
+      readAhead: this.#readAhead,
+    };
     const peer = new TcpPeer(id, this.#identity, context, this.#random, gone);
     this.#peers.set(id, peer);
     return peer;
