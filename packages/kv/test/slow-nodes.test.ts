@@ -57,6 +57,25 @@ describe.each([100_000, 1_000_000])("at %i bytes per second", (rate) => {
   });
 });
 
+it.each([
+  [2_000, 1_000],
+  [200, 10_000],
+])(
+  "a cache of %i × %i bytes loads on a slow link, while other reads succeed",
+  async (keys, size) => {
+    const { link, client } = await linked(1e9);
+    for (let from = 0; from < keys; from += 200) {
+      const put = (_, at) => client.put(`c/${from + at}`, new Uint8Array(size));
+      await link.until(Promise.all(Array.from({ length: 200 }, put)));
+    }
+    link.bytesPerSecond = 125_000;
+    const loading = client.cache("c/", { timeoutMs: 5_000 });
+    const read = () => client.get("absent", { timeoutMs: 1_600 });
+    while (!(await link.until(Promise.race([loading, read()]))));
+    expect((await loading).size).toBe(keys);
+  },
+);
+
 describe.each([1_500, 8_000])("a read that takes %i ms", (workMs) => {
   it("succeeds although the node is silent meanwhile", async () => {
     const { clock, link, log, client } = await linked(1e6);

@@ -91,7 +91,11 @@ export class OutgoingRequests {
     const { patience } = request;
     if (!patience) return this.cancel(id, this.#timeoutError(timeoutMs));
     const nowMs = this.#context.clock.now();
-    if (nowMs >= patience.endMs) return this.cancel(id, this.#timeoutError(patience.maxTimeoutMs));
+    if (nowMs >= patience.endMs) {
+      const isAlive = nowMs - this.#heardAtMs < Math.min(timeoutMs, patience.maxTimeoutMs);
+      const hint = isAlive ? ", although it is alive; allow more time, or request less data" : "";
+      return this.cancel(id, this.#timeoutError(Math.round(patience.maxTimeoutMs), hint));
+    }
     const waitUntil = (atMs: number): void =>
       this.#context.deadlines.add(request, Math.max(1, Math.min(atMs, patience.endMs) - nowMs));
     if (this.#heardAtMs > patience.silentSinceMs) {
@@ -118,8 +122,9 @@ export class OutgoingRequests {
     for (const id of this.#pending.keys()) this.#fail(id, error);
   }
 
-  #timeoutError(timeoutMs: number): TransportError {
-    return new TransportError("timeout", `no response from ${this.#peer} within ${timeoutMs} ms`);
+  #timeoutError(timeoutMs: number, hint: string = ""): TransportError {
+    const message = `no response from ${this.#peer} within ${timeoutMs} ms${hint}`;
+    return new TransportError("timeout", message);
   }
 
   #fail(id: number, reason: unknown): void {

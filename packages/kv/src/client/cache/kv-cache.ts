@@ -3,7 +3,10 @@ import type { KeyValue } from "../../operation-result.ts";
 import type { WatchEvent } from "../../watch/watch-event.ts";
 import type { CallOptions } from "../client-options.ts";
 
-/** Options for `cache`. `signal` and `timeoutMs` apply to the requests of the first load only. */
+/**
+ * Options for `cache`. `signal` and `timeoutMs` apply to the requests of the first load. Reloads use
+ * that timeout or the client's, whichever is longer.
+ */
 export interface CacheOptions extends CallOptions {
   /**
    * Maximum size of the cached keys and values, counting 64 extra bytes per key. A first load above

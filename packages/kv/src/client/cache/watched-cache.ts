@@ -28,6 +28,7 @@ import { scan } from "../scan.ts";
 import type { ExtendedKvWatch } from "../watch/kv-watch.ts";
 import { CacheView, toKeyValue } from "./cache-view.ts";
 import type { CacheChange, CacheOptions, CacheState, KvCache } from "./kv-cache.ts";
+import { withPacedPages } from "./paced-pages.ts";
 
 type CacheMetrics = ReturnType<Required<KvCache>["metrics"]>;
 
@@ -126,7 +127,7 @@ export class WatchedCache implements KvCache {
         if (!isHistoryLost(error) || attempt === MAX_FIRST_LOADS) throw error;
       }
     }
-    cache.#start();
+    cache.#start(Math.max(dependencies.timeoutMs, call.timeoutMs ?? 0));
     return cache;
   }
 
@@ -238,12 +239,12 @@ export class WatchedCache implements KvCache {
     return this.#needsLoad === undefined && this.#storeId === this.#dependencies.kv.storeId;
   }
 
-  #start(): void {
+  #start(reloadTimeoutMs: number): void {
     const { stopping } = this.#dependencies;
     stopping.addEventListener("abort", this.#halt);
     if (stopping.aborted) return this.#halt();
     this.#update();
-    this.#running = Promise.all([this.#follow(), this.#monitor()]);
+    this.#running = Promise.all([this.#follow(reloadTimeoutMs), this.#monitor()]);
   }
 
   readonly #halt = (): void => {
@@ -262,7 +263,8 @@ export class WatchedCache implements KvCache {
     view.checkCapacity(count);
     if (count > 0) {
       const pages = { ...call, revision, pageKeys: PAGE_KEYS };
-      for await (const entry of scan(kv, this.#keys, pages)) view.load(entry);
+      const paced = withPacedPages(kv, clock, clock.now() - sentAtMs);
+      for await (const entry of scan(paced, this.#keys, pages)) view.load(entry);
     }
     if (kv.storeId !== storeId) {
       const message = "the store was replaced while the cache was loading";
@@ -279,14 +281,14 @@ export class WatchedCache implements KvCache {
     return previous;
   }
 
-  async #follow(): Promise<void> {
+  async #follow(timeoutMs: number): Promise<void> {
     const { clock, random } = this.#dependencies;
     const { signal } = this.#stopped;
     const backoff = new Backoff(RETRY_BACKOFF, random);
     while (!signal.aborted) {
       try {
         if (!this.#isViewValid) {
-          const previous = await this.#load({ signal });
+          const previous = await this.#load({ signal, timeoutMs });
           this.#emitChange(this.#view.changesSince(previous), true);
           this.#update();
         }
