@@ -1650,6 +1650,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:^
         version: link:../raft
+      '@quorate/replication':
+        specifier: workspace:^
+        version: link:../replication
       '@quorate/sim':
         specifier: workspace:^
         version: link:../../tools/sim

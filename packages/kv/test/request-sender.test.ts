@@ -20,7 +20,7 @@ class ShownNode {
   readonly machine = new KvStateMachine();
   readonly #maxMessageBytes: number;
   readonly #started: Transport[] = [];
-  /** Alters the replies to a message. Returning undefined sends no reply. */
+  /** Alters the replies to a message. Returning undefined lets the request time out. */
   shorten: (answers: readonly Reply[]) => readonly Reply[] | undefined = (answers) => answers;
 
   constructor(maxMessageBytes: number = 16_777_216) {
@@ -55,7 +55,10 @@ class ShownNode {
       return { kind: "value", index: 1, result: this.machine.query(request.command) };
     });
     const answers = this.shorten(all);
-    return answers ? encodeReplies(answers, maxReplyBytes) : new Promise(() => {});
+    if (answers) return encodeReplies(answers, maxReplyBytes);
+    return new Promise((_, reject) => {
+      this.clock.setTimer(requests[0].timeoutMs, () => reject(new Error("the log is stuck")));
+    });
   }
 }
 

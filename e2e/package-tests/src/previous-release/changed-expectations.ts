@@ -13,6 +13,11 @@ export interface ChangedExpectation {
 
 export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
   {
+    file: "packages/kv/test/request-sender.test.ts",
+    tests: ["calls from one turn of the event loop > are aborted individually by their signals"],
+    reason: "Its mock of the private protocol answers pings, but ignores the request's timeout.",
+  },
+  {
     file: "packages/replication/test/snapshot-transfer.test.ts",
     tests: [
       "snapshot transfers > an interrupted transfer resumes, even after both sides restart",

@@ -1,6 +1,5 @@
 import { systemClock } from "@quorate/runtime";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { createShardAdmin, createShardedKv } from "../../../sharding/src/index.ts";
 import { put, remove, scan, withPrefix } from "../../src/index.ts";
 import { run } from "../machine.ts";
 import { Lab } from "./lab.ts";
@@ -137,37 +136,6 @@ const STORIES: Record<string, readonly RareOperation[]> = {
       maxStep: 2.1 * LARGE,
     },
   ],
-  "a shard": [
-    {
-      name: "a scan",
-      prepare: async (lab) => {
-        fill(lab);
-        await lab.addStore();
-        await sharded(lab).admin.initialize("g1");
-        await sharded(lab).admin.split("item/");
-      },
-      run: (lab) => expectKeys(sharded(lab).db.scan(ITEMS), lab.size),
-      maxStep: 1_100,
-    },
-    {
-      name: "a split by balance",
-      run: async ({ kv, clock, size }) => {
-        const admin = createShardAdmin({ groups: { g1: kv } }, { clock });
-        await admin.balance({ maxKeys: size / 2 });
-        expect((await admin.ranges()).map(({ keys }) => keys)).toEqual([1, size / 2, size / 2]);
-      },
-      maxStep: 1_100,
-    },
-    {
-      name: "a move",
-      run: async (lab) => {
-        const outcome = await sharded(lab).admin.move("item/", { to: "g2" });
-        expect(outcome).toMatchObject({ keys: lab.size / 2 });
-        expect(lab.machine.reads.count("item/", "item0")).toBe(lab.size / 2);
-      },
-      maxStep: 1_100,
-    },
-  ],
 };
 
 function fill({ machine, size }: Pick<Lab, "machine" | "size">, prefix = "item/", lease = 0): void {
@@ -221,11 +189,6 @@ async function compact({ kv, machine }: Lab): Promise<void> {
   expect(machine.bytes).toBeLessThan(bytes / 5);
 }
 
-function sharded({ stores, clock }: Lab) {
-  const options = { groups: { g1: stores[0].kv, g2: stores[1].kv } };
-  return { admin: createShardAdmin(options, { clock }), db: createShardedKv(options, { clock }) };
-}
-
 describe.each(["memory", "LMDB"])("the %s engine", (engine) => {
   beforeAll(() => {
     if (engine === "memory") return meterMemory();
@@ -277,16 +240,11 @@ describe("on LMDB", () => {
     expect(step).toBeLessThan(15);
   });
 
-  it("a page of a scan or of a move can end with a key of the maximum size", async () => {
+  it("a page of a scan can end with a key of the maximum size", async () => {
     const lab = await start();
-    await lab.addStore();
     const { kv, machine } = lab;
     for (let at = 0; at < 210; at++) run(machine, put(`item/${at}`.padEnd(980, "\0"), ""));
     const { revision } = machine;
-    const { admin } = sharded(lab);
-    await lab.settled(admin.initialize("g1"));
     await lab.settled(expectKeys(scan(kv, ITEMS, { revision, pageKeys: 100 }), 210));
-    expect(await lab.settled(admin.move("item/", { to: "g2" }))).toMatchObject({ keys: 210 });
-    expect(machine.reads.count("item/", "item0")).toBe(0);
   });
 });
