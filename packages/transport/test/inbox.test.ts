@@ -25,11 +25,11 @@ function receiving(count, workMs) {
 }
 
 describe("an inbox", () => {
-  it.each([0, 30, 3_000])("passes all chunks in order, at %i ms each", async (workMs) => {
+  it.each([5, 50, 3_000])("passes all chunks in order, at %i ms each", async (workMs) => {
     const { chunks, passed, aheadBytes, done, readAhead } = receiving(200, workMs);
     await done;
     expect(passed).toEqual(chunks);
-    expect(Math.max(...aheadBytes)).toBeLessThanOrEqual(workMs === 0 ? 0 : 32 * MIB);
+    expect(Math.max(...aheadBytes)).toBeLessThanOrEqual(workMs === 5 ? 0 : 32 * MIB);
     expect(readAhead.bytes).toBe(0);
   });
 

@@ -4,6 +4,8 @@ import type { AcceptPriority } from "./accept-priority.ts";
 
 /** After one connection's listeners have run for this long, the event loop gets a turn. */
 const SLICE_MS = 100;
+/** Listeners this fast empty the kernels' buffers in a moment, so their time does not count. */
+const FAST_BYTES_PER_MS = 50_000;
 /** Limit on the chunks in all inboxes of a transport. Beyond it, sockets are paused. */
 const MAX_READ_AHEAD_BYTES = 32 * 1_024 * 1_024;
 
@@ -59,7 +61,7 @@ export class Inbox {
     const earlierMs = Math.max(0, this.#busyMs - (startMs - this.#idleSinceMs));
     this.#onChunk(chunk);
     this.#idleSinceMs = clock.now();
-    this.#busyMs = earlierMs + this.#idleSinceMs - startMs;
+    this.#busyMs = earlierMs + this.#idleSinceMs - startMs - chunk.length / FAST_BYTES_PER_MS;
   }
 
   #scheduleSlice(): void {
