@@ -77,6 +77,19 @@ describe.each(["TCP", "TLS"])("%s", (kind) => {
     expect((await received.promise).length).toBe(200_000);
   });
 
+  it.each([1, 10])("copies %i writes that fit in the window before they return", async (count) => {
+    const { link, alice, bob } = await linked(1_000_000);
+    const received = deferred();
+    bob.onStream("s", (_, stream) => received.resolve(buffer(stream)));
+    const stream = await link.until(alice.openStream("bob", "s"));
+    const reused = Buffer.alloc(200_000 / count);
+    const chunks = Array.from({ length: count }, (_, at) => Buffer.alloc(reused.length, at + 1));
+    const writes = chunks.map((chunk) => stream.write(reused.fill(chunk)));
+    reused.fill(0);
+    await link.until(Promise.all([...writes, stream.end()]));
+    expect((await link.until(received.promise)).equals(Buffer.concat(chunks))).toBe(true);
+  });
+
   it("leaves a peer that freezes during a transfer", async () => {
     const { clock, link, alice, down } = await linked(100_000);
     const options = { timeoutMs: 700, maxTimeoutMs: 60_000 };

@@ -184,8 +184,12 @@ export class WindowedStream implements TransportStream {
       return Promise.reject(new TransportError("overloaded", message));
     }
     return new Promise((resolve, reject) => {
-      this.#writes.push({ rest, resolve, reject });
-      if (this.#writes.length === 1) this.#continueWrites();
+      const write: Write = { rest, resolve, reject };
+      if (this.#writes.push(write) === 1) this.#continueWrites();
+      // The caller may at once reuse a chunk that fits in the window, even if it awaits its turn.
+      if (write.rest?.length && write.rest.length <= this.#credit) {
+        write.rest = new Uint8Array(write.rest);
+      }
     });
   }
 
