@@ -15,10 +15,18 @@ import type { Pick } from "../pick.ts";
 import { synchronous } from "../synchronous.ts";
 import { AttemptTrace } from "./attempt-trace.ts";
 import type { BalancedRequest } from "./balanced-request.ts";
-import { headerValue, type RawHandler, type RawHeaders } from "./raw-handler.ts";
+import {
+  headerValue,
+  type ParsedHeaders,
+  type RawHandler,
+  type RawHeaders,
+} from "./raw-handler.ts";
 
 /** Responses with these statuses have no body, whatever their Content-Length (RFC 9110 §8.6). */
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 304]);
+
+/** The errors into which undici's `responseError` and `retry` interceptors turn a response. */
+const RESPONSE_ERRORS: ReadonlySet<unknown> = new Set(["UND_ERR_RESPONSE", "UND_ERR_REQ_RETRY"]);
 
 const UPGRADED: Outcome = { kind: "success", upgraded: true };
 const NO_HEADERS: RawHeaders = [];
@@ -123,22 +131,25 @@ export class AttemptHandler implements RawHandler {
     headers: RawHeaders,
     resume: () => void,
     statusText: string,
+    parsed?: ParsedHeaders,
   ): boolean | void {
     if (this.#stage !== "waiting") return true;
     try {
       if (status < 200) {
-        if (this.#isFirst) this.#caller.onHeaders(status, headers, resume, statusText);
+        if (this.#isFirst) this.#caller.onHeaders(status, headers, resume, statusText, parsed);
         return true;
       }
       return this.#request.scope.runInAsyncScope(() => {
         if (!this.#shouldDeliver(status)) return true;
         this.#startDelivery(status, headers);
         this.#caller.onResponseStarted?.();
+        if (this.#stage === "finished") return true; // The caller has aborted.
         const unpause = (): void => {
           this.#isPaused = false;
           resume();
         };
-        this.#isPaused = this.#caller.onHeaders(status, headers, unpause, statusText) === false;
+        this.#isPaused =
+          this.#caller.onHeaders(status, headers, unpause, statusText, parsed) === false;
         return !this.#isPaused;
       });
     } catch (error) {
@@ -162,19 +173,26 @@ export class AttemptHandler implements RawHandler {
     return true;
   }
 
-  onComplete(trailers: RawHeaders | null): void {
+  onComplete(trailers: RawHeaders | null, parsed?: ParsedHeaders): void {
     if (this.#stage !== "delivering") return;
     this.#enter("finished");
     this.#done(this.#outcome);
-    this.#caller.onComplete(trailers);
+    try {
+      this.#caller.onComplete(trailers, parsed);
+    } catch (error) {
+      // undici's retry handler throws here, and starts its retry from `onError`.
+      this.#failCaller(error as Error);
+    }
   }
 
   onError(error: Error): void {
+    const { code, statusCode } = Object(error) as { code?: unknown; statusCode?: unknown };
+    if (this.#stage === "waiting" && RESPONSE_ERRORS.has(code) && typeof statusCode === "number") {
+      this.#request.scope.runInAsyncScope(() => this.#onErrorResponse(statusCode, error));
+      return;
+    }
     // undici 7 expects the body that Content-Length announces, and fails when none arrives.
-    if (
-      WITHOUT_BODY.has(this.#status) &&
-      error instanceof errors.ResponseContentLengthMismatchError
-    ) {
+    if (WITHOUT_BODY.has(this.#status) && code === "UND_ERR_RES_CONTENT_LENGTH_MISMATCH") {
       this.onComplete([]);
       return;
     }
@@ -186,25 +204,36 @@ export class AttemptHandler implements RawHandler {
       this.#done(isExcused ? EXCUSED : transportOutcome(error, this.sent));
       this.#request.attemptFailed(this, error, byCaller);
     } else if (stage === "delivering") {
-      const isIdle = Object(error).code === "UND_ERR_BODY_TIMEOUT" && !this.#owesBytes();
+      const isIdle = code === "UND_ERR_BODY_TIMEOUT" && !this.#owesBytes();
       this.#endEarly(byCaller || isIdle ? CANCELLED : transportOutcome(error, true));
-      this.#request.scope.runInAsyncScope(() => this.#caller.onError(error));
+      this.#failCaller(error);
     }
   }
 
   /** Passes the socket to the caller. The request counts as in flight until the socket closes. */
-  onUpgrade(status: number, headers: RawHeaders | null, socket: Duplex): void {
+  onUpgrade(
+    status: number,
+    headers: RawHeaders | null,
+    socket: Duplex,
+    parsed?: ParsedHeaders,
+  ): void {
     if (this.#stage !== "waiting") {
       socket.destroy();
       return;
     }
     this.#request.scope.runInAsyncScope(() => {
       this.#startDelivery(status, NO_HEADERS);
-      this.#enter("finished");
       this.pick.firstByte?.();
       this.trace?.end(UPGRADED); // The connection can outlive any trace.
       socket.once("close", () => this.pick.done(UPGRADED));
-      this.#caller.onUpgrade?.(status, headers, socket);
+      try {
+        this.#caller.onUpgrade?.(status, headers, socket, parsed);
+      } catch (error) {
+        socket.destroy();
+        this.#hasHandlerThrown = true;
+        this.onError(error as Error);
+      }
+      this.#enter("finished");
     });
   }
 
@@ -222,6 +251,19 @@ export class AttemptHandler implements RawHandler {
     } catch (error) {
       this.#rethrow(error);
     }
+  }
+
+  /** Judges a response by its status, although an interceptor has turned it into an error. */
+  #onErrorResponse(status: number, error: Error): void {
+    if (!this.#shouldDeliver(status)) return;
+    this.#startDelivery(status, NO_HEADERS);
+    this.#enter("finished");
+    this.#done(this.#outcome);
+    this.#caller.onError(error);
+  }
+
+  #failCaller(error: Error): void {
+    this.#request.scope.runInAsyncScope(() => this.#caller.onError(error));
   }
 
   #done(outcome: Outcome): void {

@@ -4,7 +4,7 @@ import { endpointOrigin, tlsServerName } from "../endpoint-origin.ts";
 import type { LoadBalancer } from "../load-balancer.ts";
 import { validate } from "../load-balancer-error.ts";
 import type { Balancing } from "./balanced-request.ts";
-import { rawHandler } from "./modern-handler.ts";
+import { isWrappedByUndici7, rawHandler } from "./caller-handler.ts";
 import {
   BALANCE_RULES,
   type BalanceDependencies,
@@ -13,7 +13,7 @@ import {
   DEPENDENCY_RULES,
   withDefaults,
 } from "./options.ts";
-import { rawDispatcher } from "./raw-handler.ts";
+import { type RawDispatcher, rawDispatcher } from "./raw-dispatcher.ts";
 import { routeRequest } from "./route-request.ts";
 import { ServiceOrigins } from "./service-origins.ts";
 
@@ -41,22 +41,24 @@ export function balance(
   );
   const settings = withDefaults(checked);
   const origins = new ServiceOrigins(checked.origins);
+  const through = (next: RawDispatcher): Balancing => ({
+    balancer,
+    settings,
+    origins,
+    clock,
+    send: (request, attempt) => {
+      const origin = endpointOrigin(attempt.pick.endpoint);
+      // By default, undici takes the TLS server name from the request's Host header.
+      const servername = origin.startsWith("https:") ? tlsServerName(origin) : undefined;
+      const routed = { ...request, origin, ...(servername !== undefined && { servername }) };
+      return next.dispatch(routed, attempt);
+    },
+    sendExternal: (request, handler) => next.dispatch(request, handler),
+  });
   return (dispatch) => {
-    const next = rawDispatcher({ dispatch });
-    const balancing: Balancing = {
-      balancer,
-      settings,
-      origins,
-      clock,
-      send: (request, attempt) => {
-        const origin = endpointOrigin(attempt.pick.endpoint);
-        // By default, undici takes the TLS server name from the request's Host header.
-        const servername = origin.startsWith("https:") ? tlsServerName(origin) : undefined;
-        const routed = { ...request, origin, ...(servername !== undefined && { servername }) };
-        return next.dispatch(routed, attempt);
-      },
-      sendExternal: (request, handler) => next.dispatch(request, handler),
-    };
-    return (request, handler) => routeRequest(balancing, request, rawHandler(handler));
+    const direct = through({ dispatch } as RawDispatcher);
+    const adapted = through(rawDispatcher({ dispatch }));
+    return (request, handler) =>
+      routeRequest(isWrappedByUndici7(handler) ? direct : adapted, request, rawHandler(handler));
   };
 }

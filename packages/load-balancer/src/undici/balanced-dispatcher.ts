@@ -1,6 +1,7 @@
+import type { EventEmitter } from "node:events";
 import { systemClock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
-import { Agent, Dispatcher, errors, type Pool } from "undici";
+import { Agent, Dispatcher, errors, Pool } from "undici";
 import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { endpointOrigin } from "../endpoint-origin.ts";
@@ -8,8 +9,8 @@ import type { LoadBalancer } from "../load-balancer.ts";
 import { LoadBalancerError, validate } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";
 import type { Balancing, PendingWork } from "./balanced-request.ts";
+import { rawHandler } from "./caller-handler.ts";
 import { checkPoolOptions, EndpointPool } from "./endpoint-pool.ts";
-import { rawHandler } from "./modern-handler.ts";
 import {
   BALANCE_RULES,
   type BalanceDependencies,
@@ -18,7 +19,8 @@ import {
   DEPENDENCY_RULES,
   withDefaults,
 } from "./options.ts";
-import { rawDispatcher, type RawHandler } from "./raw-handler.ts";
+import { acceptingRawHandlers, rawDispatcher, withOwnFormData } from "./raw-dispatcher.ts";
+import type { RawHandler } from "./raw-handler.ts";
 import { routeRequest } from "./route-request.ts";
 import { ServiceOrigins } from "./service-origins.ts";
 
@@ -37,6 +39,10 @@ export interface BalancedDispatcherOptions extends BalanceOptions {
 
 /** An undici dispatcher that sends each request to an endpoint of a load balancer. */
 export interface BalancedDispatcher extends Dispatcher {
+  /** True once `close`, `stop` or `destroy` has been called. */
+  readonly closed?: boolean;
+  /** True once `destroy` has been called, or `close` or `stop` has finished. */
+  readonly destroyed?: boolean;
   /**
    * Rejects new requests with `stopped` and waits for those in flight, including their retries.
    * Requests still running after `timeoutMs` (default 10,000) are aborted. `close()` does the same
@@ -51,6 +57,8 @@ export interface BalancedDispatcher extends Dispatcher {
 }
 
 const DEFAULT_STOP_TIMEOUT_MS = 10_000;
+
+const POOL_EVENTS = ["connect", "disconnect", "connectionError", "drain"] as const;
 
 const RULES: OptionRules<BalancedDispatcherOptions> = {
   ...BALANCE_RULES,
@@ -87,6 +95,9 @@ export function createBalancedDispatcher(
 }
 
 class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
+  /** undici's `WebSocket` and `EventSource` read their size limits from these two. */
+  readonly webSocketOptions: unknown;
+  readonly eventSourceOptions: unknown;
   readonly #balancing: Balancing;
   readonly #options: BalancedDispatcherOptions;
   /** Pools that accept new requests, by endpoint ID. */
@@ -105,6 +116,9 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   ) {
     super();
     if (options.pool) checkPoolOptions(options.pool);
+    const unconnected = new Pool("http://localhost", options.pool);
+    this.webSocketOptions = Reflect.get(unconnected, "webSocketOptions");
+    this.eventSourceOptions = Reflect.get(unconnected, "eventSourceOptions");
     this.#options = options;
     this.#balancing = {
       balancer,
@@ -126,6 +140,14 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     this.metrics = this.metrics.bind(this);
   }
 
+  get closed(): boolean {
+    return this.#closed;
+  }
+
+  get destroyed(): boolean {
+    return this.#destroyed;
+  }
+
   metrics(): BalancerMetrics {
     return this.#balancing.balancer.metrics();
   }
@@ -139,6 +161,15 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     caller.onConnect(() => {});
     caller.onError(new LoadBalancerError("stopped", "the dispatcher was closed"));
     return false;
+  }
+
+  override compose(
+    ...interceptors: (
+      | Dispatcher.DispatcherComposeInterceptor
+      | Dispatcher.DispatcherComposeInterceptor[]
+    )[]
+  ): Dispatcher.ComposedDispatcher {
+    return super.compose(acceptingRawHandlers(interceptors.flat()));
   }
 
   /** Waits for requests in flight. New requests fail with `stopped`. */
@@ -185,6 +216,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     this.#defaultExternal = undefined;
     // A retry can add work while this waits.
     for (const work of this.#pending) await work.finished;
+    this.#destroyed = true;
   }
 
   #send(request: Dispatcher.DispatchOptions, attempt: AttemptHandler): boolean {
@@ -204,9 +236,10 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   }
 
   #sendExternal(request: Dispatcher.DispatchOptions, handler: RawHandler): boolean {
-    const external =
-      this.#options.external ?? (this.#defaultExternal ??= new Agent({ allowH2: false }));
-    return rawDispatcher(external).dispatch(request, handler);
+    const { external } = this.#options;
+    if (external) return rawDispatcher(external).dispatch(request, handler);
+    this.#defaultExternal ??= new Agent({ allowH2: false });
+    return rawDispatcher(this.#defaultExternal).dispatch(withOwnFormData(request), handler);
   }
 
   #poolOf(endpoint: Endpoint): EndpointPool {
@@ -215,7 +248,13 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     if (existing?.origin === origin) return existing;
     this.#retire(endpoint.id);
     const created = new EndpointPool(origin, this.#options.pool ?? {});
-    created.pool.on("drain", (url) => this.emit("drain", url));
+    for (const event of POOL_EVENTS) {
+      (created.pool as EventEmitter).on(
+        event,
+        (url: URL, targets: readonly Dispatcher[], ...rest: unknown[]) =>
+          (this as EventEmitter).emit(event, url, [this, ...targets], ...rest),
+      );
+    }
     this.#pools.set(endpoint.id, created);
     return created;
   }
@@ -245,8 +284,8 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
 
 function promiseOrCallback(
   done: Promise<void>,
-  callback: (() => void) | undefined,
+  callback: ((error: null, data: null) => void) | undefined,
 ): Promise<void> | void {
   if (!callback) return done;
-  void done.then(callback);
+  void done.then(() => callback(null, null));
 }

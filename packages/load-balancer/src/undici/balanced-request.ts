@@ -99,7 +99,11 @@ export class BalancedRequest {
 
   /** Sends the first attempt. Returns false if its pool is busy. Errors go to the handler. */
   start(): boolean {
-    this.#handler.onConnect((reason) => this.abort(reason ?? new errors.RequestAbortedError()));
+    try {
+      this.#handler.onConnect((reason) => this.abort(reason ?? new errors.RequestAbortedError()));
+    } catch (error) {
+      this.abort(error as Error);
+    }
     if (this.#isSettled) return true;
     this.#balancing.balancer.attempts.begin();
     const hasCapacity = this.#attempt(false);

@@ -5,7 +5,12 @@ import { messageOf } from "@quorate/runtime/options";
 import { tlsServer } from "../endpoint-origin.ts";
 import { LoadBalancerError } from "../load-balancer-error.ts";
 import type { AttemptHandler } from "./attempt-handler.ts";
-import { type RawDispatcher, rawDispatcher } from "./raw-handler.ts";
+import {
+  adaptClient,
+  type RawDispatcher,
+  rawDispatcher,
+  withOwnFormData,
+} from "./raw-dispatcher.ts";
 
 /** Carries the caller's async context through the pool's queue. */
 const SCOPE = Symbol("scope");
@@ -48,6 +53,8 @@ export class EndpointPool {
   readonly #servername: string | undefined;
   /** A pool queues requests only if its number of connections is limited. */
   readonly #canQueue: boolean;
+  /** The clients of a custom factory may belong to another copy of undici. */
+  readonly #hasOwnClients: boolean;
   /** The open sockets, until the first request with a body. From then on, all are patched. */
   #unpatchedSockets: Set<Socket> | undefined = new Set();
 
@@ -57,12 +64,14 @@ export class EndpointPool {
       typeof connect === "object" && "servername" in connect ? connect.servername : undefined;
     this.origin = origin;
     this.#canQueue = Boolean(connections);
+    this.#hasOwnClients = options.factory === undefined;
     this.pool = new Pool(origin, {
       allowH2: false, // undici 8 enables HTTP/2 by default, and undici 7 does not.
       ...options,
       factory: (url, clientOptions) => {
         const client =
           options.factory?.(url, clientOptions) ?? this.#createClient(url, clientOptions);
+        adaptClient(client);
         if (this.#canQueue) dispatchInCallerScope(client);
         return client;
       },
@@ -73,8 +82,11 @@ export class EndpointPool {
 
   /** Sends one attempt. Returns false if the pool is busy, as `Dispatcher.dispatch` does. */
   send(request: Dispatcher.DispatchOptions, attempt: AttemptHandler): boolean {
-    if (request.body !== undefined && request.body !== null) this.#prepareForUpload();
     let options: PoolRequest = request;
+    if (request.body !== undefined && request.body !== null) {
+      this.#prepareForUpload();
+      if (this.#hasOwnClients) options = withOwnFormData(request);
+    }
     // By default, undici takes the server name from the Host header and reconnects when it changes.
     if (this.#servername !== undefined) options = { ...options, servername: this.#servername };
     // The key must come first. Adding it after the spread makes undici's reads much slower in V8.

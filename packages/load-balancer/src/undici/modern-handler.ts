@@ -1,17 +1,10 @@
 import type { Duplex } from "node:stream";
 import { type Dispatcher, util } from "undici";
-import type { RawHandler, RawHeaders } from "./raw-handler.ts";
+import type { ParsedHeaders, RawHandler, RawHeaders } from "./raw-handler.ts";
 
-/**
- * Adapts the caller's handler to `RawHandler`. A handler that already implements it is returned
- * unchanged. That includes the wrapper that `compose` adds, which implements both interfaces.
- */
-export function rawHandler(handler: Dispatcher.DispatchHandler): RawHandler {
-  return handler.onConnect ? (handler as RawHandler) : new ModernHandler(handler);
-}
-
-class ModernHandler implements RawHandler {
-  readonly #handler: Dispatcher.DispatchHandler;
+/** Adapts a handler with undici's controller interface to `RawHandler`. */
+export class ModernHandler implements RawHandler {
+  readonly #handler: Dispatcher.DispatchHandler & Pick<RawHandler, "onRequestSent">;
   #controller: Controller | undefined;
 
   constructor(handler: Dispatcher.DispatchHandler) {
@@ -23,11 +16,22 @@ class ModernHandler implements RawHandler {
     this.#handler.onRequestStart?.(this.#controller, context);
   }
 
-  onHeaders(status: number, headers: RawHeaders, resume: () => void, statusText: string): boolean {
+  onHeaders(
+    status: number,
+    headers: RawHeaders,
+    resume: () => void,
+    statusText: string,
+    parsed?: ParsedHeaders,
+  ): boolean {
     const controller = this.#requireController();
     controller.setResume(resume);
     controller.rawHeaders = headers as Buffer[];
-    this.#handler.onResponseStart?.(controller, status, parseHeaders(headers), statusText);
+    this.#handler.onResponseStart?.(
+      controller,
+      status,
+      parsed ?? parseHeaders(headers),
+      statusText,
+    );
     return !controller.paused;
   }
 
@@ -37,10 +41,10 @@ class ModernHandler implements RawHandler {
     return !controller.paused;
   }
 
-  onComplete(trailers: RawHeaders | null): void {
+  onComplete(trailers: RawHeaders | null, parsed?: ParsedHeaders): void {
     const controller = this.#requireController();
     controller.rawTrailers = trailers as Buffer[] | null;
-    this.#handler.onResponseEnd?.(controller, parseHeaders(trailers ?? []));
+    this.#handler.onResponseEnd?.(controller, parsed ?? parseHeaders(trailers ?? []));
   }
 
   onError(error: Error): void {
@@ -48,10 +52,32 @@ class ModernHandler implements RawHandler {
     this.#handler.onResponseError?.(this.#controller ?? new Controller(() => {}), error);
   }
 
-  onUpgrade(status: number, headers: RawHeaders | null, socket: Duplex): void {
+  onUpgrade(
+    status: number,
+    headers: RawHeaders | null,
+    socket: Duplex,
+    parsed?: ParsedHeaders,
+  ): void {
     const controller = this.#requireController();
     controller.rawHeaders = headers as Buffer[] | null;
-    this.#handler.onRequestUpgrade?.(controller, status, parseHeaders(headers ?? []), socket);
+    this.#handler.onRequestUpgrade?.(
+      controller,
+      status,
+      parsed ?? parseHeaders(headers ?? []),
+      socket,
+    );
+  }
+
+  onBodySent(chunk: unknown, total?: number): void {
+    (this.#handler as Partial<RawHandler>).onBodySent?.(chunk, total);
+  }
+
+  onRequestSent(): void {
+    this.#handler.onRequestSent?.();
+  }
+
+  onResponseStarted(): void {
+    this.#handler.onResponseStarted?.();
   }
 
   #requireController(): Controller {

@@ -1,6 +1,7 @@
 import type { Dispatcher } from "undici";
 import { endpointOrigin } from "../endpoint-origin.ts";
 import { BalancedRequest, type Balancing } from "./balanced-request.ts";
+import { argumentError } from "./caller-handler.ts";
 import type { RawHandler } from "./raw-handler.ts";
 import { normalizeOrigin, type ServiceOrigins } from "./service-origins.ts";
 
@@ -13,6 +14,11 @@ export function routeRequest(
   options: Dispatcher.DispatchOptions,
   handler: RawHandler,
 ): boolean {
+  const invalid = argumentError(options, handler);
+  if (invalid) {
+    handler.onError(invalid);
+    return true; // No `drain` event would follow.
+  }
   const { balancer, origins } = balancing;
   const request = withReusableHeaders(options);
   if (!request.origin || origins.includes(request.origin)) {
@@ -42,14 +48,15 @@ function observeRedirects(
   return {
     onConnect: (abort, context) => handler.onConnect(abort, context),
     onResponseStarted: () => handler.onResponseStarted?.(),
-    onHeaders: (status, headers, resume, statusText) => {
+    onHeaders: (status, headers, resume, statusText, parsed) => {
       origins.observe(request, status, headers);
-      return handler.onHeaders(status, headers, resume, statusText);
+      return handler.onHeaders(status, headers, resume, statusText, parsed);
     },
     onData: (chunk) => handler.onData(chunk),
-    onComplete: (trailers) => handler.onComplete(trailers),
+    onComplete: (trailers, parsed) => handler.onComplete(trailers, parsed),
     onError: (error) => handler.onError(error),
-    onUpgrade: (status, headers, socket) => handler.onUpgrade?.(status, headers, socket),
+    onUpgrade: (status, headers, socket, parsed) =>
+      handler.onUpgrade?.(status, headers, socket, parsed),
     onBodySent: (chunk, total) => handler.onBodySent?.(chunk, total),
     onRequestSent: () => handler.onRequestSent?.(),
   };
