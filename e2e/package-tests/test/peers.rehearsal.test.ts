@@ -12,6 +12,36 @@ const read = (path) => JSON.parse(readFileSync(path, "utf8"));
 const PEERS = [...Object.keys(read(join(ROOT, "package.json")).peerDependencies), "undici"];
 const OUTDATED = ["@platformatic/kafka@1.11", "esbuild@0.21", "lmdb@2", "pg@7", "vitest@2", "ws@7"];
 
+/** Quorate has its own copy of these, and its public API accepts objects of the app's copy. */
+const SHARED = ["fastify", "pino", "undici"];
+const USES_SHARED = `
+import assert from "node:assert/strict";
+import fastify from "fastify";
+import { pino } from "pino";
+import { Agent, fetch, interceptors } from "undici";
+import { createLoadBalancer } from "quorate/load-balancer";
+import { createProxyHandler, fastifyProxy } from "quorate/load-balancer/http";
+import { balance, createBalancedDispatcher } from "quorate/load-balancer/undici";
+import { setLogger } from "quorate/runtime";
+
+const balancerOf = async (server) =>
+  createLoadBalancer({ endpoints: [await server.listen({ host: "127.0.0.1", port: 0 })] });
+let requests = 0;
+const backend = fastify().get("/", (_, reply) => reply.code(++requests % 2 ? 429 : 200).send());
+const proxy = fastify().register(fastifyProxy(createProxyHandler(await balancerOf(backend))));
+const balancer = await balancerOf(proxy);
+for (const base of [createBalancedDispatcher(balancer), new Agent().compose(balance(balancer))]) {
+  const dispatcher = base.compose(interceptors.retry({ minTimeout: 1 }));
+  assert.equal((await fetch("http://orders/", { dispatcher })).status, 200);
+}
+
+const logged = new Promise((write) => setLogger(pino({}, { write })));
+const invalid = createLoadBalancer({ endpoints: [{ id: "a", host: "127.0.0.1/a", port: 1 }] });
+await assert.rejects(fetch("http://orders/", { dispatcher: createBalancedDispatcher(invalid) }));
+assert.equal(JSON.parse(await logged).code, "QUORATE_ENDPOINT_ADDRESS");
+process.exit();
+`;
+
 let directory;
 let tarball;
 
@@ -21,20 +51,22 @@ beforeAll(async () => {
 }, TIMEOUT_MS);
 afterAll(() => rmSync(directory, { recursive: true, force: true }), TIMEOUT_MS);
 
-/** Installs Quorate into an app that has `peers`, and returns the stderr of importing `subpaths`. */
-async function importWith(name, peers, subpaths) {
+/** Installs Quorate beside `peers`, imports `subpaths`, runs `code`, and returns the stderr. */
+async function importWith(name, peers, subpaths, code = "") {
   const app = await InstalledApp.create(join(directory, name));
   await app.npmInstall("--ignore-scripts", ...peers);
   await app.npmInstall("--ignore-scripts", tarball);
-  const ran = await app.example(subpaths.map((path) => `import "quorate/${path}";`).join("\n"));
+  const ran = await app.example(
+    subpaths.map((path) => `import "quorate/${path}";`).join("\n") + code,
+  );
   expect(ran.exitCode, ran.report).toBe(0);
   return ran.report;
 }
 
-it("the newest peers install and load without a warning", { timeout: TIMEOUT_MS }, async () => {
-  const newest = PEERS.map((peer) => `${peer}@latest`);
+it("the newest peers install and work without a warning", { timeout: TIMEOUT_MS }, async () => {
+  const newest = [...new Set([...PEERS, ...SHARED])].map((peer) => `${peer}@latest`);
   const subpaths = ["stream/kafka", "stream/websocket", "kv/lmdb", "mapreduce/parquet"];
-  expect(await importWith("newest", newest, subpaths)).not.toContain("QUORATE_");
+  expect(await importWith("newest", newest, subpaths, USES_SHARED)).not.toContain("QUORATE_");
 });
 
 it("outdated peers install, and only one in use is reported", { timeout: TIMEOUT_MS }, async () => {
