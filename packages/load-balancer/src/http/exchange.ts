@@ -8,6 +8,7 @@ import { endAfterUpload, errorStatus, RefusedRequest, sendError } from "./error-
 import { runResponseHook } from "./hooks.ts";
 import type { ProxySettings } from "./options.ts";
 import {
+  flushHead,
   headerValues,
   informationalHead,
   responseHeaders,
@@ -128,7 +129,7 @@ export class Exchange implements RawHandler {
       response.flush !== undefined && headerValues(raw, "content-length").length === 0;
     // If the body has already arrived, the head shares a packet with it. Otherwise it goes alone.
     queueMicrotask(() => {
-      if (!response.writableEnded) response.flushHeaders();
+      if (!response.writableEnded) flushHead(response);
     });
     return true;
   }

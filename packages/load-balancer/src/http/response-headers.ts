@@ -49,7 +49,8 @@ const APPENDED = ["set-cookie", "vary"] as const;
 
 /**
  * Writes a response head on top of the headers that middleware has set. Set-Cookie and Vary are
- * appended, and other headers are replaced.
+ * appended, and other headers are replaced. A Content-Length from middleware is dropped, because it
+ * does not describe this body.
  *
  * Headers are set one by one, because `writeHead` in Node.js 20 keeps only the last line of each
  * name, and a middleware that wraps it may not accept an array.
@@ -74,14 +75,35 @@ export function writeHead(
     if (known) known.values.push(value);
     else fields.set(name.toLowerCase(), { name, values: [value] });
   }
+  // Node.js decodes a Content-Disposition that follows the length as UTF-8, so the length goes last.
+  const length = fields.get("content-length");
+  fields.delete("content-length");
+  if (length) fields.set("content-length", length);
   try {
+    if (response.hasHeader("content-length")) response.removeHeader("content-length");
     for (const { name, values } of fields.values()) {
       response.setHeader(name, values.length === 1 ? (values[0] as string) : values);
     }
-    response.writeHead(status, reasonPhrase(status, reason));
+    // With an Expect header, this call also flushes the head.
+    inLatin1(response, () => response.writeHead(status, reasonPhrase(status, reason)));
   } catch (error) {
     if (!response.headersSent) for (const name of fields.keys()) response.removeHeader(name);
     throw error;
+  }
+}
+
+/** Sends the head without waiting for the body. */
+export function flushHead(response: ServerResponse): void {
+  inLatin1(response, () => response.flushHeaders());
+}
+
+/** Node.js flushes a head in the socket's default encoding, and UTF-8 changes bytes above 127. */
+function inLatin1({ socket }: ServerResponse, write: () => void): void {
+  socket?.setDefaultEncoding("latin1");
+  try {
+    write();
+  } finally {
+    socket?.setDefaultEncoding("utf8");
   }
 }
 
