@@ -4,9 +4,15 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { PolicyName } from "../src/index.ts";
-import { type MixedTraffic, randomTraffic, simulateTraffic } from "./mixed-traffic.ts";
+import {
+  type MixedTraffic,
+  randomOutage,
+  randomTraffic,
+  simulateTraffic,
+} from "./mixed-traffic.ts";
 
 const SEEDS = Number(process.env.MIXED_TRAFFIC_SEEDS ?? 50);
+const FIRST_SEED = Number(process.env.MIXED_TRAFFIC_FIRST_SEED ?? 1);
 const FAILURE_TOLERANCE = 0.02;
 const P99_FACTOR = 1.2;
 const MAX_IDLE_MS = 10_000;
@@ -14,24 +20,13 @@ const MAX_IDLE_MS = 10_000;
 const BUSY_LOAD = 0.5;
 
 /**
- * The seeds up to 2,000 that miss a goal. By chance, one server gets several failing or stuck
- * requests in a row, which no client can tell from a broken server.
+ * The share of the seeds that may miss each goal. By chance, one server gets several failing or
+ * stuck requests in a row, which no client can tell from a broken server.
  */
-const KNOWN_MISSES: Readonly<Record<number, readonly string[]>> = {
-  130: ["idle"],
-  185: ["idle"],
-  643: ["p99"],
-  804: ["idle"],
-  830: ["idle"],
-  996: ["idle"],
-  1042: ["p99"],
-  1082: ["p99"],
-  1269: ["p99"],
-  1270: ["p99"],
-  1773: ["p99"],
-  1775: ["p99"],
-  1901: ["idle"],
-};
+const MISS_RATES = [
+  { name: "traffic", generate: randomTraffic, rates: { failures: 0, p99: 0.005, idle: 0.005 } },
+  { name: "outages", generate: randomOutage, rates: { failures: 0.005, p99: 0.01, idle: 0.03 } },
+];
 
 function missedGoals(
   traffic: MixedTraffic,
@@ -48,12 +43,20 @@ function missedGoals(
   ].filter((goal) => goal !== false);
 }
 
-it("in random traffic, the default policy does as well as round robin, but for the known misses", () => {
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    const missed = missedGoals(randomTraffic(seed), "adaptive", seed);
-    expect.soft(missed, `seed ${seed}`).toEqual(KNOWN_MISSES[seed] ?? []);
-  }
-}, 900_000);
+it.each(MISS_RATES)(
+  "in random $name, the default policy rarely does worse than round robin",
+  ({ generate, rates }) => {
+    const seeds = Array.from({ length: SEEDS }, (_, at) => FIRST_SEED + at);
+    const missed = seeds.map((seed) => missedGoals(generate(seed), "adaptive", seed));
+    for (const [goal, rate] of Object.entries(rates)) {
+      const misses = seeds.filter((_, at) => missed[at].includes(goal));
+      // Three standard deviations allow for the size of the sample.
+      const limit = rate * SEEDS + 3 * Math.sqrt(rate * SEEDS);
+      expect.soft(misses.length, `${goal}, seeds ${misses.join(", ")}`).toBeLessThanOrEqual(limit);
+    }
+  },
+  900_000,
+);
 
 const THREE_HEALTHY: MixedTraffic = {
   faults: [undefined, undefined, undefined],
@@ -113,7 +116,7 @@ it.each([
         to: "history.avoidedAtMs",
       },
     ],
-    traffic: BROKEN_ROUTE,
+    traffic: { ...BROKEN_ROUTE, routes: { broken: 0.002 } },
   },
   {
     bug: "a retry counts against its server",
@@ -124,6 +127,11 @@ it.each([
     bug: "a request that others overtook counts against its server",
     edits: [{ file: "avoidance.ts", from: "startedAtMs < history.goodStartAtMs", to: "false" }],
     traffic: ABANDONED,
+  },
+  {
+    bug: "failures that all servers share count against one",
+    edits: [{ file: "avoidance.ts", from: "this.#shared.rateWithout(slot)", to: "0" }],
+    traffic: { ...THREE_HEALTHY, routes: { broken: 0.3 }, idempotent: false },
   },
   {
     bug: "a long poll is a latency sample",

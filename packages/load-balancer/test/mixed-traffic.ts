@@ -20,6 +20,8 @@ export interface MixedTraffic {
   readonly load: number;
   /** The share of each route. All other requests are ordinary. */
   readonly routes: Partial<Record<Route, number>>;
+  /** From this time on, a further share of the requests gets this result on every server. */
+  readonly outage?: { readonly fromMs: number; readonly share: number; readonly result: Result };
   /** Every 15 s, one client sends 20 of these at once. */
   readonly burst?: Route | "ordinary" | undefined;
   /** Whether a healthy server joins after 15 s, and needs 100 times the usual work to warm up. */
@@ -41,7 +43,7 @@ export interface Experience {
 interface Request {
   readonly core: BalancerCore;
   readonly budget: RetryBudget;
-  readonly route: Route | "ordinary";
+  readonly route: Route | "ordinary" | "outage";
   readonly atMs: number;
   readonly workMs: number;
   readonly waitMs: number;
@@ -55,6 +57,9 @@ type Response = readonly [result: Result, firstByteMs: number, endMs: number];
 const DURATION_MS = 60_000;
 const WARM_UP_MS = 5_000;
 const FAULTS_FROM_MS = 10_000;
+const OUTAGE_FROM_MS = 20_000;
+/** Status 500 in half of the outages, and otherwise 503 or 429. */
+const OUTAGE_RESULTS = ["failure", "failure", "unavailable", "throttled"] as const;
 const BURST_INTERVAL_MS = 15_000;
 const BURST_SIZE = 20;
 const JOIN_AT_MS = 15_000;
@@ -82,6 +87,15 @@ export function randomTraffic(seed: number): MixedTraffic {
     coldServer: oneOf([false, false, true]),
     idempotent: oneOf([false, true]),
   };
+}
+
+/** Same as `randomTraffic`, with an outage that fails 2% to 50% of the requests on every server. */
+export function randomOutage(seed: number): MixedTraffic {
+  const random = seededRandom(seed).fork("outage");
+  const share = 0.02 + 0.48 * random.next();
+  const fromMs = random.next() < 0.5 ? 0 : OUTAGE_FROM_MS;
+  const result = OUTAGE_RESULTS[Math.floor(random.next() * OUTAGE_RESULTS.length)]!;
+  return { ...randomTraffic(seed), outage: { fromMs, share, result } };
 }
 
 /** Every policy gets the same requests for the same seed. */
@@ -143,6 +157,7 @@ class Run {
       else this.#after(this.#exponential(1_000 / requestsPerSecond), arrive);
     };
     arrive();
+    this.#startOutage();
     for (let event = this.#events.pop(); event; event = this.#events.pop()) {
       this.#nowMs = event.atMs;
       event.run();
@@ -152,6 +167,18 @@ class Run {
     const served = this.#served.filter((_, server) => !this.#traffic.faults[server]);
     const lowestShare = (Math.min(...served) * served.length) / served.reduce((a, b) => a + b);
     return { failedShare: this.#failed / sorted.length, p99Ms, idleMs: this.#idleMs, lowestShare };
+  }
+
+  /** The failing requests are additional, so that the servers stay as busy as `load` specifies. */
+  #startOutage(): void {
+    const { outage, requestsPerSecond } = this.#traffic;
+    if (!outage) return;
+    const gapMs = (1_000 * (1 - outage.share)) / (outage.share * requestsPerSecond);
+    const arrive = (): void => {
+      this.#arrive(Math.floor(this.#random.next() * this.#cores.length), "outage");
+      if (this.#nowMs < DURATION_MS) this.#after(this.#exponential(gapMs), arrive);
+    };
+    this.#after(outage.fromMs, arrive);
   }
 
   #join(servers: number, coldMs: number): void {
@@ -216,6 +243,7 @@ class Run {
     if (fault === "hang") return whole("failure", timeoutMs);
     if (fault === "trickle") return ["cancelled", quickMs, timeoutMs];
     if (fault) return whole(QUICK_RESULTS[fault], quickMs);
+    if (route === "outage") return whole(this.#traffic.outage!.result, quickMs);
     if (route === "broken") return whole("failure", quickMs);
     this.#freeAtMs[server] = Math.max(this.#freeAtMs[server]!, this.#nowMs) + workMs;
     const ms = this.#freeAtMs[server] - this.#nowMs + waitMs;

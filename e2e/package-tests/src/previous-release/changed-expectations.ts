@@ -27,4 +27,9 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
     ],
     reason: "They expect a lost connection to discard a stream whose data and end have arrived.",
   },
+  {
+    file: "packages/load-balancer/test/mixed-traffic.long.test.ts",
+    tests: ["planted bug is found: 'a retry counts as a failed trial'"],
+    reason: "It patches private modules, and the policy tolerates that bug in this test's traffic.",
+  },
 ];

@@ -1,6 +1,7 @@
 import type { PickContext } from "../pick.ts";
 import type { Candidates, Chooser } from "./policy.ts";
 import type { Result } from "./result.ts";
+import { SharedFailures } from "./shared-failures.ts";
 
 /** A kind of bad outcome. */
 interface Symptom {
@@ -30,6 +31,11 @@ const SLOW_BODY = 0b100;
 const SLOW_FACTOR = 2;
 /** The lowest rate of bad outcomes that is expected of an endpoint. */
 const MIN_RATE = 0.01;
+/**
+ * Above this rate of shared failures, the thresholds grow with its square. Each failure is a chance
+ * for a wrong verdict, and the verdicts would otherwise follow each other and grow longer.
+ */
+const COMMON_RATE = 0.02;
 /** An endpoint's counts are halved at this number of outcomes, so that its rates are recent. */
 const MAX_OUTCOMES = 256;
 /** With this many outcomes, an endpoint's rate has half of its full weight. */
@@ -82,6 +88,7 @@ class History {
  */
 export class Avoidance {
   readonly #histories: (History | undefined)[] = [];
+  readonly #shared = new SharedFailures();
   #endpoints = 0;
   #picks = 0;
   /** The value of `#picks` at the last success or 4xx status, and the time of the next pick. */
@@ -104,6 +111,7 @@ export class Avoidance {
 
   left(slot: number): void {
     this.#histories[slot] = undefined;
+    this.#shared.left(slot);
     this.#endpoints--;
   }
 
@@ -156,6 +164,7 @@ export class Avoidance {
       symptoms = FAILED;
     }
     record(history, symptoms);
+    this.#shared.record(slot, symptoms === FAILED);
     // If the endpoint has served a later request meanwhile, this one was slow by itself.
     const isOvertaken = startedAtMs < history.goodStartAtMs;
     if (symptoms === 0 && !isOvertaken) history.goodStartAtMs = startedAtMs;
@@ -163,7 +172,7 @@ export class Avoidance {
       // Only a trial can prolong the verdict. A retry brings a request that has failed elsewhere.
       if (startedAtMs < (symptoms === 0 ? history.avoidedAtMs : history.openTrialAtMs)) return;
     } else if (isOvertaken && (symptoms === SLOW_BODY || result === "cancelled")) return;
-    const symptom = this.#test(history, symptoms);
+    const symptom = this.#test(slot, history, symptoms);
     if (symptom !== undefined) {
       this.#avoid(history, symptom, nowMs, isOvertaken ? 0 : nowMs - startedAtMs);
     } else if (history.symptom !== undefined) this.#restore(history);
@@ -178,18 +187,21 @@ export class Avoidance {
   }
 
   /** Adds an outcome to the likelihood ratios. Returns a symptom that has reached its threshold. */
-  #test(history: History, symptoms: number): Symptom | undefined {
+  #test(slot: number, history: History, symptoms: number): Symptom | undefined {
     const { ratios } = history;
     let reached: Symptom | undefined;
+    let sharedRate = -1;
     for (let index = 0; index < SYMPTOMS.length; index++) {
       const isBad = (symptoms >> index) & 1;
       const before = ratios[index] as number;
       if (!isBad && before === 1) continue;
-      const root = Math.sqrt(this.#expectedRate(history, index));
+      if (sharedRate < 0) sharedRate = this.#shared.rateWithout(slot);
+      const root = Math.sqrt(Math.max(sharedRate, this.#expectedRate(history, index)));
       const ratio = isBad ? before / root : Math.max(1, before / (1 + root));
       ratios[index] = ratio;
       const symptom = SYMPTOMS[index] as Symptom;
-      if (ratio >= symptom.threshold) reached ??= symptom;
+      const factor = Math.max(1, sharedRate / COMMON_RATE) ** 2;
+      if (ratio >= factor * symptom.threshold) reached ??= symptom;
     }
     return reached;
   }

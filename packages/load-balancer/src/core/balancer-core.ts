@@ -187,7 +187,8 @@ export class BalancerCore {
       this.#recordAvailability(slot, member, result);
       if (responded) this.#outliers?.succeeded(slot, startedAtMs);
       else if (result !== "failure") {
-        this.#outliers?.unavailable(slot, nowMs, result === "refused" ? latencyMs : 0);
+        const connectMs = result === "refused" ? latencyMs : 0;
+        this.#outliers?.unavailable(slot, nowMs, connectMs, result === "unavailable");
       } else if (!isExcused || this.#options.outlierDetection) this.#outliers?.failed(slot, nowMs);
     }
     this.#reportAvoidance();

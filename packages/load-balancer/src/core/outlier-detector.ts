@@ -1,4 +1,5 @@
 import type { Avoidance } from "./avoidance.ts";
+import { SharedFailures } from "./shared-failures.ts";
 import { successRateThreshold } from "./success-rate.ts";
 
 /**
@@ -6,7 +7,12 @@ import { successRateThreshold } from "./success-rate.ts";
  * defaults are Envoy's, except for the handling of unavailable endpoints.
  */
 export interface OutlierOptions {
-  /** Number of consecutive failures that ejects an endpoint. At least 1. @default 5 */
+  /**
+   * Number of consecutive failures that ejects an endpoint. At least 1. Unless you set this option
+   * or `maxEjectionPercent`, it takes more while the others fail so often that chance explains them.
+   *
+   * @default 5
+   */
   readonly consecutiveErrors?: number;
   /** Interval over which success rates are measured and evaluated, in ms. @default 10000 */
   readonly intervalMs?: number;
@@ -92,6 +98,8 @@ const BURST_MS = 1_000;
 /** By chance, failures rarely exceed their expected number by this many deviations plus the slack. */
 const CHANCE_DEVIATIONS = 4;
 const CHANCE_SLACK = 5;
+/** Consecutive errors count as chance if they are likelier than this at the others' error rate. */
+const CHANCE_OF_STREAK = 1e-6;
 
 /**
  * Ejects endpoints based on the outcomes of requests. The caller passes the current time.
@@ -104,6 +112,7 @@ export class OutlierDetector {
   readonly #options: OutlierOptions;
   readonly #listener: OutlierListener;
   readonly #tallies = new Map<number, Tally>();
+  readonly #shared = new SharedFailures();
   readonly #intervalMs: number;
   readonly #avoidance: Avoidance | undefined;
   #countedEjections = 0;
@@ -155,6 +164,7 @@ export class OutlierDetector {
   left(slot: number): void {
     if (this.#tallies.get(slot)?.countsTowardLimit) this.#countedEjections--;
     this.#tallies.delete(slot);
+    this.#shared.left(slot);
   }
 
   /**
@@ -170,6 +180,7 @@ export class OutlierDetector {
     }
     tally.requests++;
     tally.successes++;
+    this.#shared.record(slot, false);
     tally.consecutiveErrors = 0;
     tally.unavailableEjections = 0;
   }
@@ -179,13 +190,13 @@ export class OutlierDetector {
     const tally = this.#tallies.get(slot);
     if (tally === undefined) return;
     const mayWait = this.#options.maxEjectionPercent === undefined;
-    const isDue = this.#countError(tally, nowMs);
+    const isDue = this.#countError(slot, tally, nowMs);
     if (mayWait && this.#mayBeBurst(tally, nowMs)) {
       // The errors of a burst count as one.
       tally.consecutiveErrors = 1;
       return;
     }
-    if (!isDue || (mayWait && this.#areAllFailing())) return;
+    if (!isDue || (mayWait && this.#areAllFailing()) || this.#mayBeChance(slot, tally)) return;
     this.#ejectOutlier(slot, tally, nowMs, `${tally.consecutiveErrors} consecutive errors`);
   }
 
@@ -194,12 +205,14 @@ export class OutlierDetector {
    * last such ejection is ejected again on the first failure.
    *
    * @param connectMs How long connecting took to fail, or 0 if the connection was established.
+   * @param hasResponded Whether it is a 503, which may be limited to one route.
    */
-  unavailable(slot: number, nowMs: number, connectMs: number): void {
+  unavailable(slot: number, nowMs: number, connectMs: number, hasResponded = false): void {
     const tally = this.#tallies.get(slot);
     if (tally === undefined) return;
     const isRepeat = tally.unavailableEjections > 0;
-    if ((!this.#countError(tally, nowMs) && !isRepeat) || tally.ejectedUntilMs >= 0) return;
+    if ((!this.#countError(slot, tally, nowMs) && !isRepeat) || tally.ejectedUntilMs >= 0) return;
+    if (hasResponded && !isRepeat && this.#mayBeChance(slot, tally)) return;
     const { baseEjectionMs, unavailableEjectionMs, maxEjectionPercent } = this.#options;
     const isLimited = maxEjectionPercent !== undefined;
     if (isLimited && this.#isAtLimit()) return;
@@ -238,7 +251,8 @@ export class OutlierDetector {
   }
 
   /** Returns whether the endpoint has reached `consecutiveErrors`. */
-  #countError(tally: Tally, nowMs: number): boolean {
+  #countError(slot: number, tally: Tally, nowMs: number): boolean {
+    this.#shared.record(slot, true);
     tally.requests++;
     tally.failedAtMs = nowMs;
     if (tally.consecutiveErrors === 0) tally.failingSinceMs = nowMs;
@@ -254,6 +268,13 @@ export class OutlierDetector {
       if (consecutiveErrors === 0 && !this.#avoidance?.reasonFor(slot)) return false;
     }
     return this.#tallies.size > 1;
+  }
+
+  /** Whether the errors that the others have too explain an endpoint's consecutive errors. */
+  #mayBeChance(slot: number, tally: Tally): boolean {
+    const { consecutiveErrors, maxEjectionPercent } = this.#options;
+    if (consecutiveErrors !== undefined || maxEjectionPercent !== undefined) return false;
+    return this.#shared.rateWithout(slot) ** tally.consecutiveErrors > CHANCE_OF_STREAK;
   }
 
   /** Whether the endpoint has only just begun to fail, and another has failed at the same time. */
