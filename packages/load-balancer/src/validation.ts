@@ -1,4 +1,11 @@
-import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import {
+  critical,
+  is,
+  type OptionRules,
+  required,
+  type Rule,
+  secret,
+} from "@quorate/runtime/options";
 import type { CircuitBreakerOptions } from "./core/circuit-breaker.ts";
 import type { Gradient2Options } from "./core/gradient2.ts";
 import type {
@@ -69,10 +76,12 @@ export const OUTLIER_DETECTION: Rule = optionsOrFalse<OutlierOptions>({
 });
 
 const RULES: OptionRules<LoadBalancerOptions<EndpointInput>> = {
-  endpoints: required({
-    expected: "an array of endpoints or an AsyncIterable of such arrays",
-    accepts: (value) => Array.isArray(value) || Symbol.asyncIterator in Object(value),
-  }),
+  endpoints: required(
+    secret({
+      expected: "an array of endpoints or an AsyncIterable of such arrays",
+      accepts: (value) => Array.isArray(value) || Symbol.asyncIterator in Object(value),
+    }),
+  ),
   policy: is.anything,
   slowStart: is.options<SlowStartOptions>({
     windowMs: required(PERIOD),
@@ -160,10 +169,13 @@ export const EXECUTE_RULES: OptionRules<ExecuteOptions<unknown>> = {
 };
 
 const OBJECT = is.object();
-const ENDPOINTS = is.arrayOf({
-  expected: "a URL string or an object",
-  accepts: (value) => typeof value === "string" || OBJECT.accepts(value),
-});
+/** A URL can contain a password or token. */
+const ENDPOINTS = secret(
+  is.arrayOf({
+    expected: "a URL string or an object",
+    accepts: (value) => typeof value === "string" || OBJECT.accepts(value),
+  }),
+);
 const PORT = is.integer({ min: 0, max: 65_535 });
 const WEIGHT = is.number({ min: 0 });
 const HASH_KEY: Rule = {

@@ -2,7 +2,7 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ConnectionOptions, SecureContextOptions } from "node:tls";
 import { is, type OptionRules, secret } from "@quorate/runtime/options";
-import { endpointOrigin, tlsServerName } from "../endpoint-origin.ts";
+import { endpointUrl, tlsServerName } from "../endpoint-origin.ts";
 import { validate } from "../load-balancer-error.ts";
 import { synchronous } from "../synchronous.ts";
 import type { HealthCheck } from "./health-check.ts";
@@ -40,7 +40,7 @@ export function httpCheck(options: HttpCheckOptions = {}): HealthCheck {
   const { path = "/", method = "GET", headers = {}, isHealthy = isSuccess, tls } = checked;
   return async (endpoint, signal) => {
     const status = await new Promise<number>((resolve, reject) => {
-      const url = new URL(path, endpointOrigin(endpoint));
+      const url = new URL(path, endpointUrl(endpoint));
       const send = url.protocol === "https:" ? httpsRequest : httpRequest;
       const servername = tlsServerName(url.origin);
       const secure = { ...(servername !== undefined && { servername }), ...tls };
