@@ -21,10 +21,10 @@ const CONFLICTS = [
   { held: ["semaphore", "semaphore"], blocked: "semaphore" },
 ];
 
-describe("locks of 2b3ba1d and of the current code", () => {
+describe.each(["2b3ba1d", "8824a718"])("locks of %s and of the current code", (release) => {
   let scratch;
   beforeAll(async () => {
-    scratch = await bundleBoth("upgrade-locks.mjs", "2b3ba1d");
+    scratch = await bundleBoth("upgrade-locks.mjs", release);
   });
   afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 

@@ -12,7 +12,7 @@ import { startRedis } from "@quorate/servers";
 import { Redis } from "ioredis";
 import { createClient } from "redis";
 import Redlock from "redlock";
-import { createLocks } from "../src/index.ts";
+import { createLocks, type Lock, type Locks, type Mutexes } from "../src/index.ts";
 import { createRedisStore } from "../src/redis/index.ts";
 import { REDIS } from "../test/servers/redis.ts";
 import { p50 } from "./latencies.ts";
@@ -43,7 +43,8 @@ const bench: Bench = defineBench(async (options) => {
   for (const [persistence, serverArguments] of Object.entries(PERSISTENCE)) {
     const server = await startRedis(serverArguments);
     try {
-      rows.push(await compare(options, persistence, server.port));
+      for (const names of [1, 20])
+        rows.push(await compare(options, persistence, server.port, names));
     } finally {
       await server.stop();
     }
@@ -57,17 +58,20 @@ async function compare(
   options: BenchOptions,
   persistence: string,
   port: number,
+  count: number,
 ): Promise<Row | undefined> {
   const ioredis = new Redis(port, "127.0.0.1");
   const nodeRedis = await createClient({ url: `redis://127.0.0.1:${port}` }).connect();
   const ioredisLocks = createLocks(createRedisStore(ioredis), { ttlMs: TTL_MS });
   const nodeRedisLocks = createLocks(createRedisStore(nodeRedis), { ttlMs: TTL_MS });
-  const ioredisMutex = ioredisLocks.mutex("ioredis");
-  const nodeRedisMutex = nodeRedisLocks.mutex("node-redis");
+  const names = Array.from({ length: count }, (_, at) => `accounts/${at}`);
+  const lockOf = (locks: Locks): Lock | Mutexes =>
+    count === 1 ? locks.mutex(names[0]!) : locks.mutexes(names);
+  const [ioredisMutex, nodeRedisMutex] = [lockOf(ioredisLocks), lockOf(nodeRedisLocks)];
   const redlock = new Redlock([ioredis]);
   const contenders = {
     ours: async () => (await ioredisMutex.acquire()).release(),
-    [REDLOCK]: async () => (await redlock.acquire(["redlock"], TTL_MS)).release(),
+    [REDLOCK]: async () => (await redlock.acquire(names, TTL_MS)).release(),
     [NODE_REDIS]: async () => (await nodeRedisMutex.acquire()).release(),
     [TWO_SETS]: () => ioredis.set("plain", "1").then(() => ioredis.set("plain", "2")),
   };
@@ -75,7 +79,7 @@ async function compare(
   const resultOf = (name: string) => async (): Promise<Sample> => lastRun!.get(name)!;
   try {
     return await measured(options, {
-      case: `redlock comparison: uncontended acquire and release with ioredis, ${persistence}`,
+      case: `redlock comparison: uncontended acquire and release with ioredis, ${persistence}${count === 1 ? "" : `, ${count} names`}`,
       unit: "ms",
       // `ours` runs first and measures all contenders. The peers then report their part.
       ours: async () => {

@@ -13,6 +13,8 @@ export const LOCK_COVERAGE = [
   "waits aborted",
   "waits timed out",
   "busy",
+  "concurrent tries granted",
+  "concurrent tries failed",
   "wake-ups",
   "releases confirmed",
   "releases unconfirmed",

@@ -14,7 +14,7 @@ import { type Durable, LockServer } from "./lock-server.ts";
 import { LockUser } from "./lock-user.ts";
 import { LossyState } from "./lossy-state.ts";
 import { RecoveryOracle } from "./recovery-oracle.ts";
-import { RemoteStore } from "./remote-store.ts";
+import { pickStore, type RemoteStore } from "./remote-store.ts";
 import { type Call, READ_ONLY } from "./wire.ts";
 
 const MAX_CLOCK_DRIFT = 0.02;
@@ -34,6 +34,7 @@ class FailoverRun implements SwarmRun<object> {
   readonly #durable: Durable;
   /** The ID of the latest call that the server has received from each incarnation. */
   readonly #lastCalls = new Map<string, number>();
+  readonly #Store: typeof RemoteStore;
   #incarnations = 0;
   #readOnlyUntilMs = 0;
   #failOverUntilMs = Infinity;
@@ -42,6 +43,7 @@ class FailoverRun implements SwarmRun<object> {
     const { clock, random } = context.world;
     const worldMs = (): number => clock.now();
     this.#context = context;
+    this.#Store = pickStore(context.world.random);
     this.#random = random.fork("failovers");
     this.#lossy = new LossyState(worldMs);
     const queues = {
@@ -67,7 +69,7 @@ class FailoverRun implements SwarmRun<object> {
       this.#scheduleFailover(clock);
       return new LockServer(environment, this.#durable);
     }
-    const remote = new RemoteStore(nodes[0]!.name, transport, clock, `${++this.#incarnations}`);
+    const remote = new this.#Store(nodes[0]!.name, transport, clock, `${++this.#incarnations}`);
     const options = { requestTimeoutMs: 250, maxClockDrift: MAX_CLOCK_DRIFT, onRetry: () => {} };
     const locks = createLocks(this.#classified(remote, clock), options, { clock, random });
     const user = new LockUser(locks, clock, random.fork("user"), {
@@ -77,6 +79,7 @@ class FailoverRun implements SwarmRun<object> {
         this.#oracle.granted(held, clock);
       },
       ended: (held) => this.#oracle.ended(held),
+      trying: () => () => {},
       patient: () => {},
       write: () => {},
       cover: () => {},

@@ -114,6 +114,11 @@ export class LockOracle {
     if (isAccepted) this.#accepted.add(held);
   }
 
+  /** Whether the contender's own client has removed it with `leave`. */
+  wasWithdrawn(contender: Contender): boolean {
+    return this.#left.has(key(contender)) && !this.#forced.has(key(contender));
+  }
+
   /** Returns the queue and `ref` of each contender of these clients. */
   contendersOf(clients: ReadonlySet<string>): readonly string[] {
     return this.#queues

@@ -5,6 +5,8 @@ import type { LockBacking, MakeBacking } from "./lock-backing.ts";
 import type { LockCoverage } from "./lock-coverage.ts";
 import { LockOracle } from "./lock-oracle.ts";
 import { LockUser } from "./lock-user.ts";
+import type { StoreObserver } from "./store-observer.ts";
+import { TryOracle } from "./try-oracle.ts";
 
 /** Maximum error of a clock's rate, without and with a `clock-rate` fault. */
 const SKEW = { undisturbed: 0.01, disturbed: 0.2 };
@@ -14,6 +16,8 @@ export class LockRun implements SwarmRun<object> {
   readonly #context: SwarmContext<object>;
   readonly #backing: LockBacking;
   readonly #oracle: LockOracle;
+  readonly #tries: TryOracle;
+  readonly #observer: StoreObserver;
   readonly #maxClockDrift: number;
   #incarnations = 0;
   #isCalm = false;
@@ -33,13 +37,19 @@ export class LockRun implements SwarmRun<object> {
       (what) => this.#cover(what),
       (error) => world.fail(error),
     );
+    this.#tries = new TryOracle(this.#backing.queues, (each) => this.#oracle.wasWithdrawn(each));
+    const changed = (): void => {
+      this.#tries.changed();
+      this.#oracle.observe.changed();
+    };
+    this.#observer = { ...this.#oracle.observe, changed };
   }
 
   async boot(environment: NodeEnvironment): Promise<object> {
     const { name, transport } = environment;
     await transport.start();
     if (this.#servers.some((node) => node.name === name)) {
-      return this.#backing.boot(environment, this.#oracle.observe);
+      return this.#backing.boot(environment, this.#observer);
     }
     return this.#startUser(environment);
   }
@@ -91,12 +101,13 @@ export class LockRun implements SwarmRun<object> {
     const { name, clock, random } = environment;
     const { world } = this.#context;
     const incarnation = `${name}/${++this.#incarnations}`;
-    const store = this.#backing.connect(environment, incarnation, this.#oracle.observe);
+    const store = this.#backing.connect(environment, incarnation, this.#observer);
+    const requestTimeoutMs = pick(random, this.#backing.requestTimeoutsMs);
     const locks = createLocks(
       store,
       {
         ttlMs: 1_000,
-        requestTimeoutMs: pick(random, this.#backing.requestTimeoutsMs),
+        requestTimeoutMs,
         maxClockDrift: this.#maxClockDrift,
         onRetry: () => {},
       },
@@ -105,6 +116,12 @@ export class LockRun implements SwarmRun<object> {
     const delays = world.random.fork(`writes of ${incarnation}`);
     const user: LockUser = new LockUser(locks, clock, random.fork("user"), {
       patient: () => this.#oracle.patient(name),
+      trying: (call) => {
+        const ended = this.#tries.started(call);
+        const deadlineMs = clock.now() + requestTimeoutMs;
+        // After the request timeout, undecided tries count as holders.
+        return (isBusy) => ended(isBusy && clock.now() < deadlineMs);
+      },
       granted: (held) => {
         this.#context.operations++;
         this.#oracle.granted(held, name, clock, () => this.#node(name).instance === user);

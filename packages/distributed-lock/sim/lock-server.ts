@@ -1,8 +1,9 @@
 import type { Clock } from "@quorate/runtime";
 import type { NodeEnvironment } from "@quorate/simulation";
 import type { Transport } from "@quorate/transport";
+import { NO_BLOCKERS } from "../src/core/admission.ts";
 import type { StoreState } from "../src/core/store-state.ts";
-import type { Blockers, JoinRequest, ContenderKey } from "../src/index.ts";
+import type { AdmissionRequest, Blockers, JoinRequest, ContenderKey } from "../src/index.ts";
 import { checkStoreInvariants } from "./store-invariants.ts";
 import type { StoreObserver } from "./store-observer.ts";
 import { type Call, decode, encode, PROTOCOL, READ_ONLY } from "./wire.ts";
@@ -64,8 +65,16 @@ export class LockServer {
     state.expire(this.clock.now());
     this.#changed();
     if (call.method === "whenGone" || call.method === "whenJoined") return this.#wait(from, call);
-    const result = this.#run(call) ?? null;
-    observe.called(from, call, result, this.#durable.worldMs());
+    const leave = (values: unknown): Call => ({
+      ...call,
+      method: "leave",
+      values: values as unknown[],
+    });
+    let result: unknown;
+    for (const step of call.method === "leaveAll" ? call.values.map(leave) : [call]) {
+      result = this.#run(step) ?? null;
+      observe.called(from, step, result, this.#durable.worldMs());
+    }
     this.#changed();
     this.#reply({ from, call }, result);
   }
@@ -82,7 +91,11 @@ export class LockServer {
       case "closeSession":
         return state.closeSession(first as string);
       case "join":
-        return state.join(first as JoinRequest, nowMs);
+        return this.#join(first as JoinRequest, second === "decide", nowMs);
+      case "joinIfFree":
+        return state.joinIfFree(first as AdmissionRequest, nowMs);
+      case "joinAll":
+        return this.#joinAll(first as AdmissionRequest, nowMs);
       case "standing":
         return state.standing(first as ContenderKey, second as Blockers, nowMs);
       case "leave":
@@ -101,6 +114,23 @@ export class LockServer {
       default:
         throw new Error(`unknown method ${method}`);
     }
+  }
+
+  #join(request: JoinRequest, decides: boolean, nowMs: number): unknown {
+    const { state } = this.#durable;
+    const { metadata, totalPermits } = request;
+    const joined = state.join(request, nowMs);
+    if (joined === "refused" || !decides || totalPermits === undefined) return joined;
+    const admitted = state.joinIfFree({ places: [request], metadata, totalPermits }, nowMs);
+    return typeof admitted === "string" ? joined : { ...joined, ...admitted[0] };
+  }
+
+  #joinAll(request: AdmissionRequest, nowMs: number): unknown {
+    const { state } = this.#durable;
+    const { places, metadata } = request;
+    const result = state.joinIfFree(request, nowMs);
+    if (result === "busy") state.join({ ...places[0]!, metadata, blockers: NO_BLOCKERS }, nowMs);
+    return result;
   }
 
   #wait(from: string, call: Call): void {

@@ -16,6 +16,7 @@ import {
 import { Handles } from "../src/recipes/queue-mutexes.ts";
 import type { LockCoverage } from "./lock-coverage.ts";
 import { EXCLUSIVE_NAMES, LOCK_DELAY_MS, PERMITS, TTLS_MS } from "./lock-terms.ts";
+import type { Try } from "./try-oracle.ts";
 
 /** The names may include "d", which needs the lock-delay. */
 const SEVERAL_OPTIONS = { lockDelayMs: LOCK_DELAY_MS };
@@ -24,6 +25,8 @@ const SEVERAL_OPTIONS = { lockDelayMs: LOCK_DELAY_MS };
 export interface UserWorld {
   /** From now on the user waits for one lock at a time, and never cancels a wait. */
   readonly patient: () => void;
+  /** Returns the function to call when the try has ended. */
+  readonly trying: (call: Try) => (isBusy: boolean) => void;
   readonly granted: (held: HeldLock) => void;
   readonly ended: (held: HeldLock) => void;
   /** Sends a write, which eventually reaches the resource even if the writer crashes. */
@@ -64,6 +67,7 @@ export class LockUser {
   async #finish(): Promise<void> {
     this.#isStopping = true;
     await this.#working;
+    await this.#tryConcurrently();
     // These waits have no limit, so a deadlock between users would keep the run from settling.
     const several = await this.#several().acquire({ ...SEVERAL_OPTIONS, waitMs: Infinity });
     await this.#hold(several);
@@ -94,6 +98,7 @@ export class LockUser {
       if (roll < 0.1) session = await this.#changeSession(session);
       else if (roll < 0.13) await this.#force();
       else if (roll < 0.28) await this.#useSeveral();
+      else if (roll < 0.36) await this.#tryConcurrently();
       else await this.#use(session?.state === "ended" ? undefined : session);
       await this.#sleep(pick(this.#random, [1, 30, 300]) * this.#random.next());
     }
@@ -136,6 +141,42 @@ export class LockUser {
       await this.#sleep(pick(this.#random, [5, 100, 400]) * this.#random.next());
     } while (this.#clock.now() < untilMs);
     await this.#release(held);
+  }
+
+  /** Several callers try the same locks repeatedly, and release them at once. */
+  async #tryConcurrently(): Promise<void> {
+    const kinds = pick(this.#random, [["m"], ["read", "rw"], ["s"], ["m", "several"]]);
+    const caller = async (): Promise<void> => {
+      for (let round = 0; round < 3; round++) await this.#try(pick(this.#random, kinds));
+    };
+    await Promise.all([caller(), caller(), caller()]);
+  }
+
+  async #try(kind: string): Promise<void> {
+    const permits = kind === "s" ? pick(this.#random, [1, 2, PERMITS]) : 1;
+    const metadata = `try ${this.#random.next()} takes ${permits}`;
+    const names = { several: ["m", "rw"], read: ["rw"] }[kind] ?? [kind];
+    const start = (): Promise<HeldLock | HeldMutexes | null> => {
+      if (kind === "s")
+        return this.#locks.semaphore("s", PERMITS).tryAcquire({ metadata, permits });
+      if (kind === "read") return this.#locks.readWriteLock("rw").read.tryAcquire({ metadata });
+      return this.#locks.mutexes(names).tryAcquire({ metadata });
+    };
+    const ended = this.#world.trying({
+      names,
+      role: kind === "read" ? "shared" : "exclusive",
+      metadata,
+    });
+    const held = await start().catch(failed);
+    ended(held === null);
+    if (held === null) this.#world.cover("concurrent tries failed");
+    if (!held) return;
+    this.#world.cover("concurrent tries granted");
+    for (const each of "names" in held ? Handles.of(held) : [held]) {
+      this.#world.granted(each);
+      this.#world.ended(each);
+    }
+    await held.release().catch(failed);
   }
 
   /** Two or three exclusive locks in a random order, possibly with a repeated name. */

@@ -133,14 +133,38 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a failed wait for several names does not release the earlier ones",
       file: `${SRC}/acquire/acquirer.ts`,
-      original: "release(holds, LEAVE_TIMEOUT_MS)",
-      planted: "release([], LEAVE_TIMEOUT_MS)",
+      original: "releaseAll(holds, LEAVE_TIMEOUT_MS)",
+      planted: "releaseAll([], LEAVE_TIMEOUT_MS)",
     },
     {
       bug: "a name that was lost during the wait for the next one is granted",
       file: `${SRC}/acquire/acquirer.ts`,
       original: "if (!holds.every(({ isValid }) => isValid))",
       planted: "if (!hold.isValid)",
+    },
+    {
+      bug: "a try counts undecided tries as holders",
+      file: `${SRC}/acquire/try-reader.ts`,
+      original: "if (!fitsBehind(real, wanted))",
+      planted: "if (!fitsBehind(ahead, wanted))",
+    },
+    {
+      bug: "a try ignores undecided tries, and is granted beside them",
+      file: `${SRC}/acquire/try-reader.ts`,
+      original: "if (own === -1) limit *= 8;",
+      planted: "if (own !== -1) return [];\n      if (own === -1) limit *= 8;",
+    },
+    {
+      bug: "a failed try leaves its notice behind",
+      file: `${SRC}/acquire/attempt.ts`,
+      original: "return (await this.#leave(this.#notices)) ?? bug;",
+      planted: "return bug;",
+    },
+    {
+      bug: "several names are admitted if one is free",
+      file: `${SRC}/core/store-state.ts`,
+      original: "if (!queues.every(",
+      planted: "if (!queues.some(",
     },
     {
       bug: "a fenced resource accepts the token before the newest",

@@ -7,6 +7,7 @@ const WRITES = new Set<string | symbol>([
   "keepAlive",
   "closeSession",
   "join",
+  "joinIfFree",
   "leave",
 ]);
 

@@ -4,19 +4,21 @@ import type { CoordinationStore } from "../src/index.ts";
 import type { LockBacking } from "./lock-backing.ts";
 import type { Queues, StoreObserver } from "./store-observer.ts";
 import { LockServer } from "./lock-server.ts";
-import { RemoteStore } from "./remote-store.ts";
+import { pickStore, type RemoteStore } from "./remote-store.ts";
 
 /** The reference store on one machine. Its state survives crashes, as if a replica took over. */
 export class ModelledBacking implements LockBacking {
   readonly servers = 1;
   readonly requestTimeoutsMs: readonly number[] = [120, 250, 800];
   readonly queues: Queues;
+  readonly #Store: typeof RemoteStore;
   readonly #state = new StoreState();
   readonly #done = new Set<string>();
   readonly #context: SwarmContext<object>;
 
   constructor(context: SwarmContext<object>) {
     this.#context = context;
+    this.#Store = pickStore(context.world.random);
     this.queues = {
       names: () => this.#state.queues(),
       contenders: (queue) => this.#state.contenders(queue, Infinity, -Infinity),
@@ -32,7 +34,7 @@ export class ModelledBacking implements LockBacking {
   }
 
   connect({ transport, clock }: NodeEnvironment, incarnation: string): CoordinationStore {
-    return new RemoteStore(this.#context.nodes[0]!.name, transport, clock, incarnation);
+    return new this.#Store(this.#context.nodes[0]!.name, transport, clock, incarnation);
   }
 
   describe(): string {

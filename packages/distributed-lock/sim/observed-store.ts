@@ -34,6 +34,7 @@ export function observed(
       return store.closeSession(id, call);
     },
     join: (request, call) => reportOnSuccess("join", [request], store.join(request, call)),
+    joinIfFree: (request, call) => store.joinIfFree!(request, call),
     standing: (place, blockers, call) => store.standing(place, blockers, call),
     leave: (place: ContenderKey, token: bigint | undefined, call?: StoreCall) => {
       reportNow("leave", place, token ?? null);

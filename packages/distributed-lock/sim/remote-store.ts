@@ -1,7 +1,10 @@
-import type { Clock } from "@quorate/runtime";
+import { type Clock, pick, type Random } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
 import type {
+  Admission,
+  AdmissionRequest,
   Blockers,
+  Departure,
   Contender,
   CoordinationStore,
   Guarantees,
@@ -47,19 +50,19 @@ export class RemoteStore implements CoordinationStore {
   }
 
   openSession(ttlMs: number, call?: StoreCall): Promise<StoreSession> {
-    return this.#send(call, "openSession", ttlMs);
+    return this.send(call, "openSession", ttlMs);
   }
 
   keepAlive(sessionId: string, call?: StoreCall): Promise<Renewal> {
-    return this.#send(call, "keepAlive", sessionId);
+    return this.send(call, "keepAlive", sessionId);
   }
 
   closeSession(sessionId: string, call?: StoreCall): Promise<void> {
-    return this.#send(call, "closeSession", sessionId);
+    return this.send(call, "closeSession", sessionId);
   }
 
   join(request: JoinRequest, call?: StoreCall): Promise<ContenderStatus | "refused"> {
-    return this.#send(call, "join", request);
+    return this.send(call, "join", request);
   }
 
   standing(
@@ -67,19 +70,19 @@ export class RemoteStore implements CoordinationStore {
     blockers: Blockers,
     call?: StoreCall,
   ): Promise<Pick<ContenderStatus, "ahead"> | "gone"> {
-    return this.#send(call, "standing", place, blockers);
+    return this.send(call, "standing", place, blockers);
   }
 
   leave(place: ContenderKey, token: bigint | undefined, call?: StoreCall): Promise<void> {
-    return this.#send(call, "leave", place, token ?? null);
+    return this.send(call, "leave", place, token ?? null);
   }
 
   contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
-    return this.#send(call, "contenders", queue, limit);
+    return this.send(call, "contenders", queue, limit);
   }
 
   async readRecord(queue: string, call?: StoreCall): Promise<string | undefined> {
-    return (await this.#send<string | null>(call, "readRecord", queue)) ?? undefined;
+    return (await this.send<string | null>(call, "readRecord", queue)) ?? undefined;
   }
 
   writeRecord(
@@ -88,7 +91,7 @@ export class RemoteStore implements CoordinationStore {
     record: string,
     call?: StoreCall,
   ): Promise<"written" | "gone"> {
-    return this.#send(call, "writeRecord", place, token, record);
+    return this.send(call, "writeRecord", place, token, record);
   }
 
   whenGone(queue: string, ref: string, call?: StoreCall): Promise<void> {
@@ -99,7 +102,11 @@ export class RemoteStore implements CoordinationStore {
     return this.#wait(call, "whenJoined", queue);
   }
 
-  #send<T>({ signal }: StoreCall = {}, method: string, ...values: readonly unknown[]): Promise<T> {
+  protected send<T>(
+    { signal }: StoreCall = {},
+    method: string,
+    ...values: readonly unknown[]
+  ): Promise<T> {
     const id = ++this.#calls;
     return new Promise((resolve, reject) => {
       const abort = (): void => {
@@ -125,7 +132,7 @@ export class RemoteStore implements CoordinationStore {
       signal?.addEventListener("abort", abort, { once: true });
       const timer = this.#clock.setTimer(RESEND_WATCH_MS, abort);
       try {
-        return await this.#send({ signal: attempt.signal }, method, ...values);
+        return await this.send({ signal: attempt.signal }, method, ...values);
       } catch {
         // Resend.
       } finally {
@@ -134,4 +141,38 @@ export class RemoteStore implements CoordinationStore {
       }
     }
   }
+}
+
+/** Adds the optional methods, as the Redis store has them. */
+class DecidingStore extends RemoteStore {
+  override join(request: JoinRequest, call?: StoreCall): Promise<ContenderStatus | "refused"> {
+    return this.send(call, "join", request, "decide");
+  }
+
+  joinIfFree(
+    request: AdmissionRequest,
+    call?: StoreCall,
+  ): Promise<readonly Admission[] | "busy" | "refused"> {
+    return this.send(call, "joinIfFree", request);
+  }
+
+  joinAll(
+    request: AdmissionRequest,
+    call?: StoreCall,
+  ): Promise<readonly Admission[] | "busy" | "refused"> {
+    return this.send(call, "joinAll", request);
+  }
+
+  leaveAll(departures: readonly Departure[], call?: StoreCall): Promise<void> {
+    return this.send(
+      call,
+      "leaveAll",
+      ...departures.map(({ place, token }) => [place, token ?? null]),
+    );
+  }
+}
+
+/** Chooses the kind of store for all clients of a run. */
+export function pickStore(random: Random): typeof RemoteStore {
+  return pick(random.fork("store"), [RemoteStore, DecidingStore]);
 }

@@ -99,3 +99,12 @@ export async function pause(clock: Clock, ms: number, signal: Cancellation): Pro
   await pauseUntilAborted(clock, ms, [signal]);
   if (signal.aborted) throw signal.reason;
 }
+
+/** Settles like `promise`, or rejects with the signal's reason if the signal aborts first. */
+export function unlessAborted<T>(signal: Cancellation, promise: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason as Error);
+    signal.addEventListener("abort", abort);
+    void promise.then(resolve, reject).then(() => signal.removeEventListener("abort", abort));
+  });
+}

@@ -45,9 +45,12 @@ export {
   type LossCause,
 } from "./lock-error.ts";
 export type {
+  Admission,
+  AdmissionRequest,
   Blockers,
   Contender,
   CoordinationStore,
+  Departure,
   JoinRequest,
   ContenderKey,
   Renewal,

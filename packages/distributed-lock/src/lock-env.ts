@@ -4,6 +4,7 @@ import { LockMeter } from "./lock-metrics.ts";
 import type { LocksOptions } from "./options.ts";
 import { RequestLimit } from "./request-limit.ts";
 import type { CoordinationStore } from "./store/coordination-store.ts";
+import { SharedReads } from "./store/shared-reads.ts";
 
 /** The dependencies that all sessions and locks of one `Locks` share. */
 export interface LockEnv {
@@ -18,6 +19,8 @@ export interface LockEnv {
    * queues after joins. Renewals are not limited and take priority over all three.
    */
   readonly limits: Readonly<Record<"join" | "read" | "leave", RequestLimit>>;
+  /** Lets concurrent tries of one lock share their reads. */
+  readonly tryReads: SharedReads;
   /** Counts the store's responses to waiting callers, which tells a busy store from a silent one. */
   readonly responses: { count: number };
   readonly meter: LockMeter;
@@ -45,6 +48,7 @@ export function createLockEnv(
       queueMicrotask(() => report(error, name));
     },
     limits: { join: new RequestLimit(), read: new RequestLimit(), leave: new RequestLimit() },
+    tryReads: new SharedReads(),
     responses: { count: 0 },
     meter,
   };

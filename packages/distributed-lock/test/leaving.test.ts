@@ -26,16 +26,6 @@ describe("a caller that does not get a lock", () => {
     expect(await ada.locks.mutex("m").list()).toHaveLength(1);
   });
 
-  it("gets mayBlockMs from tryAcquire if the store does not confirm the leave", async () => {
-    const world = new LockWorld();
-    const ada = world.process();
-    const bob = world.process();
-    await ada.locks.mutex("m").acquire();
-    bob.flaky.fate = (method) => (method === "leave" ? "lost" : "answered");
-    const busy = world.until(bob.locks.mutex("m").tryAcquire());
-    await expect(busy).rejects.toMatchObject({ code: "unreachable", mayBlockMs: TTL_MS });
-  });
-
   it.each([
     ["acquire-timeout", { waitMs: 100 }],
     ["aborted", {}],

@@ -20,7 +20,7 @@ export interface Process {
 /** An in-memory store and a virtual clock, shared by any number of simulated processes. */
 export class LockWorld {
   readonly clock: VirtualClock = new VirtualClock();
-  readonly store: CoordinationStore = createMemoryStore({ clock: this.clock });
+  store: CoordinationStore = createMemoryStore({ clock: this.clock });
 
   process(options: LocksOptions = {}): Process {
     const flaky = new FlakyStore();

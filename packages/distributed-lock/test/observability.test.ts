@@ -85,7 +85,7 @@ it("a read that several callers share is in none of their traces", async () => {
   const { tracer, world, locks, calls } = setUp();
   const semaphore = locks.semaphore("a", 2);
   await world.until(semaphore.acquire({ permits: 2 }));
-  await world.until(tracer.as("bob", () => semaphore.tryAcquire()));
+  await world.until(tracer.as("bob", () => semaphore.acquire({ waitMs: 10 }).catch(() => {})));
   expect([...calls].filter((call) => call.startsWith("contenders"))).toEqual([
     "contenders in none",
   ]);

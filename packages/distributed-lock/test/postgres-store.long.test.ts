@@ -66,6 +66,22 @@ onServer(POSTGRES, (bench) => {
       },
     );
 
+    it.each([true, false])(
+      "decides tries if it lacks join_if_free, with createSchema: %s",
+      async (createSchema) => {
+        const schema = `tries_${createSchema}`;
+        await admin(`${postgresSchema(schema)}; DROP FUNCTION ${schema}.join_if_free`);
+        await using app = PG.open({ port: bench.server.port }, { schema, createSchema });
+        await using locks = createLocks(app.store);
+        const held = await Promise.all([1, 2, 3].map(() => locks.mutex("m").tryAcquire()));
+        expect(held.filter(Boolean)).toHaveLength(1);
+        const [{ exists }] = await admin(
+          `SELECT to_regproc('${schema}.join_if_free') IS NOT NULL AS exists`,
+        );
+        expect(exists).toBe(createSchema);
+      },
+    );
+
     it("finds expired sessions by index, however many are alive", async () => {
       await admin(`${postgresSchema("many")};
         INSERT INTO many.sessions

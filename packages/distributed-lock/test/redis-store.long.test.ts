@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { pick, seededRandom } from "@quorate/runtime";
 import { Redis } from "ioredis";
 import { createClient, createCluster, createSentinel } from "redis";
 import { expect, it, onTestFinished, vi } from "vitest";
@@ -25,6 +26,7 @@ const HOUR_MS = 3_600_000;
 
 onServer(REDIS, (bench) => {
   layoutCases(bench);
+  decisionCases(bench);
   permissionCases(bench);
   aclCases(bench);
   evictionCases(bench);
@@ -189,6 +191,94 @@ function layoutCases(bench: Workbench): void {
   });
 }
 
+function decisionCases(bench: Workbench): void {
+  /** Counts the requests and commands of an acquire and release, after one that fills the caches. */
+  async function costOf(acquire) {
+    const admin = connect(bench);
+    await (await acquire()).release();
+    await admin.config("RESETSTAT");
+    await (await acquire()).release();
+    const stats = await admin.info("all");
+    const patterns = [/cmdstat_evalsha:calls=(\d+)/, /total_commands_processed:(\d+)/];
+    const [requests, commands] = patterns.map((pattern) => Number(pattern.exec(stats)[1]));
+    return { requests, commands };
+  }
+
+  it.each(["acquire", "tryAcquire"])(
+    "%s and release take one request each, whoever else holds",
+    async (method) => {
+      await connect(bench).flushall();
+      const locks = await bench.locks({ ttlMs: HOUR_MS });
+      const names = Array.from({ length: 1_000 }, (_, at) => `name ${at}`);
+      for (const lock of [locks.mutex("m"), locks.mutexes(names)]) {
+        expect(await costOf(() => lock[method]())).toMatchObject({ requests: 2 });
+      }
+      for (const lock of [locks.semaphore("s", 1_000), locks.readWriteLock("rw").read]) {
+        const hold = async () => lock.acquire({ session: await locks.openSession() });
+        await hold();
+        const { commands } = await costOf(() => lock[method]());
+        await Promise.all(Array.from({ length: 200 }, hold));
+        expect(await costOf(() => lock[method]())).toEqual({ requests: 2, commands });
+      }
+    },
+  );
+
+  it.each([3, 12, 40])(
+    "decides %i permits like a plain list, through expiry and joins that skip the index",
+    async (totalPermits) => {
+      const { store } = await bench.connect();
+      const admin = connect(bench);
+      const random = seededRandom(totalPermits);
+      const queue = `model ${totalPermits}`;
+      const sessions = [];
+      let list = [];
+      for (let step = 0; step < 300; step++) {
+        while (sessions.length < 4)
+          sessions.push(...(await Promise.all([1, 2, 3].map(() => store.openSession(HOUR_MS)))));
+        const { id: sessionId } = pick(random, sessions);
+        const place = { queue, sessionId, id: `${sessionId}.${step}`, role: "exclusive" };
+        const permits = pick(random, [1, 1, 2, 3]);
+        const metadata = permits === 1 ? "" : `quorate-permits=${permits};`;
+        const request = { ...place, metadata, blockers: { roles: "any", limit: 1 } };
+        const fits = list.reduce((sum, each) => sum + each.permits, permits) <= totalPermits;
+        const roll = random.next();
+        if (roll < 0.04) {
+          const { id } = sessions.shift();
+          await admin.zadd(`${BASE}:deadlines`, 1, id);
+          list = list.filter((each) => each.sessionId !== id);
+        } else if (roll < 0.08) await admin.del(`${BASE}:permits:${queue}`);
+        else if (roll < 0.16) list.push({ ...place, permits, ...(await store.join(request)) });
+        else if (list.length > 0 && roll < (fits ? 0.35 : 0.7)) {
+          const [leaving] = list.splice(Math.floor(random.next() * list.length), 1);
+          await store.leave(leaving, leaving.token);
+        } else {
+          const isTry = random.next() < 0.5;
+          const result = isTry
+            ? await store.joinIfFree({ places: [place], metadata, totalPermits })
+            : [await store.join({ ...request, totalPermits })];
+          const { alongside } = result[0];
+          const expected = fits ? list.map(({ ref }) => ref).toReversed() : undefined;
+          // A join may leave the decision to the locks.
+          expect(isTry ? alongside : (alongside ?? expected)).toEqual(expected);
+          if (result !== "busy") list.push({ ...place, permits, ...result[0] });
+        }
+      }
+    },
+  );
+
+  it("a caller of several names keeps its place in the first queue while another name is busy", async () => {
+    const locks = await bench.locks({});
+    const held = await locks.mutex("turn b").acquire();
+    const served = [];
+    const waiting = ["turn b", "turn c"].map((name) =>
+      locks.mutexes(["turn a", name]).run(() => served.push(name)),
+    );
+    await held.release();
+    await Promise.all(waiting);
+    expect(served).toEqual(["turn b", "turn c"]);
+  });
+}
+
 function permissionCases(bench: Workbench): void {
   it("a server that is briefly read-only delays the acquire", async () => {
     const admin = connect(bench);
@@ -254,6 +344,8 @@ function aclCases(bench: Workbench): void {
     const semaphore = locks.semaphore("acl-burst", 9);
     const burst = await Promise.all([1, 2, 3, 4].map(() => semaphore.acquire()));
     await Promise.all(burst.map((each) => each.release()));
+    for (const permits of [2, 3, 9]) await semaphore.tryAcquire({ permits });
+    await locks.mutexes(["acl-a", "acl-b"]).run(() => {});
     await locks.stop();
     expect(await store.contenders("acl", 1)).toEqual([]);
     const denied = (await admin.acl("LOG")) as unknown[];

@@ -165,7 +165,8 @@ describe("a semaphore", () => {
     await semaphore.acquire();
     flaky.fate = (method) => (method === "contenders" ? "refused" : "answered");
     const waiting = semaphore.acquire();
-    await expect(semaphore.tryAcquire()).rejects.toMatchObject({ code: "unreachable" });
+    await world.clock.advance(100);
+    expect(flaky.calls.filter((call) => call === "contenders").length).toBeGreaterThan(1);
     flaky.fate = () => "answered";
     await world.until(waiting);
     const denied = new StoreError("refused", "permission denied");

@@ -32,4 +32,21 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
     tests: ["planted bug is found: 'a retry counts as a failed trial'"],
     reason: "It patches private modules, and the policy tolerates that bug in this test's traffic.",
   },
+  {
+    file: "packages/distributed-lock/test/leaving.test.ts",
+    tests: [
+      "a caller that does not get a lock > gets mayBlockMs from tryAcquire if the store does not confirm the leave",
+    ],
+    reason: "It expects a failed try to join the queue, where it blocked other tries.",
+  },
+  {
+    file: "packages/distributed-lock/test/observability.test.ts",
+    tests: ["a read that several callers share is in none of their traces"],
+    reason: "It expects a try to read the queue, but the store decides it in one step.",
+  },
+  {
+    file: "packages/distributed-lock/test/semaphore.test.ts",
+    tests: ["a semaphore > retries a failed read for waiters, and rejects them if it is permanent"],
+    reason: "It expects a try to fail with a read that the try does not need.",
+  },
 ];

@@ -3,12 +3,14 @@ import type { SessionTimes } from "../core/session-core.ts";
 import type { LockEnv } from "../lock-env.ts";
 import { AcquireTimeout, LockError } from "../lock-error.ts";
 import { type LocksOptions, SESSION_RULES, validate } from "../options.ts";
+import { asLockError } from "../request.ts";
 import { DrivenSession } from "../session/driven-session.ts";
 import type { LockSession } from "../session/lock-session.ts";
 import { SessionPool } from "../session/session-pool.ts";
 import type { AcquireOptions } from "./acquire-options.ts";
-import { Acquisition, type LockRequest } from "./acquisition.ts";
+import { Acquisition, type LockRequest, type SessionPlace } from "./acquisition.ts";
 import { ActiveRuns } from "./active-runs.ts";
+import { Attempt, PLACE_LOST } from "./attempt.ts";
 import { Hold } from "./hold.ts";
 import { WAIT } from "./lock-operations.ts";
 import { type LongWaitAdvice, LongWaits } from "./long-waits.ts";
@@ -54,7 +56,11 @@ export class Acquirer {
     options: AcquireOptions,
     advice: LongWaitAdvice | undefined,
   ): Promise<Hold | undefined> {
-    return this.#asWaiter(wanted, options, advice, (wait) => this.#acquire(wanted, options, wait));
+    return this.#asWaiter(wanted, options, advice, (wait) =>
+      wanted.waitMs > 0
+        ? this.#acquire(wanted, options, wait)
+        : this.#try([wanted], options, wait).then((holds) => holds?.[0]),
+    );
   }
 
   /**
@@ -66,24 +72,12 @@ export class Acquirer {
     options: AcquireOptions,
     advice: LongWaitAdvice | undefined,
   ): Promise<readonly Hold[] | undefined> {
-    return this.#asWaiter(wanted[0]!, options, advice, async (wait) => {
-      const holds: Hold[] = [];
-      try {
-        while (holds.length < wanted.length) {
-          const next = wanted[holds.length]!;
-          wait.name = next.queue;
-          const hold = await this.#acquire(next, options, wait);
-          if (!hold) break;
-          holds.push(hold);
-          // An unconfirmed release is retried in the background, and only delays the next attempt.
-          if (!holds.every(({ isValid }) => isValid)) release(holds.splice(0)).catch(() => {});
-        }
-      } catch (error) {
-        throw await afterLeaving(release(holds, LEAVE_TIMEOUT_MS), error);
-      }
-      if (holds.length === wanted.length) return holds;
-      await release(holds);
-      return undefined;
+    const first = wanted[0]!;
+    return this.#asWaiter(first, options, advice, (wait) => {
+      if (first.waitMs === 0) return this.#try(wanted, options, wait);
+      if (this.env.store.joinAll && wanted.length > 1)
+        return this.#acquireTogether(wanted, options, wait);
+      return this.#acquireInOrder(wanted, options, wait);
     });
   }
 
@@ -151,19 +145,93 @@ export class Acquirer {
     }
   }
 
+  /** Gets all locks or none, without waiting for a holder. */
+  async #try(
+    wanted: readonly LockRequest[],
+    options: AcquireOptions,
+    wait: Wait,
+  ): Promise<readonly Hold[] | undefined> {
+    for (;;) {
+      const session =
+        this.#openedSession(options, wait) ??
+        (await this.#sessions.get(this.#sessionTimes(options), wait, false));
+      const attempt = new Attempt(session, wanted, wait);
+      try {
+        const admissions = await attempt.tryAll();
+        if (admissions !== "busy") return attempt.hold(admissions);
+      } catch (error) {
+        if (error !== PLACE_LOST) throw await afterWithdrawing(session, attempt, error);
+        await session.confirmLeave(attempt.withdraw(), this.#options.requestTimeoutMs);
+        continue;
+      }
+      await session.confirmLeave(attempt.withdraw(), this.#options.requestTimeoutMs);
+      return undefined;
+    }
+  }
+
+  /** Takes all locks in one request if they are free, and otherwise one after the other. */
+  async #acquireTogether(
+    wanted: readonly LockRequest[],
+    options: AcquireOptions,
+    wait: Wait,
+  ): Promise<readonly Hold[]> {
+    const session =
+      this.#openedSession(options, wait) ??
+      (await this.#sessions.get(this.#sessionTimes(options), wait, true));
+    const attempt = new Attempt(session, wanted, wait);
+    try {
+      const admissions = await attempt.joinAll();
+      if (admissions !== "busy") return attempt.hold(admissions);
+    } catch (error) {
+      if (error !== PLACE_LOST) {
+        wait.failure = asLockError(error);
+        if (wait.failure.code !== "unreachable")
+          throw await afterWithdrawing(session, attempt, error);
+        this.env.onRetry(wait.failure, wait.name);
+      }
+      void attempt.withdraw();
+      return this.#acquireInOrder(wanted, options, wait);
+    }
+    return this.#acquireInOrder(wanted, options, wait, { session, place: attempt.keepFirst() });
+  }
+
+  async #acquireInOrder(
+    wanted: readonly LockRequest[],
+    options: AcquireOptions,
+    wait: Wait,
+    first?: SessionPlace,
+  ): Promise<readonly Hold[]> {
+    const holds: Hold[] = [];
+    try {
+      for (let queued = first; holds.length < wanted.length; queued = undefined) {
+        const next = wanted[holds.length]!;
+        wait.name = next.queue;
+        const hold = await this.#acquire(next, options, wait, queued);
+        holds.push(hold);
+        // An unconfirmed release is retried in the background, and only delays the next attempt.
+        if (!holds.every(({ isValid }) => isValid))
+          Hold.releaseAll(holds.splice(0)).catch(() => {});
+      }
+    } catch (error) {
+      throw await afterLeaving(Hold.releaseAll(holds, LEAVE_TIMEOUT_MS), error);
+    }
+    return holds;
+  }
+
+  /** @param first The place to start with, if the caller is already in the queue. */
   async #acquire(
     wanted: LockRequest,
     options: AcquireOptions,
     wait: Wait,
-  ): Promise<Hold | undefined> {
-    const times = this.#sessionTimes(options);
-    const mayWait = wanted.waitMs > 0;
-    for (;;) {
-      wait.throwIfAborted();
-      const session = options.session
-        ? checkedSession(options.session)
-        : (this.#sessions.current(times) ?? (await this.#sessions.get(times, wait, mayWait)));
-      const acquisition = new Acquisition(session, wanted, wait, this.#watchers);
+    first?: SessionPlace,
+  ): Promise<Hold> {
+    for (let queued = first; ; queued = undefined) {
+      const session =
+        queued?.session ??
+        this.#openedSession(options, wait) ??
+        (await this.#sessions.get(this.#sessionTimes(options), wait, true));
+      const place = queued?.place ?? session.takePlace(wanted.queue, wanted.role);
+      const acquisition = new Acquisition({ session, place }, wanted, wait, this.#watchers);
       const result = await acquisition.run();
       // A grant is void if the session has ended since the store sent it.
       if (result.kind === "admitted" && session.isAlive()) {
@@ -171,10 +239,6 @@ export class Acquirer {
         const token = result.hasUnknownJoin ? undefined : result.token;
         const leaving = session.leave(acquisition.place, token);
         throw await afterLeaving(session.confirmLeave(leaving, LEAVE_TIMEOUT_MS), wait.reason);
-      }
-      if (result.kind === "busy") {
-        await session.confirmLeave(acquisition.leaving, this.#options.requestTimeoutMs);
-        return undefined;
       }
       if (result.kind === "cancelled" || result.kind === "failed") {
         const error = result.kind === "failed" ? wait.failure : wait.reason;
@@ -184,6 +248,13 @@ export class Acquirer {
         );
       }
     }
+  }
+
+  /** Returns the session for a caller that has not aborted, unless it must be opened first. */
+  #openedSession(options: AcquireOptions, wait: Wait): DrivenSession | undefined {
+    wait.throwIfAborted();
+    if (options.session) return checkedSession(options.session);
+    return this.#sessions.current(this.#sessionTimes(options));
   }
 
   async #stop(): Promise<void> {
@@ -214,8 +285,15 @@ async function afterLeaving(confirmation: Promise<unknown>, error: unknown): Pro
   }
 }
 
-function release(holds: readonly Hold[], timeoutMs?: number): Promise<unknown> {
-  return Promise.all(holds.map(async (hold) => hold.releaseHandle(timeoutMs)));
+function afterWithdrawing(
+  session: DrivenSession,
+  attempt: Attempt,
+  error: unknown,
+): Promise<unknown> {
+  return afterLeaving(
+    session.confirmLeave(attempt.withdraw(), LEAVE_TIMEOUT_MS),
+    asLockError(error),
+  );
 }
 
 function checkedSession(session: LockSession): DrivenSession {

@@ -7,6 +7,7 @@ import {
   type AcquisitionResult,
 } from "../core/acquisition-core.ts";
 import { blockersOf } from "../core/admission.ts";
+import type { Demand } from "../core/tries.ts";
 import {
   asLockError,
   requestStore,
@@ -16,24 +17,25 @@ import {
   watch,
 } from "../request.ts";
 import type { DrivenSession, SessionMember } from "../session/driven-session.ts";
-import type { ContenderKey, Role, StoreCall } from "../store/coordination-store.ts";
+import type { ContenderKey, StoreCall } from "../store/coordination-store.ts";
 import type { LockKind } from "./lock-operations.ts";
 import type { PermitWatchers } from "./permit-watcher.ts";
 import type { Wait } from "./wait.ts";
 
 /** A caller's request for a lock. */
-export interface LockRequest {
+export interface LockRequest extends Demand {
   readonly kind: LockKind;
   readonly queue: string;
-  readonly role: Role;
-  /** The semaphore's total number of permits, or 1 for any other lock. */
-  readonly totalPermits: number;
-  /** The metadata to store, including the permits prefix. */
-  readonly metadata: string;
   readonly waitMs: number;
 }
 
-/** Runs an `AcquisitionCore`: one attempt to acquire a lock in one session. */
+/** A place that was taken from a session. It may already have joined. */
+export interface SessionPlace {
+  readonly session: DrivenSession;
+  readonly place: ContenderKey;
+}
+
+/** Runs an `AcquisitionCore`: one wait for a lock in one session. */
 export class Acquisition implements SessionMember {
   readonly place: ContenderKey;
   /** After an unsuccessful attempt, the pending removal of the contender. */
@@ -49,13 +51,18 @@ export class Acquisition implements SessionMember {
   #backoff: Backoff | undefined;
   #resolve: ((result: AcquisitionResult) => void) | undefined;
 
-  constructor(session: DrivenSession, wanted: LockRequest, wait: Wait, watchers: PermitWatchers) {
-    this.place = session.takePlace(wanted.queue, wanted.role);
+  constructor(
+    { session, place }: SessionPlace,
+    wanted: LockRequest,
+    wait: Wait,
+    watchers: PermitWatchers,
+  ) {
+    this.place = place;
     this.#session = session;
     this.#request = wanted;
     this.#wait = wait;
     this.#watchers = watchers;
-    this.#core = new AcquisitionCore(wanted.totalPermits > 1, wanted.waitMs > 0);
+    this.#core = new AcquisitionCore(wanted.totalPermits > 1);
   }
 
   /** Never rejects. Resolves immediately when the wait is aborted. */
@@ -93,7 +100,7 @@ export class Acquisition implements SessionMember {
       case "watch":
         return void this.#watch(effect.ref);
       case "await-permits":
-        return this.#awaitPermits(effect.token);
+        return this.#awaitPermits(effect.token, effect.alongside);
       case "leave":
         return this.#leave(effect.token);
       case "finish":
@@ -117,8 +124,9 @@ export class Acquisition implements SessionMember {
   async #join(): Promise<void> {
     const { store } = this.#session.env;
     const { queue, sessionId, id, role } = this.place;
-    const { metadata } = this.#request;
-    const joining = { queue, sessionId, id, role, metadata, blockers: blockersOf(role) };
+    const { metadata, totalPermits } = this.#request;
+    const plain = { queue, sessionId, id, role, metadata, blockers: blockersOf(role) };
+    const joining = totalPermits > 1 ? { ...plain, totalPermits } : plain;
     try {
       const standing = await this.#send("join", (call) => store.join(joining, call));
       if (standing === "refused") return this.#succeeded(this.#core.lost("refused"));
@@ -145,9 +153,7 @@ export class Acquisition implements SessionMember {
 
   #send<T>(kind: "join" | "read", call: (call: StoreCall) => Promise<T>): Promise<T> {
     const { env } = this.#session;
-    const send = (): Promise<T> => requestStore(env, this.#finished, call);
-    // A caller that does not wait makes only one attempt, and must not queue behind the waiters.
-    return this.#request.waitMs > 0 ? env.limits[kind].run(this.#finished, send) : send();
+    return env.limits[kind].run(this.#finished, () => requestStore(env, this.#finished, call));
   }
 
   #succeeded(effects: readonly AcquisitionEffect[]): void {
@@ -191,13 +197,16 @@ export class Acquisition implements SessionMember {
     }
   }
 
-  #awaitPermits(token: bigint): void {
-    const { queue, totalPermits, waitMs } = this.#request;
+  #awaitPermits(token: bigint, alongside: readonly string[] | undefined): void {
+    const { queue, totalPermits } = this.#request;
+    // The callers of one process start in order, so the store's verdict must not overtake a waiter.
+    if (alongside && !this.#watchers.hasWaiters(queue, totalPermits)) {
+      return this.#perform(this.#core.permitsDecided({ alongside }));
+    }
     const remove = this.#watchers.get(queue, totalPermits).add({
       session: this.#session,
       place: this.place,
       token,
-      mayWait: waitMs > 0,
       wait: this.#wait,
       decide: (verdict) => this.#perform(this.#core.permitsDecided(verdict)),
     });

@@ -1,14 +1,12 @@
 import { Backoff } from "@quorate/runtime";
 import { Canceller, NOT_NEEDED, pause, toAbortSignal } from "../cancellation.ts";
 import type { Admitted } from "../core/acquisition-core.ts";
+import { NO_BLOCKERS } from "../core/admission.ts";
 import { LockError, LockLost, type LossCause } from "../lock-error.ts";
 import { requestStore, STORE_BACKOFF, type StoreBug, watch } from "../request.ts";
 import type { DrivenSession, SessionMember } from "../session/driven-session.ts";
-import type { Blockers, ContenderKey, Role } from "../store/coordination-store.ts";
+import type { ContenderKey, Departure, Role } from "../store/coordination-store.ts";
 import type { HeldLock } from "./held-lock.ts";
-
-/** Makes `standing` check only that the contender exists. */
-const NO_BLOCKERS: Blockers = { roles: "any", limit: 0 };
 
 const LOSS_REASONS: Readonly<Record<LossCause, string>> = {
   expired: "the store expired its session",
@@ -44,6 +42,18 @@ export class Hold implements SessionMember {
     this.#acquiredAtMs = session.env.clock.now();
     session.env.meter.acquired++;
     session.addMember(this);
+  }
+
+  /** Releases locks that have no other handle. Those of one session leave together. */
+  static async releaseAll(holds: readonly Hold[], timeoutMs?: number): Promise<void> {
+    const sessions = [...new Set(holds.map(({ session }) => session))];
+    const release = (session: DrivenSession): Promise<void> => {
+      const own = holds.filter((hold) => hold.session === session && !hold.#hasLeft);
+      for (const hold of own) hold.#end();
+      const leaving = session.leaveAll(own.map((hold) => hold.#depart()));
+      return session.confirmLeave(leaving, timeoutMs ?? session.env.requestTimeoutMs);
+    };
+    await Promise.all(sessions.filter((session) => session.isAlive()).map(release));
   }
 
   get signal(): AbortSignal {
@@ -88,10 +98,10 @@ export class Hold implements SessionMember {
   }
 
   /** Releases one handle. The last one releases the lock. */
-  releaseHandle(timeoutMs: number = this.session.env.requestTimeoutMs): Promise<void> | undefined {
+  releaseHandle(): Promise<void> | undefined {
     if (--this.#openHandles > 0 || this.#hasLeft || !this.session.isAlive()) return undefined;
     this.#end();
-    return this.session.confirmLeave(this.#leave(), timeoutMs);
+    return this.session.confirmLeave(this.#leave(), this.session.env.requestTimeoutMs);
   }
 
   /** Marks the lock as lost and aborts its signal. The contender stays in the queue. */
@@ -144,9 +154,13 @@ export class Hold implements SessionMember {
   }
 
   #leave(): Promise<StoreBug | undefined> {
+    return this.session.leave(this.place, this.#depart().token);
+  }
+
+  #depart(): Departure {
     const { token, hasUnknownJoin } = this.admitted;
     this.#hasLeft = true;
-    return this.session.leave(this.place, hasUnknownJoin ? undefined : token);
+    return { place: this.place, token: hasUnknownJoin ? undefined : token };
   }
 
   #end(): void {

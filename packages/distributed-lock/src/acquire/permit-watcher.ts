@@ -24,8 +24,6 @@ export interface PermitWaiter {
   readonly session: DrivenSession;
   readonly place: ContenderKey;
   readonly token: bigint;
-  /** If false, the waiter gets a verdict from the first read after it was added. */
-  readonly mayWait: boolean;
   readonly wait: Pick<Wait, "failure">;
   /** Called at most once. The waiter must remove itself from the watcher during the call. */
   readonly decide: (verdict: PermitVerdict) => void;
@@ -62,6 +60,10 @@ export class PermitWatchers {
     return watcher;
   }
 
+  hasWaiters(queue: string, total: number): boolean {
+    return this.#watchers.get(`${total}/${queue}`)?.hasWaiters ?? false;
+  }
+
   stop(): void {
     for (const watcher of this.#watchers.values()) watcher.close();
   }
@@ -74,10 +76,8 @@ class PermitWatcher {
   readonly #closed = new Canceller();
   /** Keyed by contender ID, because a failover can make a store issue a `ref` again. */
   readonly #waiters = new Map<string, PermitWaiter>();
-  /** The waiters with `mayWait`, in queue order. */
+  /** The waiters in queue order. */
   readonly #line: PermitWaiter[] = [];
-  /** The waiters without `mayWait`. */
-  readonly #triers = new Set<PermitWaiter>();
   readonly #watches = new Map<string, AbortController>();
   /** For contenders of this process that are not watched yet, the timer that starts the watch. */
   readonly #delayedWatches = new Map<string, Timer>();
@@ -95,18 +95,17 @@ class PermitWatcher {
     this.#closed.addEventListener("abort", onClose);
   }
 
+  get hasWaiters(): boolean {
+    return this.#line.length > 0;
+  }
+
   /** Adds a waiter, and returns a function that removes it. */
   add(waiter: PermitWaiter): () => void {
     this.#idleTimer?.cancel();
     this.#waiters.set(waiter.place.id, waiter);
-    if (waiter.mayWait) {
-      const index = this.#line.findLastIndex(({ token }) => token < waiter.token) + 1;
-      this.#line.splice(index, 0, waiter);
-      if (index === 0) this.#invalidate();
-    } else {
-      this.#triers.add(waiter);
-      this.#invalidate();
-    }
+    const index = this.#line.findLastIndex(({ token }) => token < waiter.token) + 1;
+    this.#line.splice(index, 0, waiter);
+    if (index === 0) this.#invalidate();
     return () => this.#remove(waiter);
   }
 
@@ -119,11 +118,9 @@ class PermitWatcher {
 
   #remove(waiter: PermitWaiter): void {
     this.#waiters.delete(waiter.place.id);
-    if (!this.#triers.delete(waiter)) {
-      const index = this.#line.indexOf(waiter);
-      this.#line.splice(index, 1);
-      if (index === 0) this.#invalidate();
-    }
+    const index = this.#line.indexOf(waiter);
+    this.#line.splice(index, 1);
+    if (index === 0) this.#invalidate();
     if (this.#waiters.size > 0) return;
     if (this.#watches.size === 0) this.close();
     else this.#idleTimer = this.#env.clock.setTimer(MAX_IDLE_MS, () => this.close());
@@ -151,7 +148,6 @@ class PermitWatcher {
 
   async #refresh(): Promise<void> {
     const { store } = this.#env;
-    const triers = [...this.#triers];
     this.#isStale = false;
     // There are at most `total` holders. One more entry usually includes the first waiter.
     const front = await this.#read((call) => store.contenders(this.#queue, this.#total + 1, call));
@@ -160,7 +156,6 @@ class PermitWatcher {
     const wasStale = this.#isStale;
     this.#admit(front, refs);
     this.#isStale = wasStale;
-    for (const trier of triers) if (this.#triers.has(trier)) trier.decide("busy");
     const first = this.#line[0];
     if (!first) return;
     const index = front.findIndex(({ id }) => id === first.place.id);
@@ -209,11 +204,11 @@ class PermitWatcher {
     await pause(clock, this.#backoff.next(), this.#closed).catch(() => {});
   }
 
-  /** Records a failure, and rejects the waiters that will not wait for a retry. */
+  /** Records a failure, and rejects the waiters if it is permanent. */
   #fail(failure: LockError): void {
     for (const waiter of this.#waiters.values()) {
       waiter.wait.failure = failure;
-      if (!waiter.mayWait || failure.code !== "unreachable") waiter.decide("failed");
+      if (failure.code !== "unreachable") waiter.decide("failed");
     }
   }
 

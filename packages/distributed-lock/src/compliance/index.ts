@@ -24,6 +24,7 @@ import { queueCases } from "./queue-cases.ts";
 import { recordCases } from "./record-cases.ts";
 import { sessionCases } from "./session-cases.ts";
 import type { StoreFactory } from "./store-under-test.ts";
+import { tryCases } from "./try-cases.ts";
 import { waitingCases } from "./waiting-cases.ts";
 
 export type { StoreFactory, StoreUnderTest } from "./store-under-test.ts";
@@ -34,6 +35,7 @@ export function coordinationStoreCompliance(name: string, factory: StoreFactory)
     sessionCases(factory);
     queueCases(factory);
     waitingCases(factory);
+    tryCases(factory);
     recordCases(factory);
   });
 }

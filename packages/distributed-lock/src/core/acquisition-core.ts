@@ -10,7 +10,11 @@ export type AcquisitionEffect =
   /** Call `woken` when this contender may have left. */
   | { readonly kind: "watch"; readonly ref: string }
   /** Hand this contender to the semaphore's watcher, and call `permitsDecided` with the verdict. */
-  | { readonly kind: "await-permits"; readonly token: bigint }
+  | {
+      readonly kind: "await-permits";
+      readonly token: bigint;
+      readonly alongside: ContenderStatus["alongside"];
+    }
   /** Remove the contender. Without a token, also block any join that is still in flight. */
   | { readonly kind: "leave"; readonly token: bigint | undefined }
   | { readonly kind: "finish"; readonly result: AcquisitionResult };
@@ -27,8 +31,7 @@ export interface Admitted {
 }
 
 /**
- * - `busy`: the lock is not free, and the caller does not wait.
- * - `failed`: a request failed permanently, or failed while the caller does not wait.
+ * - `failed`: a request failed permanently.
  * - `gone`: the contender is no longer in the queue, although this process did not remove it.
  * - `refused`: the store does not know the session.
  * - `cancelled`: the caller timed out, aborted or stopped.
@@ -36,17 +39,17 @@ export interface Admitted {
  */
 export type AcquisitionResult =
   | Admitted
-  | { readonly kind: "busy" | "failed" | "gone" | "refused" | "cancelled" | "session-ended" };
+  | { readonly kind: "failed" | "gone" | "refused" | "cancelled" | "session-ended" };
 
 /** The decision of a semaphore's watcher about one waiter. */
-export type PermitVerdict = Pick<Admitted, "alongside"> | "busy" | "failed" | "gone";
+export type PermitVerdict = Pick<Admitted, "alongside"> | "failed" | "gone";
 
 type State = "joining" | "reading" | "waiting" | "finished";
 
 const NOTHING: readonly AcquisitionEffect[] = [];
 
 /**
- * The state machine of one attempt to acquire a lock. It joins the queue, watches the nearest
+ * The state machine of one wait for a lock. It joins the queue, watches the nearest
  * blocking contender, and reads its own position again each time it is woken.
  *
  * A wake-up alone never grants the lock, because the waiter's own entry may have expired by then.
@@ -55,15 +58,13 @@ const NOTHING: readonly AcquisitionEffect[] = [];
  */
 export class AcquisitionCore {
   readonly #isSemaphore: boolean;
-  readonly #mayWait: boolean;
   #state: State = "joining";
   #joined: Pick<ContenderStatus, "token" | "ref"> | undefined;
   /** A failed join can still arrive, even after its retry was granted and released. */
   #hasUnknownJoin = false;
 
-  constructor(isSemaphore: boolean, mayWait: boolean) {
+  constructor(isSemaphore: boolean) {
     this.#isSemaphore = isSemaphore;
-    this.#mayWait = mayWait;
   }
 
   get isFinished(): boolean {
@@ -74,12 +75,12 @@ export class AcquisitionCore {
     return [{ kind: "join" }];
   }
 
-  joined({ token, ref, ahead }: ContenderStatus): readonly AcquisitionEffect[] {
+  joined({ token, ref, ahead, alongside }: ContenderStatus): readonly AcquisitionEffect[] {
     if (this.#state !== "joining") return NOTHING;
     this.#joined = { token, ref };
     if (!this.#isSemaphore || ahead.length === 0) return this.#decide(ahead);
     this.#state = "waiting";
-    return [{ kind: "await-permits", token }];
+    return [{ kind: "await-permits", token, alongside }];
   }
 
   /** A read returned the blocking contenders ahead. */
@@ -110,7 +111,7 @@ export class AcquisitionCore {
   failed(isRetryable: boolean): readonly AcquisitionEffect[] {
     if (this.#state === "finished") return NOTHING;
     if (this.#state === "joining") this.#hasUnknownJoin = true;
-    return this.#mayWait && isRetryable ? [{ kind: "backoff" }] : this.#leave({ kind: "failed" });
+    return isRetryable ? [{ kind: "backoff" }] : this.#leave({ kind: "failed" });
   }
 
   /** The backoff delay has elapsed. */
@@ -131,7 +132,6 @@ export class AcquisitionCore {
 
   #decide([blocker]: readonly string[]): readonly AcquisitionEffect[] {
     if (blocker === undefined) return this.#admit([]);
-    if (!this.#mayWait) return this.#leave({ kind: "busy" });
     this.#state = "waiting";
     return [{ kind: "watch", ref: blocker }];
   }

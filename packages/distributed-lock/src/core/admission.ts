@@ -4,6 +4,8 @@
  */
 import type { Blockers, Contender, Role } from "../store/coordination-store.ts";
 
+/** Makes the store return no contenders ahead. */
+export const NO_BLOCKERS: Blockers = { roles: "any", limit: 0 };
 const NEAREST_CONTENDER: Blockers = { roles: "any", limit: 1 };
 const NEAREST_WRITER: Blockers = { roles: "exclusive", limit: 1 };
 

@@ -1,4 +1,6 @@
 import type {
+  Admission,
+  AdmissionRequest,
   Blockers,
   Contender,
   JoinRequest,
@@ -7,6 +9,8 @@ import type {
   ContenderStatus,
   StoreSession,
 } from "../store/coordination-store.ts";
+import { NO_BLOCKERS } from "./admission.ts";
+import { alongsideOf, fitsBehind } from "./tries.ts";
 
 /** A change to a queue that watchers must be notified of. */
 export type QueueChange =
@@ -93,6 +97,29 @@ export class StoreState {
     }
     const { token, ref } = contender;
     return { token, ref, ahead: this.#ahead(contender, request.blockers) };
+  }
+
+  joinIfFree(
+    { places, metadata, totalPermits }: AdmissionRequest,
+    nowMs: number,
+  ): readonly Admission[] | "busy" | "refused" {
+    this.expire(nowMs);
+    const { sessionId, role } = places[0]!;
+    const session = this.#sessions.get(sessionId);
+    if (!session || places.some((place) => session.refused.has(placeKey(place)))) return "refused";
+    const demand = { role, metadata, totalPermits };
+    const queues = places.map((place) => {
+      const others = this.#queues.get(place.queue) ?? [];
+      const own = session.contenders.get(placeKey(place));
+      return own ? others.slice(0, indexOf(others, own.token)) : others;
+    });
+    if (!queues.every((ahead) => fitsBehind(ahead, demand))) return "busy";
+    return places.map((place, at) => {
+      const alongside = alongsideOf(queues[at]!, demand);
+      const request = { ...place, metadata, blockers: NO_BLOCKERS };
+      const { token, ref } = this.join(request, nowMs) as ContenderStatus;
+      return { token, ref, alongside };
+    });
   }
 
   standing(

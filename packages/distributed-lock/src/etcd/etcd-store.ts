@@ -1,6 +1,8 @@
 import type { Clock } from "@quorate/runtime";
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import type { ICompare, IKeyValue, IRangeRequest, IRequestOp, ITxnResponse } from "etcd3";
+import { blockersOf } from "../core/admission.ts";
+import { noticeQueueOf } from "../core/tries.ts";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
   BACKEND_OPTION_RULES,
@@ -10,6 +12,8 @@ import {
   validatedClock,
 } from "../store/backend-options.ts";
 import type {
+  Admission,
+  AdmissionRequest,
   Blockers,
   Contender,
   CoordinationStore,
@@ -21,6 +25,7 @@ import type {
   StoreSession,
 } from "../store/coordination-store.ts";
 import { describeClientError } from "../store/describe-client-error.ts";
+import { judgeFailedJoin, MAX_PLACES_PER_TRANSACTION } from "../store/failed-join.ts";
 import type { Guarantees } from "../store/guarantees.ts";
 import { BatchedReads, SharedReads } from "../store/shared-reads.ts";
 import { checkClient, type EtcdClient, namespaceOf } from "./etcd-client.ts";
@@ -149,6 +154,50 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     // Another client removed the contender in the meantime, so join again at the end.
     if (!ahead) return this.join(request, call);
     return { token: BigInt(token), ref: this.#refOf(request, token), ahead };
+  }
+
+  async joinIfFree(
+    { places, metadata, totalPermits }: AdmissionRequest,
+    call?: StoreCall,
+  ): Promise<readonly Admission[] | "busy" | "undecided" | "refused"> {
+    if (places.length > MAX_PLACES_PER_TRANSACTION) return "undecided";
+    const keys = this.#keys;
+    const entry = { value: Buffer.from(metadata), lease: leaseOf(places[0]!.sessionId) };
+    const ranges = places.map((place) => ({
+      own: { key: Buffer.from(keys.keyOf(place)) },
+      left: { key: Buffer.from(keys.leftKeyOf(place)) },
+      queue: this.#rangeOf(place.queue),
+      notices: this.#rangeOf(noticeQueueOf(place.queue)),
+    }));
+    const guards = ranges.flatMap(({ left, queue }) => [left, queue]);
+    const reads = ranges.flatMap(({ own, left, queue, notices }) => [own, left, queue, notices]);
+    const result = await this.#run(call, () =>
+      this.#transact(
+        guards.map((range) => ({ ...createdAt(range.key, ABSENT), ...range })),
+        ranges.map(({ own }) => ({ request_put: { ...own, ...entry } })),
+        reads.map((range) => ({ request_range: { ...range, keys_only: true, limit: 1 } })),
+      ).catch(ignoreMissingLease),
+    );
+    if (!result) return "refused";
+    const admit = (revision: string): Admission[] =>
+      places.map((place) => ({
+        token: BigInt(revision),
+        ref: this.#refOf(place, revision),
+        alongside: [],
+      }));
+    if (result.succeeded) return admit(result.header.revision);
+    const states = places.map(({ queue, role }, at) => {
+      const [own, left, other, notice] = [0, 1, 2, 3].map(
+        (read) => entriesOf(result, 4 * at + read)[0],
+      );
+      const isBlocked =
+        other !== undefined &&
+        keys.isIn(queue, other.key.toString()) &&
+        keys.hasRole(other.key, blockersOf(role).roles);
+      return { own, isLeft: left !== undefined, isTaken: isBlocked && !notice };
+    });
+    const verdict = judgeFailedJoin(states, totalPermits);
+    return verdict === "joined" ? admit(states[0]!.own!.create_revision) : verdict;
   }
 
   async standing(

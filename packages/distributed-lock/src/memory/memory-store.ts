@@ -1,6 +1,8 @@
 import { type Clock, systemClock, type Timer } from "@quorate/runtime";
 import { StoreState } from "../core/store-state.ts";
 import type {
+  Admission,
+  AdmissionRequest,
   Blockers,
   Contender,
   CoordinationStore,
@@ -54,6 +56,10 @@ export class MemoryStore implements CoordinationStore {
 
   async join(request: JoinRequest): Promise<ContenderStatus | "refused"> {
     return this.#run((nowMs) => this.#state.join(request, nowMs));
+  }
+
+  async joinIfFree(request: AdmissionRequest): Promise<readonly Admission[] | "busy" | "refused"> {
+    return this.#run((nowMs) => this.#state.joinIfFree(request, nowMs));
   }
 
   async standing(

@@ -1,8 +1,11 @@
 import { createHash, randomUUID } from "node:crypto";
 import { type Clock, systemClock } from "@quorate/runtime";
+import { noticeQueueOf } from "../core/tries.ts";
 import { BackendCalls } from "../store/backend-calls.ts";
 import { backendTimeouts } from "../store/backend-options.ts";
 import type {
+  Admission,
+  AdmissionRequest,
   Blockers,
   Contender,
   CoordinationStore,
@@ -27,6 +30,8 @@ import { readServerState } from "./server-state.ts";
 import { hasStrings, literal, parseJson, selectJson, type SqlValue } from "./sql.ts";
 
 const DEFAULT_MAX_CONNECTIONS = 4;
+/** Each place takes an advisory lock, and `max_locks_per_transaction` is 64 by default. */
+const MAX_PLACES_PER_TRANSACTION = 32;
 
 /** Implements each operation as one call of a function in `schema.ts`. */
 export class PostgresStore implements CoordinationStore, AsyncDisposable {
@@ -42,6 +47,8 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
   /** Whether to use `LISTEN`. Unless it is configured, the first connection decides. */
   #listens: boolean | undefined;
   #isUpgradeRefused = false;
+  /** False if the schema lacks `join_if_free`. Each new connection checks again. */
+  #canDecide = true;
 
   constructor(driver: Driver, options: PostgresStoreOptions, clock: Clock = systemClock) {
     const { schema = DEFAULT_SCHEMA, createSchema = true, failover = "asynchronous" } = options;
@@ -99,6 +106,28 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
     const values = [queue, sessionId, id, role, metadata, blockers.roles, blockers.limit];
     const [row] = await this.#call("join_queue", values, isStanding, call);
     return row ? { token: BigInt(row.ref), ref: row.ref, ahead: row.ahead } : "refused";
+  }
+
+  async joinIfFree(
+    { places, metadata, totalPermits }: AdmissionRequest,
+    call?: StoreCall,
+  ): Promise<readonly Admission[] | "busy" | "undecided" | "refused"> {
+    if (!this.#canDecide || places.length > MAX_PLACES_PER_TRANSACTION) return "undecided";
+    const { sessionId, role } = places[0]!;
+    const queues = places.map(({ queue }) => queue);
+    const lists = [queues, queues.map(noticeQueueOf), places.map(({ id }) => id)];
+    const values = [...lists, sessionId, role, metadata, totalPermits];
+    try {
+      const rows = await this.#call("join_if_free", values, isStanding, call);
+      const verdict = rows[0]?.ref;
+      if (verdict === "busy" || verdict === "undecided") return verdict;
+      if (rows.length < places.length) return "refused";
+      return rows.map(({ ref, ahead }) => ({ token: BigInt(ref), ref, alongside: ahead }));
+    } catch (error) {
+      if (!(error instanceof StoreError) || !isMissingOrForbidden(error.cause)) throw error;
+      this.#canDecide = false;
+      return "undecided";
+    }
   }
 
   async standing(
@@ -218,6 +247,7 @@ export class PostgresStore implements CoordinationStore, AsyncDisposable {
       const caveat = 'failover is "synchronous", but synchronous_standby_names is empty';
       this.#guarantees = { ...this.#guarantees, fencing: false, quorum: false, caveat };
     }
+    this.#canDecide = true;
     if (!this.#createSchema) return;
     if (server.schema === "missing") await connection.query(schemaOf(this.#schema));
     if (server.schema === "outdated" && !this.#isUpgradeRefused) await this.#upgrade(connection);

@@ -11,7 +11,7 @@
  *   `VOLATILE` functions under `READ COMMITTED`, so `enter` checks the isolation level.
  *
  * Processes of earlier releases share the schema, and replace the functions that they know whenever
- * they connect. Add new functions instead of changing existing ones, and update `NEWEST_FUNCTION`.
+ * they connect. Add new functions instead of changing existing ones, and update `ADDED_FUNCTIONS`.
  */
 export function schemaOf(schema: string): string {
   return `
@@ -57,8 +57,8 @@ ${FUNCTIONS.replaceAll("SCHEMA", schema)}`;
 /** A schema that has this function supports locks. Every release creates it. */
 export const OLDEST_FUNCTION = "open_session";
 
-/** A schema that has this function is up to date. */
-export const NEWEST_FUNCTION = "write_record";
+/** A schema that also has these functions is up to date. */
+export const ADDED_FUNCTIONS: readonly string[] = ["write_record", "join_if_free"];
 
 /** Maximum number of expired sessions that one call deletes. */
 const MAX_REAPED_PER_CALL = 100;
@@ -179,6 +179,57 @@ BEGIN
       VALUES (p_queue, p_id, p_session, p_role, p_metadata);
   END IF;
   RETURN QUERY SELECT * FROM SCHEMA.standing_of(p_queue, p_session, p_id, p_roles, p_limit);
+END $$;
+
+CREATE OR REPLACE FUNCTION SCHEMA.permits_of(p_metadata text) RETURNS int
+LANGUAGE sql IMMUTABLE AS $$
+  SELECT coalesce(substring(p_metadata FROM '^quorate-permits=([1-9][0-9]{0,3});')::int, 1);
+$$;
+
+-- Returns a row for each place, or one whose ref is 'busy' or 'undecided'. Fewer rows mean that the
+-- join is refused. The places are sorted by queue, so their advisory locks cannot deadlock.
+CREATE OR REPLACE FUNCTION SCHEMA.join_if_free(
+  p_queues text[], p_notices text[], p_ids text[],
+  p_session text, p_role text, p_metadata text, p_total int)
+RETURNS TABLE (ref text, ahead text[]) LANGUAGE plpgsql AS $$
+DECLARE v_verdict text;
+BEGIN
+  PERFORM SCHEMA.enter();
+  FOR i IN 1..cardinality(p_queues) LOOP
+    PERFORM pg_advisory_xact_lock(hashtextextended('SCHEMA ' || p_queues[i], 0));
+  END LOOP;
+  PERFORM FROM SCHEMA.sessions s
+    WHERE s.id = p_session AND s.ends_at > clock_timestamp() FOR KEY SHARE;
+  IF NOT FOUND THEN RETURN; END IF;
+  PERFORM FROM SCHEMA.places_left l
+    WHERE l.session_id = p_session AND (l.queue, l.id) IN (SELECT * FROM unnest(p_queues, p_ids));
+  IF FOUND THEN RETURN; END IF;
+  -- Unlike reap, this reaches the dead holders however many other sessions have expired.
+  DELETE FROM SCHEMA.sessions WHERE id = ANY (ARRAY(
+    SELECT s.id FROM SCHEMA.sessions s WHERE s.ends_at <= (SELECT clock_timestamp()) AND EXISTS (
+      SELECT FROM SCHEMA.contenders c WHERE c.session_id = s.id AND c.queue = ANY (p_queues))
+    FOR UPDATE SKIP LOCKED));
+  FOR i IN 1..cardinality(p_queues) LOOP
+    SELECT CASE WHEN EXISTS (SELECT FROM SCHEMA.contenders c WHERE c.queue = p_notices[i])
+      THEN 'undecided' ELSE 'busy' END INTO v_verdict
+    WHERE CASE
+      WHEN EXISTS (SELECT FROM SCHEMA.contenders c WHERE c.queue = p_queues[i] AND c.id = p_ids[i])
+        THEN false
+      WHEN p_role = 'shared' THEN EXISTS (
+        SELECT FROM SCHEMA.contenders c WHERE c.queue = p_queues[i] AND c.role = 'exclusive')
+      ELSE p_total < SCHEMA.permits_of(p_metadata) + (SELECT sum(SCHEMA.permits_of(f.metadata))
+        FROM (SELECT c.metadata FROM SCHEMA.contenders c
+          WHERE c.queue = p_queues[i] ORDER BY c.token LIMIT p_total) f)
+      END;
+    IF FOUND THEN
+      RETURN QUERY SELECT v_verdict, '{}'::text[];
+      RETURN;
+    END IF;
+  END LOOP;
+  FOR i IN 1..cardinality(p_queues) LOOP
+    RETURN QUERY SELECT * FROM SCHEMA.join_queue(
+      p_queues[i], p_session, p_ids[i], p_role, p_metadata, 'any', p_total - 1);
+  END LOOP;
 END $$;
 
 -- Without a token, waits for any join in progress on this queue and bars later joins of this place.

@@ -1,5 +1,5 @@
 import type { Connection } from "./connection.ts";
-import { NEWEST_FUNCTION, OLDEST_FUNCTION } from "./schema.ts";
+import { ADDED_FUNCTIONS, OLDEST_FUNCTION } from "./schema.ts";
 import { hasStrings, literal, parseJson, selectJson } from "./sql.ts";
 
 /** The facts that the store reads on each new connection. */
@@ -30,7 +30,7 @@ export async function readServerState(
     SELECT FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace
     WHERE n.nspname = ${literal(schema)} AND p.proname = ${literal(name)})`;
   const query = `(SELECT
-    CASE WHEN ${hasFunction(NEWEST_FUNCTION)} THEN 'current'
+    CASE WHEN ${ADDED_FUNCTIONS.map(hasFunction).join(" AND ")} THEN 'current'
       WHEN ${hasFunction(OLDEST_FUNCTION)} THEN 'outdated' ELSE 'missing' END AS schema,
     pg_current_xact_id()::text AS transaction,
     pg_backend_pid()::text AS pid,

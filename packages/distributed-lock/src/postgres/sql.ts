@@ -6,7 +6,7 @@
 import { StoreError } from "../store/store-error.ts";
 import type { Row } from "./connection.ts";
 
-export type SqlValue = string | number | bigint | null;
+export type SqlValue = string | number | bigint | null | readonly string[];
 
 /**
  * Quotes a value, leaving its type to the context. The `E''` form means the same under either
@@ -14,6 +14,7 @@ export type SqlValue = string | number | bigint | null;
  */
 export function literal(value: SqlValue): string {
   if (value === null) return "NULL";
+  if (typeof value === "object") return `ARRAY[${value.map(literal).join(", ")}]::text[]`;
   const text = String(value);
   if (text.includes("\0")) {
     throw new StoreError("refused", "PostgreSQL cannot store a string with the character U+0000");

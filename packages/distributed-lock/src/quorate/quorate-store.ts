@@ -1,5 +1,6 @@
 import {
   createRevision,
+  type KeyRange,
   type KeyValue,
   type KvClient,
   KvError,
@@ -14,6 +15,8 @@ import {
 } from "@quorate/kv";
 import type { Clock } from "@quorate/runtime";
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
+import { blockersOf } from "../core/admission.ts";
+import { isNoticeQueue, noticeQueueOf } from "../core/tries.ts";
 import { BackendCalls } from "../store/backend-calls.ts";
 import {
   BACKEND_OPTION_RULES,
@@ -23,6 +26,8 @@ import {
   validatedClock,
 } from "../store/backend-options.ts";
 import type {
+  Admission,
+  AdmissionRequest,
   Blockers,
   Contender,
   CoordinationStore,
@@ -33,6 +38,7 @@ import type {
   StoreCall,
   StoreSession,
 } from "../store/coordination-store.ts";
+import { judgeFailedJoin, MAX_PLACES_PER_TRANSACTION } from "../store/failed-join.ts";
 import type { Guarantees } from "../store/guarantees.ts";
 import { StoreError } from "../store/store-error.ts";
 import { hasMethods, wrongClient } from "../store/wrong-client.ts";
@@ -173,6 +179,56 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
     return { ...standing, ahead };
   }
 
+  async joinIfFree(
+    { places, metadata, totalPermits }: AdmissionRequest,
+    call?: StoreCall,
+  ): Promise<readonly Admission[] | "busy" | "undecided" | "refused"> {
+    if (places.length > MAX_PLACES_PER_TRANSACTION) return "undecided";
+    const keys = this.#keys;
+    const lease = leaseOf(places[0]!.sessionId);
+    const blockers = (place: ContenderKey): KeyRange =>
+      keys.rangeOf(place.queue, blockersOf(place.role).roles);
+    const guards = (place: ContenderKey): (string | KeyRange)[] => [
+      keys.keyOf(place),
+      keys.leftKeyOf(place),
+      blockers(place),
+    ];
+    const reads = places.flatMap((place) => [
+      ...guards(place),
+      keys.rangeOf(noticeQueueOf(place.queue), "any"),
+    ]);
+    const result = await this.#transact(
+      {
+        compares: places.flatMap(guards).map((key) => createRevision(key, "=", 0)),
+        success: places.flatMap((place) => [
+          put(keys.keyOf(place), metadata, { lease }),
+          range(keys.keyOf(place), { keysOnly: true }),
+        ]),
+        failure: reads.map((key) => range(key, { keysOnly: true, limit: 1 })),
+      },
+      call,
+    );
+    if (result === "no-lease") return "refused";
+    const found = result.results
+      .filter(({ kind }) => kind === "range")
+      .map((each) => entriesOf(each)[0]);
+    const admit = (own: readonly KeyValue[]): Admission[] =>
+      own.map((entry, at) => {
+        return {
+          token: BigInt(entry.createRevision),
+          ref: keys.refOf(places[at]!.queue, entry),
+          alongside: [],
+        };
+      });
+    if (result.succeeded) return admit(found as KeyValue[]);
+    const states = places.map((_, at) => {
+      const [own, left, blocker, notice] = found.slice(4 * at);
+      return { own, isLeft: left !== undefined, isTaken: blocker !== undefined && !notice };
+    });
+    const verdict = judgeFailedJoin(states, totalPermits);
+    return verdict === "joined" ? admit(states.map(({ own }) => own!)) : verdict;
+  }
+
   async standing(
     place: ContenderKey,
     blockers: Blockers,
@@ -212,7 +268,7 @@ export class QuorateStore implements CoordinationStore, AsyncDisposable {
       const [first] = kvs;
       if (!first) return queues;
       const queue = this.#keys.queueOf(first.key);
-      queues.push(queue);
+      if (!isNoticeQueue(queue)) queues.push(queue);
       keys = { ...keys, key: this.#keys.rangeOf(queue, "any").rangeEnd };
     }
   }

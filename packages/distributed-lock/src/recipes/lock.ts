@@ -19,7 +19,8 @@ export interface Lock {
   acquire(options?: WaitOptions): Promise<HeldLock>;
 
   /**
-   * Acquires the lock if it is free. Otherwise leaves the queue and resolves to `null`.
+   * Acquires the lock if it is free. Resolves to `null`, and leaves nothing in the queue, if a holder
+   * or a waiter blocked it at some time during the call. Tries that fail do not block each other.
    *
    * @throws {Aborted} The signal aborted.
    * @throws {LockError} `unreachable` if the store did not respond, and the codes of `acquire`.

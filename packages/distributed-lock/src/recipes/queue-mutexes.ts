@@ -2,14 +2,14 @@ import { describeValue, is, type Rule } from "@quorate/runtime/options";
 import type { AcquireOptions, WaitOptions } from "../acquire/acquire-options.ts";
 import type { Acquirer } from "../acquire/acquirer.ts";
 import type { HeldLock } from "../acquire/held-lock.ts";
-import type { Hold } from "../acquire/hold.ts";
+import { Hold } from "../acquire/hold.ts";
 import { traceHold } from "../acquire/lock-operations.ts";
 import { DEADLOCK_ADVICE } from "../acquire/long-waits.ts";
 import { AcquireTimeout, LockError } from "../lock-error.ts";
 import { ACQUIRE_RULES, checkedName, checkMetadata, validate, WAIT_RULES } from "../options.ts";
 import type { HeldMutexes, Mutexes } from "./mutexes.ts";
 
-/** Each name costs one round trip, during which the earlier names are held. */
+/** Each name can cost one round trip, during which the earlier names are held. */
 const MAX_NAMES = 1_000;
 
 const NAMES: Rule = {
@@ -75,6 +75,7 @@ export class QueueMutexes implements Mutexes {
 export class Handles implements HeldMutexes {
   readonly names: readonly string[];
   readonly signal: AbortSignal;
+  readonly #holds: readonly Hold[];
   readonly #handles: readonly HeldLock[];
 
   constructor(names: readonly string[], holds: readonly Hold[]) {
@@ -82,9 +83,9 @@ export class Handles implements HeldMutexes {
     this.names = names;
     this.signal = controller.signal;
     this.#handles = holds.map(({ handle }) => handle);
-    for (const { signal } of this.#handles) {
-      if (signal.aborted) controller.abort(signal.reason);
-      else signal.addEventListener("abort", () => controller.abort(signal.reason));
+    this.#holds = holds;
+    for (const hold of holds) {
+      hold.onEnded((isLost) => isLost && controller.abort(hold.signal.reason));
     }
   }
 
@@ -112,11 +113,11 @@ export class Handles implements HeldMutexes {
     await Promise.all(this.#handles.map((handle) => handle.check()));
   }
 
-  async release(): Promise<void> {
-    await Promise.all(this.#handles.map((handle) => handle.release()));
+  release(): Promise<void> {
+    return Hold.releaseAll(this.#holds);
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#handles.map((handle) => handle[Symbol.asyncDispose]()));
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release().catch(() => {});
   }
 }

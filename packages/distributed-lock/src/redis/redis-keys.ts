@@ -1,3 +1,5 @@
+import type { ContenderKey, Departure } from "../store/coordination-store.ts";
+
 /**
  * The names of a store's keys. The package's DESIGN.md describes their contents.
  * Processes of different versions share these keys, so neither names nor contents may change.
@@ -25,14 +27,30 @@ export class RedisKeys {
     return [...this.forRenewal(sessionId), this.#refused(sessionId)];
   }
 
-  forQueue(queue: string): string[] {
-    const writers = `${this.#base}writers:${queue}`;
-    return [this.deadlines, this.#order(queue), this.#entries(queue), writers];
+  forQueue(queue: string, index: "writers" | "permits" = "writers"): string[] {
+    return [
+      this.deadlines,
+      this.#order(queue),
+      this.#entries(queue),
+      `${this.#base}${index}:${queue}`,
+    ];
   }
 
-  forPlace(queue: string, sessionId: string): string[] {
-    const keys = this.forQueue(queue);
+  /** For places of one session. Only the first can need an index. */
+  forJoin(places: readonly ContenderKey[], totalPermits: number): string[] {
+    const { queue, sessionId } = places[0]!;
+    const keys = this.forQueue(queue, totalPermits > 1 ? "permits" : "writers");
     keys.push(this.#places(sessionId), this.#refused(sessionId), `${this.#base}token`);
+    for (const other of places.slice(1))
+      keys.push(this.#order(other.queue), this.#entries(other.queue));
+    return keys;
+  }
+
+  forLeave(departures: readonly Departure[]): string[] {
+    const { sessionId } = departures[0]!.place;
+    const keys = [this.deadlines, this.#places(sessionId), this.#refused(sessionId)];
+    for (const { place } of departures)
+      keys.push(this.#order(place.queue), this.#entries(place.queue));
     return keys;
   }
 

@@ -9,13 +9,15 @@ import {
   validatedClock,
 } from "../store/backend-options.ts";
 import type {
+  Admission,
+  AdmissionRequest,
   Blockers,
   Contender,
   CoordinationStore,
   JoinRequest,
   ContenderKey,
   Renewal,
-  Role,
+  Departure,
   ContenderStatus,
   StoreCall,
   StoreSession,
@@ -30,13 +32,15 @@ import { EvictionCheck } from "./eviction-check.ts";
 import { type ClientAdapter, isReadOnly, isRefusal } from "./redis-client.ts";
 import { RedisKeys } from "./redis-keys.ts";
 import {
-  parseArray,
+  parseAdmissions,
+  parseBurst,
   parseInteger,
   parseJoin,
   parsePair,
   parseRef,
   parseString,
   parseStrings,
+  ROLE_LETTERS,
 } from "./replies.ts";
 import {
   CONTENDERS,
@@ -93,14 +97,12 @@ const OPTION_RULES: OptionRules<RedisStoreOptions> = {
   eviction: critical(is.oneOf("warn", "reject", "allow"), ["strict", "evictionPolicy"]),
 };
 
-const ROLE_LETTERS: Readonly<Record<Role, string>> = { exclusive: "x", shared: "s" };
-
 /** A `CoordinationStore` on one Redis primary, or on one shard of a cluster. */
 export class RedisStore implements CoordinationStore, AsyncDisposable {
   readonly #client: ClientAdapter;
   readonly #errors: ConnectionErrors;
   readonly #calls: BackendCalls;
-  readonly #bursts = new Bursts((requests: readonly JoinRequest[]) => this.#joinAll(requests));
+  readonly #bursts = new Bursts((requests: readonly JoinRequest[]) => this.#joinBurst(requests));
   readonly #keys: RedisKeys;
   readonly #eviction: EvictionCheck;
   readonly #subscriptions: Subscriptions;
@@ -157,7 +159,10 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
       const places = parseStrings(await this.#run(END_SESSION, keys, [sessionId], call));
       if (places.length === 0) return;
       const removals = places.map(parsePair).map(([id, queue]) => {
-        return this.#run(LEAVE, this.#keys.forPlace(queue, sessionId), [queue, id, ""], call);
+        return this.#leave(
+          [{ place: { queue, sessionId, id, role: "exclusive" }, token: undefined }],
+          call,
+        );
       });
       await Promise.all(removals);
     }
@@ -169,10 +174,18 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
    * that would add a tenth to the client's CPU time for an uncontended lock.
    */
   join(request: JoinRequest): Promise<ContenderStatus | "refused"> {
-    const { queue, sessionId, role, blockers } = request;
+    const { queue, sessionId, role, blockers, totalPermits = 1 } = request;
     const isPlain = role === "exclusive" && blockers.roles === "any" && blockers.limit === 1;
     if (!isPlain) return this.#join(request);
-    return this.#bursts.add(`${sessionId} ${queue}`, request);
+    return this.#bursts.add(`${sessionId} ${totalPermits} ${queue}`, request);
+  }
+
+  joinIfFree(request: AdmissionRequest): Promise<readonly Admission[] | "busy" | "refused"> {
+    return this.#joinTogether("try", request);
+  }
+
+  joinAll(request: AdmissionRequest): Promise<readonly Admission[] | "busy" | "refused"> {
+    return this.#joinTogether("all", request);
   }
 
   async standing(
@@ -186,9 +199,12 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
     return ref === undefined ? "gone" : { ahead };
   }
 
-  async leave({ queue, sessionId, id }: ContenderKey, token: bigint | undefined): Promise<void> {
-    const values = [queue, id, token === undefined ? "" : String(token)];
-    await this.#run(LEAVE, this.#keys.forPlace(queue, sessionId), values);
+  leave(place: ContenderKey, token: bigint | undefined): Promise<void> {
+    return this.#leave([{ place, token }]);
+  }
+
+  leaveAll(departures: readonly Departure[]): Promise<void> {
+    return this.#leave(departures);
   }
 
   async contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]> {
@@ -253,17 +269,36 @@ export class RedisStore implements CoordinationStore, AsyncDisposable {
   }
 
   async #join(request: JoinRequest): Promise<ContenderStatus | "refused"> {
-    const { queue, sessionId, id, role, metadata, blockers } = request;
-    const values = [queue, id, ROLE_LETTERS[role], metadata, blockers.roles, `${blockers.limit}`];
-    return parseJoin(await this.#run(JOIN, this.#keys.forPlace(queue, sessionId), values));
+    const { queue, id, role, metadata, blockers } = request;
+    const values = [ROLE_LETTERS[role], queue, id, metadata, blockers.roles, `${blockers.limit}`];
+    return parseJoin(await this.#run(JOIN, this.#keys.forJoin([request], 1), values));
   }
 
-  async #joinAll(requests: readonly JoinRequest[]): Promise<(ContenderStatus | "refused")[]> {
-    if (requests.length === 1) return [await this.#join(requests[0]!)];
-    const { queue, sessionId } = requests[0]!;
-    const values = [queue, ...requests.flatMap(({ id, metadata }) => [id, metadata])];
-    const reply = await this.#run(JOIN, this.#keys.forPlace(queue, sessionId), values);
-    return parseArray(reply).map(parseJoin);
+  async #joinBurst(requests: readonly JoinRequest[]): Promise<(ContenderStatus | "refused")[]> {
+    const first = requests[0]!;
+    const { queue, totalPermits = 1 } = first;
+    if (requests.length === 1 && totalPermits === 1) return [await this.#join(first)];
+    const values = ["burst", queue, `${totalPermits}`];
+    for (const { id, metadata } of requests) values.push(id, metadata);
+    const reply = await this.#run(JOIN, this.#keys.forJoin([first], totalPermits), values);
+    return parseBurst(reply, requests.length);
+  }
+
+  async #joinTogether(
+    branch: "try" | "all",
+    { places, metadata, totalPermits }: AdmissionRequest,
+  ): Promise<readonly Admission[] | "busy" | "refused"> {
+    const values = [branch, ROLE_LETTERS[places[0]!.role], metadata, `${totalPermits}`];
+    for (const { id, queue } of places) values.push(`${id}\n${queue}`);
+    const reply = await this.#run(JOIN, this.#keys.forJoin(places, totalPermits), values);
+    return parseAdmissions(reply, places);
+  }
+
+  async #leave(departures: readonly Departure[], call?: StoreCall): Promise<void> {
+    const values: string[] = [];
+    for (const { place, token } of departures)
+      values.push(`${place.id}\n${place.queue}`, `${token ?? ""}`);
+    await this.#run(LEAVE, this.#keys.forLeave(departures), values, call);
   }
 
   /** Runs a script within the request timeout. */

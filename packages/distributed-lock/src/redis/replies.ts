@@ -3,8 +3,16 @@
  * node-redis can turn strings into buffers, and both libraries can return integers as strings.
  */
 import { describeValue } from "@quorate/runtime/options";
-import type { Contender, ContenderStatus } from "../store/coordination-store.ts";
+import type {
+  Admission,
+  Contender,
+  ContenderKey,
+  ContenderStatus,
+  Role,
+} from "../store/coordination-store.ts";
 import { StoreError } from "../store/store-error.ts";
+
+export const ROLE_LETTERS: Readonly<Record<Role, string>> = { exclusive: "x", shared: "s" };
 
 const REF = /^(\d+):([xs]):(.+)$/;
 
@@ -14,7 +22,7 @@ export function parseString(reply: unknown): string {
   throw unexpected("a string", reply);
 }
 
-export function parseArray(reply: unknown): readonly unknown[] {
+function parseArray(reply: unknown): readonly unknown[] {
   if (Array.isArray(reply)) return reply;
   throw unexpected("an array", reply);
 }
@@ -26,6 +34,39 @@ export function parseStrings(reply: unknown): string[] {
 export function parseJoin(reply: unknown): ContenderStatus | "refused" {
   const [ref, ...ahead] = parseStrings(reply);
   return ref === undefined ? "refused" : { token: parseRef(ref).token, ref, ahead };
+}
+
+/** Parses the reply to a burst of `count` joins, which may end with a semaphore's holders. */
+export function parseBurst(reply: unknown, count: number): (ContenderStatus | "refused")[] {
+  const replies = parseArray(reply);
+  const holders = parseHolders(replies[count] ?? "");
+  return replies.slice(0, count).map((each) => {
+    const joined = parseJoin(each);
+    if (joined === "refused") return joined;
+    const at = holders.indexOf(joined.ref);
+    return at === -1 ? joined : { ...joined, alongside: holders.slice(at + 1) };
+  });
+}
+
+export function parseAdmissions(
+  reply: unknown,
+  places: readonly ContenderKey[],
+): readonly Admission[] | "busy" | "refused" {
+  const [first, tokens] = parseStrings(reply);
+  if (tokens === undefined) return first === undefined ? "refused" : "busy";
+  const holders = parseHolders(first);
+  return tokens.split(" ").map((token, at) => {
+    const { role, id } = places[at]!;
+    const ref = `${token}:${ROLE_LETTERS[role]}:${id}`;
+    // The holders include the contender itself only if the request was repeated.
+    return { token: BigInt(token), ref, alongside: holders.slice(holders.indexOf(ref) + 1) };
+  });
+}
+
+/** Returns the refs, newest first. One string is much cheaper to transfer than an array. */
+function parseHolders(reply: unknown): readonly string[] {
+  const text = parseString(reply);
+  return text === "" ? [] : text.split(" ").toReversed();
 }
 
 export function parseInteger(reply: unknown): number {

@@ -21,8 +21,8 @@ const MAX_EXPIRED_SESSIONS = 16;
 const MAX_PLACES_PER_CALL = 1_000;
 /** The number of refs that a script reads from a sorted set with one command. */
 const SCAN_BATCH = 16;
-/** The index of writers is a cache. It expires when no reader has used it for this long. */
-const WRITER_INDEX_TTL_MS = 60_000;
+/** The indexes of writers and of permits are caches. They expire when unused for this long. */
+const INDEX_TTL_MS = 60_000;
 
 /** Reads the server's clock. `now` and all deadlines are in milliseconds since the epoch. */
 const CLOCK = `
@@ -106,7 +106,7 @@ local function indexWriters()
     end
   end
   redis.call('ZADD', writers, string.format('%.0f', -seen), 'seen')
-  redis.call('PEXPIRE', writers, ${WRITER_INDEX_TTL_MS})
+  redis.call('PEXPIRE', writers, ${INDEX_TTL_MS})
 end
 
 local function standingOf(ref, roles, limit)
@@ -123,6 +123,74 @@ local function standingOf(ref, roles, limit)
   end
   table.insert(ahead, 1, ref)
   return ahead
+end
+`;
+
+/**
+ * Defines `holdersOf`, which returns the refs of a semaphore's holders in order, and the permits of
+ * the holders and the first waiter. The number of commands does not depend on the holders.
+ *
+ * The index, which replaces `writers` in `KEYS`, has the contenders with several permits and a mark
+ * `seen` like that of the writers. A session is looked up only if it is listed as expired, or is the
+ * oldest holder's, which catches deadlines that were evicted.
+ */
+const PERMIT_FUNCTIONS = `
+local index = KEYS[4]
+local function permitsOf(metadata)
+  return tonumber(string.match(metadata, '^quorate%-permits=([1-9]%d?%d?%d?);') or 1)
+end
+
+local function liveFront(limit)
+  local refs = redis.call('ZRANGEBYSCORE', order, '0', '+inf', 'LIMIT', '0', limit)
+  if #refs == 0 then return refs end
+  local expired, isIntact = {}, isAlive(refs[1])
+  for _, session in ipairs(redis.call('ZRANGEBYSCORE', deadlines, '-inf', now)) do
+    expired[session] = true
+  end
+  if isIntact and not next(expired) then return refs end
+  for at = 2, #refs do
+    local isSuspect = not isIntact or expired[sessionOf(idOf(refs[at]))]
+    if isSuspect and not isAlive(refs[at]) then isIntact = false end
+  end
+  if isIntact then return refs end
+  return liveFront(limit)
+end
+
+local function indexPermits(refs)
+  local stored, permits = redis.call('ZRANGEBYSCORE', index, '-inf', '+inf', 'WITHSCORES'), {}
+  local seen, last = -(stored[2] or 0), tokenOf(refs[#refs])
+  if #stored > 2 then
+    local present = {}
+    for _, ref in ipairs(refs) do present[ref] = true end
+    for at = 3, #stored, 2 do
+      local ref = stored[at]
+      if present[ref] then permits[ref] = tonumber(stored[at + 1])
+      elseif tonumber(tokenOf(ref)) < tonumber(last) then redis.call('ZREM', index, ref) end
+    end
+  end
+  local added = { '-' .. last, 'seen' }
+  for at = #refs, 1, -1 do
+    local ref = refs[at]
+    if tonumber(tokenOf(ref)) <= seen then break end
+    permits[ref] = permitsOf(string.sub(redis.call('HGET', entries, idOf(ref)) or '', #ref + 2))
+    if permits[ref] > 1 then
+      added[#added + 1] = permits[ref]
+      added[#added + 1] = ref
+    end
+  end
+  if tonumber(last) > seen then redis.call('ZADD', index, unpack(added)) end
+  redis.call('PEXPIRE', index, ${INDEX_TTL_MS})
+  return permits
+end
+
+local function holdersOf(total)
+  local refs, taken = liveFront(total), 0
+  local permits = #refs > 0 and indexPermits(refs)
+  for at = 1, #refs do
+    taken = taken + (permits[refs[at]] or 1)
+    if taken > total then return table.concat(refs, ' ', 1, at - 1), taken end
+  end
+  return table.concat(refs, ' '), taken
 end
 `;
 
@@ -187,30 +255,27 @@ return occupied
 `);
 
 /**
- * The branch of `JOIN` for several exclusive contenders of one session and queue, each of which asks
- * only for its predecessor. `ARGV` is the queue, followed by the ID and metadata of each, so its
- * length is odd. Returns one reply for each. As a script of its own, it could be missing from the
- * server's cache, and later joins would overtake it while it is sent again.
+ * The branch of `JOIN` for exclusive contenders of one session and queue, each of which asks only
+ * for its predecessor. `ARGV` continues with the queue, the total of permits, and the ID and metadata
+ * of each. Returns one reply for each, and then a semaphore's holders if they may include a new one.
  */
 const JOIN_BURST = `${STANDING_FUNCTIONS}
-local call = redis.call
-local places, refused, lastToken = KEYS[5], KEYS[6], KEYS[7]
-local queue, count = ARGV[1], (#ARGV - 1) / 2
+local queue, total, count = ARGV[2], tonumber(ARGV[3]), (#ARGV - 3) / 2
 local replies, repeated, scored, taken = {}, {}, {}, {}
 for at = 1, count do replies[at] = {} end
-if remainingMs(sessionOf(ARGV[2])) <= 0 then return replies end
+if remainingMs(sessionOf(ARGV[4])) <= 0 then return replies end
 
 local base = math.max(nowMicros - 1, tonumber(call('GET', lastToken) or '0'))
 call('SET', lastToken, string.format('%.0f', base + count))
 local previous = nearest(order, '+inf', 1, isAlive)[1]
 local wasEmpty, mayBeRefused = not previous, call('SRANDMEMBER', refused)
 for at = 1, count do
-  local id = ARGV[2 * at]
+  local id = ARGV[2 * at + 2]
   local place = id .. '\\n' .. queue
   if not mayBeRefused or call('SISMEMBER', refused, place) == 0 then
     local token = string.format('%.0f', base + at)
     local ref = token .. ':x:' .. id
-    if call('HSETNX', entries, id, ref .. '\\n' .. ARGV[2 * at + 1]) == 1 then
+    if call('HSETNX', entries, id, ref .. '\\n' .. ARGV[2 * at + 3]) == 1 then
       scored[#scored + 1] = token
       scored[#scored + 1] = ref
       taken[#taken + 1] = place
@@ -225,8 +290,70 @@ if #taken > 0 then
   call('SADD', places, unpack(taken))
   if wasEmpty then call('PUBLISH', ${CHANNEL_PREFIX} .. 'joined:' .. queue, '') end
 end
-for _, at in ipairs(repeated) do replies[at] = standingOf(refOf(ARGV[2 * at]), 'any', 1) end
+for _, at in ipairs(repeated) do replies[at] = standingOf(refOf(ARGV[2 * at + 2]), 'any', 1) end
+if total == 1 or (wasEmpty and count == 1) or call('ZCARD', order) - count >= total then
+  return replies
+end
+${PERMIT_FUNCTIONS}
+replies[count + 1] = holdersOf(total)
 return replies
+`;
+
+/**
+ * The branch of `JOIN` for `joinIfFree` and `joinAll`. `ARGV` continues with the role, the metadata,
+ * the total of permits and the places. Returns `busy`, or a semaphore's holders followed by the
+ * tokens, or nothing if the join is refused.
+ */
+const JOIN_IF_FREE = `${STANDING_FUNCTIONS}
+local role, metadata, total, count = ARGV[2], ARGV[3], tonumber(ARGV[4]), #ARGV - 4
+local function turnTo(at)
+  local first = at == 1 and 2 or 2 * at + 4
+  order, entries = KEYS[first], KEYS[first + 1]
+  local place = ARGV[at + 4]
+  local split = string.find(place, '\\n', 1, true)
+  return string.sub(place, 1, split - 1), string.sub(place, split + 1)
+end
+if remainingMs(sessionOf(turnTo(1))) <= 0 then return {} end
+for at = 1, call('SRANDMEMBER', refused) and count or 0 do
+  if call('SISMEMBER', refused, ARGV[at + 4]) == 1 then return {} end
+end
+
+local holders, isBusy = '', false
+for at = 1, count do
+  local id = turnTo(at)
+  if call('ZCARD', order) > 0 then
+    local own = refOf(id)
+    if total > 1 then
+      ${PERMIT_FUNCTIONS}
+      local taken
+      holders, taken = holdersOf(total)
+      isBusy = not own and taken + permitsOf(metadata) > total
+    else
+      local roles = role == 's' and 'exclusive' or 'any'
+      isBusy = #standingOf(own or '${Number.MAX_SAFE_INTEGER}', roles, 1) > 1
+    end
+    if isBusy then break end
+  end
+end
+if isBusy and ARGV[1] == 'try' then return { 'busy' } end
+if isBusy then count = 1 end
+
+local base = math.max(nowMicros - 1, tonumber(call('GET', lastToken) or '0'))
+call('SET', lastToken, string.format('%.0f', base + count))
+call('SADD', places, unpack(ARGV, 5, 4 + count))
+local tokens, channel = {}, ${CHANNEL_PREFIX} .. 'joined:'
+for at = 1, count do
+  local id, queue = turnTo(at)
+  tokens[at] = string.format('%.0f', base + at)
+  local ref = tokens[at] .. ':' .. role .. ':' .. id
+  if call('HSETNX', entries, id, ref .. '\\n' .. metadata) == 1 then
+    call('ZADD', order, tokens[at], ref)
+    call('PUBLISH', channel .. queue, '')
+  else
+    tokens[at] = tokenOf(refOf(id))
+  end
+end
+return isBusy and { 'busy' } or { holders, table.concat(tokens, ' ') }
 `;
 
 /**
@@ -236,15 +363,19 @@ return replies
  * The token is the server's time in microseconds, or the last token plus one if that is larger.
  * Tokens therefore keep increasing after a failover that lost the last one.
  *
+ * `ARGV[1]` selects a branch. As a script of its own, a branch could be missing from the server's
+ * cache, and later joins would overtake it while it is sent again.
+ *
  * This is the hot path. Lua creates a script's functions on every call, so a join to an empty queue
  * returns before they are defined. PUBLISH comes last, so that a user who lacks the permission
  * leaves a complete entry, which LEAVE can remove.
  */
 export const JOIN: Script = script(`${CLOCK}
-if #ARGV % 2 == 1 then ${JOIN_BURST} end
 local call = redis.call
 local places, refused, lastToken = KEYS[5], KEYS[6], KEYS[7]
-local queue, id = ARGV[1], ARGV[2]
+if ARGV[1] == 'burst' then ${JOIN_BURST} end
+if ARGV[1] == 'try' or ARGV[1] == 'all' then ${JOIN_IF_FREE} end
+local role, queue, id = ARGV[1], ARGV[2], ARGV[3]
 local place = id .. '\\n' .. queue
 local deadline = call('ZSCORE', deadlines, string.match(id, '^[^.]*'))
 if not deadline or tonumber(deadline) <= now then return {} end
@@ -256,7 +387,7 @@ if last >= nowMicros then
   token = string.format('%.0f', last + 1)
   call('SET', lastToken, token)
 end
-local ref = token .. ':' .. ARGV[3] .. ':' .. id
+local ref = token .. ':' .. role .. ':' .. id
 local isNew = call('HSETNX', KEYS[3], id, ref .. '\\n' .. ARGV[4]) == 1
 if isNew then
   call('ZADD', KEYS[2], token, ref)
@@ -278,19 +409,36 @@ return standingOf(ref, ARGV[2], tonumber(ARGV[3]))
 `);
 
 /**
- * Removes the contender at a place if it has the given token. With an empty token, removes any
- * contender there and refuses later joins of that place.
+ * For each place and token in `ARGV`, removes the contender if it has that token. With an empty
+ * token, removes any contender there and refuses later joins of that place. PUBLISH comes last, so
+ * that a user who lacks the permission still removes them all.
  */
-export const LEAVE: Script = script(`${CLOCK}${QUEUE_FUNCTIONS}
-local places, refused = KEYS[5], KEYS[6]
-local queue, id, token = ARGV[1], ARGV[2], ARGV[3]
-local place = id .. '\\n' .. queue
-local ref = refOf(id)
-if ref and token ~= '' and token ~= tokenOf(ref) then return 0 end
-if token == '' and remainingMs(sessionOf(id)) > 0 then redis.call('SADD', refused, place) end
-redis.call('SREM', places, place)
-if ref then remove(ref) end
-return 1
+export const LEAVE: Script = script(`
+local call = redis.call
+local places, refused, left, gone = KEYS[2], KEYS[3], {}, {}
+for at = 1, #ARGV, 2 do
+  local place, token, order, entries = ARGV[at], ARGV[at + 1], KEYS[at + 3], KEYS[at + 4]
+  local id = string.sub(place, 1, string.find(place, '\\n', 1, true) - 1)
+  local ref, isOwn = token .. ':x:' .. id, true
+  if call('ZREM', order, ref) == 0 then
+    ref = string.match(call('HGET', entries, id) or '', '^[^\\n]+')
+    isOwn = not ref or token == '' or token == string.match(ref, '^%d+')
+    if ref and isOwn then call('ZREM', order, ref) end
+  end
+  if isOwn then left[#left + 1] = place end
+  if ref and isOwn then
+    call('HDEL', entries, id)
+    gone[#gone + 1] = ref
+  end
+  if token == '' then
+    ${CLOCK}${SESSION_FUNCTIONS}
+    if remainingMs(string.match(id, '^[^.]*')) > 0 then call('SADD', refused, place) end
+  end
+end
+if #left > 0 then call('SREM', places, unpack(left)) end
+local channel = ${CHANNEL_PREFIX} .. 'gone:'
+for _, ref in ipairs(gone) do call('PUBLISH', channel .. ref, '') end
+return #gone
 `);
 
 /** Returns the first entries of a queue, each as `<ref>\n<metadata>`. */

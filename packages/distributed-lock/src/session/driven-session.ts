@@ -8,7 +8,7 @@ import type { LockEnv } from "../lock-env.ts";
 import type { LockError, LossCause } from "../lock-error.ts";
 import { validate } from "../options.ts";
 import { request, requestStore, STORE_BACKOFF, StoreBug, timeoutError } from "../request.ts";
-import type { ContenderKey, Role } from "../store/coordination-store.ts";
+import type { ContenderKey, Departure, Role, StoreCall } from "../store/coordination-store.ts";
 import type { LockSession, SessionEvent } from "./lock-session.ts";
 
 /** A waiter or holder that depends on a session. */
@@ -89,6 +89,12 @@ export class DrivenSession implements LockSession {
     return this.#places.take(queue, role);
   }
 
+  /** Gives back a place that has definitely not joined. */
+  returnPlace(place: ContenderKey): void {
+    this.#places.left(place, false);
+    this.#placesFreed();
+  }
+
   /** Called when the store has acknowledged the join of a place. */
   joined(place: ContenderKey): void {
     this.#places.joined(place);
@@ -102,7 +108,19 @@ export class DrivenSession implements LockSession {
    * immediately to that error, and the retries continue in the background.
    */
   leave(place: ContenderKey, token: bigint | undefined): Promise<StoreBug | undefined> {
-    return new Promise((resolve) => void this.#retryLeave(place, token, resolve));
+    const send = (call: StoreCall): Promise<void> => this.env.store.leave(place, token, call);
+    return new Promise((resolve) => void this.#retryLeave([{ place, token }], send, resolve));
+  }
+
+  /** Same as `leave` for any number of contenders, in one request if the store supports that. */
+  async leaveAll(departures: readonly Departure[]): Promise<StoreBug | undefined> {
+    const { store } = this.env;
+    if (store.leaveAll && departures.length > 1) {
+      const send = (call: StoreCall): Promise<void> => store.leaveAll!(departures, call);
+      return new Promise((resolve) => void this.#retryLeave(departures, send, resolve));
+    }
+    const bugs = await Promise.all(departures.map(({ place, token }) => this.leave(place, token)));
+    return bugs.find((bug) => bug !== undefined);
   }
 
   /**
@@ -164,32 +182,36 @@ export class DrivenSession implements LockSession {
   }
 
   async #retryLeave(
-    place: ContenderKey,
-    token: bigint | undefined,
+    departures: readonly Departure[],
+    send: (call: StoreCall) => Promise<void>,
     report: (bug: StoreBug | undefined) => void,
   ): Promise<void> {
-    const { store, clock, random, onRetry, limits } = this.env;
+    const { clock, random, onRetry, limits } = this.env;
     const ended = this.#ended;
     let backoff: Backoff | undefined;
     while (!ended.aborted) {
       try {
-        await limits.leave.run(ended, () =>
-          requestStore(this.env, ended, (call) => store.leave(place, token, call)),
-        );
-        this.#places.left(place, token === undefined);
-        this.#onLeft.get(place.id)?.();
-        this.#onLeft.delete(place.id);
-        this.#idleSinceMs = clock.now();
-        this.#timer?.setKeepsAlive?.(this.#isNeeded);
+        await limits.leave.run(ended, () => requestStore(this.env, ended, send));
+        for (const { place, token } of departures) {
+          this.#places.left(place, token === undefined);
+          this.#onLeft.get(place.id)?.();
+          this.#onLeft.delete(place.id);
+        }
+        this.#placesFreed();
         break;
       } catch (error) {
         if (error instanceof StoreBug) report(error);
-        if (error !== NOT_NEEDED) onRetry(error as LockError, place.queue);
+        if (error !== NOT_NEEDED) onRetry(error as LockError, departures[0]!.place.queue);
         backoff ??= new Backoff(STORE_BACKOFF, random);
         await pause(clock, backoff.next(), ended).catch(() => {});
       }
     }
     report(undefined);
+  }
+
+  #placesFreed(): void {
+    this.#idleSinceMs = this.env.clock.now();
+    this.#timer?.setKeepsAlive?.(this.#isNeeded);
   }
 
   #tick(): void {

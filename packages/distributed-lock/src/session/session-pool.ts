@@ -1,7 +1,7 @@
 import { Backoff } from "@quorate/runtime";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Wait } from "../acquire/wait.ts";
-import { type Cancellation, pause } from "../cancellation.ts";
+import { type Cancellation, pause, unlessAborted } from "../cancellation.ts";
 import { SessionCore, type SessionTimes } from "../core/session-core.ts";
 import type { LockEnv } from "../lock-env.ts";
 import { LockError } from "../lock-error.ts";
@@ -125,13 +125,4 @@ function isUsable(session: DrivenSession): boolean {
 
 function keyOf({ ttlMs, lockDelayMs }: SessionTimes): string {
   return `${ttlMs}/${lockDelayMs}`;
-}
-
-/** Settles like `promise`, or rejects with the signal's reason if the signal aborts first. */
-function unlessAborted<T>(signal: Cancellation, promise: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason as Error);
-    signal.addEventListener("abort", abort);
-    void promise.then(resolve, reject).then(() => signal.removeEventListener("abort", abort));
-  });
 }

@@ -3,7 +3,8 @@ import type { Guarantees } from "./guarantees.ts";
 /**
  * The storage interface that all locks are built on. It has two parts: sessions, which expire
  * unless they are renewed, and ordered queues of contenders, which are removed when their session
- * ends. A store makes no decisions about who holds a lock. Test an implementation with the suite in
+ * ends. The required methods make no decisions about who holds a lock. `joinIfFree`, `joinAll` and
+ * `leaveAll` only save round trips. Test an implementation with the suite in
  * `@quorate/distributed-lock/compliance`.
  *
  * **Failures.** Any rejection means that the outcome is unknown: the call may have taken effect,
@@ -53,6 +54,27 @@ export interface CoordinationStore {
   join(request: JoinRequest, call?: StoreCall): Promise<ContenderStatus | "refused">;
 
   /**
+   * Joins all places in one atomic step if each would hold its lock immediately, and returns their
+   * admissions in order. Otherwise returns `busy` and has no effect. Like `join`, it is idempotent
+   * and may return `refused`.
+   *
+   * `undecided` also has no effect, and makes the locks join one queue at a time, as they do without
+   * this method. Such a try may leave again, and has a contender in the queue `<name>/!tries` until
+   * it is decided. A store that ever returns `undecided` must therefore return it instead of `busy`
+   * while that queue is not empty. The name is cut so that the whole fits into 255 bytes.
+   */
+  joinIfFree?(
+    request: AdmissionRequest,
+    call?: StoreCall,
+  ): Promise<readonly Admission[] | "busy" | "undecided" | "refused">;
+
+  /** Same as `joinIfFree` for a caller that waits: `busy` means that only the first place joined. */
+  joinAll?(
+    request: AdmissionRequest,
+    call?: StoreCall,
+  ): Promise<readonly Admission[] | "busy" | "refused">;
+
+  /**
    * Returns the contenders that are ahead of this one. A linearizable read.
    *
    * Returns `gone` if the contender is not queued, because its session ended, it left or it was
@@ -74,6 +96,9 @@ export interface CoordinationStore {
    * in this session, must return `refused`.
    */
   leave(place: ContenderKey, token: bigint | undefined, call?: StoreCall): Promise<void>;
+
+  /** Same as `leave` for up to 1,000 places of one session. It need not be atomic. */
+  leaveAll?(departures: readonly Departure[], call?: StoreCall): Promise<void>;
 
   /** Returns the first `limit` contenders of a queue, in order. A linearizable read. */
   contenders(queue: string, limit: number, call?: StoreCall): Promise<readonly Contender[]>;
@@ -184,6 +209,34 @@ export interface JoinRequest extends ContenderKey {
   /** Describes the contender to operators and election observers. At most 4,096 bytes of UTF-8. */
   readonly metadata: string;
   readonly blockers: Blockers;
+  /** Set for a semaphore, as in `AdmissionRequest`. A store may ignore it. */
+  readonly totalPermits?: number;
+}
+
+/** The argument of `joinIfFree` and `joinAll`. */
+export interface AdmissionRequest {
+  /** One place, or up to 1,000 places of mutexes. They share a session, and are sorted by queue. */
+  readonly places: readonly ContenderKey[];
+  readonly metadata: string;
+  /**
+   * With 1, a `shared` contender holds the lock if no `exclusive` one is ahead, and an `exclusive`
+   * one if none at all is ahead. With more, a contender holds it if its permits and all permits
+   * ahead fit into this total. It takes one permit, unless its metadata starts with
+   * `quorate-permits=<1 to 9999>;`.
+   */
+  readonly totalPermits: number;
+}
+
+/** A contender that holds its lock. */
+export interface Admission extends Pick<ContenderStatus, "token" | "ref"> {
+  /** For a semaphore, the `ref`s of all contenders ahead, nearest first. Otherwise empty. */
+  readonly alongside: readonly string[];
+}
+
+/** The arguments of one `leave`. */
+export interface Departure {
+  readonly place: ContenderKey;
+  readonly token: bigint | undefined;
 }
 
 /** A contender's position in its queue. */
@@ -203,6 +256,11 @@ export interface ContenderStatus {
    * nearest first.
    */
   readonly ahead: readonly string[];
+  /**
+   * As in `Admission`. A store may set it if the request has `totalPermits` and the contender holds
+   * its permits, which saves the locks a read.
+   */
+  readonly alongside?: readonly string[];
 }
 
 /** An entry of a queue, as `contenders` returns it. */

@@ -5,6 +5,7 @@ import { failureCases } from "./failure-cases.ts";
 import { onceCase } from "./once-case.ts";
 import { recipeCases } from "./recipe-cases.ts";
 import type { ServerKind } from "./server.ts";
+import { tryCases } from "./try-cases.ts";
 import { Workbench } from "./workbench.ts";
 
 /**
@@ -25,6 +26,7 @@ export function onServer(kind: ServerKind, ownCases: (bench: Workbench) => void)
       stop: () => bench.closeAll(),
     }));
     recipeCases(bench);
+    tryCases(bench);
     onceCase(bench);
     if (kind.hasExample !== false) exampleCase(kind, bench);
     ownCases(bench);
