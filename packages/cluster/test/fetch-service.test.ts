@@ -292,3 +292,28 @@ describe("a fetch service", () => {
     ).rejects.toThrow(/certificate required|socket hang up|ECONNRESET/);
   });
 });
+
+describe.each([{}, { "content-length": "4" }])("a response with the headers %j", (length) => {
+  it.each(["early", "late", "absent"])(
+    "retains bytes above 127 if its body is %s",
+    async (when) => {
+      const name = Buffer.from("отчёт.pdf").toString("latin1");
+      const headers = { ...length, "content-disposition": name, "x-name": name };
+      const head = latch();
+      const { send } = await setUp(() => {
+        const body = new ReadableStream({
+          async start(stream) {
+            if (when === "late") await head.opened;
+            stream.enqueue(Buffer.from("body"));
+            stream.close();
+          },
+        });
+        return new Response(body, { headers });
+      });
+      const response = await send("/", { method: when === "absent" ? "HEAD" : "GET" });
+      head.open();
+      await response.text();
+      expect(Object.fromEntries(response.headers)).toMatchObject(headers);
+    },
+  );
+});

@@ -92,7 +92,7 @@ async function respond(
   try {
     const sent = sendResponse(outgoing, withTrueEncoding(response));
     // The head otherwise waits for the first chunk, which a stream of events may not have for long.
-    setImmediate(() => outgoing.headersSent && !outgoing.writableEnded && outgoing.flushHeaders());
+    setImmediate(() => outgoing.headersSent && !outgoing.writableEnded && flushHead(outgoing));
     await sent;
   } catch (error) {
     if (request.signal.aborted) return;
@@ -101,6 +101,13 @@ async function respond(
     if (outgoing.headersSent) outgoing.destroy();
     else await sendResponse(outgoing, failure).catch(() => outgoing.destroy());
   }
+}
+
+/** Node.js flushes a head in the socket's default encoding, and UTF-8 changes bytes above 127. */
+function flushHead(outgoing: ServerResponse): void {
+  outgoing.socket?.setDefaultEncoding("latin1");
+  outgoing.flushHeaders();
+  outgoing.socket?.setDefaultEncoding("utf8");
 }
 
 /** Returns nothing if the handler failed after the request was aborted. */
