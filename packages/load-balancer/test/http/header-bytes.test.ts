@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { routeUpgrades } from "../../src/http/index.ts";
-import { listen, proxied, rawServer } from "./proxied.ts";
+import { listen, proxied, rawResponse, rawServer } from "./proxied.ts";
 
 type Field = readonly [name: string, value: string];
 
@@ -118,3 +118,12 @@ it.each(Object.entries(FORMS))(
     await fc.assert(property, { numRuns: 60 });
   },
 );
+
+it("an endpoint receives a repeated request header only as the value that a guard saw", async () => {
+  const endpoint = await rawServer((socket) => socket.end(`HTTP/1.1 204 OK${END}`));
+  const { front } = await proxied([endpoint.port]);
+  const sent = ["X-Name", "Authorization"].map((name) => `${name}: a\r\n${name}: b\r\n`).join("");
+  await rawResponse(front.port, `GET / HTTP/1.1\r\nHost: x\r\n${sent}Connection: close${END}`);
+  const [head] = sections(endpoint.received[0]!, false);
+  expect(head).toEqual({ "x-name": ["a, b"], authorization: ["a"] });
+});
