@@ -59,6 +59,10 @@ export function balance(
     const direct = through({ dispatch } as RawDispatcher);
     const adapted = through(rawDispatcher({ dispatch }));
     return (request, handler) =>
-      routeRequest(isWrappedByUndici7(handler) ? direct : adapted, request, rawHandler(handler));
+      routeRequest(
+        isWrappedByUndici7(handler) ? direct : adapted,
+        request,
+        rawHandler(handler, request),
+      );
   };
 }

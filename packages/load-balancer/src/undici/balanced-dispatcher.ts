@@ -1,7 +1,7 @@
 import type { EventEmitter } from "node:events";
 import { systemClock } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
-import { Agent, Dispatcher, errors, Pool } from "undici";
+import { Agent, Dispatcher, errors, type Pool } from "undici";
 import type { BalancerMetrics } from "../balancer-metrics.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { endpointOrigin } from "../endpoint-origin.ts";
@@ -116,9 +116,8 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
   ) {
     super();
     if (options.pool) checkPoolOptions(options.pool);
-    const unconnected = new Pool("http://localhost", options.pool);
-    this.webSocketOptions = Reflect.get(unconnected, "webSocketOptions");
-    this.eventSourceOptions = Reflect.get(unconnected, "eventSourceOptions");
+    this.webSocketOptions = Reflect.get(options.pool ?? {}, "webSocket");
+    this.eventSourceOptions = Reflect.get(options.pool ?? {}, "eventSource");
     this.#options = options;
     this.#balancing = {
       balancer,
@@ -156,7 +155,7 @@ class PooledDispatcher extends Dispatcher implements BalancedDispatcher {
     options: Dispatcher.DispatchOptions,
     handler: Dispatcher.DispatchHandler,
   ): boolean {
-    const caller = rawHandler(handler);
+    const caller = rawHandler(handler, options);
     if (!this.#closed) return routeRequest(this.#balancing, options, caller);
     caller.onConnect(() => {});
     caller.onError(new LoadBalancerError("stopped", "the dispatcher was closed"));

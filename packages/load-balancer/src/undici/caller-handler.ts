@@ -1,19 +1,29 @@
 import { type Dispatcher, errors } from "undici";
 import { ModernHandler } from "./modern-handler.ts";
+import { completeHandler } from "./partial-handler.ts";
 import type { RawHandler } from "./raw-handler.ts";
 
-/**
- * Adapts the caller's handler to `RawHandler`. As in undici, a handler that has both interfaces is
- * called through the controller interface.
- */
-export function rawHandler(handler: Dispatcher.DispatchHandler): RawHandler {
+/** Each legacy callback, and its counterpart in the controller interface. */
+const CALLBACKS = [
+  ["onConnect", "onRequestStart"],
+  ["onHeaders", "onResponseStart"],
+  ["onData", "onResponseData"],
+  ["onComplete", "onResponseEnd"],
+  ["onUpgrade", "onRequestUpgrade"],
+  ["onError", "onResponseError"],
+] as const;
+
+/** Adapts the caller's handler to `RawHandler`. */
+export function rawHandler(
+  handler: Dispatcher.DispatchHandler,
+  request: Dispatcher.DispatchOptions | undefined,
+): RawHandler {
   if (typeof handler !== "object" || handler === null) {
     throw new errors.InvalidArgumentError("handler must be an object");
   }
-  const isModern = handler.onRequestStart
-    ? !isWrappedByUndici7(handler)
-    : !handler.onConnect && handler.onResponseError !== undefined;
-  return isModern ? new ModernHandler(handler) : (handler as RawHandler);
+  if (isModern(handler)) return new ModernHandler(handler);
+  const isUpgrade = Boolean(request?.upgrade) || request?.method === "CONNECT";
+  return completeHandler(handler, isUpgrade);
 }
 
 /**
@@ -24,28 +34,13 @@ export function isWrappedByUndici7(handler: Dispatcher.DispatchHandler): boolean
   return handler.constructor?.name === "WrapHandler";
 }
 
-/**
- * Returns the error with which undici would reject these arguments of `dispatch`, if any.
- *
- * @throws {InvalidArgumentError} If the handler cannot receive an error.
- */
-export function argumentError(
-  request: Dispatcher.DispatchOptions,
-  handler: RawHandler,
-): Error | undefined {
-  if (typeof handler.onError !== "function") throw invalidMethod("onError");
-  if (typeof request !== "object" || request === null) {
-    return new errors.InvalidArgumentError("opts must be an object.");
+/** With both interfaces, the controller's wins as in undici, unless that would lose a callback. */
+function isModern(handler: Dispatcher.DispatchHandler): boolean {
+  if (!handler.onConnect) {
+    const awaitsLegacyCall =
+      "onHeaders" in handler || "onComplete" in handler || "onUpgrade" in handler;
+    return !awaitsLegacyCall || CALLBACKS.some(([, modern]) => handler[modern]);
   }
-  if (typeof handler.onConnect !== "function") return invalidMethod("onConnect");
-  if (request.upgrade || request.method === "CONNECT") {
-    return typeof handler.onUpgrade === "function" ? undefined : invalidMethod("onUpgrade");
-  }
-  if (typeof handler.onHeaders !== "function") return invalidMethod("onHeaders");
-  if (typeof handler.onData !== "function") return invalidMethod("onData");
-  return typeof handler.onComplete === "function" ? undefined : invalidMethod("onComplete");
-}
-
-function invalidMethod(name: string): Error {
-  return new errors.InvalidArgumentError(`invalid ${name} method`);
+  if (!handler.onRequestStart || isWrappedByUndici7(handler)) return false;
+  return CALLBACKS.every(([legacy, modern]) => !handler[legacy] || handler[modern]);
 }

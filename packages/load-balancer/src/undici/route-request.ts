@@ -1,7 +1,6 @@
-import type { Dispatcher } from "undici";
+import { type Dispatcher, errors } from "undici";
 import { endpointOrigin } from "../endpoint-origin.ts";
 import { BalancedRequest, type Balancing } from "./balanced-request.ts";
-import { argumentError } from "./caller-handler.ts";
 import type { RawHandler } from "./raw-handler.ts";
 import { normalizeOrigin, type ServiceOrigins } from "./service-origins.ts";
 
@@ -14,9 +13,8 @@ export function routeRequest(
   options: Dispatcher.DispatchOptions,
   handler: RawHandler,
 ): boolean {
-  const invalid = argumentError(options, handler);
-  if (invalid) {
-    handler.onError(invalid);
+  if (typeof options !== "object" || options === null) {
+    handler.onError(new errors.InvalidArgumentError("opts must be an object."));
     return true; // No `drain` event would follow.
   }
   const { balancer, origins } = balancing;

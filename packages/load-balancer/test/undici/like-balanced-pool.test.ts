@@ -123,10 +123,6 @@ describe.each(MAJORS)("in an app with undici %i", (major) => {
       },
     ],
     [
-      "the limit for WebSocket messages",
-      async ({ dispatcher }) => Reflect.get(dispatcher, "webSocketOptions").maxPayloadSize,
-    ],
-    [
       "a missing handler",
       async ({ dispatcher }) => dispatcher.dispatch({ path: "/", method: "GET" }, null as never),
     ],

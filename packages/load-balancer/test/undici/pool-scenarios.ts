@@ -231,8 +231,13 @@ function handlers(callbacks: readonly string[], fault: Fault): Scenario[] {
   }));
 }
 
-/** undici 7's `compose` hides missing callbacks, so these apply only to the dispatcher. */
-export const INCOMPLETE_HANDLERS: readonly Scenario[] = handlers(LEGACY, "lacks");
+/**
+ * undici 7's `compose` hides missing callbacks, so these apply only to the dispatcher. It accepts a
+ * handler without `onComplete` or `onError`, as `partial-handlers.test.ts` shows.
+ */
+export const INCOMPLETE_HANDLERS: readonly Scenario[] = handlers(LEGACY, "lacks").filter(
+  ({ name }) => !/onComplete|onError/.test(name),
+);
 
 export const SCENARIOS: readonly Scenario[] = [
   ...Object.entries(FORMS).map(([name, run]) => ({ name, run })),
