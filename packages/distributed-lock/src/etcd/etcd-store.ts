@@ -161,6 +161,11 @@ export class EtcdStore implements CoordinationStore, AsyncDisposable {
     call?: StoreCall,
   ): Promise<readonly Admission[] | "busy" | "undecided" | "refused"> {
     if (places.length > MAX_PLACES_PER_TRANSACTION) return "undecided";
+    // A queue's key range is read in pages by revision, so no other key in it may share the revision
+    // of a contender. The range includes the keys of nested names.
+    const contains = ({ queue }: ContenderKey): boolean =>
+      places.some((other) => other.queue.startsWith(`${queue}/`));
+    if (places.some(contains)) return "undecided";
     const keys = this.#keys;
     const entry = { value: Buffer.from(metadata), lease: leaseOf(places[0]!.sessionId) };
     const ranges = places.map((place) => ({
