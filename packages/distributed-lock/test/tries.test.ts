@@ -41,6 +41,32 @@ describe.each([
     expect(await semaphore.list()).toHaveLength(total);
   });
 
+  it("the requests of a burst on a held lock do not grow with its size", async () => {
+    const { locks, flaky } = createWorld().process();
+    await locks.mutex("m").acquire();
+    const requestsOf = async (length) => {
+      flaky.calls.length = 0;
+      await Promise.all(Array.from({ length }, () => locks.mutex("m").tryAcquire()));
+      return flaky.calls.length;
+    };
+    expect(await requestsOf(2_000)).toBe(await requestsOf(20));
+  });
+
+  it("a whole burst rejects after one timeout if the store is silent", async () => {
+    const world = createWorld();
+    const { locks, flaky } = world.process({ ttlMs: 60_000 });
+    await locks.mutex("m").run(() => {});
+    flaky.fate = () => "lost";
+    const codes = Array.from({ length: 100 }, () =>
+      locks
+        .mutex("m")
+        .tryAcquire()
+        .catch(({ code }) => code),
+    );
+    await world.clock.advance(2_500);
+    expect(new Set(await Promise.all(codes))).toEqual(new Set(["unreachable"]));
+  });
+
   it("a try of a held lock writes nothing", async () => {
     const { locks, flaky } = createWorld().process();
     await locks.mutex("m").acquire();
@@ -69,6 +95,20 @@ it("a try that cannot leave reports mayBlockMs, and counts as a holder until its
   expect(await world.until(ada.locks.mutex("a").tryAcquire())).toBeNull();
   await world.clock.advance(TTL_MS);
   expect(await ada.locks.mutex("a").tryAcquire()).not.toBeNull();
+});
+
+it("a try does not share a busy result that is older than its call", async () => {
+  const world = new LockWorld();
+  const { store } = world;
+  const joinIfFree = (request) => store.joinIfFree(request).finally(() => world.sleep(100));
+  world.store = overriding(store, { joinIfFree });
+  const mutex = world.process().locks.mutex("m");
+  const held = await mutex.acquire();
+  const tries = Array.from({ length: 50 }, () => mutex.tryAcquire());
+  await world.clock.advance(150);
+  await held.release();
+  tries.push(mutex.tryAcquire());
+  expect((await world.until(Promise.all(tries))).filter(Boolean)).toHaveLength(1);
 });
 
 it("the notices of the longest name have a valid name", () => {

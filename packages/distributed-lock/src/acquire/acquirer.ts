@@ -15,6 +15,7 @@ import { Hold } from "./hold.ts";
 import { WAIT } from "./lock-operations.ts";
 import { type LongWaitAdvice, LongWaits } from "./long-waits.ts";
 import { PermitWatchers } from "./permit-watcher.ts";
+import { TryTurns } from "./try-turns.ts";
 import { Wait } from "./wait.ts";
 
 type SessionOptions = Pick<AcquireOptions, "ttlMs" | "lockDelayMs">;
@@ -30,6 +31,7 @@ export class Acquirer {
   readonly #stopping = new Canceller();
   readonly #sessions: SessionPool;
   readonly #watchers: PermitWatchers;
+  readonly #tries = new TryTurns();
   readonly #longWaits: LongWaits;
   #stopped: Promise<void> | undefined;
 
@@ -146,7 +148,15 @@ export class Acquirer {
   }
 
   /** Gets all locks or none, without waiting for a holder. */
-  async #try(
+  #try(
+    wanted: readonly LockRequest[],
+    options: AcquireOptions,
+    wait: Wait,
+  ): Promise<readonly Hold[] | undefined> {
+    return this.#tries.run(wanted, wait, () => this.#tryNow(wanted, options, wait));
+  }
+
+  async #tryNow(
     wanted: readonly LockRequest[],
     options: AcquireOptions,
     wait: Wait,
