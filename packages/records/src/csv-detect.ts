@@ -4,15 +4,14 @@
  * input gives the same result as a file and is not held up longer than necessary.
  */
 import { isUtf8 } from "node:buffer";
-import type { HeadRow, HeadRows } from "./csv-head-rows.ts";
+import { csvSplitter } from "./csv.ts";
+import type { HeadRow, HeadRows, SkippedRow } from "./csv-head-rows.ts";
 import { describeInvalidText } from "./invalid-text.ts";
 import { RecordsError } from "./records-error.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
 /** The most rows that detection inspects, not counting blank and skipped ones. */
 const MAX_ROWS = 20;
-/** With fewer delimiters in all, the rows of a single column may be equally wide by chance. */
-const MIN_EVEN_DELIMITERS = 4;
 const SHOWN_CHARACTERS = 40;
 
 /** Facts that the caller knows about the file. */
@@ -138,6 +137,55 @@ export function detectHeader(rows: HeadRows, delimiter: string, hints: Hints): n
   return index;
 }
 
+/**
+ * Describes the guess that the first `count` rows are titles, unless the expected names confirm it.
+ * A title and the header of a single column can be the same bytes, so no rule can be certain.
+ */
+export function describeTitles(
+  rows: HeadRows,
+  count: number,
+  delimiter: string,
+  hints: Hints,
+): string | undefined {
+  const [first, header] = [rows.at(0)!, rows.at(count)!];
+  if (hasNames(header, hints)) return undefined;
+  const titles = Array.from({ length: count }, (_, index) => describeRow(rows.at(index)!));
+  const other =
+    first.cells.length > 1
+      ? `skipRows: ${first.rowsAbove} if row ${first.rowsAbove + 1} is the header`
+      : `delimiter: "${delimiter === "," ? ";" : ","}" for a single column`;
+  return (
+    `skipped ${titles.join(", ")} as a title, guessing that the header is ${describeRow(header)}; ` +
+    `set skipRows: ${header.rowsAbove} to confirm that, or ${other}`
+  );
+}
+
+/**
+ * Rejects a row above the header whose stray quote has swallowed the following lines. The row may
+ * have another delimiter than the table.
+ */
+export function checkSkippedRow(
+  row: SkippedRow,
+  delimiter: string,
+  escape: string | undefined,
+): void {
+  const text = row.bytes.toString().trimEnd();
+  if (!/[\r\n]/.test(text) || !text.includes('"')) return;
+  const split = csvSplitter(delimiter, true, escape);
+  const isValid = (record: string): boolean => {
+    try {
+      return split(record).length > 0;
+    } catch {
+      return false;
+    }
+  };
+  if (isValid(text) || isValid(text.replaceAll(/[,;\t|]/g, () => delimiter))) return;
+  const message =
+    `cannot skip ${describeRow(row)}, because its quote is not closed and would take later rows ` +
+    "with it; correct the row, or set quoting: false";
+  throw new RecordsError("invalid-input", message);
+}
+
 /** Counts the title rows of a file whose first row has only one cell with content. */
 function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
   const first = rows.at(0)!;
@@ -161,44 +209,12 @@ function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
     const isEven = !next || next.cells.length === header.cells.length;
     const isAboveData = hasDataBelow(header, next, isValue) && !hasFloatColumn(header, next);
     const mayBeTitle = !hints.isLenient || PHRASE.test(first.cells[0]!);
-    if (isEven && followsBlankRow(rows, index)) return index;
-    const mayBeText = mayBeOneColumn && delimiter !== "\t";
-    if (isEven && isAboveData && mayBeTitle && (!mayBeText || isTable(rows, index))) return index;
+    if (isEven && (followsBlankRow(rows, index) || (isAboveData && mayBeTitle))) return index;
   }
   if (mayBeOneColumn) throw singleColumnOr(first, delimiter, header);
   // Directly above a record, the first row is a header that lacks names.
   if (width <= 2 && names.some(isDataButNoYear)) return 0;
   throw titleOrHeader(first, header);
-}
-
-/**
- * Whether the rows below a header, of which the first has a number or date, are a table. In a single
- * column of text such as `Error | 404`, few of the other rows have one in the same place.
- */
-function isTable(rows: HeadRows, index: number): boolean {
-  const header = rows.at(index)!;
-  const columns = rows.at(index + 1)!.cells.flatMap((cell, at) => (isValue(cell) ? at : []));
-  // A title has several words, and only prose has a space after its delimiter.
-  const hasTitle = PHRASE.test(rows.at(0)!.cells[0]!);
-  if (hasTitle && !header.isSpaced) return true;
-  if (!rows.at(index + 2)) return hasTitle || !header.isSpaced;
-  let lead = 1;
-  for (let below = index + 2; lead < 2 && below < MAX_ROWS && rows.at(below); below++) {
-    const cells = columns.map((at) => rows.at(below)!.cells[at] ?? "");
-    if (cells.some(isValue)) lead++;
-    else if (!cells.every((cell) => MISSING.test(cell))) lead--;
-  }
-  return lead > 0 || (!header.isSpaced && hasEvenRows(rows, index));
-}
-
-/** Whether enough rows are as wide as the header to rule out a column of lists, whose lengths vary. */
-function hasEvenRows(rows: HeadRows, index: number): boolean {
-  const width = rows.width(index);
-  let count = 1;
-  for (; index + count < MAX_ROWS && rows.at(index + count); count++) {
-    if (rows.width(index + count) !== width) return false;
-  }
-  return count * (width - 1) >= MIN_EVEN_DELIMITERS;
 }
 
 /** Rejects a first row that could be a comment, a preamble or the top of a taller header. */
@@ -308,7 +324,7 @@ function singleColumnOr(first: HeadRow, delimiter: string, header?: HeadRow): Am
   );
 }
 
-function describeRow({ rowsAbove, bytes }: HeadRow): string {
+function describeRow({ rowsAbove, bytes }: SkippedRow): string {
   return `row ${rowsAbove + 1} (${JSON.stringify(bytes.toString().slice(0, SHOWN_CHARACTERS))})`;
 }
 
@@ -317,7 +333,6 @@ const DECIMAL_COMMA = /^\s*[\p{Sc}+\u2212-]*\d[\d.' ]*,\d+\s*[%\p{Sc}]?\s*$/u;
 const PHRASE = /\s|[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}]{4}/u;
 /** Distinguishes a date, time or range from other matches of `DATA`. */
 const DATE = /\d[-/:]\d|^\d\d?\.\d\d?\.(\d\d|\d{4})(\s|$)/;
-const MISSING = /^(|[-?.\u2013\u2014]+|#?n[/.]?a\.?|nan|null|none)$/i;
 const YEAR = /^(19|20)\d\d$/;
 /** A number, amount, percentage, date or time. */
 const DATA = /^[\p{Sc}+\u2212(-]*\s?\p{Nd}[\p{Nd}\s.,:/'TZ+-]*[%\p{Sc})]?$/u;

@@ -28,6 +28,9 @@ export interface HeadRow {
   readonly end: number;
 }
 
+/** A row above the header that is not blank. */
+export type SkippedRow = Pick<HeadRow, "bytes" | "rowsAbove">;
+
 interface HeadLayout {
   readonly head: Buffer;
   readonly extent: Extent;
@@ -51,8 +54,8 @@ export class HeadRows {
   #count: number;
   /** Offset of the line end of the last row that `skipRows` skips. Set by the first `at`. */
   skippedEnd: number;
-  /** The number of rows skipped by `skipRows` that are not blank. Set by the first `at`. */
-  skippedCount = 0;
+  /** The rows that `skipRows` skips. Set by the first `at`. */
+  readonly skipped: SkippedRow[] = [];
 
   constructor(layout: HeadLayout, delimiter: string) {
     this.#layout = layout;
@@ -88,7 +91,7 @@ export class HeadRows {
     const text = bytes.toString();
     if (rowsAbove < this.#layout.skipRows) {
       this.skippedEnd = end;
-      if (!BLANK.test(text)) this.skippedCount += 1;
+      if (!BLANK.test(text)) this.skipped.push({ bytes, rowsAbove });
       return;
     }
     if (BLANK.test(text)) return;

@@ -1,7 +1,14 @@
 import { isUtf8 } from "node:buffer";
 import { critical, is, type OptionRules } from "@quorate/runtime/options";
 import { checkDelimiter } from "./csv.ts";
-import { AmbiguousCsv, detectDelimiter, detectHeader, type Hints } from "./csv-detect.ts";
+import {
+  AmbiguousCsv,
+  checkSkippedRow,
+  describeTitles,
+  detectDelimiter,
+  detectHeader,
+  type Hints,
+} from "./csv-detect.ts";
 import { type Extent, type HeadRow, HeadRows, NeedMoreBytes } from "./csv-head-rows.ts";
 import { describeInvalidText } from "./invalid-text.ts";
 import type { NumberFormat } from "./number.ts";
@@ -30,7 +37,7 @@ export interface CsvOptions {
    * The number of rows to skip at the start of the file, such as titles. Blank rows count, and
    * Excel's `sep=;` line does not. Any value, including 0, turns off the detection of titles.
    *
-   * @default titles are detected
+   * @default titles are detected, with a warning unless `delimiter` or `fields` confirms the layout
    */
   readonly skipRows?: number | undefined;
   /**
@@ -88,6 +95,8 @@ export interface CsvHead {
   readonly line: number;
   /** The number of titles and other rows skipped above the header, not counting blank rows. */
   readonly skippedRows: number;
+  /** Set if rows were skipped by a guess. Report it once per file, as `QUORATE_CSV_TITLE`. */
+  readonly titleWarning?: string | undefined;
 }
 
 /** The options of `readCsvHead`. */
@@ -180,6 +189,12 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     const message = `no complete header found in the first ${head.length} bytes`;
     throw new RecordsError("invalid-input", message, { place: { offset: 0, line: 1 } });
   }
+  const skipped = [
+    ...rows.skipped,
+    ...Array.from({ length: first }, (_, at) => rowsBy(separator).at(at)!),
+  ];
+  if (quoting) for (const row of skipped) checkSkippedRow(row, delimiter, escape);
+  const isGuess = first > 0 && options.delimiter === undefined;
   const names = header && !isEmpty ? takeHeader(rows, first, headerRows, lineEnd, head) : [];
   const offset = names.at(-1)?.end ?? rows.skippedEnd;
   return {
@@ -189,7 +204,8 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     columns: columns ?? (header ? csvColumnNames(joinHeaderRows(names)) : undefined),
     offset,
     line: countLines(head, offset, lineEnd),
-    skippedRows: rows.skippedCount + first,
+    skippedRows: skipped.length,
+    ...(isGuess && { titleWarning: describeTitles(rowsBy(separator), first, separator, hints) }),
   };
 }
 

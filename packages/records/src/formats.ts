@@ -57,6 +57,7 @@ export interface RecordReader<T> {
   readonly lineEnd?: "\n" | "\r";
   /** The number of non-blank rows skipped above the header. */
   readonly skippedRows?: number;
+  readonly titleWarning?: string | undefined;
   /** Selects the batch that `value` reads from. */
   use(batch: RecordBatch): void;
   /** Decodes a record. Returns undefined to skip it, and throws if it is invalid. */
@@ -321,6 +322,7 @@ function openRows(text: OpenedText, options: CsvRowsOptions): Promise<OpenedCsv>
 }
 
 function csvLayout({ csv, source }: OpenedCsv): Omit<RecordReader<unknown>, "use" | "value"> {
-  const { delimiter, lineEnd, skippedRows } = csv;
-  return { source, above: { bytes: csv.offset, lines: csv.line }, delimiter, lineEnd, skippedRows };
+  const { delimiter, lineEnd, skippedRows, titleWarning } = csv;
+  const above = { bytes: csv.offset, lines: csv.line };
+  return { source, above, delimiter, lineEnd, skippedRows, titleWarning };
 }

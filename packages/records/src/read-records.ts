@@ -1,3 +1,4 @@
+import { emitWarning } from "@quorate/runtime";
 import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { chunkSource } from "./byte-source.ts";
 import { RECORD_FORMAT, type RecordFormat } from "./formats.ts";
@@ -72,6 +73,7 @@ async function* iterate<T>(
       onInvalid: onInvalid && ((error, raw) => keepPromise(onInvalid(error, raw), pending)),
     },
   );
+  if (reading.titleWarning) emitWarning("QUORATE_CSV_TITLE", reading.titleWarning);
   try {
     for (;;) {
       const records: T[] = [];

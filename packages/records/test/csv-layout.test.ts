@@ -188,22 +188,6 @@ describe("the layout of a CSV file", () => {
     },
   );
 
-  it.each([
-    "title\nAbout us | Acme\nError | 404\n",
-    "Page title\nAbout us | Acme\nError | 404\nHome | Acme\nPricing | Acme\n",
-    "tags\nred;blue\nsize;42\nnew;sale\n",
-    "tags\nred;blue\nsize;42\nnew;sale\nold\nbig;red\n",
-    "tags\nred;blue;new\nsize;42;old\nnew;sale\n",
-    "title\nAbout | Acme\nError | 404\nHome | Acme\nJobs | Acme\nBlog | Acme\n",
-  ])("does not take the header of one column for a title: %j", async (text) => {
-    for (const options of [{}, { header: true }]) {
-      expect(await table(text, options)).toMatch(
-        /delimiter: "," for a single column, or skipRows: 1/,
-      );
-    }
-    expect(await table(text, { delimiter: "," })).toEqual(text.trimEnd().split("\n"));
-  });
-
   it.each(["2", "", "n/a", "-", "unknown\nOslo | 3"])(
     "skips a title above a table whose second value is %j",
     async (value) => {

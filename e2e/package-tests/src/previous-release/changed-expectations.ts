@@ -49,4 +49,19 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
     tests: ["a semaphore > retries a failed read for waiters, and rejects them if it is permanent"],
     reason: "It expects a try to fail with a read that the try does not need.",
   },
+  {
+    file: "packages/records/test/csv-layout.test.ts",
+    tests: [
+      "title\nAbout us | Acme\nError | 404\n",
+      "Page title\nAbout us | Acme\nError | 404\nHome | Acme\nPricing | Acme\n",
+      "tags\nred;blue\nsize;42\nnew;sale\n",
+      "tags\nred;blue\nsize;42\nnew;sale\nold\nbig;red\n",
+      "tags\nred;blue;new\nsize;42;old\nnew;sale\n",
+      "title\nAbout | Acme\nError | 404\nHome | Acme\nJobs | Acme\nBlog | Acme\n",
+    ].map(
+      (text) =>
+        `the layout of a CSV file > does not take the header of one column for a title: ${JSON.stringify(text)}`,
+    ),
+    reason: "The rejection also hit tables that 0d45091 read. Such files are read with a warning.",
+  },
 ];

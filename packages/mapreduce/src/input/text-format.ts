@@ -16,6 +16,7 @@ import {
   recordStart,
 } from "@quorate/records";
 import { checkAborted } from "../check-aborted.ts";
+import { warnOnce } from "../warn-once.ts";
 import { compressionNamed, type FileFormat, type OpenedFile } from "./file-input.ts";
 import type { CsvLines, Input, ReadOptions, RecordBatch, Split } from "./input.ts";
 import { withPlainRows } from "./plain-row.ts";
@@ -72,6 +73,9 @@ export class TextFormat implements FileFormat {
 
   async *read(file: OpenedFile, split: Split, options: ReadOptions): AsyncGenerator<RecordBatch> {
     const { text, csv, source } = await this.#open(file, split.file);
+    if (csv?.titleWarning && split.start === 0) {
+      warnOnce(this, "QUORATE_CSV_TITLE", `${split.file}: ${csv.titleWarning}`);
+    }
     const lineEnd = csv?.lineEnd ?? text.lineEnd;
     const { multiline, escape } = this.csv ?? {};
     const borders = { lineEnd, delimiter: multiline ? csv?.delimiter : undefined, escape };

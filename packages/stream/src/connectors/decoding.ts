@@ -1,4 +1,4 @@
-import { RecordsError, type TextReadingOptions } from "@quorate/records";
+import { RecordsError, type TextReading, type TextReadingOptions } from "@quorate/records";
 import { emitWarning } from "@quorate/runtime";
 import { SLOW_CALL_MS } from "../async/async-map.ts";
 import { isPromiseLike } from "../async/is-promise-like.ts";
@@ -44,10 +44,11 @@ export class InvalidRecords<Raw> {
   }
 
   /** Counts the title rows above the header of a CSV input. */
-  skipTitles(name: string, rows: number): void {
-    if (rows === 0) return;
+  skipTitles(name: string, { skippedRows, titleWarning }: TextReading<unknown>): void {
+    if (skippedRows === 0) return;
+    if (titleWarning) emitWarning("QUORATE_CSV_TITLE", `${name}: ${titleWarning}`);
     this.#dropped ??= { reason: `${name}: rows above the header` };
-    this.#dropped.skipped = rows;
+    this.#dropped.skipped = skippedRows;
   }
 
   /**

@@ -186,7 +186,7 @@ export class FileReading<T> {
     const from = this.#from;
     const skip = this.#position.inside?.skip ?? 0;
     const { at, line, anchor } = text.position;
-    if (from.at === 0) this.#invalid.skipTitles(this.#name, text.skippedRows);
+    if (from.at === 0) this.#invalid.skipTitles(this.#name, text);
     if (this.#fingerprint.isShorterThan(at)) await this.#refreshFingerprint();
     const { archives } = this.#position;
     const tail = await this.#tail(at, text.isPlain ? at : this.#offset);

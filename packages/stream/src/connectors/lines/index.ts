@@ -120,7 +120,7 @@ async function* decode<T>(
   let text: TextReading<T> | undefined;
   try {
     text = await TextReading.open(() => chunkSource(bytes), { at: 0 }, options);
-    invalid.skipTitles(NAME, text.skippedRows);
+    invalid.skipTitles(NAME, text);
     for (let records = await text.read(); records; records = await text.read()) {
       yield { records, dropped: await invalid.take() };
     }
