@@ -22,6 +22,8 @@ export interface Hints {
   readonly hasHeader: boolean;
   readonly headerRows: number;
   readonly isDelimiterKnown: boolean;
+  /** Whether an option gives the delimiter, as opposed to a `sep=` line. */
+  readonly isDelimiterSet: boolean;
   readonly hasDecimalComma: boolean;
   /** Whether the format has no option with which to correct a wrong guess. */
   readonly isLenient: boolean;
@@ -138,7 +140,7 @@ export function detectHeader(rows: HeadRows, delimiter: string, hints: Hints): n
 }
 
 /**
- * Describes the guess that the first `count` rows are titles, unless the expected names confirm it.
+ * Describes the guess that the first `count` rows are titles, unless the hints confirm it.
  * A title and the header of a single column can be the same bytes, so no rule can be certain.
  */
 export function describeTitles(
@@ -149,11 +151,12 @@ export function describeTitles(
 ): string | undefined {
   const [first, header] = [rows.at(0)!, rows.at(count)!];
   if (hasNames(header, hints)) return undefined;
+  const isPadded = first.cells.length > 1;
+  if (hints.isDelimiterSet && (!isPadded || startsTable(rows, count, hints))) return undefined;
   const titles = Array.from({ length: count }, (_, index) => describeRow(rows.at(index)!));
-  const other =
-    first.cells.length > 1
-      ? `skipRows: ${first.rowsAbove} if row ${first.rowsAbove + 1} is the header`
-      : `delimiter: "${delimiter === "," ? ";" : ","}" for a single column`;
+  const other = isPadded
+    ? `skipRows: ${first.rowsAbove} if row ${first.rowsAbove + 1} is the header`
+    : `delimiter: "${delimiter === "," ? ";" : ","}" for a single column`;
   return (
     `skipped ${titles.join(", ")} as a title, guessing that the header is ${describeRow(header)}; ` +
     `set skipRows: ${header.rowsAbove} to confirm that, or ${other}`
@@ -207,14 +210,21 @@ function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
   if (first.cells[0] !== "" && areNames && (index === 1 || !mayBeOneColumn)) {
     const next = rows.at(index + 1);
     const isEven = !next || next.cells.length === header.cells.length;
-    const isAboveData = hasDataBelow(header, next, isValue) && !hasFloatColumn(header, next);
-    const mayBeTitle = !hints.isLenient || PHRASE.test(first.cells[0]!);
-    if (isEven && (followsBlankRow(rows, index) || (isAboveData && mayBeTitle))) return index;
+    const needsEvidence = mayBeOneColumn || width === 2 || !next || hints.isLenient;
+    if (isEven && (!needsEvidence || startsTable(rows, index, hints))) return index;
   }
   if (mayBeOneColumn) throw singleColumnOr(first, delimiter, header);
   // Directly above a record, the first row is a header that lacks names.
   if (width <= 2 && names.some(isDataButNoYear)) return 0;
   throw titleOrHeader(first, header);
+}
+
+/** Whether a blank row above or data below marks a row as the header. */
+function startsTable(rows: HeadRows, index: number, hints: Hints): boolean {
+  if (followsBlankRow(rows, index)) return true;
+  const [header, next] = [rows.at(index)!, rows.at(index + 1)];
+  const isAboveData = hasDataBelow(header, next, isValue) && !hasFloatColumn(header, next);
+  return isAboveData && (!hints.isLenient || PHRASE.test(rows.at(0)!.cells[0]!));
 }
 
 /** Rejects a first row that could be a comment, a preamble or the top of a taller header. */

@@ -171,6 +171,7 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     hasHeader: header && (options.header === true || skipRows !== undefined),
     headerRows,
     isDelimiterKnown: known !== undefined,
+    isDelimiterSet: options.delimiter !== undefined,
     hasDecimalComma: options.decimal === ",",
     isLenient: options.isLenient ?? false,
     width: columns?.length,
@@ -194,7 +195,6 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     ...Array.from({ length: first }, (_, at) => rowsBy(separator).at(at)!),
   ];
   if (quoting) for (const row of skipped) checkSkippedRow(row, delimiter, escape);
-  const isGuess = first > 0 && options.delimiter === undefined;
   const names = header && !isEmpty ? takeHeader(rows, first, headerRows, lineEnd, head) : [];
   const offset = names.at(-1)?.end ?? rows.skippedEnd;
   return {
@@ -205,7 +205,7 @@ function parseHead(head: Buffer, extent: Extent, options: CsvHeadOptions): CsvHe
     offset,
     line: countLines(head, offset, lineEnd),
     skippedRows: skipped.length,
-    ...(isGuess && { titleWarning: describeTitles(rowsBy(separator), first, separator, hints) }),
+    ...(first > 0 && { titleWarning: describeTitles(rowsBy(separator), first, separator, hints) }),
   };
 }
 

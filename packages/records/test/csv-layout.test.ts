@@ -61,6 +61,7 @@ describe("the layout of a CSV file", () => {
     ["quoted names", '"city","n"\nRome,1\n', ROME],
     ["a title and a blank row", "Staff\n\nname;city\nAnn;Rome\n", ["name/city", "Ann/Rome"]],
     ["a title above names above numbers", "May sales\ncity,n\nRome,1\n", ROME],
+    ["a title above text", "Staff\nname,city\nAnn,Rome\n", ["name/city", "Ann/Rome"]],
     ["a title over two columns", "Sales of May,\r\ncity,n\r\nRome,1\r\n", ROME],
     ["a title and a unit", "五月销售,,\n,,单位：元\na,b,c\nx,y,1\n", ["a/b/c", "x/y/1"]],
     ["the index of a data frame", ",name\n0,Ann\n", ["column_1/name", "0/Ann"]],
@@ -95,7 +96,6 @@ describe("the layout of a CSV file", () => {
     ["tag\na|b\nc|d\n", "skipRows: 1", { skipRows: 1 }, ["a/b", "c/d"]],
     ["a,b;c\nd,e;f\n", 'delimiter to "," or ";"', { delimiter: ";" }, ["a,b/c", "d,e/f"]],
     ["name,\nAnn,x\nBob,y\n", "skipRows: 0", { skipRows: 0 }, ["name/column_2", "Ann/x", "Bob/y"]],
-    ["Staff\nname,city\nAnn,Rome\n", "skipRows: 1", { skipRows: 1 }, ["name/city", "Ann/Rome"]],
     [
       "id,\nx,1.5e-06\ny,2e-06\n",
       "skipRows: 0",
@@ -121,12 +121,6 @@ describe("the layout of a CSV file", () => {
       "skipRows: 0",
       { skipRows: 0 },
       ["column_1/column_2/n", "a/b/", "c/d/3"],
-    ],
-    [
-      "Ann,,\nBo,x,y\nCy,z,w\n",
-      "columns",
-      { columns: ["a", "b", "c"] },
-      ["a/b/c", "Ann//", "Bo/x/y", "Cy/z/w"],
     ],
     ["By;Ann;\nSum;1,5;\n;;\na;b;c\nx;y;1\n", "skipRows: 3", { skipRows: 3 }, ["a/b/c", "x/y/1"]],
     ["By,Ann,\nTo,Bo,\n\na,b,c\nx,y,z\n", "skipRows: 3", { skipRows: 3 }, ["a/b/c", "x/y/z"]],

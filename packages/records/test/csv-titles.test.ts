@@ -71,6 +71,12 @@ describe("rows above the header", () => {
     },
   );
 
+  it("a padded title above text warns even with a delimiter, because it could be a record", async () => {
+    const { rows, warnings } = await read("Staff;;\na;b;c\nx;y;z\n", { delimiter: ";" });
+    expect(rows).toEqual([{ a: "x", b: "y", c: "z" }]);
+    expect(warnings).toEqual([expect.stringContaining('"Staff;;"')]);
+  });
+
   it.each([1, 20_000])(
     "a stray quote in a skipped row is an error, above %i records",
     async (count) => {

@@ -52,16 +52,21 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
   {
     file: "packages/records/test/csv-layout.test.ts",
     tests: [
-      "title\nAbout us | Acme\nError | 404\n",
-      "Page title\nAbout us | Acme\nError | 404\nHome | Acme\nPricing | Acme\n",
-      "tags\nred;blue\nsize;42\nnew;sale\n",
-      "tags\nred;blue\nsize;42\nnew;sale\nold\nbig;red\n",
-      "tags\nred;blue;new\nsize;42;old\nnew;sale\n",
-      "title\nAbout | Acme\nError | 404\nHome | Acme\nJobs | Acme\nBlog | Acme\n",
-    ].map(
-      (text) =>
-        `the layout of a CSV file > does not take the header of one column for a title: ${JSON.stringify(text)}`,
-    ),
-    reason: "The rejection also hit tables that 0d45091 read. Such files are read with a warning.",
+      String.raw`the layout of a CSV file > rejects "Staff\nname,city\nAnn,Rome\n" and suggests skipRows: 1, which settles it`,
+      String.raw`the layout of a CSV file > rejects "Ann,,\nBo,x,y\nCy,z,w\n" and suggests columns, which settles it`,
+      ...[
+        "title\nAbout us | Acme\nError | 404\n",
+        "Page title\nAbout us | Acme\nError | 404\nHome | Acme\nPricing | Acme\n",
+        "tags\nred;blue\nsize;42\nnew;sale\n",
+        "tags\nred;blue\nsize;42\nnew;sale\nold\nbig;red\n",
+        "tags\nred;blue;new\nsize;42;old\nnew;sale\n",
+        "title\nAbout | Acme\nError | 404\nHome | Acme\nJobs | Acme\nBlog | Acme\n",
+      ].map(
+        (text) =>
+          `the layout of a CSV file > does not take the header of one column for a title: ${JSON.stringify(text)}`,
+      ),
+    ],
+    reason:
+      "The rejection also hit tables that earlier releases read. Such files are read with a warning.",
   },
 ];

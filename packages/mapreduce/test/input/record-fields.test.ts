@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { Input, ReadOptions } from "../../src/input/input.ts";
 import { csvFiles, jsonLines, textLines } from "../../src/input/text-input.ts";
 import type { InputRecord } from "../../src/job/input-record.ts";
@@ -147,4 +147,13 @@ it.each([distinct, wordCount])("undecodable bytes fail a job that never decodes"
     code: "bad-record",
     place: { file: "/a", line: 2 },
   });
+});
+
+it("a guessed CSV title causes one warning with the file's name, however the file is split", async () => {
+  using warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const input = csvFiles("/a", {}, { disk: diskWith("Umsatz\nOrt;n\nKöln;7\nBonn;offen\n") });
+  expect(await valuesOf(input, () => 1, 5)).toHaveLength(2);
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    expect.stringMatching(/^\/a: .*"Umsatz"/),
+  ]);
 });
