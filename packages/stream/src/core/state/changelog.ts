@@ -4,7 +4,6 @@ import type { OwnState, RowForm } from "./keyed-layers.ts";
 import type { KeyedRows } from "./keyed-rows.ts";
 import { type EncodedRow, encodeRows, storedRows } from "./layer-encoding.ts";
 import type { Change, CheckpointLayer, OperatorLayer, StateCodec } from "./layer.ts";
-import { stateOf } from "./row-parts.ts";
 
 export type { Change };
 
@@ -90,17 +89,6 @@ function decodeChange(bytes: Uint8Array, codec: StateCodec): ChangedRow {
   if ("row" in change) return change;
   const { split: row, names = [], versions = {} } = change;
   return { row, names, versions };
-}
-
-/** Names the operator and key of an entry, and the state that takes most of it. */
-export function describeChange({ key, value }: Change, codec: StateCodec): string {
-  const { id, kind } = parseChangeKey(key);
-  if (kind === OWN || !value) return `the unkeyed state of operator ${id}`;
-  const { row, names } = decodeChange(value, codec);
-  const sizes = (row.slots ?? []).map((slot) => codec.encode([slot]).length);
-  const largest = sizes.indexOf(Math.max(...sizes));
-  const state = row.part === undefined ? names[largest] : stateOf(row.part);
-  return `state ${state} of key ${String(row.key)} in operator ${id}`;
 }
 
 /** Replays a changelog into layers to restore from. An empty log gives no layers. */

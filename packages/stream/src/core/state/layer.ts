@@ -65,7 +65,7 @@ export interface SplitLimits {
 
 export const SPLIT_LIMITS: SplitLimits = { wholeBytes: 16_384, partBytes: 192 };
 
-/** By default 384 KiB, which stays within Kafka's 1 MiB even for text of two bytes per character. */
+/** By default 384 KiB. Beyond it, rewriting a key's overlapping windows at each commit is costly. */
 export function nearMessageSize(limits: SplitLimits): SplitLimits {
   return { ...limits, wholeBytes: 24 * limits.wholeBytes };
 }

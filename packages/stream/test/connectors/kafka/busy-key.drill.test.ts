@@ -4,8 +4,6 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { kafkaSink, kafkaSource, runOnKafka } from "../../../src/connectors/kafka/index.ts";
-import { createPipeline } from "../../../src/index.ts";
 import { Broker } from "./broker.ts";
 import { contentOf, fill } from "./topics.ts";
 
@@ -19,7 +17,7 @@ const WAIT = { timeout: 120_000, interval: 300 };
 let broker: Broker;
 beforeAll(async () => {
   broker = await Broker.start();
-  for (const topic of ["views", "purchases", "joined", "words"]) await broker.createTopic(topic, 1);
+  for (const topic of ["views", "purchases", "joined"]) await broker.createTopic(topic, 1);
 });
 afterAll(() => broker.stop());
 
@@ -63,28 +61,4 @@ it("a join with a busy key emits each result once through kills, in memory and o
   await expect.poll(() => contentOf(address, "joined"), WAIT).toContain("-1 undefined");
   const joined = await contentOf(address, "joined");
   expect(joined.toSorted()).toEqual([...expected, "-1 undefined"].toSorted());
-});
-
-it("a value that is too large for a message fails with its key, its state and the remedy", async () => {
-  const brokers = [broker.address];
-  await fill(broker.address, "words", ["popular"]);
-  const pipeline = createPipeline();
-  pipeline
-    .from(kafkaSource({ brokers, topics: ["words"], decode: ({ value }) => String(value) }))
-    .keyBy((word) => word)
-    .process<string>(({ state }) => {
-      const [count, text] = [state.value("count"), state.value("text")];
-      return {
-        onRecord() {
-          count.set(1);
-          text.set("x".repeat(2_000_000));
-        },
-      };
-    })
-    .named("texts")
-    .to(kafkaSink({ brokers, topic: "joined", encode: (value) => ({ value }) }), "out");
-  const program = await runOnKafka(pipeline, { brokers, application: "large" });
-  await expect(program.done).rejects.toThrow(
-    /max\.message\.bytes.*state text of key popular in operator texts.*list or map state/,
-  );
 });

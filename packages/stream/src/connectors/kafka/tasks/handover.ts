@@ -7,7 +7,8 @@ import { StreamError } from "../../../stream-error.ts";
 import { v8Codec } from "../../../v8-codec.ts";
 import type { KafkaClient } from "../kafka-client.ts";
 import type { Producer } from "../producer.ts";
-import { changelogRange, changelogRecord, changesFrom } from "./changelog.ts";
+import { changelogRange, changelogRecord, ChangelogWriter, changesFrom } from "./changelog.ts";
+import { EntryAssembler } from "./entry-chunks.ts";
 import { lastCommit } from "./logged-rows.ts";
 import { taskOf } from "./repartition.ts";
 import { RECEIVED_ID } from "./repartitioned-graph.ts";
@@ -47,9 +48,11 @@ export class Handover {
   readonly #options: HandoverOptions;
   /** The task that had each row, by its key in the changelog. */
   readonly #holders = new Map<string, number>();
+  readonly #writer: ChangelogWriter;
 
   constructor(options: HandoverOptions) {
     this.#options = options;
+    this.#writer = new ChangelogWriter(options.changelog, options.partition);
   }
 
   /** A task without state also runs the handover if another does, because that one waits for it. */
@@ -71,7 +74,9 @@ export class Handover {
     if (!commit.has(SEAL)) commit.set(SEAL, v8Codec.encode(range.endOffset));
     await this.#store(changesOfCommit(commit));
     const endOffset = v8Codec.decode(commit.get(SEAL) as Uint8Array) as number;
-    for await (const changes of changesFrom(client, { ...range, endOffset }, range.beginOffset)) {
+    const assembler = new EntryAssembler(this.#writer.chunkCounts);
+    const sealed = { ...range, endOffset };
+    for await (const changes of changesFrom(client, sealed, range.beginOffset, assembler)) {
       await this.#sendRows(changes);
     }
     const sentKeys = [...this.#holders.keys()].filter((key) => this.#ownerOf(key) !== partition);
@@ -93,14 +98,19 @@ export class Handover {
   async #sendRows(changes: readonly Change[]): Promise<void> {
     const { producer, repartition, partition } = this.#options;
     const latest = new Map(changes.map((change) => [change.key, change]));
-    const records = [...latest.values()].flatMap((change) => {
+    const byOwner = new Map<number, Change[]>();
+    for (const change of latest.values()) {
       const owner = this.#ownerOf(change.key);
-      if (owner === undefined) return [];
+      if (owner === undefined) continue;
       this.#track(change, partition);
-      const row = { ...change, key: `row/${partition}/${change.key}` };
-      return owner === partition ? [] : [changelogRecord(repartition, owner, row)];
-    });
-    await producer.send(records);
+      if (owner === partition) continue;
+      const rows = byOwner.get(owner) ?? [];
+      rows.push({ ...change, key: `row/${partition}/${change.key}` });
+      byOwner.set(owner, rows);
+    }
+    for (const [owner, rows] of byOwner) {
+      await new ChangelogWriter(repartition, owner).send(producer, rows);
+    }
     if (producer.isOpen) await producer.end("commit");
   }
 
@@ -168,8 +178,8 @@ export class Handover {
   }
 
   async #store(changes: readonly Change[]): Promise<void> {
-    const { producer, changelog, partition } = this.#options;
-    await producer.send(changes.map((change) => changelogRecord(changelog, partition, change)));
+    const { producer } = this.#options;
+    await this.#writer.send(producer, changes);
     if (producer.isOpen) await producer.end("commit");
   }
 }

@@ -2,7 +2,8 @@ import { type Change, isUnkeyed, lastOwn, rowsByOperator } from "../../../core/s
 import type { RowLog, StateCodec, StoredLayer } from "../../../core/state/layer.ts";
 import { v8Codec } from "../../../v8-codec.ts";
 import type { KafkaClient } from "../kafka-client.ts";
-import { type ChangelogRange, changelogRange, changesFrom } from "./changelog.ts";
+import { allChangesFrom, type ChangelogRange, changelogRange, changesFrom } from "./changelog.ts";
+import { type ChunkCounts, EntryAssembler } from "./entry-chunks.ts";
 
 /** Offsets at the end of a changelog to search for the last commit. Each retry quadruples it. */
 const TAIL_OFFSETS = 64;
@@ -18,10 +19,12 @@ interface Position {
   readonly topicId: string;
   readonly offset: number;
   readonly atMs: number;
+  /** The chunks that the changelog had, which a reader that starts here does not see. */
+  readonly chunkCounts?: readonly (readonly [string, number])[];
 }
 
 /** The changed rows in one fetch response, by operator. */
-type Chunk = ReadonlyMap<string, Uint8Array>;
+type Batch = ReadonlyMap<string, Uint8Array>;
 
 export interface LoggedRowsOptions {
   readonly client: KafkaClient;
@@ -29,6 +32,8 @@ export interface LoggedRowsOptions {
   readonly topicId: string;
   readonly codec: StateCodec;
   readonly nowMs: number;
+  /** Receives the chunks that the changelog has. */
+  readonly chunkCounts?: ChunkCounts;
 }
 
 export function positionText(position: Position): string {
@@ -48,14 +53,17 @@ async function lastCommitIn(
   client: KafkaClient,
   range: ChangelogRange,
   codec: StateCodec,
+  chunkCounts?: ChunkCounts,
 ): Promise<ReadonlyMap<string, Uint8Array>> {
   const { beginOffset, endOffset } = range;
   for (let back = TAIL_OFFSETS; ; back *= 4) {
     const fromOffset = Math.max(beginOffset, endOffset - back);
     const changes: Change[] = [];
-    for await (const some of changesFrom(client, range, fromOffset)) {
+    const assembler = new EntryAssembler(chunkCounts);
+    for await (const some of changesFrom(client, range, fromOffset, assembler)) {
       for (const change of some) if (isUnkeyed(change)) changes.push(change);
     }
+    if (fromOffset === beginOffset) assembler.checkComplete();
     const own = lastOwn(changes, codec);
     if (own || fromOffset === beginOffset) return own ?? new Map();
   }
@@ -63,26 +71,29 @@ async function lastCommitIn(
 
 /**
  * Replays a changelog to operators that store their rows on disk. The changelog is read once, from
- * the position of the operator that is furthest behind. All operators consume a chunk before any
- * requests the next, so only one chunk is in memory.
+ * the position of the operator that is furthest behind. All operators consume a batch before any
+ * requests the next, so only one batch is in memory.
  */
 export class LoggedRows {
   readonly #options: LoggedRowsOptions;
+  readonly #chunkCounts: ChunkCounts;
   #fromOffset: number;
-  #chunks: AsyncGenerator<Chunk, undefined> | undefined;
-  /** Number of chunks requested so far. */
+  #batches: AsyncGenerator<Batch, undefined> | undefined;
+  /** Number of batches requested so far. */
   #requested = 0;
-  #chunk: Promise<IteratorResult<Chunk>> | undefined;
+  #batch: Promise<IteratorResult<Batch>> | undefined;
 
   constructor(options: LoggedRowsOptions) {
     this.#options = options;
+    this.#chunkCounts = options.chunkCounts ?? new Map();
     this.#fromOffset = options.range.endOffset;
   }
 
   /** Returns the last commit as a layer whose rows are read lazily. Empty if there is none. */
   async layers(): Promise<readonly StoredLayer[]> {
     const { client, range, codec } = this.#options;
-    const operators = [...(await lastCommitIn(client, range, codec))].map(([id, bytes]) => {
+    const commit = await lastCommitIn(client, range, codec, this.#chunkCounts);
+    const operators = [...commit].map(([id, bytes]) => {
       return [id, { groups: new Map(), own: [bytes], log: this.#rowLog(id) }] as const;
     });
     return operators.length === 0 ? [] : [{ id: 1, operators: new Map(operators) }];
@@ -90,12 +101,22 @@ export class LoggedRows {
 
   #rowLog(operator: string): RowLog {
     const { range, topicId, nowMs } = this.#options;
+    const counts = this.#chunkCounts;
     let taken = 0;
     let isAtEnd = false;
     return {
-      position: positionText({ topicId, offset: range.endOffset, atMs: nowMs }),
+      get position() {
+        return positionText({
+          topicId,
+          offset: range.endOffset,
+          atMs: nowMs,
+          chunkCounts: [...counts],
+        });
+      },
       follows: (position) => {
-        const offset = this.#offsetOf(position);
+        const { offset, chunkCounts = [] } = this.#usable(position) ?? {};
+        for (const [key, count] of chunkCounts)
+          counts.set(key, Math.max(count, counts.get(key) ?? 0));
         this.#fromOffset = Math.min(this.#fromOffset, offset ?? range.beginOffset);
         return offset !== undefined;
       },
@@ -111,28 +132,34 @@ export class LoggedRows {
   }
 
   /** Returns undefined if a file at this position must be rebuilt from the start. */
-  #offsetOf(position: string | undefined): number | undefined {
+  #usable(position: string | undefined): Position | undefined {
     if (position === undefined) return undefined;
     const { range, topicId, nowMs } = this.#options;
-    const { topicId: fileTopicId, offset, atMs } = JSON.parse(position) as Position;
+    const parsed = JSON.parse(position) as Position;
+    const { topicId: fileTopicId, offset, atMs } = parsed;
     const isOld =
       nowMs - atMs > MAX_AGE_MS || offset < range.beginOffset || offset > range.endOffset;
-    return fileTopicId === topicId && !isOld ? offset : undefined;
+    return fileTopicId === topicId && !isOld ? parsed : undefined;
   }
 
-  /** Returns the chunk with this number, which must be the current or the next one. */
-  #read(number: number): Promise<IteratorResult<Chunk>> {
-    this.#chunks ??= this.#readChunks();
+  /** Returns the batch with this number, which must be the current or the next one. */
+  #read(number: number): Promise<IteratorResult<Batch>> {
+    this.#batches ??= this.#readBatches();
     if (number === this.#requested) {
       this.#requested++;
-      this.#chunk = this.#chunks.next();
+      this.#batch = this.#batches.next();
     }
-    return this.#chunk as Promise<IteratorResult<Chunk>>;
+    return this.#batch as Promise<IteratorResult<Batch>>;
   }
 
-  async *#readChunks(): AsyncGenerator<Chunk, undefined> {
+  async *#readBatches(): AsyncGenerator<Batch, undefined> {
     const { client, range, codec } = this.#options;
-    for await (const changes of changesFrom(client, range, this.#fromOffset)) {
+    for await (const changes of allChangesFrom(
+      client,
+      range,
+      this.#fromOffset,
+      this.#chunkCounts,
+    )) {
       yield rowsByOperator(changes, codec);
     }
   }

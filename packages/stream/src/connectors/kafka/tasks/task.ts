@@ -18,13 +18,7 @@ import { LATEST, offsetAt, type TopicPartition } from "../offsets.ts";
 import { Outgoing } from "../outgoing.ts";
 import type { OutgoingRecord } from "../produce-api.ts";
 import { Producer } from "../producer.ts";
-import {
-  changelogRange,
-  changelogRecord,
-  changesFrom,
-  PRODUCER_LIMITS,
-  sendChanges,
-} from "./changelog.ts";
+import { allChangesFrom, changelogRange, ChangelogWriter, PRODUCER_LIMITS } from "./changelog.ts";
 import { Handover } from "./handover.ts";
 import { checkPartitionCounts } from "./internal-topics.ts";
 import { LoggedRows, positionText } from "./logged-rows.ts";
@@ -72,6 +66,7 @@ export class Task {
   /** A separate client, so that fetching the changelog does not block other requests. */
   readonly #restoreClient: KafkaClient;
   readonly #link: RepartitionTopic;
+  readonly #writer: ChangelogWriter;
   #subtask: Subtask | undefined;
   #checkpoints = 0;
   /** Whether the changelog has operators that `allowDropped` lists. */
@@ -90,6 +85,7 @@ export class Task {
     this.#client = new KafkaClient(connection, clock);
     this.#restoreClient = new KafkaClient(connection, clock);
     this.#producer = this.#newProducer();
+    this.#writer = new ChangelogWriter(options.changelog, options.partition);
     this.#link = new RepartitionTopic({
       connection,
       clock,
@@ -197,26 +193,40 @@ export class Task {
     const { changelog, partition } = this.#options;
     const range = await changelogRange(this.#restoreClient, changelog, partition);
     const keys = new Set<string>();
-    for await (const changes of changesFrom(this.#restoreClient, range, range.beginOffset)) {
+    const log = allChangesFrom(
+      this.#restoreClient,
+      range,
+      range.beginOffset,
+      this.#writer.chunkCounts,
+    );
+    for await (const changes of log) {
       for (const { key } of changes) if (this.#isDropped(parseChangeKey(key).id)) keys.add(key);
     }
-    await this.#send(
-      [...keys].map((key) => changelogRecord(changelog, partition, { key, value: null })),
-    );
+    const deletions = [...keys].map((key) => ({ key, value: null }));
+    this.#isChanged = true;
+    await this.#writer.send(this.#producer, deletions);
   }
 
   async #readChangelog(): Promise<readonly StoredLayer[]> {
     const { changelog, partition, clock, state } = this.#options;
     const client = this.#restoreClient;
     const range = await changelogRange(client, changelog, partition);
+    const { chunkCounts } = this.#writer;
     if (state) {
       const { id: topicId } = await client.topic(changelog);
       const nowMs = clock.wallTime();
-      return new LoggedRows({ client, range, topicId, codec: v8Codec, nowMs }).layers();
+      return new LoggedRows({
+        client,
+        range,
+        topicId,
+        codec: v8Codec,
+        nowMs,
+        chunkCounts,
+      }).layers();
     }
     // The log may be many times the size of the state, until the brokers compact it.
     const live = new Map<string, Change>();
-    for await (const fetched of changesFrom(client, range, range.beginOffset)) {
+    for await (const fetched of allChangesFrom(client, range, range.beginOffset, chunkCounts)) {
       for (const change of fetched) {
         if (change.value) live.set(change.key, change);
         else live.delete(change.key);
@@ -293,7 +303,7 @@ export class Task {
 
   /** Commits output, state and positions atomically. */
   async #commit(subtask: Subtask, isFinal: boolean): Promise<void> {
-    const { changelog, partition, application, plan, onCommitting, onCommitted } = this.#options;
+    const { partition, application, plan, onCommitting, onCommitted } = this.#options;
     const progress = progressOf(subtask);
     if (!this.#isChanged && progress === this.#progress) {
       // An idle task must notice added partitions too, because all new records may go to them.
@@ -305,7 +315,7 @@ export class Task {
     const { layer } = await this.#checkpoint(subtask, id, isFinal);
     if (plan.edges.size > 0) await this.#link.sendLimits();
     this.#isChanged = false;
-    await sendChanges(this.#producer, changelog, partition, changesOf(layer, rowCodec));
+    await this.#writer.send(this.#producer, changesOf(layer, rowCodec));
     // A restart takes its positions from the changelog. These are for tools that monitor lag.
     await this.#producer.sendOffsets(application, offsetsOf(subtask, partition, plan));
     // Read the position while the transaction is open. After the commit, a new owner may already
@@ -344,7 +354,12 @@ export class Task {
     if (!state) return undefined;
     const { id: topicId } = await this.#client.topic(changelog);
     const offset = await offsetAt(this.#client, { topic: changelog, partition }, LATEST);
-    return positionText({ topicId, offset, atMs: clock.wallTime() });
+    return positionText({
+      topicId,
+      offset,
+      atMs: clock.wallTime(),
+      chunkCounts: [...this.#writer.chunkCounts],
+    });
   }
 }
 
