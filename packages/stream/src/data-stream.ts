@@ -21,6 +21,7 @@ import { KeyedStream } from "./keyed-stream.ts";
 import type { Pipeline } from "./pipeline.ts";
 import { type PipelineResults, runForResults } from "./run/pipeline-results.ts";
 import type { RunOptions } from "./run/run-options.ts";
+import { stagesOf } from "./stages.ts";
 import { validate } from "./stream-error.ts";
 
 const DATA_STREAM: Rule = {
@@ -141,7 +142,11 @@ export class DataStream<T> {
   /** Returns the records that this stream's operator sends to the side output `tag`. */
   sideOutput<Side>(tag: OutputTag<Side>): DataStream<Side> {
     validate.argument("the tag of sideOutput", tag, OUTPUT_TAG);
-    return new DataStream(this.#pipeline, { from: this.#output.from, tag: tag.name });
+    const outputOf = (from: number) =>
+      new DataStream<Side>(this.#pipeline, { from, tag: tag.name });
+    const own = outputOf(this.#output.from);
+    const stages = stagesOf(this.#pipeline.graph, this.#output.from);
+    return stages.length === 0 ? own : own.union(...stages.map(([, at]) => outputOf(at)));
   }
 
   /** Sets the ID of this stream's operator, which checkpoints, metrics and errors use. */

@@ -39,6 +39,7 @@ export type { BroadcastConnectedStreams, BroadcastStream } from "./broadcast-str
 export type { ConnectedKeyedStreams, ConnectedStreams } from "./connected-streams.ts";
 export type { Aggregate } from "./core/aggregate.ts";
 export type { Interval } from "./core/joins/interval-join.ts";
+export type { TableJoinChange, TableRows } from "./core/joins/row-join.ts";
 export type { TableJoinOptions, TableJoinSide } from "./core/joins/table-join.ts";
 export type { TemporalJoinOptions } from "./core/joins/temporal-join.ts";
 export type { DroppedRecords } from "./core/operator-counts.ts";

@@ -2,6 +2,7 @@ import { is, type Rule } from "@quorate/runtime/options";
 import { accumulate, type Aggregate, applyReduce, detach, shallowCopy } from "./core/aggregate.ts";
 import { type CoKeys, type CoProcessFactory, CoProcessOperator } from "./core/co-process.ts";
 import { deduplicate, type DeduplicateOptions } from "./core/deduplicate.ts";
+import { rowJoinOptions, type TableJoinChange, type TableRows } from "./core/joins/row-join.ts";
 import { tableJoin, type TableJoinOptions } from "./core/joins/table-join.ts";
 import {
   type Interval,
@@ -24,6 +25,7 @@ import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "./graph.ts";
 import { JoinedStreams } from "./joined-streams.ts";
 import type { Pipeline } from "./pipeline.ts";
+import { addRowJoin } from "./row-join-stages.ts";
 import { validate } from "./stream-error.ts";
 import { checkingFirstResult, comparingKeyTypes } from "./warnings.ts";
 import { WindowedStream } from "./windowed-stream.ts";
@@ -227,6 +229,19 @@ export class KeyedStream<K extends Key, T> {
   }
 
   /**
+   * Maintains the SQL inner join of two tables, whose rows can be updated, deleted and moved to
+   * another join key, and emits each change of the result. The records of a row apply in arrival
+   * order. `join` returns plain data, or `undefined` to leave the pair out.
+   *
+   * The changes of one left row are emitted in order. When it moves, its old results are deleted
+   * before the new ones are inserted.
+   */
+  tableJoin<Right, Out, LeftId extends Key, RightId extends Key>(
+    right: KeyedStream<K, Right>,
+    join: (left: T, right: Right) => Out,
+    options: { readonly left: TableRows<T, LeftId>; readonly right: TableRows<Right, RightId> },
+  ): DataStream<TableJoinChange<Out, LeftId, RightId>>;
+  /**
    * Joins each record with all records of its key on the other side, however long ago they arrived.
    * This inner join needs no event time, emits immediately, and never retracts a result. A result
    * has the later timestamp of its pair. Both sides are stored forever, unless `options` limit them.
@@ -234,9 +249,23 @@ export class KeyedStream<K extends Key, T> {
   tableJoin<Right, Out>(
     right: KeyedStream<K, Right>,
     join: (left: T, right: Right) => Out,
-    options: TableJoinOptions = {},
-  ): DataStream<Out> {
+    options?: TableJoinOptions,
+  ): DataStream<Out>;
+  tableJoin<Right, Out>(
+    right: KeyedStream<K, Right>,
+    join: (left: T, right: Right) => Out,
+    options: object = {},
+  ): DataStream<Out> | DataStream<TableJoinChange<Out>> {
     const keys = this.#joinKeys("tableJoin", right);
+    const rows = rowJoinOptions<T, Right>(options);
+    if (rows) {
+      return addRowJoin(
+        this.#pipeline,
+        { input: this.#input, keyOf: keys.left, rows: rows.left },
+        { input: right.#input, keyOf: keys.right, rows: rows.right },
+        join,
+      );
+    }
     return this.#coProcess(right, "tableJoin", keys, tableJoin(join, options));
   }
 

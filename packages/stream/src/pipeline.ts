@@ -13,6 +13,7 @@ import { type DeadLetterSink, withDeadLetters } from "./dead-letters.ts";
 import { toMermaid } from "./explain.ts";
 import type { Graph, GraphInput, GraphNode, OperatorNode } from "./graph.ts";
 import type { PipelineMetrics } from "./run/metrics.ts";
+import { stagesOf } from "./stages.ts";
 import { StreamError, validate } from "./stream-error.ts";
 
 export interface FromOptions<T> {
@@ -153,6 +154,7 @@ export class Pipeline {
   /** @internal */
   setErrorPolicy(at: number, onError: ErrorPolicy): void {
     this.#nodes[at] = { ...(this.#nodes[at] as GraphNode), onError };
+    for (const [, stage] of stagesOf(this.#nodes, at)) this.setErrorPolicy(stage, onError);
   }
 
   /** @internal */
@@ -171,6 +173,7 @@ export class Pipeline {
       throw new StreamError("invalid-graph", `two operators are named ${id}`);
     }
     this.#nodes[at] = { ...(this.#nodes[at] as GraphNode), id };
+    for (const [label, stage] of stagesOf(this.#nodes, at)) this.rename(stage, `${id} (${label})`);
   }
 
   #withDeadLetters(nodes: Graph): Graph {

@@ -1,0 +1,184 @@
+import { critical, is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import { checkKey } from "../../check-values.ts";
+import { validate } from "../../stream-error.ts";
+import { checkingFirstResult } from "../../warnings.ts";
+import { shallowCopy } from "../aggregate.ts";
+import type { CoProcessFactory } from "../co-process.ts";
+import type { ProcessFactory } from "../process.ts";
+import type { Key } from "../state/key-groups.ts";
+import type { MapState } from "../state/states.ts";
+
+/** Describes a side of `tableJoin` whose records insert, replace and delete the rows of a table. */
+export interface TableRows<T, Id extends Key = Key> {
+  /** Returns the row's primary key. A record replaces the row with its ID, under any join key. */
+  readonly idOf: (record: T) => Id;
+  /**
+   * Whether the record deletes its row. Such a record needs no join key.
+   *
+   * @default no record does
+   */
+  readonly isDeleted?: (record: T) => boolean;
+}
+
+/** A change of one row in the result of a `tableJoin` with row IDs. */
+export interface TableJoinChange<Out, LeftId extends Key = Key, RightId extends Key = Key> {
+  readonly leftId: LeftId;
+  readonly rightId: RightId;
+  /** The previous result for these IDs, or `undefined` if the row is new. */
+  readonly before: Out | undefined;
+  /** The current result, or `undefined` if the row is gone. */
+  readonly after: Out | undefined;
+}
+
+export interface RowJoinOptions<Left, Right> {
+  readonly left: TableRows<Left>;
+  readonly right: TableRows<Right>;
+}
+
+/** Puts a row under a join key. Without `row`, it removes the row from that key. */
+export interface RowUpdate<T> {
+  readonly key: Key;
+  readonly id: Key;
+  readonly row?: T;
+}
+
+/** The result of a pair under one join key, or `undefined` if it has none. */
+export interface PairUpdate<Out> {
+  readonly key: Key;
+  readonly leftId: Key;
+  readonly rightId: Key;
+  readonly result: Out | undefined;
+}
+
+interface StoredRow<T> {
+  readonly row: T;
+  readonly timestampMs: number;
+}
+
+const UNSUPPORTED: Rule = { expected: "omitted in a join with idOf", accepts: () => false };
+const SIDE = is.options<TableRows<never> & { keep?: unknown; ttl?: unknown }>({
+  idOf: required(is.function),
+  isDeleted: critical(is.function, ["deleted", "isDelete"]),
+  keep: UNSUPPORTED,
+  ttl: UNSUPPORTED,
+});
+const RULES: OptionRules<RowJoinOptions<never, never>> = {
+  left: required(SIDE),
+  right: required(SIDE),
+};
+
+/** Returns `undefined` if no side describes rows. @throws {StreamError} `invalid-option` */
+export function rowJoinOptions<Left, Right>(
+  options: object,
+): RowJoinOptions<Left, Right> | undefined {
+  const { left, right } = Object(options) as Partial<RowJoinOptions<Left, Right>>;
+  if (![left, right].some((side) => side?.idOf ?? side?.isDeleted)) return undefined;
+  validate.options("tableJoin", options as RowJoinOptions<never, never>, RULES);
+  return options as RowJoinOptions<Left, Right>;
+}
+
+/** The first stage, keyed by row ID. It sends a row to its join key, and removes it from the last. */
+export function routeRows<T>(
+  keyOf: (record: T) => Key | null | undefined,
+  side: TableRows<T>,
+): ProcessFactory<Key, T, RowUpdate<T>> {
+  const isDeleted = side.isDeleted && checkingFirstResult("isDeleted of tableJoin", side.isDeleted);
+  return (context) => {
+    const lastKey = context.state.value<Key>("join key");
+    return {
+      onRecord(row) {
+        // As in SQL, a null join key matches nothing.
+        const key = isDeleted?.(row) ? undefined : (keyOf(row) ?? undefined);
+        if (key !== undefined) checkKey(key);
+        const id = context.key;
+        const last = lastKey.get();
+        if (key !== last) {
+          if (key === undefined) lastKey.clear();
+          else lastKey.set(key);
+          if (last !== undefined) context.emit({ key: last, id });
+        }
+        if (key !== undefined) context.emit({ key, id, row });
+      },
+    };
+  };
+}
+
+/**
+ * The second stage, keyed by join key. A pair for which `join` throws has no result, so that its
+ * earlier one does not remain. The error is thrown after the other pairs are emitted.
+ */
+export function pairRows<Left, Right, Out>(
+  join: (left: Left, right: Right) => Out,
+): CoProcessFactory<Key, RowUpdate<Left>, RowUpdate<Right>, PairUpdate<Out>> {
+  return (context) => {
+    const lefts = context.state.map<Key, StoredRow<Left>>("left rows");
+    const rights = context.state.map<Key, StoredRow<Right>>("right rows");
+    const handler = <Own, Other>(
+      side: "left" | "right",
+      own: MapState<Key, StoredRow<Own>>,
+      others: MapState<Key, StoredRow<Other>>,
+      resultOf: (own: Own, other: Other) => Out,
+    ) => {
+      return ({ key, id, row }: RowUpdate<Own>, timestampMs: number): void => {
+        if (row === undefined) own.delete(id);
+        else own.set(id, { row, timestampMs });
+        let failure: { readonly error: unknown } | undefined;
+        for (const [otherId, other] of others.entries()) {
+          let result: Out | undefined;
+          try {
+            if (row !== undefined) result = resultOf(row, other.row);
+          } catch (error) {
+            failure ??= { error };
+          }
+          const [leftId, rightId] = side === "left" ? [id, otherId] : [otherId, id];
+          context.emit({ key, leftId, rightId, result }, Math.max(timestampMs, other.timestampMs));
+        }
+        if (failure) throw failure.error;
+      };
+    };
+    return {
+      onLeft: handler("left", lefts, rights, join),
+      onRight: handler("right", rights, lefts, (right, left) => join(left, right)),
+    };
+  };
+}
+
+/**
+ * The last stage, keyed by left ID. When a row moves, the results of its new join key can overtake
+ * the deletions from its old one, which come from another thread or task. This stage therefore
+ * emits the results of one join key at a time. Those of others wait until that key has none left.
+ */
+export function orderResults<Out>(): ProcessFactory<Key, PairUpdate<Out>, TableJoinChange<Out>> {
+  return (context) => {
+    const currentKey = context.state.value<Key>("join key");
+    const results = context.state.map<Key, Out>("results");
+    const waiting = context.state.map<Key, Map<Key, Out>>("waiting results");
+    const publish = (rightId: Key, after: Out | undefined): void => {
+      const before = results.get(rightId);
+      if (before === undefined && after === undefined) return;
+      if (after === undefined) results.delete(rightId);
+      else results.set(rightId, after);
+      context.emit({ leftId: context.key, rightId, before, after: shallowCopy(after) });
+    };
+    const postpone = ({ key, rightId, result }: PairUpdate<Out>): void => {
+      const ofKey = waiting.get(key) ?? new Map<Key, Out>();
+      if (result === undefined) ofKey.delete(rightId);
+      else ofKey.set(rightId, result);
+      if (ofKey.size > 0) waiting.set(key, ofKey);
+      else waiting.delete(key);
+    };
+    return {
+      onRecord(update) {
+        if (update.key !== (currentKey.get() ?? update.key)) return postpone(update);
+        publish(update.rightId, update.result);
+        if (results.entries().size > 0) return currentKey.set(update.key);
+        const [next] = waiting.entries();
+        if (!next) return currentKey.clear();
+        const [key, ofKey] = next;
+        waiting.delete(key);
+        currentKey.set(key);
+        for (const [rightId, result] of ofKey) publish(rightId, result);
+      },
+    };
+  };
+}

@@ -1,0 +1,66 @@
+import { checkFunction } from "./check-function.ts";
+import { CoProcessOperator } from "./core/co-process.ts";
+import {
+  orderResults,
+  pairRows,
+  type PairUpdate,
+  routeRows,
+  type RowUpdate,
+  type TableJoinChange,
+  type TableRows,
+} from "./core/joins/row-join.ts";
+import { ProcessOperator } from "./core/process.ts";
+import type { Key } from "./core/state/key-groups.ts";
+import type { DataStream } from "./data-stream.ts";
+import type { GraphInput } from "./graph.ts";
+import type { Pipeline } from "./pipeline.ts";
+import type { StagedNode } from "./stages.ts";
+import { checkingFirstResult } from "./warnings.ts";
+
+interface Side<T> {
+  readonly input: GraphInput;
+  readonly keyOf: (record: T) => Key;
+  readonly rows: TableRows<T>;
+}
+
+const joinKeyOf = ({ key }: RowUpdate<unknown>): Key => key;
+const leftIdOf = ({ leftId }: PairUpdate<unknown>): Key => leftId;
+
+/** Adds the four nodes of a `tableJoin` with row IDs. */
+export function addRowJoin<Left, Right, Out>(
+  pipeline: Pipeline,
+  left: Side<Left>,
+  right: Side<Right>,
+  join: (left: Left, right: Right) => Out,
+): DataStream<TableJoinChange<Out>> {
+  checkFunction("the function of tableJoin", join);
+  const pairing = pairRows(checkingFirstResult("the function of tableJoin", join));
+  const [lefts, rights] = [addRouting(pipeline, left), addRouting(pipeline, right)];
+  const keys = { left: joinKeyOf, right: joinKeyOf };
+  const { output: pairs } = pipeline.operator<PairUpdate<Out>>(
+    "tableJoin",
+    [keyed(lefts, joinKeyOf), keyed(rights, joinKeyOf)],
+    (context, next) => new CoProcessOperator(context, next, keys, pairing).inputs.channels,
+  );
+  const results: Omit<StagedNode, "id"> = {
+    role: "operator",
+    kind: "tableJoinResults",
+    inputs: [keyed(pairs, leftIdOf)],
+    create: (context, next) => [new ProcessOperator(context, next, leftIdOf, orderResults())],
+    stages: { left: lefts.from, right: rights.from, pairs: pairs.from },
+  };
+  return pipeline.add(results);
+}
+
+function addRouting<T>(pipeline: Pipeline, { input, keyOf, rows }: Side<T>): GraphInput {
+  const routing = routeRows(keyOf, rows);
+  return pipeline.operator<RowUpdate<T>>(
+    "tableJoinRows",
+    [keyed(input, rows.idOf)],
+    (context, next) => [new ProcessOperator(context, next, rows.idOf, routing)],
+  ).output;
+}
+
+function keyed(input: GraphInput, keyOf: (value: never) => Key): GraphInput {
+  return { ...input, exchange: { by: "key", keyOf } };
+}
