@@ -12,6 +12,7 @@ export const STREAM_COVERAGE = [
   "parallel runs after a finished run in one subtask",
   "expiring state read after rescaling",
   "stops",
+  "backlogs after a downtime",
   "savepoints",
   "checkpoints",
   "parts aligned over several subtasks",

@@ -12,6 +12,7 @@ import { fileCheckpoints } from "../src/checkpoint/file-checkpoints.ts";
 import { SPLIT_LIMITS } from "../src/core/state/layer.ts";
 import type { RunOutcome } from "../src/run/pipeline-run.ts";
 import { StreamError } from "../src/stream-error.ts";
+import { checkDowntime, DOWNTIME_SHAPES } from "./downtime-run.ts";
 import { ModelledCheckpoints } from "./modelled-checkpoints.ts";
 import {
   describeLife,
@@ -82,6 +83,7 @@ export class StreamRun {
       await this.#runToEnd(this.#random, 0);
       this.#cover("finished runs");
       await this.#runWithNewInput(this.#random.fork("new input"));
+      await this.#runWithDowntime(this.#random.fork("downtime"));
     } catch (error) {
       failure = this.#explain(error);
     }
@@ -148,6 +150,13 @@ export class StreamRun {
     this.#end = undefined;
     await this.#runToEnd(random, this.#lives.length + 1);
     this.#cover("runs with new input after a finished run");
+  }
+
+  /** Some seeds also run a program whose input continues while it is stopped. */
+  async #runWithDowntime(random: Random): Promise<void> {
+    if (random.next() > 0.5) return;
+    await checkDowntime(random, pick(random, DOWNTIME_SHAPES));
+    this.#cover("backlogs after a downtime");
   }
 
   get #isRestored(): boolean {

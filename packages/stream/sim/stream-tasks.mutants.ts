@@ -57,8 +57,16 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a repartitioned input that was idle at the commit is still idle after a restart",
       file: "packages/stream/src/core/inputs.ts",
-      original: " && !isRepartitioned;",
-      planted: ";",
+      original: "      if (ownPort) port.restore([ownPort]);\n",
+      planted:
+        "      port.isIdle = ownPort?.isIdle === true;\n      if (ownPort) port.restore([ownPort]);\n",
+    },
+    {
+      bug: "after a downtime, an input without repartitioning is still idle",
+      file: "packages/stream/src/core/union.ts",
+      original: "  return inputs.channels;\n",
+      planted:
+        "  if (context.id === 'local') states[0]?.ports.forEach((port, at) => port.isIdle && inputs.channels[at]?.idle());\n  return inputs.channels;\n",
     },
     {
       bug: "the parts of a row replace each other in the changelog",

@@ -16,6 +16,8 @@ const target: SimulationTarget = {
     let failure;
     try {
       run.all();
+      const local = seededRandom(seed).fork("local inputs");
+      if (local.next() < 0.3) new TasksRun(local, true).downtime();
     } catch (error) {
       const { message: reason, stack: details = "" } = error as Error;
       failure = { reason, details, diagram: "" };

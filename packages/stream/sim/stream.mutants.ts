@@ -204,6 +204,25 @@ const mutants: MutantsOfTarget = {
       planted: "    if (expiresAtMs <= this.#host.nowMs(domain)) return;\n",
     },
     {
+      bug: "after a downtime, an input that was idle at the checkpoint is still idle",
+      file: `${SRC}/core/inputs.ts`,
+      original: "      if (ownPort) port.restore([ownPort]);\n",
+      planted:
+        "      port.isIdle = ownPort?.isIdle === true;\n      if (ownPort) port.restore([ownPort]);\n",
+    },
+    {
+      bug: "after a downtime, a slow start makes the sources idle",
+      file: `${SRC}/run/subtask.ts`,
+      original: "    this.notRead((this.#options.clock?.now() ?? 0) - this.#createdAtMs);\n",
+      planted: "",
+    },
+    {
+      bug: "after a downtime, windows do not wait for the backlog of a table",
+      file: `${SRC}/core/source-input.ts`,
+      original: " && !this.#isIdle && !this.hasMore",
+      planted: " && !this.#isIdle",
+    },
+    {
       bug: "the watermark becomes infinite when some inputs end while the others are idle",
       file: `${SRC}/core/inputs.ts`,
       original: "      isComplete = false;\n      if (port.isIdle)",

@@ -67,12 +67,14 @@ export class TasksRun {
   readonly output: string[] = [];
   steps = 0;
   readonly #random: Random;
-  readonly #graph: Graph = program();
+  readonly #graph: Graph;
   readonly #tasks: readonly Task[];
   readonly #events: Event[] = [];
 
-  constructor(random: Random) {
+  /** @param isLocal Whether the two inputs meet within each task, before any repartitioning. */
+  constructor(random: Random, isLocal = false) {
     this.#random = random;
+    this.#graph = isLocal ? localProgram() : program();
     this.#tasks = Array.from({ length: integerBetween(random, 2, 4) }, (_, number) => {
       return { number, speed: 1, changelog: [], inbox: [] };
     });
@@ -97,8 +99,22 @@ export class TasksRun {
       for (let step = 0; step < stepsPerEvent; step++) this.#step(pick(random, this.#tasks));
     }
     if (random.next() < 0.8) this.#crashWithIdleInput();
+    this.#finish(300);
+  }
+
+  /** Runs only a downtime, after every partition has had a record. */
+  downtime(): void {
+    for (const { number: partition } of this.#tasks) {
+      for (const side of SIDES) this.#events.push({ side, key: 0, atMs: 0, partition });
+    }
+    this.#crashWithIdleInput();
+    this.#finish(0);
+  }
+
+  #finish(steps: number): void {
+    const random = this.#random;
     this.#events.push({ side: "left", key: -1, atMs: END_MS, partition: 0 });
-    for (let step = 0; step < 300; step++) this.#step(pick(random, this.#tasks));
+    for (let step = 0; step < steps; step++) this.#step(pick(random, this.#tasks));
     this.#settle(SIDES);
     assert(String(this.output.toSorted()) === String(this.#expected()), "the output differs");
   }
@@ -256,6 +272,22 @@ function program(): Graph {
     .window(tumbling(20))
     .aggregate(COUNT, (sum, { key, startMs }) => `${key} from ${startMs}: ${sum}`);
   pairs.union(perDigit).to(new MemorySink<string>(), "out");
+  return pipeline.checkedGraph();
+}
+
+/** A window over the union of both sides. */
+function localProgram(): Graph {
+  const pipeline = createPipeline();
+  const watermarks = boundedDisorder(({ atMs }: Event) => atMs, 0);
+  const from = (side: string) => pipeline.from(fromArray<Event>([]), { watermarks }).named(side);
+  from("left")
+    .union(from("right"))
+    .named("local")
+    .filter(({ key }) => key >= 0)
+    .keyBy(({ key }) => key)
+    .window(tumbling(5))
+    .aggregate(COUNT, (sum, { key, startMs }) => `${key} from ${startMs}: ${sum}`)
+    .to(new MemorySink<string>(), "out");
   return pipeline.checkedGraph();
 }
 

@@ -1,14 +1,26 @@
 import type { WatermarkStrategy } from "./core/time/watermarks.ts";
 
+/** The pauses of a followed directory. Its reader updates them, and checkpoints store them. @internal */
+export interface PauseHistory {
+  /** The longest time between two changes. */
+  longestMs?: number;
+  /** Wall time of the last change. */
+  changedAtMs?: number;
+  /** Whether joins and windows have stopped waiting since that change. */
+  isSkipped?: boolean;
+}
+
 /** What a source knows about the others that feed the same join or window. @internal */
 export interface JoinedSources {
   readonly others: readonly {
     readonly isIdle: boolean;
     readonly isEnded: boolean;
+    readonly watermarkMs: number;
     readonly hasDefaultIdleness: boolean;
   }[];
   /** Shared by all of them: the wall time at which one last resumed after a long pause. */
   readonly pause: { endedAtMs: number };
+  readonly ownPauses?: PauseHistory;
 }
 
 /** Records that were read together, with the position that follows them. */
@@ -57,7 +69,8 @@ export interface Batch<T> {
   /**
    * The split has records that have not been read yet. It does not become idle by `idleAfterMs`
    * until one of its batches arrives without this flag. Sources that are joined with this one and
-   * are ahead of it wait until then.
+   * are ahead of it wait until then. For the table of a `tableJoin`, an explicit `false` reports
+   * that the split is loaded.
    *
    * @default false
    */
@@ -112,6 +125,12 @@ export interface SourceContext {
    * @internal
    */
   readonly isAwaited?: boolean;
+  /**
+   * Whether a split without `hasMore` can become idle.
+   *
+   * @internal
+   */
+  readonly hasIdleTimeout?: boolean;
   /**
    * The source's watermark strategy, or `undefined` if it has no event time.
    *

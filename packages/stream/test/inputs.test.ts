@@ -31,22 +31,19 @@ describe("the watermark of several inputs", () => {
     expect(events.filter((what) => what !== "idle")).toEqual(["5", "10", "20", "Infinity"]);
   });
 
-  it.each([-Infinity, 10])(
-    "waits after a restore for a repartitioned input that was idle at %d",
-    (idleAtMs) => {
-      const before = inputsOf(2);
-      before.inputs.channels[0]?.watermark(10);
-      before.inputs.channels[1]?.watermark(idleAtMs);
-      before.inputs.channels[1]?.idle();
-      const { inputs, events } = inputsOf(2);
-      const context = { subtask: 0, subtasks: 1, horizonMs: Infinity, isRepartitioned: true };
-      inputs.restore([before.inputs.state], context);
-      inputs.channels[0]?.watermark(50);
-      expect(events).toEqual([]);
-      inputs.channels[1]?.idle();
-      expect(events).toEqual(["50"]);
-    },
-  );
+  it.each([-Infinity, 10])("waits after a restore for an input that was idle at %d", (idleAtMs) => {
+    const before = inputsOf(2);
+    before.inputs.channels[0]?.watermark(10);
+    before.inputs.channels[1]?.watermark(idleAtMs);
+    before.inputs.channels[1]?.idle();
+    const { inputs, events } = inputsOf(2);
+    const context = { subtask: 0, subtasks: 1, horizonMs: Infinity };
+    inputs.restore([before.inputs.state], context);
+    inputs.channels[0]?.watermark(50);
+    expect(events).toEqual([]);
+    inputs.channels[1]?.idle();
+    expect(events).toEqual(["50"]);
+  });
 
   it("becomes infinite again when the inputs end after a restore", () => {
     const before = inputsOf(2);

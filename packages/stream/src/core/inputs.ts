@@ -44,23 +44,22 @@ export class Inputs {
    * unchanged (a gate has one input per subtask).
    *
    * Upstream operators do not repeat a finite watermark after a restore. They do repeat the end of
-   * the input, so that is not restored.
+   * the input, so that is not restored. Neither is idleness, because an idle input may have received
+   * records during the downtime.
    */
   restore(
     states: readonly InputsState[],
-    context: Pick<OperatorContext, "subtask" | "subtasks" | "horizonMs" | "isRepartitioned">,
+    context: Pick<OperatorContext, "subtask" | "subtasks" | "horizonMs">,
   ): void {
-    const { subtask, subtasks, horizonMs, isRepartitioned } = context;
+    const { subtask, subtasks, horizonMs } = context;
     const own = states.length === subtasks ? states[subtask] : undefined;
     const watermarkMs = own?.watermarkMs ?? Math.min(...states.map((state) => state.watermarkMs));
     this.#watermarkMs = resumedWatermarkMs(watermarkMs, horizonMs);
     const hasSameInputs = states.every(({ ports }) => ports.length === this.#ports.length);
     this.#ports.forEach((port, at) => {
       const ownPort = own?.ports[at];
-      if (ownPort) {
-        port.restore([ownPort]);
-        port.isIdle = ownPort.isIdle && !isRepartitioned;
-      } else if (!own && hasSameInputs)
+      if (ownPort) port.restore([ownPort]);
+      else if (!own && hasSameInputs)
         port.restore(states.map(({ ports }) => ports[at] as PortState));
       port.watermarkMs = resumedWatermarkMs(port.watermarkMs, horizonMs);
     });

@@ -47,11 +47,6 @@ export interface OperatorContext {
   readonly pieces?: PieceLimits;
   /** Whether layers are written to a changelog. */
   readonly isLogged?: boolean;
-  /**
-   * Whether an input comes from other tasks. No input is then idle after a restore, because only
-   * those tasks know whether they still are.
-   */
-  readonly isRepartitioned?: boolean;
   readonly processingTime: ProcessingTime;
   /**
    * This operator's checkpoint layers, oldest first; empty at a fresh start. They hold the key

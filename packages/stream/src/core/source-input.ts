@@ -1,4 +1,4 @@
-import type { Batch, DroppedInput } from "../connector.ts";
+import type { Batch, DroppedInput, PauseHistory } from "../connector.ts";
 import { checkTime, invalidTime } from "../check-values.ts";
 import type { Channel } from "./channel.ts";
 import type { OperatorContext } from "./operator-context.ts";
@@ -12,11 +12,18 @@ import {
   type Split,
   SourceSplits,
 } from "./source-splits.ts";
+import { TABLE_PAUSE_MS, TableLoad } from "./table-load.ts";
 import type { Horizon } from "./time/horizon.ts";
 import { isIdlenessUnset, type WatermarkStrategy } from "./time/watermarks.ts";
 
 /** A joined source may lead the other by this many records, and by at most twice as many. */
 const LEAD_RECORDS = 4_096;
+
+/**
+ * The share of the idle timeout that one blockage can use up while a read is pending. The response
+ * may be waiting for the event loop, so a single long blockage proves nothing.
+ */
+const MAX_BLOCKED_SHARE = 0.1;
 
 /**
  * The start of an operator chain. It assigns timestamps to records, generates watermarks, and
@@ -28,6 +35,9 @@ export class SourceInput<T> {
   isEnded = false;
   /** Set while the source is paused for being too far ahead of the slowest one. */
   isAhead = false;
+  /** Set while the source has been asked for a batch and has not delivered one. */
+  isReadPending = false;
+  readonly pauses: PauseHistory;
   /** The watermark as it was at least `LEAD_RECORDS` records ago. */
   earlierWatermarkMs: number = -Infinity;
   /** The next value of `earlierWatermarkMs`, and the number of records when it was taken. */
@@ -39,6 +49,9 @@ export class SourceInput<T> {
   readonly #onError: OnRecordError;
   readonly #onDropped: (dropped: DroppedInput) => void;
   readonly #splits: SourceSplits;
+  /** Set for one of `tableSources`, which is idle whenever it has no unread records. */
+  readonly #table: TableLoad | undefined;
+  readonly #idleAfterMs: number;
   #isIdle = false;
   #tickedAtMs: number;
   /** The current batch. While `isBusy`, only a part of it has been pushed. */
@@ -62,6 +75,7 @@ export class SourceInput<T> {
     horizon: Horizon,
     onError: OnRecordError,
     onDropped: (dropped: DroppedInput) => void,
+    isTable = false,
   ) {
     const { codec, restored, subtask, subtasks, processingTime } = context;
     this.#context = context;
@@ -71,6 +85,9 @@ export class SourceInput<T> {
     this.#onDropped = onDropped;
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
+    this.pauses = { ...states[subtask]?.pauses };
+    this.#table = isTable ? new TableLoad() : undefined;
+    this.#idleAfterMs = isTable ? TABLE_PAUSE_MS : strategy.idleAfterMs;
     this.#horizon = horizon;
     horizon.isNear(this.#splits.watermarkMs);
     const rest = states[subtask]?.rest;
@@ -107,6 +124,10 @@ export class SourceInput<T> {
 
   get isIdle(): boolean {
     return this.#isIdle;
+  }
+
+  get hasIdleTimeout(): boolean {
+    return this.#idleAfterMs < Infinity;
   }
 
   get hasDefaultIdleness(): boolean {
@@ -182,10 +203,16 @@ export class SourceInput<T> {
     }
   }
 
-  /** Excludes time in which the reader was blocked from the idle timeout. */
+  /** Excludes time in which the reader was blocked from the idle timeout, unless it is quiet. */
   notRead(forMs: number): void {
     this.#tickedAtMs += forMs;
-    this.#splits.notRead(forMs);
+    this.#pauseIdleTimeout(forMs);
+  }
+
+  #pauseIdleTimeout(forMs: number): void {
+    const isQuiet = this.isReadPending && !this.isBusy;
+    const quietMs = isQuiet ? Math.min(forMs, MAX_BLOCKED_SHARE * this.#idleAfterMs) : 0;
+    this.#splits.notRead(forMs - quietMs);
   }
 
   /** Ends the input and emits an infinite watermark. Call it only while `isReady`. */
@@ -243,7 +270,8 @@ export class SourceInput<T> {
       rest = { records: batch.records, othersMs: this.#splits.othersMs(split) };
     }
     rest &&= { ...rest, records: rest.records.slice(this.#at) };
-    const state: SourceState = { ...this.#splits.state(), ...(rest && { rest }) };
+    const pauses = Object.keys(this.pauses).length > 0 && { pauses: this.pauses };
+    const state: SourceState = { ...this.#splits.state(), ...pauses, ...(rest && { rest }) };
     this.#context.keep(checkpointId, {
       groups: NO_GROUPS,
       own: [this.#context.codec.encode(state)],
@@ -340,7 +368,8 @@ export class SourceInput<T> {
       this.earlierWatermarkMs = this.#sample.watermarkMs;
       this.#sample = { watermarkMs: this.watermarkMs, records: this.records };
     }
-    if (isIdle) this.#goIdle();
+    this.#table?.add(this.#batch);
+    if (isIdle || (this.#table?.isKnown && !this.#isIdle && !this.hasMore)) this.#goIdle();
   }
 
   #wake(): void {
@@ -360,8 +389,8 @@ export class SourceInput<T> {
     const passedMs = nowMs - this.#tickedAtMs;
     this.#tickedAtMs = nowMs;
     if (this.#isIdle || this.isEnded) return;
-    if (!this.isReady || this.isAhead) return this.#splits.notRead(passedMs);
-    const sinceMs = nowMs - this.#strategy.idleAfterMs;
+    if (!this.isReady || this.isAhead) return this.#pauseIdleTimeout(passedMs);
+    const sinceMs = nowMs - this.#idleAfterMs;
     if (!this.#splits.goIdle(sinceMs)) return;
     this.#advance();
     if (this.#splits.isIdle(sinceMs)) this.#goIdle();
@@ -369,6 +398,7 @@ export class SourceInput<T> {
 
   #goIdle(): void {
     this.#isIdle = true;
+    this.#table?.idle();
     this.#next.idle();
   }
 }

@@ -1,3 +1,4 @@
+import type { PauseHistory } from "../connector.ts";
 import { resumedWatermarkMs } from "./time/resumed-watermark.ts";
 
 /** A split (partition or file) of a source, as tracked by the subtask that reads it. */
@@ -42,6 +43,7 @@ export interface SourceState {
   readonly watermarkMs: number;
   readonly splits: readonly SplitState[];
   readonly rest?: Rest;
+  readonly pauses?: PauseHistory;
 }
 
 /** The unprocessed records of a batch without `positionBefore`. They precede the split's position. */

@@ -14,7 +14,6 @@ export class Reading {
   readonly #reader: SourceReader<unknown>;
   readonly #batches: Iterator<Batch<unknown>> | AsyncIterator<Batch<unknown>>;
   readonly #onReady: () => void;
-  #isWaiting = false;
   #isAsync = false;
   #hasRecords = false;
   #ready: Next | undefined;
@@ -67,7 +66,7 @@ export class Reading {
     try {
       const closed = this.#batches.return?.();
       // A pending read may ignore its signal and never return, so do not wait for it.
-      if (!this.#isWaiting) await closed;
+      if (!this.input.isReadPending) await closed;
       else void Promise.resolve(closed).catch(() => {});
     } catch {}
   }
@@ -84,11 +83,11 @@ export class Reading {
   }
 
   #read(): Next | undefined {
-    if (this.#isWaiting) return undefined;
+    if (this.input.isReadPending) return undefined;
     try {
       const next = this.#batches.next();
       if (!(next instanceof Promise)) return next as Next;
-      this.#isWaiting = true;
+      this.input.isReadPending = true;
       this.#isAsync = true;
       next.then(
         (ready) => this.#settle(() => (this.#ready = ready)),
@@ -101,7 +100,7 @@ export class Reading {
   }
 
   #settle(saveResult: () => void): void {
-    this.#isWaiting = false;
+    this.input.isReadPending = false;
     saveResult();
     this.#onReady();
   }

@@ -52,6 +52,7 @@ export class Subtask {
   readonly #graph: Graph;
   readonly #options: SubtaskOptions;
   readonly #pacing: SourcePacing;
+  readonly #createdAtMs: number;
   readonly #aborted = new AbortController();
   readonly #writings: Writing[] = [];
   /** The sources that have not ended, in the order in which they are read next. */
@@ -72,6 +73,7 @@ export class Subtask {
   constructor(graph: Graph, options: SubtaskOptions) {
     this.#graph = graph;
     this.#options = options;
+    this.#createdAtMs = options.clock?.now() ?? 0;
     this.job = new Job(graph, options);
     const { maxDriftMs = Infinity, alignment } = options;
     this.#pacing = new SourcePacing(graph, this.job.sources, maxDriftMs, alignment);
@@ -125,9 +127,11 @@ export class Subtask {
         signal,
         watermarkBefore,
         isAwaited: group !== undefined,
+        hasIdleTimeout: input.hasIdleTimeout,
         joined: group && {
           others: group.others.flatMap((other) => this.job.sources.get(other) ?? []),
           pause: group.pause,
+          ownPauses: input.pauses,
         },
         watermarks: node.isUntimed ? undefined : (node.watermarks as never),
       });
@@ -137,6 +141,8 @@ export class Subtask {
     if (signal.aborted) return this.#closeConnectors((closing) => closing);
     const readings = new Map(this.#opened.map((reading) => [reading.id, reading]));
     this.#readings = (turns ?? [...readings.keys()]).flatMap((id) => readings.get(id) ?? []);
+    // Restoring state and opening connectors can take longer than an idle timeout.
+    this.notRead((this.#options.clock?.now() ?? 0) - this.#createdAtMs);
   }
 
   /**

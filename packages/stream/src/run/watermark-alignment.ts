@@ -87,9 +87,11 @@ export class SourcePacing {
       }
       const slowestMs = this.#alignment?.slowestMs(ownMs, group) ?? ownMs;
       for (const input of inputs) {
-        input.isAhead = isLimited
+        const isAhead = isLimited
           ? input.watermarkMs > slowestMs + this.#maxDriftMs
           : input.earlierWatermarkMs > slowestMs;
+        // An idle source must be read, or the watermark could pass its new records.
+        input.isAhead = isAhead && !input.isIdle;
       }
     }
   }

@@ -164,6 +164,8 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
       file.watermarkMs = this.#lastWatermarkMs(read.records) ?? file.watermarkMs;
     }
     if (!read.hasMore) this.#queue.delete(file);
+    this.#quiet.read(read.records);
+    if (this.#queue.size === 0) this.#quiet.caughtUp();
     const isLast = !read.hasMore && !this.#settings.follow;
     if (isLast) await this.#close(file);
     const hasMore = read.hasMore || retryAtQuietMs !== undefined;
@@ -246,7 +248,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
 
   /** After the first scan, a file counts from its arrival, because a copy may keep an old time. */
   async #noteChanges(found: readonly FoundFile[]): Promise<void> {
-    if (this.#hasScanned) return found.length > 0 ? this.#quiet.changed() : undefined;
+    if (this.#hasScanned) return found.length > 0 ? this.#quiet.arrived() : undefined;
     this.#hasScanned = true;
     const [directory] = await this.#disk.stat([this.#settings.directory]);
     this.#quiet.changed(directory?.modifiedAtMs);

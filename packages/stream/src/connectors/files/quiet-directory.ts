@@ -1,11 +1,12 @@
-import { type Clock, emitWarning } from "@quorate/runtime";
-import type { JoinedSources, SourceContext } from "../../connector.ts";
+import { type Clock, emitFailure, emitWarning } from "@quorate/runtime";
+import type { JoinedSources, PauseHistory, SourceContext } from "../../connector.ts";
 import { isIdlenessUnset } from "../../core/time/watermarks.ts";
 
 const HOUR_MS = 3_600_000;
-/** Without `idleAfterMs`, a directory is awaited this long, which covers a late daily file. */
-const MAX_QUIET_HOURS = 36;
-const MAX_QUIET_MS = MAX_QUIET_HOURS * HOUR_MS;
+/** Without `idleAfterMs`, a directory is awaited at least this long, which covers a daily file. */
+const MIN_WAIT_MS = 36 * HOUR_MS;
+/** A longer pause, as after a leftover file, extends the wait only if it has made records late. */
+const MAX_REGULAR_PAUSE_MS = 100 * 24 * HOUR_MS;
 /** When all joined sources were idle, the first to resume waits this long for the others. */
 const RESUME_WAIT_HOURS = 12;
 const RESUME_WAIT_MS = RESUME_WAIT_HOURS * HOUR_MS;
@@ -16,6 +17,11 @@ export class QuietDirectory {
   readonly #directory: string;
   readonly #context: SourceContext;
   readonly #clock: Clock;
+  readonly #pauses: PauseHistory;
+  /** The watermark of the joined sources at the checkpoint, before they read their backlogs. */
+  readonly #restoredOthersMs: number;
+  /** Set while the files that ended a skipped pause are read. */
+  #overdue: { readonly pauseMs: number; readonly passedMs: number; records: number } | undefined;
   #changedAtMs = -Infinity;
   #hasWarned = false;
   #waitsUntilMs = -Infinity;
@@ -24,6 +30,14 @@ export class QuietDirectory {
     this.#directory = directory;
     this.#context = context;
     this.#clock = clock;
+    this.#pauses = context.joined?.ownPauses ?? {};
+    this.#restoredOthersMs = this.#othersMs();
+  }
+
+  /** Call it when a scan after the first has found new or modified files. */
+  arrived(): void {
+    this.changed();
+    this.#endPause(this.#clock.wallTime(), this.#othersMs());
   }
 
   /** @param modifiedAtMs The wall time of the change. Undefined if it is unknown or just now. */
@@ -36,10 +50,45 @@ export class QuietDirectory {
   found(modifiedAtMs: readonly (number | undefined)[]): void {
     for (const ms of modifiedAtMs) this.changed(ms);
     const times = modifiedAtMs.filter((ms) => ms !== undefined).toSorted((a, b) => a - b);
-    const endedAtMs = times.findLast((ms, at) => ms - (times[at - 1] ?? ms) > MAX_QUIET_MS);
+    const nowMs = this.#clock.wallTime();
+    for (const ms of times) this.#endPause(Math.min(ms, nowMs), this.#restoredOthersMs);
+    const endedAtMs = times.findLast((ms, at) => ms - (times[at - 1] ?? ms) > MIN_WAIT_MS);
     const { pause } = this.#context.joined ?? {};
     if (!pause || endedAtMs === undefined) return;
-    pause.endedAtMs = Math.max(pause.endedAtMs, Math.min(endedAtMs, this.#clock.wallTime()));
+    pause.endedAtMs = Math.max(pause.endedAtMs, Math.min(endedAtMs, nowMs));
+  }
+
+  /** Counts the records that arrive behind the joined sources after a skipped pause. */
+  read(records: readonly unknown[]): void {
+    // A copy may keep an old modification time, which `found` does not take for a change.
+    if (this.#pauses.isSkipped && records.length > 0)
+      this.#endPause(this.#clock.wallTime(), this.#restoredOthersMs);
+    const overdue = this.#overdue;
+    if (!overdue) return;
+    for (const record of records) {
+      try {
+        if (this.#context.watermarks!.timestampOf(record) <= overdue.passedMs) overdue.records++;
+      } catch {
+        // The error policy applies when the record is pushed.
+      }
+    }
+    if (overdue.records > 0) this.#learn(overdue.pauseMs);
+  }
+
+  /** Call it when all files have been read. It reports a wait that was too short. */
+  caughtUp(): void {
+    if (!this.#overdue?.records) return;
+    const { records, pauseMs } = this.#overdue;
+    const { id } = this.#context;
+    this.#overdue = undefined;
+    emitFailure(
+      "QUORATE_FILES_LATE",
+      `${records} records of source ${id} arrived after joins and windows had stopped waiting for ` +
+        `${this.#directory}, so results that were already emitted lack them. The directory paused ` +
+        `for ${hoursOf(pauseMs)} hours, and is now awaited for ${hoursOf(this.#waitMs)}. To wait ` +
+        "without a limit, set idleAfterMs: Infinity in its watermark options",
+      { source: id, directory: this.#directory, records },
+    );
   }
 
   /**
@@ -71,23 +120,26 @@ export class QuietDirectory {
   /** Whether the source may become idle. Call it only while it is not, because it warns. */
   mayGoIdle(): boolean {
     const { id, joined, watermarks } = this.#context;
+    this.#overdue = undefined;
     if (!joined) return true;
     if (watermarks?.idleAfterMs !== Infinity) return false;
     const quietMs = this.#clock.now() - this.#changedAtMs;
     const isLimited = isIdlenessUnset(watermarks);
     const subject = `${this.#directory}, the directory of source ${id}, has not changed for`;
     const mayFollow = this.#clock.wallTime() < joined.pause.endedAtMs + RESUME_WAIT_MS;
-    if (isLimited && quietMs > MAX_QUIET_MS && !mayFollow) {
+    if (isLimited && quietMs > this.#waitMs && !mayFollow) {
+      this.#pauses.isSkipped = true;
+      this.#pauses.changedAtMs ??= this.#clock.wallTime() - quietMs;
       emitWarning(
         "QUORATE_FILES_QUIET",
-        `${subject} ${MAX_QUIET_HOURS} hours, so joins and windows continue without it, and its ` +
-          "next records may be late. To wait longer, set idleAfterMs in its watermark options",
+        `${subject} ${hoursOf(this.#waitMs)} hours, so joins and windows continue without it, and ` +
+          "its next records may be late. To wait longer, set idleAfterMs in its watermark options",
         { source: id, directory: this.#directory },
       );
       return true;
     }
     if (quietMs > WARN_AFTER_MS && !this.#hasWarned) {
-      const hours = quietMs > MAX_QUIET_MS ? RESUME_WAIT_HOURS : MAX_QUIET_HOURS;
+      const hours = quietMs > this.#waitMs ? RESUME_WAIT_HOURS : hoursOf(this.#waitMs);
       this.#hasWarned = true;
       emitWarning(
         "QUORATE_FILES_QUIET",
@@ -99,6 +151,36 @@ export class QuietDirectory {
     }
     return false;
   }
+
+  get #waitMs(): number {
+    return Math.max(MIN_WAIT_MS, 2 * (this.#pauses.longestMs ?? 0));
+  }
+
+  #endPause(atMs: number, passedMs: number): void {
+    const pauses = this.#pauses;
+    if (atMs <= (pauses.changedAtMs ?? -Infinity)) return;
+    const pauseMs = atMs - (pauses.changedAtMs ?? atMs);
+    if (pauseMs <= MAX_REGULAR_PAUSE_MS) this.#learn(pauseMs);
+    if (pauses.isSkipped) this.#overdue = { pauseMs, passedMs, records: 0 };
+    pauses.changedAtMs = atMs;
+    pauses.isSkipped = false;
+  }
+
+  #learn(pauseMs: number): void {
+    this.#pauses.longestMs = Math.max(this.#pauses.longestMs ?? 0, pauseMs);
+  }
+
+  /** The watermark of the joined sources in this subtask, combined as `Inputs` does. */
+  #othersMs(): number {
+    const open = this.#context.joined?.others.filter((one) => one.watermarkMs < Infinity) ?? [];
+    const activeMs = open.filter(({ isIdle }) => !isIdle).map(({ watermarkMs }) => watermarkMs);
+    if (activeMs.length > 0) return Math.min(...activeMs);
+    return Math.max(...open.map(({ watermarkMs }) => watermarkMs));
+  }
+}
+
+function hoursOf(ms: number): number {
+  return Math.round(ms / HOUR_MS);
 }
 
 /** A source with `idleAfterMs` is never awaited for longer than that. */

@@ -2,6 +2,7 @@ import { type Clock, pause, systemClock } from "@quorate/runtime";
 import { isPromiseLike } from "../../async/is-promise-like.ts";
 import type { Batch, SourceContext } from "../../connector.ts";
 import { decodeAll, InvalidRecords } from "../decoding.ts";
+import { BacklogReports, backlogs } from "./backlog-reports.ts";
 import { EmptyPartitions } from "./empty-partitions.ts";
 import { KafkaClient } from "./kafka-client.ts";
 import { type KafkaRecord, recordsOf } from "./kafka-record.ts";
@@ -30,6 +31,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   readonly #partitions: OwnPartitions;
   #cursors: readonly PartitionCursor[];
   readonly #clock: Clock;
+  readonly #hasIdleTimeout: boolean;
   readonly #invalid: InvalidRecords<KafkaRecord>;
   /** Whether `decode` has returned a promise. */
   #isAsync = false;
@@ -51,6 +53,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     this.#partitions = partitions;
     this.#cursors = cursors;
     this.#clock = clock;
+    this.#hasIdleTimeout = context.hasIdleTimeout === true;
     this.#invalid = new InvalidRecords(options.onInvalid);
   }
 
@@ -81,7 +84,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   async *#batches(): AsyncGenerator<Batch<T>, void> {
     try {
       yield* this.#partitionCounts();
-      yield* announcements(this.#cursors);
+      yield* announcements(this.#cursors, this.#hasIdleTimeout);
       yield* this.#read();
     } catch (error) {
       if (!this.#client.isClosed) throw error;
@@ -120,6 +123,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const isReadCommitted = isolation !== "uncommitted";
     const limits = { maxWaitMs, maxPartitionBytes, maxResponseBytes, isReadCommitted, afterLoss };
     const reader = new PartitionReader(this.#client, this.#cursors, limits);
+    const reports = this.#hasIdleTimeout ? new BacklogReports(reader) : undefined;
     const empty = this.#partitions.skipsEmpty
       ? new EmptyPartitions(this.#client, this.#options.partitions, this.#clock)
       : undefined;
@@ -128,6 +132,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     let discoverAtMs = nextDiscoveryMs();
     while (!this.#client.isClosed) {
       const fetched = await reader.next();
+      if (reports && fetched) yield* reports.before(fetched, this.#cursors);
       const unread = new Set(fetched);
       for (const one of fetched ?? []) yield* this.#batchesOf(one, unread);
       if (empty) yield* empty.check(this.#cursors);
@@ -138,7 +143,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
       if (this.#clock.now() < discoverAtMs || this.#signal.aborted) continue;
       const found = await this.#partitions.discover();
       this.#cursors = [...this.#cursors, ...found];
-      yield* announcements(found);
+      yield* announcements(found, this.#hasIdleTimeout);
       reader.add(found);
       discoverAtMs = nextDiscoveryMs();
     }
@@ -230,19 +235,20 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
 }
 
 /** Yields an empty batch per partition, so that each counts for the watermark from the start. */
-function* announcements(cursors: readonly PartitionCursor[]): Generator<Batch<never>> {
+function* announcements(
+  cursors: readonly PartitionCursor[],
+  hasMore: boolean,
+): Generator<Batch<never>> {
   for (const cursor of cursors) {
     const position = Number(cursor.offset);
-    yield { records: [], split: splitName(cursor), position, isLast: isAtEnd(cursor) };
-  }
-}
-
-/** Marks the partitions that have records, so that they do not become idle while `decode` waits. */
-function* backlogs(fetched: Iterable<Fetched>): Generator<Batch<never>> {
-  for (const { cursor, fromOffset, batches, dropped } of fetched) {
-    // A position after lost offsets must come with their count.
-    if (batches.length === 0 || dropped) continue;
-    yield { records: [], split: splitName(cursor), position: Number(fromOffset), hasMore: true };
+    const isLast = isAtEnd(cursor);
+    yield {
+      records: [],
+      split: splitName(cursor),
+      position,
+      isLast,
+      ...(hasMore && !isLast && { hasMore }),
+    };
   }
 }
 

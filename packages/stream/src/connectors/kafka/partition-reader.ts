@@ -62,6 +62,8 @@ export class PartitionReader {
   readonly #free: Set<PartitionCursor>;
   /** One request per broker, because a second one would queue behind the long poll. */
   readonly #inFlight = new Map<number, Promise<BrokerResult>>();
+  /** The end of each partition's readable records, as of its last response. */
+  readonly #ends = new Map<PartitionCursor, bigint>();
 
   constructor(client: KafkaClient, cursors: readonly PartitionCursor[], options: ReadOptions) {
     this.#client = client;
@@ -72,6 +74,11 @@ export class PartitionReader {
   /** Adds partitions, which the next call of `next` starts to fetch. */
   add(cursors: readonly PartitionCursor[]): void {
     for (const cursor of cursors) this.#free.add(cursor);
+  }
+
+  /** False if the leader has confirmed that no record follows the cursor. */
+  mayHaveMore(cursor: PartitionCursor): boolean {
+    return cursor.offset < (this.#ends.get(cursor) ?? Infinity);
   }
 
   /** Returns one broker's response, which may be empty, or undefined once all cursors end. */
@@ -178,7 +185,10 @@ export class PartitionReader {
       offset: next,
     });
     const dropped = { skipped: Math.max(0, next - Number(cursor.offset)), reason: problem };
-    return { cursor, fromOffset: BigInt(next), nextOffset: BigInt(next), batches: [], dropped };
+    const offset = BigInt(next);
+    const hasMore =
+      !isLatest && next < (await offsetAt(this.#client, cursor, LATEST, isReadCommitted));
+    return { cursor, fromOffset: offset, nextOffset: offset, batches: [], hasMore, dropped };
   }
 
   /** Groups the cursors that `node` still leads by topic ID. The others are requested later. */
@@ -201,18 +211,23 @@ export class PartitionReader {
     byTopic: ReadonlyMap<string, readonly PartitionCursor[]>,
     { responses }: FetchResponse,
   ): readonly Fetched[] {
+    // Only the records of other partitions can crowd a partition out of a response.
+    const hasRecords = responses.some(({ partitions }) =>
+      partitions.some(({ batches }) => batches.length > 0),
+    );
     return responses.flatMap(({ topicId, partitions }) =>
       partitions.flatMap((response) => {
         const { partitionIndex, batches: all, abortedTransactions } = response;
         const last = all.at(-1);
         const cursor = byTopic.get(topicId)?.find(({ partition }) => partition === partitionIndex);
+        const end = this.#options.isReadCommitted
+          ? response.lastStableOffset
+          : response.highWatermark;
+        if (cursor) this.#ends.set(cursor, hasRecords ? end : cursor.offset);
         if (!last || !cursor) return [];
         const aborted = this.#options.isReadCommitted ? abortedTransactions : [];
         const batches = [...committedBatches(all, aborted)];
         const nextOffset = last.firstOffset + BigInt(last.lastOffsetDelta) + 1n;
-        const end = this.#options.isReadCommitted
-          ? response.lastStableOffset
-          : response.highWatermark;
         const hasMore = nextOffset < end;
         return [{ cursor, fromOffset: cursor.offset, nextOffset, batches, hasMore }];
       }),

@@ -15,7 +15,7 @@ export interface WatermarkStrategy<T> {
   /**
    * Processing time without a record after which a split is idle, in ms. May be `Infinity`.
    *
-   * Time during which backpressure paused reading does not count.
+   * Time during which the source was not read, as at startup or under backpressure, does not count.
    */
   readonly idleAfterMs: number;
   /** See `WatermarkOptions.maxAheadMs`. @default Infinity */
@@ -31,8 +31,8 @@ export interface WatermarkOptions {
    * Processing time without a record after which a split stops holding back the watermark, in ms.
    * Any value, including Infinity, replaces both exceptions of the default.
    *
-   * @default no limit, except for a followed directory that has not changed for 36 hours, and for a
-   * partition of `runOnKafka` that has never had a record
+   * @default no limit, except for a followed directory that has not changed for 36 hours and for
+   * twice its longest pause, and for a partition of `runOnKafka` that has never had a record
    */
   readonly idleAfterMs?: number;
   /**

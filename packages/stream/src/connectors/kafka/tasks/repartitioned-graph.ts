@@ -58,7 +58,6 @@ export function repartitioned(
   ];
   const senders: GraphInput[] = [];
   const newIndexes: number[] = [];
-  const afterEdges = new Set<number>();
   for (const [at, node] of graph.entries()) {
     const inputs = node.inputs.map((input, number): GraphInput => {
       const id = edgeId(node.id, number);
@@ -69,11 +68,7 @@ export function repartitioned(
       senders.push({ from, tag: SENT.name });
       return { from };
     });
-    const isRepartitioned = node.inputs.some(
-      ({ from }, number) => edges.has(edgeId(node.id, number)) || afterEdges.has(from),
-    );
-    if (isRepartitioned) afterEdges.add(at);
-    newIndexes.push(nodes.push({ ...withContext(node, at, isRepartitioned), inputs }) - 1);
+    newIndexes.push(nodes.push({ ...withContext(node, at), inputs }) - 1);
   }
   if (senders.length === 0) return nodes;
   // One sink for all edges keeps their reports in order.
@@ -117,11 +112,11 @@ function repartitionNode(
 }
 
 /** A job recognizes a generated ID by the node's index, which the inserted nodes change. */
-function withContext(node: GraphNode, originalIndex: number, isRepartitioned: boolean): GraphNode {
+function withContext(node: GraphNode, originalIndex: number): GraphNode {
   if (node.role !== "operator") return node;
   const isNamed = node.id !== `${node.kind}-${originalIndex}`;
   return {
     ...node,
-    create: (context, next) => node.create({ ...context, isNamed, isRepartitioned }, next),
+    create: (context, next) => node.create({ ...context, isNamed }, next),
   };
 }
