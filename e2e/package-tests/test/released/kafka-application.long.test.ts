@@ -3,6 +3,7 @@ import { createMessageQueue } from "@quorate/message-queue";
 import { serveKafka } from "@quorate/message-queue/kafka";
 import { createPipeline, MemorySink, runPipeline } from "@quorate/stream";
 import { kafkaSource } from "@quorate/stream/kafka";
+import { lmdbState } from "@quorate/stream/lmdb";
 import { describe, expect, it, vi } from "vitest";
 import { releases, storedData } from "./releases.ts";
 
@@ -145,3 +146,32 @@ describe.each(releases("split-rows"))("the split rows of $release", (recording) 
     await run.stop();
   });
 });
+
+describe.each(releases("chunked-entries"))(
+  "the chunks and joined rows of $release",
+  (recording) => {
+    it.each(["in memory", "on disk"])("resume whole %s", async (place) => {
+      const { publish, start } = await import(join(recording.folder, "program.mjs"));
+      const directory = await storedData(recording);
+      await using queue = await createMessageQueue({ directory: join(directory, "queue") });
+      const { address } = await serveKafka(queue, { port: 0 });
+      await publish(queue, [
+        { visitors: ["name 7", "new"] },
+        { order: 1, of: "b" },
+        { product: "a" },
+      ]);
+      const state =
+        place === "on disk" ? lmdbState({ directory: join(directory, "state") }) : undefined;
+      await using run = await start(address, { state });
+      await expect
+        .poll(() => read(address, "out"), WAIT)
+        .toEqual({
+          visitors: [1_000, 1_001],
+          rules: [500, 500],
+          "order 1": [3, -3, 5],
+          "order 2": [3, -3],
+        });
+      await run.stop();
+    });
+  },
+);
