@@ -69,6 +69,18 @@ const mutants: MutantsOfTarget = {
         "  if (context.id === 'local') states[0]?.ports.forEach((port, at) => port.isIdle && inputs.channels[at]?.idle());\n  return inputs.channels;\n",
     },
     {
+      bug: "a restarted task does not know the chunks that it must delete",
+      file: `${TASKS}/entry-chunks.ts`,
+      original: "Math.max(count, number + 1)",
+      planted: "Math.max(count, number)",
+    },
+    {
+      bug: "the chunks of an entry replace each other in the changelog",
+      file: `${TASKS}/entry-chunks.ts`,
+      original: "`/chunk/${number}/`",
+      planted: '"/chunk/0/"',
+    },
+    {
       bug: "the parts of a row replace each other in the changelog",
       file: "packages/stream/src/core/state/changelog.ts",
       original: "${encodeURIComponent(part)}/",

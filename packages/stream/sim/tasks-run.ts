@@ -1,6 +1,11 @@
 import { integerBetween, pick, type Random } from "@quorate/runtime";
 import assert from "node:assert/strict";
 import {
+  type ChunkCounts,
+  cutEntries,
+  EntryAssembler,
+} from "../src/connectors/kafka/tasks/entry-chunks.ts";
+import {
   eventsOf,
   type MessagePosition,
   messagesOf,
@@ -27,6 +32,7 @@ export const TASK_COVERAGE = [
   "idle sources",
   "commits within a message",
   "parts of rows",
+  "commits in chunks",
 ] as const;
 
 interface Event {
@@ -42,7 +48,9 @@ interface Task {
   speed: number;
   /** Undefined while the task is down. */
   job?: Job | undefined;
-  readonly changelog: Change[];
+  /** The last message of each key in the order written, as after compaction. */
+  readonly changelog: Map<string, Change>;
+  readonly chunkCounts: ChunkCounts;
   /** The task's partition of the repartition topic. It has only committed messages. */
   readonly inbox: Buffer[];
 }
@@ -63,6 +71,7 @@ export class TasksRun {
     "idle sources": 0,
     "commits within a message": 0,
     "parts of rows": 0,
+    "commits in chunks": 0,
   };
   readonly output: string[] = [];
   steps = 0;
@@ -76,7 +85,7 @@ export class TasksRun {
     this.#random = random;
     this.#graph = isLocal ? localProgram() : program();
     this.#tasks = Array.from({ length: integerBetween(random, 2, 4) }, (_, number) => {
-      return { number, speed: 1, changelog: [], inbox: [] };
+      return { number, speed: 1, changelog: new Map(), chunkCounts: new Map(), inbox: [] };
     });
   }
 
@@ -178,13 +187,18 @@ export class TasksRun {
     task.speed = 0.05;
   }
 
-  #start({ number: task, changelog }: Task): Job {
+  #start({ number: task, changelog, chunkCounts }: Task): Job {
     const tasks = this.#tasks.length;
     const edges = this.#graph.flatMap(({ id, inputs }) =>
       inputs.flatMap(({ exchange }, input) => (exchange ? edgeId(id, input) : [])),
     );
     const link = { task, tasks, source: fromArray([]), sink: new MemorySink<Sent>() };
-    const restored = layersOf(changelog, v8Codec);
+    chunkCounts.clear();
+    const assembler = new EntryAssembler(chunkCounts);
+    const entries = assembler.entriesOf([...changelog.values()]);
+    assembler.checkComplete();
+    for (const key of chunkCounts.keys()) assert(changelog.has(key), "chunks outlived their entry");
+    const restored = layersOf(entries, v8Codec);
     return jobOf(
       repartitioned(this.#graph, new Set(edges), link, restored),
       restored,
@@ -222,7 +236,14 @@ export class TasksRun {
     const position = sourceOf(task, RECEIVED_ID).positions.get("") as MessagePosition | undefined;
     if (position?.index) this.coverage["commits within a message"]++;
     const changes = changesOf(job.checkpoint(this.steps), v8Codec);
-    task.changelog.push(...changes);
+    const maxBytes = this.#random.fork(`chunks ${this.steps}`).next() < 0.1 ? 100 : Infinity;
+    const { messages, onWritten } = cutEntries(changes, maxBytes, task.chunkCounts);
+    for (const message of messages) {
+      task.changelog.delete(message.key);
+      if (message.value) task.changelog.set(message.key, message);
+    }
+    onWritten();
+    if (maxBytes < Infinity) this.coverage["commits in chunks"]++;
     if (changes.some(({ key }) => key.includes("/part/"))) this.coverage["parts of rows"]++;
     assert(job.dropped().size === 0, "records were late");
     for (const [id, sink] of job.sinks) {
