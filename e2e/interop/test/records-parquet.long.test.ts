@@ -31,12 +31,13 @@ const MIXED = `
 describe("readParquet", () => {
   it.each([
     ", COMPRESSION snappy",
+    ", ROW_GROUP_SIZE 2048",
     ", COMPRESSION zstd, PARQUET_VERSION v2",
     ", COMPRESSION gzip",
     ", COMPRESSION brotli",
     ", COMPRESSION uncompressed, DICTIONARY_SIZE_LIMIT 0",
   ])("reads the same rows as DuckDB%s", async (settings) => {
-    const path = await written(MIXED, `${settings}, ROW_GROUP_SIZE 2048`);
+    const path = await written(MIXED, settings);
     const result = await duckdb.runAndReadAll(`SELECT to_json(t)::VARCHAR FROM '${path}' AS t`);
     const expected = result.getRows().map(([json]) => JSON.parse(json as string) as unknown);
     expect(expected).toHaveLength(5_000);
@@ -86,15 +87,6 @@ describe("readParquet", () => {
     );
     expect(await all(readParquet(path))).toEqual([{ a: "99999999999999.99", b: "0.50" }]);
     expect(await all(readParquet(path, { fields: { b: "number" } }))).toEqual([{ b: 0.5 }]);
-  });
-
-  it("reads the same rows when a row group is decoded in parts", async () => {
-    const bytes = readFileSync(await written(MIXED));
-    const read = (into: Uint8Array, position: number): number => bytes.copy(into, 0, position);
-    const file = await ParquetFile.open({ size: bytes.length, read }, {});
-    const group = file.rowGroups[0]!;
-    const inParts = await all(file.lines({ ...group, values: 50_000_000 }));
-    expect(inParts.join("")).toBe((await all(file.lines(group))).join(""));
   });
 
   it("reports an invalid row with its number and continues", async () => {

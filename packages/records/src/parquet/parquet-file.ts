@@ -1,21 +1,22 @@
-import { brotliDecompressSync, gunzipSync } from "node:zlib";
-import { describeValue, is, messageOf, type OptionRules } from "@quorate/runtime/options";
-import { decompress as decompressZstd } from "fzstd";
+import { describeValue, is, type OptionRules } from "@quorate/runtime/options";
 import {
   type AsyncBuffer,
   type ColumnMetaData,
-  type Compressors,
   type FileMetaData,
   parquetMetadataAsync,
-  parquetScan,
   parquetSchema,
+  type RowGroup,
+  type SchemaTree,
 } from "hyparquet";
 import { columnIndex } from "../csv-head.ts";
 import type { RandomAccess } from "../record-start.ts";
-import { RecordsError } from "../records-error.ts";
+import { DECOMPRESSORS, type PageSource } from "./column-pages.ts";
+import { decodeRowGroup } from "./decode-row-group.ts";
 import { constantColumn, storedColumn } from "./decoded-column.ts";
-import { PARSERS, withoutLossyAnnotation } from "./json-encoder.ts";
-import { DecodedRows, layoutOf, ParquetRows, type RowLayout } from "./parquet-rows.ts";
+import { withoutLossyAnnotation } from "./json-encoder.ts";
+import { LineOffsets } from "./line-offsets.ts";
+import { invalid, unreadable } from "./parquet-errors.ts";
+import { type DecodedRows, layoutOf, ParquetRows, type RowLayout } from "./parquet-rows.ts";
 
 /** Options for reading Parquet. */
 export interface ParquetOptions {
@@ -33,10 +34,10 @@ export interface ParquetOptions {
    */
   readonly binaryAsString?: boolean | undefined;
   /**
-   * Maximum uncompressed size of the selected columns in one row group, which bounds memory use.
-   * A file with a larger row group is rejected before any row is read.
+   * Maximum uncompressed size of the selected columns in one row group. A file with a larger row
+   * group is rejected before any row is read. Memory use depends only on the size of the pages.
    *
-   * @default 256 MiB
+   * @default no limit for a row group, and 256 MiB for each of its pages
    */
   readonly maxRowGroupBytes?: number | undefined;
 }
@@ -68,19 +69,15 @@ export interface ParquetRowGroup {
 /** Columns that the file does not store, each with the JSON text of its value in every row. */
 type Constants = readonly (readonly [name: string, json: string])[];
 
-const MAX_ROW_GROUP_BYTES = 256 * 2 ** 20;
-/** A row group with more values is decoded in parts, because they can be tiny when encoded. */
-const MAX_DECODED_VALUES = 8_000_000;
+interface FileBytes extends AsyncBuffer {
+  slice(this: void, start: number, end?: number): ArrayBuffer;
+}
+
+/** DuckDB ends a page at about 100 MB, and pyarrow at 1 MB. */
+const MAX_PAGE_BYTES = 256 * 2 ** 20;
 const CHUNK_CHARACTERS = 64 * 2 ** 10;
 const MAGIC = "PAR1";
 const FOOTER_OPTIONS = { initialFetchSize: 64 * 2 ** 10, geoparquet: false };
-
-/** Snappy is built into hyparquet. */
-const DECOMPRESSORS: Compressors = {
-  GZIP: (bytes) => gunzipSync(bytes),
-  BROTLI: (bytes) => brotliDecompressSync(bytes),
-  ZSTD: (bytes, length) => decompressZstd(bytes, new Uint8Array(length)),
-};
 
 /**
  * A Parquet file. Its rows are defined as JSON lines, so that fields, invalid records and size limits
@@ -90,17 +87,19 @@ const DECOMPRESSORS: Compressors = {
  */
 export class ParquetFile {
   readonly rowGroups: readonly ParquetRowGroup[];
-  readonly #bytes: AsyncBuffer;
-  readonly #metadata: FileMetaData;
+  readonly #source: PageSource;
+  readonly #schema: SchemaTree;
+  /** The metadata of each row group, by its first row. */
+  readonly #groups = new Map<number, RowGroup>();
   readonly #layout: RowLayout;
 
   private constructor(
-    bytes: AsyncBuffer,
+    bytes: FileBytes,
     metadata: FileMetaData,
     options: ParquetOptions,
     constants: Constants = [],
   ) {
-    const { binaryAsString = false, maxRowGroupBytes = MAX_ROW_GROUP_BYTES } = options;
+    const { binaryAsString = false, maxRowGroupBytes } = options;
     const { children } = parquetSchema(metadata);
     const names = children.map(({ element }) => element.name);
     names.push(...constants.map(([name]) => name));
@@ -114,19 +113,20 @@ export class ParquetFile {
       return storedColumn(name, column, binaryAsString);
     });
     this.#layout = layoutOf(columns);
-    this.#bytes = bytes;
-    this.#metadata = { ...metadata, schema: metadata.schema.map(withoutLossyAnnotation) };
+    this.#source = { slice: bytes.slice, maxPageBytes: maxRowGroupBytes ?? MAX_PAGE_BYTES };
+    this.#schema = parquetSchema({ schema: metadata.schema.map(withoutLossyAnnotation) });
     const selected = new Set(columns.map(({ name }) => name));
     const groups = metadata.row_groups.filter((group) => group.num_rows > 0n);
     let firstRow = 0;
     this.rowGroups = groups.map((group) => {
       const all = group.columns.flatMap((chunk) => chunk.meta_data ?? []);
       const chunks = all.filter((chunk) => selected.has(chunk.path_in_schema[0]));
-      checkChunks(chunks, maxRowGroupBytes);
+      checkChunks(chunks, maxRowGroupBytes ?? Infinity);
       const offset = Number(all[0]!.data_page_offset);
       const values = chunks.reduce((sum, chunk) => sum + Number(chunk.num_values), 0);
       const rows = Number(group.num_rows);
       const stored = all.reduce((sum, chunk) => sum + Number(chunk.total_compressed_size), 0);
+      this.#groups.set(firstRow, group);
       firstRow += rows;
       return { offset, firstRow: firstRow - rows, rows, values, bytes: stored };
     });
@@ -151,9 +151,10 @@ export class ParquetFile {
 
   /** Yields a row group's JSON lines in chunks. @throws {RecordsError} `invalid-input` */
   async *lines(rowGroup: ParquetRowGroup): AsyncGenerator<string> {
-    for (const [firstRow, count] of partsOf(rowGroup)) {
+    let { firstRow } = rowGroup;
+    for (const decoded of this.#decode(rowGroup)) {
+      const { count } = decoded;
       try {
-        const decoded = await this.#decode(firstRow, count);
         let chunk = "";
         for (let row = 0; row < count; row++) {
           chunk += decoded.line(row);
@@ -165,67 +166,31 @@ export class ParquetFile {
       } catch (error) {
         throw unreadable(`rows ${firstRow + 1} to ${firstRow + count}`, error);
       }
+      firstRow += count;
     }
   }
 
   /** Yields a row group's rows in batches. @throws {RecordsError} `invalid-input` */
   async *rows(rowGroup: ParquetRowGroup): AsyncGenerator<ParquetRows> {
-    let { offset } = rowGroup;
-    for (const [firstRow, count] of partsOf(rowGroup)) {
+    const offsets = new LineOffsets(this.#decode(rowGroup), rowGroup.firstRow, rowGroup.offset);
+    let { firstRow } = rowGroup;
+    for (const decoded of this.#decode(rowGroup)) {
+      const { count } = decoded;
       try {
-        const decoded = await this.#decode(firstRow, count);
         for (let row = 0; row < count;) {
-          const rows = new ParquetRows(decoded, { offset, line: firstRow }, row);
+          const rows = new ParquetRows(decoded, { offsets, line: firstRow }, row);
           row += rows.count;
           yield rows;
         }
-        // The offsets of the next part depend on this one, which will no longer be in memory.
-        const isLast = firstRow + count === rowGroup.firstRow + rowGroup.rows;
-        if (!isLast) offset += decoded.bytesBefore(count);
       } catch (error) {
         throw unreadable(`rows ${firstRow + 1} to ${firstRow + count}`, error);
       }
+      firstRow += count;
     }
   }
 
-  async #decode(rowStart: number, rows: number): Promise<DecodedRows> {
-    const range = { rowStart, rowEnd: rowStart + rows };
-    const scan = await parquetScan({
-      ...range,
-      file: this.#bytes,
-      metadata: this.#metadata,
-      compressors: DECOMPRESSORS,
-      parsers: PARSERS,
-      utf8: false,
-      useOffsetIndex: false,
-    });
-    const decoded: ArrayLike<unknown>[] = [];
-    for (const { name } of this.#layout.columns) {
-      if (name === undefined) {
-        decoded.push([]);
-        continue;
-      }
-      const values = await scan.readColumn({ ...range, column: name }).catch((error: unknown) => {
-        throw unreadable(`column ${describeValue(name)}`, error);
-      });
-      if (values.length !== rows) {
-        throw new Error(`column ${describeValue(name)} has ${values.length} values`);
-      }
-      decoded.push(values);
-    }
-    return new DecodedRows(this.#layout, decoded, rows);
-  }
-}
-
-/** Divides a row group into the parts that are decoded together. */
-function* partsOf({
-  firstRow,
-  rows,
-  values,
-}: ParquetRowGroup): Generator<readonly [firstRow: number, count: number]> {
-  const partRows = Math.ceil(rows / Math.max(1, Math.ceil(values / MAX_DECODED_VALUES)));
-  for (let done = 0; done < rows; done += partRows) {
-    yield [firstRow + done, Math.min(partRows, rows - done)];
+  #decode({ firstRow }: ParquetRowGroup): Generator<DecodedRows, void> {
+    return decodeRowGroup(this.#source, this.#schema, this.#groups.get(firstRow)!, this.#layout);
   }
 }
 
@@ -267,7 +232,7 @@ async function checkMagic(bytes: AsyncBuffer): Promise<void> {
   }
 }
 
-function asyncBuffer(file: RandomAccess): AsyncBuffer {
+function asyncBuffer(file: RandomAccess): FileBytes {
   return {
     byteLength: file.size,
     slice(start, end = file.size) {
@@ -277,14 +242,4 @@ function asyncBuffer(file: RandomAccess): AsyncBuffer {
       return bytes.buffer;
     },
   };
-}
-
-function invalid(message: string): RecordsError {
-  return new RecordsError("invalid-input", message);
-}
-
-function unreadable(part: string, cause: unknown): RecordsError {
-  if (cause instanceof RecordsError) return cause;
-  const message = `cannot read ${part} of the Parquet file: ${messageOf(cause)}`;
-  return new RecordsError("invalid-input", message, { cause });
 }

@@ -3,8 +3,8 @@ import { type LargeIntegers, parseJson } from "../json/parse-json.ts";
 import { numberReader } from "../number.ts";
 import type { RecordBatch } from "../record-cutter.ts";
 import { type Column, numberOf } from "./decoded-column.ts";
+import type { LineOffsets } from "./line-offsets.ts";
 
-const MAX_BATCH_ROWS = 4_096;
 /** A batch ends when its JSON lines may have reached this size. */
 const MAX_BATCH_BYTES = 4 * 2 ** 20;
 /** Limits of the JSON text: of a number or a timestamp, and per unit of a longer value. */
@@ -51,9 +51,6 @@ export class DecodedRows {
   /** The values of each column. Those of a constant are empty. */
   readonly values: readonly ArrayLike<unknown>[];
   readonly count: number;
-  /** The size of the lines before the row `#measuredRows`. */
-  #measuredBytes = 0;
-  #measuredRows = 0;
 
   constructor(layout: RowLayout, values: readonly ArrayLike<unknown>[], count: number) {
     this.layout = layout;
@@ -75,25 +72,11 @@ export class DecodedRows {
     }
     return `${line}}\n`;
   }
-
-  /** Returns the size of the lines before a row. Calls must not go back to an earlier row. */
-  bytesBefore(row: number): number {
-    for (; this.#measuredRows < row; this.#measuredRows++) {
-      this.#measuredBytes += Buffer.byteLength(this.line(this.#measuredRows));
-    }
-    return this.#measuredBytes;
-  }
-
-  /** Records the size of the lines before a row, which saves `bytesBefore` from encoding them. */
-  setBytesBefore(row: number, bytes: number): void {
-    this.#measuredRows = row;
-    this.#measuredBytes = bytes;
-  }
 }
 
 /** The position of the first of some `DecodedRows`, as if the file consisted of JSON lines. */
 export interface RowsOrigin {
-  readonly offset: number;
+  readonly offsets: LineOffsets;
   readonly line: number;
 }
 
@@ -123,10 +106,9 @@ export class ParquetRows {
     this.#first = first;
     this.#layout = rows.layout;
     this.#texts = columns.map(() => []);
-    const end = Math.min(rows.count, first + MAX_BATCH_ROWS);
     let row = first;
     let maxLineBytes = 0;
-    for (let batchBytes = 0; row < end && batchBytes < MAX_BATCH_BYTES; row++) {
+    for (let batchBytes = 0; row < rows.count && batchBytes < MAX_BATCH_BYTES; row++) {
       let bytes = fixedBytes;
       for (const at of unbounded) bytes += this.#prepare(at, row);
       maxLineBytes = Math.max(maxLineBytes, bytes);
@@ -195,15 +177,16 @@ export class ParquetRows {
       starts[index] = start;
       ends[index] = bytes.indexOf(LINE_FEED, start);
     }
-    const before = this.#rows.bytesBefore(this.#first);
-    this.#rows.setBytesBefore(this.#first + count, before + bytes.length);
+    const line = this.#origin.line + this.#first;
+    const offset = this.#origin.offsets.offsetOf(line);
+    this.#origin.offsets.set(line + count, offset + bytes.length);
     return {
       bytes: new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length),
       starts,
       ends,
       count,
-      offset: this.#origin.offset + before,
-      line: this.#origin.line + this.#first,
+      offset,
+      line,
     };
   }
 

@@ -30,7 +30,7 @@ const RULES: OptionRules<ReadParquetOptions> = {
 const FILE = is.either({ ...is.nonEmptyString, expected: "a path" }, is.bytes);
 
 /**
- * Reads the rows of a Parquet file, one row group at a time.
+ * Reads the rows of a Parquet file, one page of each column at a time.
  *
  * @param file The path of a local file, or the file's bytes.
  * @example
