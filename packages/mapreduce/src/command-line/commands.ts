@@ -1,6 +1,6 @@
 /** Defines the subcommands. Each imports its implementation only when it runs, to start quickly. */
 import bytes from "bytes";
-import { Argument, Command, InvalidArgumentError, Option } from "commander";
+import { Argument, Command, InvalidArgumentError } from "commander";
 import type { HadoopArguments } from "./run-hadoop-command.ts";
 import type { RunArguments } from "./run-job-command.ts";
 import type { StreamingArguments } from "./run-streaming-command.ts";
@@ -28,11 +28,7 @@ export function runCommand(): Command {
     .option("-i, --input <path...>", "files, directories, globs, or - (default: the job's paths)")
     .option("-a, --arg <name=value>", "pass a string to the job's module (repeatable)", addArgument)
     .option("-w, --workers <threads>", "threads (default: all cores, if memory allows)", positive)
-    .addOption(
-      new Option("-m, --memory <size>", "memory limit for the whole process")
-        .argParser(byteSize)
-        .default(512 * 2 ** 20, "512mb"),
-    )
+    .option("-m, --memory <size>", "memory limit (default: 512mb, more above 4 threads)", byteSize)
     .option("-p, --partitions <count>", "output files (default: one per thread)", positive)
     .option("--split <size>", "input per map task (default: up to 128mb)", byteSize)
     .option("--overwrite", "replace the output of an earlier run")

@@ -86,7 +86,7 @@ export interface RunArguments {
   readonly input?: readonly string[];
   readonly arg?: object;
   readonly workers?: number;
-  readonly memory: number;
+  readonly memory?: number;
   readonly partitions?: number;
   readonly split?: number;
   readonly overwrite?: true;
@@ -103,7 +103,7 @@ function runOptions(given: RunArguments): RunOptions {
   const { output, input, workers, memory, partitions, split, skipBad, maxRecord, scratch } = given;
   return {
     output,
-    memoryBytes: memory,
+    ...(memory !== undefined && { memoryBytes: memory }),
     ...(input && { input }),
     ...(given.arg && { args: given.arg }),
     ...(workers !== undefined && { workers }),

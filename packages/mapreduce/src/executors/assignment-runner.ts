@@ -22,8 +22,7 @@ export type RunAssignment = (
  * Runs the assignments of one worker in the current thread. They share one block of memory and the
  * result of the job's `setup`. If `setup` fails, the next assignment calls it again.
  */
-export function assignmentRunner(job: Job): RunAssignment {
-  const memory = new TaskMemory();
+export function assignmentRunner(job: Job, memory: TaskMemory = new TaskMemory()): RunAssignment {
   let loaded: LoadedJob | undefined;
   return async ({ work, folder, outputFolder }, given) => {
     loaded ??= await setUp(job);

@@ -19,6 +19,7 @@ import { removeLeftovers } from "./killed-runs.ts";
 import { nextStep, stepsAfter } from "./next-step.ts";
 import { type RunOptions, type RunSettings, validated } from "./run-options.ts";
 import { runStep, type StepJob } from "./run-step.ts";
+import { RunThreads } from "./run-threads.ts";
 import { makeScratchDirectory } from "./scratch-directory.ts";
 
 /** Replaceable dependencies of `runJob`, for tests. */
@@ -102,21 +103,20 @@ async function runLoaded(
   onPlanned: OnPlanned,
 ): Promise<JobResult> {
   const scratchDirectory = makeScratchDirectory(systemDisk, settings.scratchDirectory);
+  const threads = new RunThreads(settings.workers);
   try {
     const result = await runToOutput(settings, scratchDirectory, (output) =>
-      runSteps(
-        job,
-        module,
-        { ...withScratch(settings, scratchDirectory), output },
-        clock,
+      runSteps(job, module, { ...withScratch(settings, scratchDirectory), output }, clock, {
         onPlanned,
-      ),
+        threads,
+      }),
     );
     if (settings.warnsOfBadRecords) reportBadRecords(result);
     return result;
   } catch (error) {
     throw taskError(error);
   } finally {
+    await threads.stop();
     // A failure here must not hide the result or the error. A later run removes what remains.
     removeLeftovers(systemDisk, [scratchDirectory]);
   }
@@ -156,7 +156,7 @@ async function runSteps(
   module: string | undefined,
   settings: RunSettings,
   clock: Clock,
-  onPlanned: OnPlanned,
+  shared: Pick<StepJob, "onPlanned" | "threads">,
 ): Promise<JobResult> {
   const { input, args, scratchDirectory } = settings;
   const results: JobResult[] = [];
@@ -170,8 +170,9 @@ async function runSteps(
         job: jobOfStep(job, step),
         number,
         reference: module === undefined ? undefined : { module, args, step },
+        isOfChain: job.kind === "chain",
         earlierBadRecords,
-        onPlanned,
+        ...shared,
       },
       { ...settings, output, scratchDirectory: join(scratchDirectory, `job-${number}`) },
       clock,

@@ -1,4 +1,4 @@
-import { availableParallelism, tmpdir } from "node:os";
+import { availableParallelism, tmpdir, totalmem } from "node:os";
 import {
   critical,
   is,
@@ -38,14 +38,17 @@ export interface RunOptions {
    * The number of worker threads, from 1 to 1,024. A job given as an object runs in the calling
    * thread, so its only valid value is 1.
    *
-   * @default the number of cores, or fewer if `memoryBytes` is too small for that many
+   * @default the number of cores, but at most as many as fit into `memoryBytes`, or 11 without it
    */
   readonly workers?: number;
   /**
    * The memory limit for the process and all its threads: at least 64 MiB plus 40 MiB per worker.
    * Memory that your program already uses, beyond the 64 MiB of an empty process, is not counted.
    *
-   * @default 512 MiB
+   * The default grows to at most a quarter of the memory of the machine or container, unless the
+   * given `workers` need more.
+   *
+   * @default 512 MiB, plus up to 112 MiB for each worker after the fourth
    */
   readonly memoryBytes?: number;
   /**
@@ -145,6 +148,10 @@ const MIB = 2 ** 20;
 const PROCESS_BYTES = 64 * MIB;
 const THREAD_BYTES = 32 * MIB;
 const MIN_WORKER_BYTES = THREAD_BYTES + 8 * MIB;
+const MIN_DEFAULT_BYTES = 512 * MIB;
+const DEFAULT_WORKER_BYTES = 112 * MIB;
+/** The rest of the machine is for the job's own objects, Parquet pages and other programs. */
+const MAX_DEFAULT_SHARE = 0.25;
 
 const PATHS: Rule = {
   expected: "a path or a non-empty array of paths",
@@ -204,10 +211,12 @@ export function validated(
   options: RunOptions,
   inThisThread: boolean,
   cores: number = availableParallelism(),
+  machineBytes: number = Math.min(totalmem(), process.constrainedMemory() || Infinity),
 ): RunSettings {
   const checked = validate.options("runJob", options, RUN_RULES);
-  const { output, input, memoryBytes = 512 * MIB, badRecords } = checked;
-  const workersThatFit = Math.max(1, Math.floor((memoryBytes - PROCESS_BYTES) / MIN_WORKER_BYTES));
+  const { output, input, badRecords } = checked;
+  const workersBytes = (checked.memoryBytes ?? MIN_DEFAULT_BYTES) - PROCESS_BYTES;
+  const workersThatFit = Math.max(1, Math.floor(workersBytes / MIN_WORKER_BYTES));
   const { workers = inThisThread ? 1 : Math.min(cores, workersThatFit) } = checked;
   if (inThisThread && workers > 1) {
     throw new MapReduceError(
@@ -220,6 +229,7 @@ export function validated(
     const message = "args is for a job's module, but this job is an object; pass the module's path";
     throw new MapReduceError("invalid-job", message);
   }
+  const { memoryBytes = defaultMemoryBytes(workers, machineBytes) } = checked;
   checkMemory(memoryBytes, workers);
   const taskBytes = Math.floor((memoryBytes - PROCESS_BYTES) / workers) - THREAD_BYTES;
   return {
@@ -242,6 +252,16 @@ export function validated(
     onProgress: checked.onProgress,
     onInput: checked.onInput,
   };
+}
+
+function defaultMemoryBytes(workers: number, machineBytes: number): number {
+  const wanted = PROCESS_BYTES + workers * DEFAULT_WORKER_BYTES;
+  const needed = PROCESS_BYTES + workers * MIN_WORKER_BYTES;
+  return Math.max(
+    MIN_DEFAULT_BYTES,
+    Math.min(wanted, MAX_DEFAULT_SHARE * machineBytes),
+    Math.min(needed, machineBytes),
+  );
 }
 
 function checkMemory(memoryBytes: number, workers: number): void {

@@ -1,6 +1,5 @@
 import { resolve } from "node:path";
 import type { Clock } from "@quorate/runtime";
-import { ThreadLogs } from "@quorate/runtime/threads";
 import { checkAborted } from "../check-aborted.ts";
 import { systemDisk } from "../disk/system-disk.ts";
 import type { Job } from "../job/job.ts";
@@ -19,8 +18,11 @@ import type { JobReference } from "./job-reference.ts";
 import { type JobResult, resultOf } from "./job-result.ts";
 import { leftByKilledRuns, newRunId, removeLeftovers } from "./killed-runs.ts";
 import type { RunSettings } from "./run-options.ts";
-import { ThreadWorker } from "./thread-worker.ts";
+import type { RunThreads } from "./run-threads.ts";
 import type { Worker } from "./worker.ts";
+
+/** A thread whose heap and buffers exceed this after a step of a chain is replaced. */
+const MAX_LEFTOVER_BYTES = 64 * 2 ** 20;
 
 /** A single job, or one step of a chain. */
 export interface StepJob {
@@ -29,6 +31,8 @@ export interface StepJob {
   readonly number: number;
   /** How worker threads load the job. Without it, the job runs in this thread. */
   readonly reference: JobReference | undefined;
+  readonly threads: RunThreads;
+  readonly isOfChain: boolean;
   /** The bad records of earlier steps, which this step's `_bad-records.jsonl` also lists. */
   readonly earlierBadRecords: readonly BadRecord[];
   /** Called with the live state of the tasks, once they are planned. */
@@ -87,7 +91,7 @@ function abandon(committer: OutputCommitter): void {
   }
 }
 
-/** Plans the job and runs all its tasks. All workers have stopped when it settles. */
+/** Plans the job and runs all its tasks. No task is running when it settles. */
 async function runTasks(
   step: StepJob,
   settings: RunSettings,
@@ -114,23 +118,26 @@ async function runTasks(
     await driver.run();
     return { driver, plannedAtMs };
   } finally {
-    await Promise.all([...workers, inThisThread].map((worker) => worker.stop()));
+    await Promise.all([step.threads.endStep(), inThisThread.stop()]);
     await driver?.drained();
   }
 }
 
 /**
- * Creates the workers, and starts the threads that are certain to get a task. They load their
+ * Prepares the workers, and starts the threads that are certain to get a task. They load their
  * modules while the job is planned, and the reduce phase does not wait for a new thread.
  */
-function startWorkers({ job, reference }: StepJob, settings: RunSettings): Workers {
+function startWorkers(
+  { job, reference, threads, isOfChain }: StepJob,
+  settings: RunSettings,
+): Workers {
   const { taskBytes, maxRecordBytes, compressSpills, maxBadRecords } = settings;
   const options = { maxRecordBytes, compressSpills, maxBadRecords };
   const inThisThread = new InProcessWorker(job, taskBytes, options);
   if (!reference) return { workers: [inThisThread], inThisThread };
-  const data = { job: reference, memoryBytes: taskBytes, options };
-  const logs = new ThreadLogs();
-  const workers = Array.from({ length: settings.workers }, () => new ThreadWorker(data, logs));
+  const maxLeftoverBytes = isOfChain ? Math.min(MAX_LEFTOVER_BYTES, taskBytes / 2) : undefined;
+  const data = { job: reference, memoryBytes: taskBytes, options, maxLeftoverBytes };
+  const workers = threads.startStep(data);
   const needed = job.kind === "reduce" ? settings.partitions : 1;
   for (const worker of workers.slice(0, needed)) worker.start();
   return { workers, inThisThread };

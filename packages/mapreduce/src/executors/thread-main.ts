@@ -8,17 +8,25 @@ import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { systemClock } from "@quorate/runtime";
 import { forwardLogs } from "@quorate/runtime/threads";
 import { taskError } from "../task/task-error.ts";
+import { TaskMemory } from "../task/task-memory.ts";
 import type { TaskProgress } from "../task/task.ts";
-import { assignmentRunner } from "./assignment-runner.ts";
-import { loadReferenced } from "./job-reference.ts";
-import { sentError, type ThreadData, type ThreadMessage } from "./thread-messages.ts";
+import { assignmentRunner, type RunAssignment } from "./assignment-runner.ts";
+import { JobModules } from "./job-modules.ts";
+import { type JobReference, loadReferenced } from "./job-reference.ts";
+import {
+  sentError,
+  type ThreadData,
+  type ThreadMessage,
+  type ThreadRequest,
+} from "./thread-messages.ts";
 import type { Assignment } from "./worker.ts";
 
 /** The minimum interval between progress messages. */
 const PROGRESS_INTERVAL_MS = 100;
 
 /** Loads the job immediately, and then runs the assignments that arrive on the port. */
-function serve(port: MessagePort, { job, memoryBytes, options, forwardsLogs }: ThreadData): void {
+function serve(port: MessagePort, data: ThreadData): void {
+  const { job, memoryBytes, options, forwardsLogs, maxLeftoverBytes } = data;
   const send = (message: ThreadMessage): void => port.postMessage(message);
   let isLoaded = false;
   if (forwardsLogs) {
@@ -27,10 +35,26 @@ function serve(port: MessagePort, { job, memoryBytes, options, forwardsLogs }: T
       if (isLoaded || line.fields.code !== "QUORATE_UNKNOWN_OPTION") send({ kind: "log", line });
     });
   }
-  const runner = loadReferenced(job).then((loaded) => {
+  const memory = new TaskMemory();
+  const modules = maxLeftoverBytes ? new JobModules(job.module, maxLeftoverBytes) : undefined;
+  const load = async (reference: JobReference): Promise<RunAssignment> => {
+    isLoaded = false;
+    const loaded = await loadReferenced(reference);
     isLoaded = true;
-    return assignmentRunner(loaded);
-  });
+    return assignmentRunner(loaded, memory);
+  };
+  const reload = async (reference: JobReference): Promise<RunAssignment> => {
+    try {
+      const reloaded = await load({ ...reference, module: modules!.nextUrl() });
+      send({ kind: "reloaded" });
+      return reloaded;
+    } catch {
+      // A new thread takes over the assignment, and reports the error if it also gets it.
+      send({ kind: "reload-failed" });
+      return new Promise(() => {});
+    }
+  };
+  let runner = load(job);
   runner.catch(() => {}); // The first assignment reports the error.
   const run = async (assignment: Assignment): Promise<void> => {
     try {
@@ -43,12 +67,15 @@ function serve(port: MessagePort, { job, memoryBytes, options, forwardsLogs }: T
         onLargeGroup: (key) => send({ kind: "large-group", key }),
       });
       progress.flush();
-      send({ kind: "done", report });
+      send({ kind: "done", report, canReload: modules?.canReload() ?? false });
     } catch (error) {
       send({ kind: "failed", error: sentError(taskError(error)) });
     }
   };
-  port.on("message", (assignment: Assignment) => void run(assignment));
+  port.on("message", (request: ThreadRequest) => {
+    if ("work" in request) void run(request);
+    else runner = reload(request);
+  });
 }
 
 class ThrottledProgress {

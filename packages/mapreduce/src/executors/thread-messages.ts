@@ -7,6 +7,7 @@ import {
 } from "../mapreduce-error.ts";
 import type { MapReport, TaskOptions, TaskProgress, TaskReport } from "../task/task.ts";
 import type { JobReference } from "./job-reference.ts";
+import type { Assignment } from "./worker.ts";
 
 /** The `workerData` of a thread. */
 export interface ThreadData {
@@ -15,14 +16,21 @@ export interface ThreadData {
   readonly options: TaskOptions;
   /** Whether the thread sends its warnings to its parent. */
   readonly forwardsLogs?: boolean;
+  /** The heap and buffers that the thread may carry into a chain's next step. Unset for one job. */
+  readonly maxLeftoverBytes?: number | undefined;
 }
+
+/** A message to a thread: an assignment, or the step that the following assignments belong to. */
+export type ThreadRequest = Assignment | JobReference;
 
 /** A message from a thread about its current assignment. */
 export type ThreadMessage =
   | { readonly kind: "progress"; readonly done: TaskProgress }
   | { readonly kind: "large-group"; readonly key: string | undefined }
   | { readonly kind: "log"; readonly line: LogLine }
-  | { readonly kind: "done"; readonly report: MapReport | TaskReport }
+  | { readonly kind: "done"; readonly report: MapReport | TaskReport; readonly canReload: boolean }
+  | { readonly kind: "reloaded" }
+  | { readonly kind: "reload-failed" }
   | { readonly kind: "failed"; readonly error: SentError };
 
 /** A `MapReduceError` as plain data. */

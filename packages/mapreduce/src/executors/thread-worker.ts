@@ -6,6 +6,7 @@ import { hasLogger } from "@quorate/runtime";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { isOutOfMemory } from "../task/task-error.ts";
 import type { MapReport, TaskProgress, TaskReport } from "../task/task.ts";
+import type { JobReference } from "./job-reference.ts";
 import { receivedError, type ThreadData, type ThreadMessage } from "./thread-messages.ts";
 import type { Assignment, Worker } from "./worker.ts";
 
@@ -14,7 +15,7 @@ const BASE_OLD_GENERATION_MB = 64;
 const YOUNG_GENERATION_MB = 24;
 
 interface Running {
-  readonly work: Assignment["work"];
+  readonly assignment: Assignment;
   readonly onProgress: (done: TaskProgress) => void;
   readonly resolve: (report: MapReport | TaskReport) => void;
   readonly reject: (error: MapReduceError) => void;
@@ -32,18 +33,23 @@ export class ThreadWorker implements Worker {
     built: "./executors/thread-main.js",
     createError: (message) => new MapReduceError("invalid-job", message),
   });
-  readonly #data: ThreadData;
   readonly #logs: ThreadLogs;
   readonly #heapMb: number;
   #thread: Thread | undefined;
+  #data: ThreadData;
   #running: Running | undefined;
+  /** Whether the thread is idle, and has reported in this step that it can load another. */
+  #canReload = false;
+  /** Whether the thread is loading a later step. If that fails, it is replaced at no attempt's cost. */
+  #isReloading = false;
 
   /** @throws {MapReduceError} `invalid-job` if a bundler left out the thread's program. */
   constructor(data: ThreadData, logs: ThreadLogs) {
     this.#logs = logs;
     this.#data = data;
     // The job's own objects may use as much memory as the task's buffers.
-    this.#heapMb = BASE_OLD_GENERATION_MB + Math.ceil(data.memoryBytes / 2 ** 20);
+    const jobBytes = data.memoryBytes + (data.maxLeftoverBytes ?? 0);
+    this.#heapMb = BASE_OLD_GENERATION_MB + Math.ceil(jobBytes / 2 ** 20);
   }
 
   /** Starts the thread ahead of its first assignment. Otherwise, `run` starts it. */
@@ -56,13 +62,29 @@ export class ThreadWorker implements Worker {
     onProgress: (done: TaskProgress) => void,
   ): Promise<MapReport | TaskReport> {
     return new Promise((resolve, reject) => {
-      this.#running = { work: assignment.work, onProgress, resolve, reject };
+      this.#running = { assignment, onProgress, resolve, reject };
+      this.#canReload = false;
       const port = (this.#thread ??= outsideTraces(() => this.#createThread()));
       port.postMessage(assignment);
     });
   }
 
+  /** Switches to a later step of the chain. Call `endStep` first. */
+  startStep(job: JobReference): void {
+    const port = this.#thread;
+    this.#data = { ...this.#data, job };
+    this.#canReload = false;
+    this.#isReloading = port !== undefined;
+    port?.postMessage(job);
+  }
+
+  /** Stops the thread, unless it can run another step. */
+  async endStep(): Promise<void> {
+    if (!this.#canReload) await this.stop();
+  }
+
   async stop(): Promise<void> {
+    this.#isReloading = false;
     await this.#thread?.terminate();
   }
 
@@ -81,13 +103,26 @@ export class ThreadWorker implements Worker {
     thread.on("error", (error) => (cause = error));
     thread.on("exit", (code) => {
       this.#thread = undefined;
+      this.#canReload = false;
+      if (this.#isReloading) return this.#replaceThread();
       const running = this.#takeRunning();
       running?.reject(this.#exitError(running, code, cause));
     });
     return thread;
   }
 
-  #exitError({ work, largeGroup }: Running, exitCode: number, cause: unknown): MapReduceError {
+  #replaceThread(): void {
+    this.#isReloading = false;
+    const running = this.#takeRunning();
+    if (!running) return;
+    this.run(running.assignment, running.onProgress).then(running.resolve, running.reject);
+  }
+
+  #exitError(
+    { assignment: { work }, largeGroup }: Running,
+    exitCode: number,
+    cause: unknown,
+  ): MapReduceError {
     if (isOutOfMemory(cause)) {
       const key =
         largeGroup === undefined ? "" : ` at the key ${largeGroup}, which has many values`;
@@ -111,7 +146,13 @@ export class ThreadWorker implements Worker {
         return;
       case "log":
         return this.#logs.log(message.line);
+      case "reloaded":
+        this.#isReloading = false;
+        return;
+      case "reload-failed":
+        return void this.#thread?.terminate();
       case "done":
+        this.#canReload = message.canReload;
         return this.#takeRunning()?.resolve(message.report);
       case "failed":
         return this.#takeRunning()?.reject(receivedError(message.error));

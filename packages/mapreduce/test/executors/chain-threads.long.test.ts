@@ -1,0 +1,70 @@
+import { execFile } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import nodeModule from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { expect, it, onTestFinished } from "vitest";
+
+const COUNTER = "let calls = 0; export const count = () => ++calls;";
+const FILES = {
+  input: "start\n",
+  "counter.mjs": COUNTER,
+  "counter.cjs": "let calls = 0; exports.count = () => ++calls;",
+  "node_modules/counter/index.mjs": COUNTER,
+  "main.mjs": `import { runJob } from "@quorate/mapreduce";
+    await runJob("job.mjs", { output: "out", workers: 1, maxAttempts: 1 })
+      .catch((error) => console.log(error.message));`,
+};
+const CHAIN = `
+  import { threadId } from "node:worker_threads";
+  import { defineChain, defineMapJob, textFiles, textLines } from "@quorate/mapreduce";
+  const step = (path) => defineMapJob({
+    name: "append",
+    input: textLines(path),
+    map: (line, write) => write(line.text() + " thread=" + threadId + " count=" + count(line)),
+    output: textFiles(),
+  });
+  export default defineChain("three steps", step("input"), step, step);`;
+
+/** Runs a chain that calls `count` once per step, in a process that must exit on its own. */
+async function runChain(definesCount: string): Promise<string> {
+  const cwd = mkdtempSync(join(tmpdir(), "mapreduce chain-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  mkdirSync(join(cwd, "node_modules/counter"), { recursive: true });
+  mkdirSync(join(cwd, "node_modules/@quorate"));
+  const thisPackage = fileURLToPath(new URL("../..", import.meta.url));
+  symlinkSync(thisPackage, join(cwd, "node_modules/@quorate/mapreduce"));
+  for (const [name, text] of Object.entries({ ...FILES, "job.mjs": definesCount + CHAIN })) {
+    writeFileSync(join(cwd, name), text);
+  }
+  const { stdout } = await promisify(execFile)(process.execPath, ["main.mjs"], { cwd });
+  return stdout || readFileSync(join(cwd, "out/part-00000"), "utf8");
+}
+
+const ONE = "registerHooks" in nodeModule ? 1 : 3;
+
+it.each([
+  ["a variable", ONE, COUNTER],
+  ["an imported file", ONE, 'import { count } from "./counter.mjs";'],
+  ["a CommonJS file", 3, 'import { count } from "./counter.cjs";'],
+  ["a library", 3, 'import { count } from "counter/index.mjs";'],
+  ["a global", 3, "const count = () => (globalThis.calls = (globalThis.calls ?? 0) + 1);"],
+  ["a timer", 3, "const count = () => (setInterval(() => {}, 1e6), 1);"],
+  ["a large table", 3, "const table = []; const count = () => table.push(Buffer.alloc(1e8));"],
+  [
+    "a module that loads only once",
+    3,
+    `Object.defineProperty(Math, "x", { value: {} }); ${COUNTER}`,
+  ],
+])("every step of a chain starts afresh with %s (threads: %i)", async (_, threads, code) => {
+  const line = await runChain(code);
+  expect(line.match(/count=\d+/g)).toEqual(["count=1", "count=1", "count=1"]);
+  expect(new Set(line.match(/thread=\d+/g)).size).toBe(threads);
+});
+
+it("reports the error of a later step, and lets the process exit", async () => {
+  const code = 'const count = (line) => { if (line.text() !== "start") throw Error("step two"); };';
+  expect(await runChain(code)).toContain("step two");
+});
