@@ -152,32 +152,37 @@ export function orderResults<Out>(): ProcessFactory<Key, PairUpdate<Out>, TableJ
   return (context) => {
     const currentKey = context.state.value<Key>("join key");
     const results = context.state.map<Key, Out>("results");
-    const waiting = context.state.map<Key, Map<Key, Out>>("waiting results");
-    const publish = (rightId: Key, after: Out | undefined): void => {
+    const waiting = context.state.map<Key, Map<Key, StoredRow<Out>>>("waiting results");
+    const publish = (rightId: Key, after: Out | undefined, timestampMs: number): void => {
       const before = results.get(rightId);
       if (before === undefined && after === undefined) return;
       if (after === undefined) results.delete(rightId);
       else results.set(rightId, after);
-      context.emit({ leftId: context.key, rightId, before, after: shallowCopy(after) });
+      context.emit(
+        { leftId: context.key, rightId, before, after: shallowCopy(after) },
+        timestampMs,
+      );
     };
-    const postpone = ({ key, rightId, result }: PairUpdate<Out>): void => {
-      const ofKey = waiting.get(key) ?? new Map<Key, Out>();
+    const postpone = ({ key, rightId, result }: PairUpdate<Out>, timestampMs: number): void => {
+      const ofKey = waiting.get(key) ?? new Map<Key, StoredRow<Out>>();
       if (result === undefined) ofKey.delete(rightId);
-      else ofKey.set(rightId, result);
+      else ofKey.set(rightId, { row: result, timestampMs });
       if (ofKey.size > 0) waiting.set(key, ofKey);
       else waiting.delete(key);
     };
     return {
-      onRecord(update) {
-        if (update.key !== (currentKey.get() ?? update.key)) return postpone(update);
-        publish(update.rightId, update.result);
+      onRecord(update, timestampMs) {
+        if (update.key !== (currentKey.get() ?? update.key)) return postpone(update, timestampMs);
+        publish(update.rightId, update.result, timestampMs);
         if (results.entries().size > 0) return currentKey.set(update.key);
         const [next] = waiting.entries();
         if (!next) return currentKey.clear();
         const [key, ofKey] = next;
         waiting.delete(key);
         currentKey.set(key);
-        for (const [rightId, result] of ofKey) publish(rightId, result);
+        for (const [rightId, result] of ofKey) {
+          publish(rightId, result.row, Math.max(timestampMs, result.timestampMs));
+        }
       },
     };
   };
