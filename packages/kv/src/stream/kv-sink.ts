@@ -20,6 +20,8 @@ export interface KvSinkOptions<T> {
    * `checkpoint` and `checkpoint/N` are reserved for the sink's progress.
    */
   readonly keyOf: (record: T) => string;
+  /** Whether a record deletes its key. @default no record does */
+  readonly isDeleted?: (record: T) => boolean;
   /** @default JSON */
   readonly encode?: (record: T) => BytesLike;
   /**
@@ -47,14 +49,15 @@ interface KvTransaction<T> {
 /** The key, under the prefix, that holds the ID of the last checkpoint written. */
 const CHECKPOINT = "checkpoint";
 const RESERVED_KEY = new RegExp(`^${CHECKPOINT}(/\\d+)?$`);
-/** Puts per transaction, below the store's limit on operations. */
-const MAX_PUTS = 100;
+/** Writes per transaction, below the store's limit on operations. */
+const MAX_WRITES = 100;
 /** Pads any safe integer, so that byte order equals numeric order. */
 const ID_DIGITS = 16;
 const RULES: OptionRules<KvSinkOptions<never>> = {
   store: required(is.object("a KvClient", ["transaction"])),
   prefix: required(is.string),
   keyOf: required(is.function),
+  isDeleted: is.function,
   encode: is.function,
   checkpoints: required(is.object("a checkpoint store", ["latest"])),
   outdated: is.function,
@@ -166,14 +169,15 @@ async function commit<T>(
     throw new Error(`checkpoint ${checkpointId} was not confirmed by the store: ${outcome.reason}`);
   };
   const old = outdated(rows);
-  const puts = rows.flatMap((row) => {
+  const changes = rows.flatMap((row): Put | Delete | [] => {
     const key = keyOf(row);
     const isOld = old.some(([from, to]) => key >= from && key < to);
-    return isOld ? [] : put(prefix + key, encode(row));
+    if (isOld) return [];
+    return options.isDeleted?.(row) ? remove(prefix + key) : put(prefix + key, encode(row));
   });
-  while (puts.length > MAX_PUTS) await write(puts.splice(0, MAX_PUTS));
+  while (changes.length > MAX_WRITES) await write(changes.splice(0, MAX_WRITES));
   const gone = old.map(([from, to]) => remove({ key: prefix + from, rangeEnd: prefix + to }));
-  await write([...puts, put(checkpoint, idKey(checkpointId)), ...gone]);
+  await write([...changes, put(checkpoint, idKey(checkpointId)), ...gone]);
 }
 
 function idKey(checkpointId: number): string {

@@ -31,6 +31,7 @@ describe("a store as a sink", () => {
       prefix: PREFIX,
       checkpoints: { latest: async () => latest },
       keyOf: ({ of }) => of,
+      isDeleted: ({ count }) => count < 0,
       encode: ({ count }) => String(count),
     });
 
@@ -48,6 +49,16 @@ describe("a store as a sink", () => {
 
   it.each(["checkpoint", "checkpoint/1"])("rejects a record with the reserved key %s", (of) => {
     expect(() => writer().write([{ of, count: 1 }])).toThrow("where the sink stores its progress");
+  });
+
+  it("deletes the keys whose last record is a deletion", async () => {
+    const own = writer();
+    const all = (count) => Array.from({ length: 250 }, (_, at) => ({ of: `${at}`, count }));
+    void own.write(all(1));
+    await own.commit(own.prepare(1));
+    void own.write([...all(-1), { of: "7", count: 2 }]);
+    await own.commit(own.prepare(2));
+    expect(await found()).toEqual({ 7: "2" });
   });
 
   it("rejects a key that is a promise", () => {
