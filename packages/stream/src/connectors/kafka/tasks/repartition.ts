@@ -21,6 +21,10 @@ export interface Progress {
   readonly isIdle: boolean;
   /** Set in a task's first report, which the other tasks answer by repeating theirs. */
   readonly isFirst: boolean;
+  /** Identifies the writer's current run. Earlier releases send neither this nor the next field. */
+  readonly startedAtMs?: number;
+  /** The reader's `startedAtMs` as the writer knows it, or `null` if it does not. */
+  readonly readerStartedAtMs?: number | null;
 }
 
 /** An event for the `Repartition` with the ID `edge`. */
@@ -80,6 +84,9 @@ export class Repartition {
   /** The latest progress of each task. */
   readonly #writers: Writer[];
   readonly #own: Writer;
+  readonly #startedAtMs: number;
+  /** The `startedAtMs` in each other task's latest report. */
+  readonly #startsMs = new Map<number, number | undefined>();
   /** This task's last report. Undefined if the next one must be sent even without a change. */
   #reported: Progress | undefined;
   #watermarkMs = -Infinity;
@@ -94,6 +101,7 @@ export class Repartition {
     this.#next = next;
     this.#sent = context.sideOutput(SENT);
     this.#options = options;
+    this.#startedAtMs = context.processingTime.nowMs;
     const [stored] = context.restored.at(-1)?.own ?? [];
     const watermarksMs = stored ? (context.codec.decode(stored) as readonly (number | null)[]) : [];
     this.#isUnused =
@@ -149,9 +157,12 @@ export class Repartition {
       this.#isUnused = false;
       return this.#advance();
     }
-    const { writer, watermarkMs, isIdle, isFirst } = event;
-    this.#writers[writer] = { watermarkMs, isIdle };
-    if (isFirst) this.#reported = undefined;
+    const { writer, watermarkMs, isIdle, isFirst, startedAtMs, readerStartedAtMs } = event;
+    // A task that has not seen this one restart may still get its backlog through an earlier edge.
+    const isCurrent = readerStartedAtMs === undefined || readerStartedAtMs === this.#startedAtMs;
+    this.#writers[writer] = { watermarkMs, isIdle: isIdle && isCurrent };
+    if (isFirst || startedAtMs !== this.#startsMs.get(writer)) this.#reported = undefined;
+    this.#startsMs.set(writer, startedAtMs);
     this.#advance();
   }
 
@@ -223,7 +234,12 @@ export class Repartition {
     const progress = { edge: this.#context.id, writer: task, watermarkMs, isIdle, isFirst };
     this.#reported = progress;
     for (let target = 0; target < tasks; target++) {
-      if (target !== task) this.#sent.record({ ...progress, target }, 0);
+      if (target === task) continue;
+      const readerStartedAtMs = this.#startsMs.get(target) ?? null;
+      this.#sent.record(
+        { ...progress, startedAtMs: this.#startedAtMs, readerStartedAtMs, target },
+        0,
+      );
     }
   }
 }
