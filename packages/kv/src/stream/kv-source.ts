@@ -2,6 +2,7 @@ import { is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Batch, Source } from "@quorate/stream";
 import type { KvClient } from "../client/kv-client.ts";
 import { scan } from "../client/scan.ts";
+import type { ExtendedKvWatch } from "../client/watch/kv-watch.ts";
 import { KvError, validate } from "../kv-error.ts";
 import type { KeyValue } from "../operation-result.ts";
 import { withPrefix } from "../prefix.ts";
@@ -41,9 +42,9 @@ export function kvSource<T>(options: KvSourceOptions<T>): Source<T> {
     after: number,
     signal: AbortSignal,
   ): AsyncGenerator<Batch<T>> {
-    for await (const { kvs, revision } of changesAfter(kv, prefix, after, signal)) {
+    for await (const { kvs, revision, hasMore } of changesAfter(kv, prefix, after, signal)) {
       const records = kvs.map(decode).filter((record) => record !== undefined);
-      yield { split: name, records, position: revision };
+      yield { split: name, records, position: revision, hasMore };
     }
   }
   return {
@@ -65,6 +66,8 @@ interface Changes {
   readonly kvs: readonly KeyValue[];
   /** All keys up to and including this revision have been delivered. */
   readonly revision: number;
+  /** False once the store has confirmed that the reader has caught up. */
+  readonly hasMore: boolean;
 }
 
 /** Target size of a batch of existing keys. A batch is extended to the end of its last revision. */
@@ -89,6 +92,7 @@ async function* changesAfter(
   let position = after;
   let hasHistory = position > 0;
   while (!signal.aborted) {
+    yield { kvs: [], revision: position, hasMore: true };
     try {
       const changes = hasHistory
         ? watched(kv, prefix, position, signal)
@@ -113,11 +117,19 @@ async function* watched(
   signal: AbortSignal,
 ): AsyncGenerator<Changes> {
   const options = { startRevision: after + 1, noDeletes: true, timeoutMs: Infinity, signal };
+  const watch = kv.watch(withPrefix(prefix), { ...options, progress: true });
+  await watch.started;
+  // The first progress mark follows the backlog. Without this request, it comes at the next interval.
+  (watch as Partial<ExtendedKvWatch>).requestProgress?.();
+  let hasMore = true;
   let kvs: KeyValue[] = [];
-  for await (const { events, revision, isFragment } of kv.watch(withPrefix(prefix), options)) {
+  for await (const { events, revision, isFragment } of watch) {
     for (const event of events) kvs.push(event.kv);
     if (isFragment) continue; // A position within a revision would skip its other keys.
-    yield { kvs, revision };
+    const isMark = kvs.length === 0;
+    if (isMark && !hasMore) continue;
+    if (isMark) hasMore = false;
+    yield { kvs, revision, hasMore };
     kvs = [];
   }
 }
@@ -142,10 +154,10 @@ async function* backlog(
     const next = newer[at + 1];
     // A position within a revision would skip that revision's other keys after a restart.
     if (next && (kvs.length < BATCH_KEYS || next.modRevision === found.modRevision)) continue;
-    yield { kvs, revision: found.modRevision };
+    yield { kvs, revision: found.modRevision, hasMore: true };
     kvs = [];
   }
-  yield { kvs: [], revision };
+  yield { kvs: [], revision, hasMore: true };
 }
 
 type Outcome<T> =

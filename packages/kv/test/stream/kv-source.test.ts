@@ -134,6 +134,29 @@ describe("a store as a source", () => {
     expect(await announced(1)).toContain("two");
   });
 
+  it.each(["the start", "a position", "a compacted position", "the end"])(
+    "reports a backlog from %s until it has delivered every existing key",
+    async (from) => {
+      await write("a");
+      const afterFirst = store.machine.revision;
+      await write("b", "c");
+      await kv.put("reviews/c", "of another kind");
+      const { revision } = store.machine;
+      if (from === "a compacted position") await kv.compact(revision);
+      const position = { "the start": 0, "the end": revision }[from] ?? afterFirst;
+      const positions = new Map([["shard", position]]);
+      const source = kvSource({ stores: { shard: kv }, prefix: PREFIX, decode });
+      const context = { id: "orders", subtask: 0, subtasks: 1, positions, signal: ending.signal };
+      const seen: string[] = [];
+      for await (const { records, hasMore } of await source.open(context)) {
+        seen.push(...records);
+        if (hasMore && seen.length === 0) seen.push("backlog:");
+        if (hasMore === false) break;
+      }
+      expect(seen.join("")).toBe(`backlog:${{ "the start": "abc", "the end": "" }[from] ?? "bc"}`);
+    },
+  );
+
   it("ends when its signal aborts, even while waiting", async () => {
     const reading = read(undefined, Infinity);
     await write("a");
