@@ -19,7 +19,9 @@ import { simulatedSubtasks } from "./simulated-subtasks.ts";
 import { textCodec } from "./text-codec.ts";
 
 export const DOWNTIME_SHAPES = ["union", "intervalJoin", "tableJoin"] as const;
-type Shape = (typeof DOWNTIME_SHAPES)[number];
+/** Joins whose table passes other operators first. */
+export const STAGED_SHAPES = ["tableJoinById", "tableJoinAfterKeyBy"] as const;
+type Shape = (typeof DOWNTIME_SHAPES | typeof STAGED_SHAPES)[number];
 
 const POLL_MS = 100;
 /** Longer than a live record takes to arrive, so an uninterrupted run has no late record. */
@@ -69,7 +71,7 @@ class DowntimeRun {
     const subtasks = integerBetween(random, 1, 2);
     const first = this.#start(subtasks, 0);
     await this.#until(pause(clock, UP_MS, []).then(() => first.stop()));
-    if (this.#shape === "tableJoin" || Number.isFinite(this.#idleAfterMs))
+    if (this.#shape.startsWith("tableJoin") || Number.isFinite(this.#idleAfterMs))
       assert(this.#sink.committed.length > 0, "a quiet source held the windows back");
     await this.#until(pause(clock, CYCLE_MS - UP_MS, []));
     const second = this.#start(pick(random, [subtasks, subtasks, 3]), pick(random, [0, 800]));
@@ -117,7 +119,7 @@ class DowntimeRun {
     const idleAfterMs = this.#idleAfterMs;
     const watermarks = boundedDisorder(same, DISORDER_MS, idleAfterMs ? { idleAfterMs } : {});
     const orders = pipeline.from(this.#source(ORDERS, openMs), { watermarks });
-    const options = this.#shape === "tableJoin" ? {} : { watermarks };
+    const options = this.#shape.startsWith("tableJoin") ? {} : { watermarks };
     combine(this.#shape, orders, pipeline.from(this.#source(this.#refunds, 0), options))
       .keyBy((ms) => ms % 3)
       .window(tumbling(WINDOW_MS))
@@ -149,6 +151,20 @@ export function combine(
 ): DataStream<number> {
   if (shape === "union") return left.union(right);
   if (shape === "tableJoin") return left.keyBy(same).tableJoin(right.keyBy(same), same);
+  if (shape === "tableJoinAfterKeyBy") {
+    return combine(
+      "tableJoin",
+      left,
+      right.keyBy((ms) => ms + 1).reduce((_, ms) => ms),
+    );
+  }
+  if (shape === "tableJoinById") {
+    const rows = { idOf: (ms: number): number => ms + 1 };
+    return left
+      .keyBy(same)
+      .tableJoin(right.keyBy(same), same, { left: rows, right: rows })
+      .map(({ after }) => after as number);
+  }
   return left.keyBy(same).intervalJoin(right.keyBy(same), { fromMs: 0, toMs: 0 }, same);
 }
 

@@ -70,7 +70,7 @@ export interface Batch<T> {
    * The split has records that have not been read yet. It does not become idle by `idleAfterMs`
    * until one of its batches arrives without this flag. Sources that are joined with this one and
    * are ahead of it wait until then. For the table of a `tableJoin`, an explicit `false` reports
-   * that the split is loaded.
+   * that the split is loaded. A named split must have been announced by an earlier batch.
    *
    * @default false
    */
@@ -131,6 +131,12 @@ export interface SourceContext {
    * @internal
    */
   readonly hasIdleTimeout?: boolean;
+  /**
+   * Whether windows wait until this source reports that it is caught up.
+   *
+   * @internal
+   */
+  readonly isTable?: boolean;
   /**
    * The source's watermark strategy, or `undefined` if it has no event time.
    *

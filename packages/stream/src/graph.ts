@@ -37,6 +37,8 @@ export interface SourceNode extends BaseNode {
   readonly watermarks: WatermarkStrategy<never>;
   /** True if the program gave no `watermarks` option. */
   readonly isUntimed?: boolean;
+  /** See `FromOptions.loadedAfterMs`. */
+  readonly loadedAfterMs?: number;
 }
 
 export interface OperatorNode extends BaseNode {

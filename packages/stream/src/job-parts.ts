@@ -23,7 +23,7 @@ import { TickedTime } from "./core/time/ticked-time.ts";
 import { type ExchangeEdge, Wiring } from "./core/wiring.ts";
 import type { Graph, GraphNode, SourceNode } from "./graph.ts";
 import type { ExchangeOptions, JobOptions } from "./job.ts";
-import { tableSources } from "./table-sources.ts";
+import { tableLoadOptions } from "./table-sources.ts";
 
 /** An operator that had to pause while it was firing timers. */
 export interface Stopped {
@@ -171,7 +171,7 @@ export class JobParts {
         counter.dropped.skipped += skipped;
         if (reason && !this.dropReasons.has(node.id)) this.dropReasons.set(node.id, reason);
       },
-      tableSources(this.#graph).has(node),
+      tableLoadOptions(this.#graph, node),
     );
     counter.inputs = [source];
     return source;

@@ -23,6 +23,13 @@ export interface FromOptions<T> {
    * @default noEventTime()
    */
   readonly watermarks?: WatermarkStrategy<T>;
+  /**
+   * The table of a `tableJoin` counts as loaded once it has delivered nothing for this long, in ms.
+   * Later windows then stop waiting for it. It applies only to a table without `watermarks`.
+   *
+   * @default windows wait until the source ends or reports that it is caught up
+   */
+  readonly loadedAfterMs?: number;
 }
 
 const FROM_RULES: OptionRules<FromOptions<unknown>> = {
@@ -30,6 +37,7 @@ const FROM_RULES: OptionRules<FromOptions<unknown>> = {
     is.object("a strategy such as boundedDisorder(timestampOf, boundMs)", ["timestampOf", "after"]),
     ["timestampOf", "timestamp", "timestamps", "eventTime", "watermarkStrategy"],
   ),
+  loadedAfterMs: is.positiveNumber,
 };
 
 /**
@@ -52,7 +60,7 @@ export class Pipeline {
     if (typeof source?.open !== "function") {
       throw new StreamError("invalid-option", "from takes a source, such as fromArray([1, 2])");
     }
-    const { watermarks } = validate.options("from", options, FROM_RULES);
+    const { watermarks, loadedAfterMs } = validate.options("from", options, FROM_RULES);
     return this.add<T>({
       role: "source",
       kind: "source",
@@ -60,6 +68,7 @@ export class Pipeline {
       source: source as unknown as Source<never>,
       watermarks: watermarks ?? noEventTime(),
       isUntimed: watermarks === undefined,
+      ...(loadedAfterMs !== undefined && { loadedAfterMs }),
     });
   }
 

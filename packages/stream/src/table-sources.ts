@@ -1,4 +1,21 @@
-import type { Graph, SourceNode } from "./graph.ts";
+import type { TableLoadOptions } from "./core/table-load.ts";
+import { type Graph, type SourceNode, upstreamSources } from "./graph.ts";
+import { warnTableNotLoaded } from "./warnings.ts";
+
+/** Returns `undefined` unless the source is one of `tableSources`. */
+export function tableLoadOptions(graph: Graph, source: SourceNode): TableLoadOptions | undefined {
+  if (!tableSources(graph).has(source)) return undefined;
+  const onUnreported = (): void => {
+    const waiting = graph.find(
+      (node, at) =>
+        node.role === "operator" &&
+        node.usesEventTime &&
+        upstreamSources(graph, at).includes(source),
+    );
+    if (waiting) warnTableNotLoaded(waiting.id, source.id);
+  };
+  return { loadedAfterMs: source.loadedAfterMs ?? Infinity, onUnreported };
+}
 
 /**
  * Returns the sources without event time that meet a stream with event time in a `tableJoin`, and

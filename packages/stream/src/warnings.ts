@@ -26,6 +26,16 @@ export function warnNoEventTime(id: string, source: string): void {
   );
 }
 
+export function warnTableNotLoaded(id: string, source: string): void {
+  emitWarning(
+    "QUORATE_STREAM_EVENT_TIME",
+    `${id} has waited a minute for the table ${source}, which has neither ended nor reported that ` +
+      "it is loaded. If it never ends, pass { loadedAfterMs } to from(), so that a pause of that " +
+      "length ends the wait, or let a custom source yield a batch with hasMore: false",
+    { operator: id, source },
+  );
+}
+
 /** Warns if an operator's first watermark looks like a Unix time in another unit. */
 export function warnIfNotMilliseconds(id: string, timeMs: number): void {
   const isSeconds = timeMs >= UNIX_SECONDS.min && timeMs < UNIX_SECONDS.max;

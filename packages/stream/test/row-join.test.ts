@@ -11,6 +11,7 @@ import {
   runPipeline,
   type TableJoinChange,
 } from "../src/index.ts";
+import { backends } from "./backends.ts";
 
 /** A record without `key` deletes its row. */
 interface Row {
@@ -58,12 +59,14 @@ describe("tableJoin with row IDs", () => {
     at: fc.constantFrom("batch", "before-commit"),
   });
 
-  it.each([
-    ["both IDs", false],
-    ["the left ID, if the join key is the right ID", true],
-  ])(
-    "equals the SQL join through crashes and rescaling, in a table keyed by %s",
-    async (_, isToOne) => {
+  it.each(
+    backends.flatMap((backend) => [
+      ["both IDs", backend.name, false, backend] as const,
+      ["the left ID, if the join key is the right ID", backend.name, true, backend] as const,
+    ]),
+  )(
+    "equals the SQL join through crashes and rescaling, in a table keyed by %s (%s)",
+    async (_, _name, isToOne, backend) => {
       const idOf = (left: number, right: number) => (isToOne ? left : `${left} ${right}`);
       const property = fc.asyncProperty(
         fc.array(row, { maxLength: 60, size: "max" }),
@@ -74,7 +77,7 @@ describe("tableJoin with row IDs", () => {
             isToOne && one.side === "right" && "key" in one ? { ...one, key: one.id } : one,
           );
           const sink = new MemorySink<TableJoinChange<string | undefined, number, number>>();
-          await runForTest(joined(rows).to(sink, "out"), {
+          await backend.runForTest(joined(rows).to(sink, "out"), {
             crashes,
             seed,
             checkpointEvery: 5,
@@ -92,7 +95,7 @@ describe("tableJoin with row IDs", () => {
           );
         },
       );
-      await fc.assert(property, { numRuns: 40 });
+      await fc.assert(property, backend.runs(40));
     },
   );
 

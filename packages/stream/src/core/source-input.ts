@@ -12,7 +12,7 @@ import {
   type Split,
   SourceSplits,
 } from "./source-splits.ts";
-import { TABLE_PAUSE_MS, TableLoad } from "./table-load.ts";
+import { TableLoad, type TableLoadOptions } from "./table-load.ts";
 import type { Horizon } from "./time/horizon.ts";
 import { isIdlenessUnset, type WatermarkStrategy } from "./time/watermarks.ts";
 
@@ -75,7 +75,7 @@ export class SourceInput<T> {
     horizon: Horizon,
     onError: OnRecordError,
     onDropped: (dropped: DroppedInput) => void,
-    isTable = false,
+    table?: TableLoadOptions,
   ) {
     const { codec, restored, subtask, subtasks, processingTime } = context;
     this.#context = context;
@@ -86,8 +86,8 @@ export class SourceInput<T> {
     const states = (restored.at(-1)?.own ?? []).map((own) => codec.decode(own) as SourceState);
     this.#splits = new SourceSplits(states, subtask, processingTime.nowMs, context.horizonMs);
     this.pauses = { ...states[subtask]?.pauses };
-    this.#table = isTable ? new TableLoad() : undefined;
-    this.#idleAfterMs = isTable ? TABLE_PAUSE_MS : strategy.idleAfterMs;
+    this.#table = table && new TableLoad(table);
+    this.#idleAfterMs = table?.loadedAfterMs ?? strategy.idleAfterMs;
     this.#horizon = horizon;
     horizon.isNear(this.#splits.watermarkMs);
     const rest = states[subtask]?.rest;
@@ -124,6 +124,10 @@ export class SourceInput<T> {
 
   get isIdle(): boolean {
     return this.#isIdle;
+  }
+
+  get isTable(): boolean {
+    return this.#table !== undefined;
   }
 
   get hasIdleTimeout(): boolean {
@@ -390,15 +394,17 @@ export class SourceInput<T> {
     this.#tickedAtMs = nowMs;
     if (this.#isIdle || this.isEnded) return;
     if (!this.isReady || this.isAhead) return this.#pauseIdleTimeout(passedMs);
+    if (this.#table && !this.hasMore) this.#table.waited(passedMs);
     const sinceMs = nowMs - this.#idleAfterMs;
     if (!this.#splits.goIdle(sinceMs)) return;
     this.#advance();
-    if (this.#splits.isIdle(sinceMs)) this.#goIdle();
+    if (!this.#splits.isIdle(sinceMs)) return;
+    this.#table?.timedOut();
+    this.#goIdle();
   }
 
   #goIdle(): void {
     this.#isIdle = true;
-    this.#table?.idle();
     this.#next.idle();
   }
 }

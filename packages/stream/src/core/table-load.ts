@@ -1,26 +1,51 @@
 import type { Batch } from "../connector.ts";
 
-/** A table whose source does not report `hasMore` counts as loaded after a pause of this length. */
-export const TABLE_PAUSE_MS = 10_000;
+/** How long windows wait for a table that reports nothing before `onUnreported` is called. */
+const WARN_AFTER_MS = 60_000;
+
+export interface TableLoadOptions {
+  /** See `FromOptions.loadedAfterMs`. */
+  readonly loadedAfterMs: number;
+  readonly onUnreported: () => void;
+}
 
 /** Tracks whether a table's source can be believed when it reports no unread records. */
 export class TableLoad {
+  readonly #options: TableLoadOptions;
+  readonly #open = new Set<string>();
   /** The open splits whose last batch left `hasMore` out. */
   readonly #unreported = new Set<string>();
-  #hasReported = false;
-  #wasIdle = false;
+  #isAnnouncing = false;
+  #hasTimedOut = false;
+  #waitedMs = 0;
 
+  constructor(options: TableLoadOptions) {
+    this.#options = options;
+  }
+
+  /** Splits that have ended prove nothing, because a bounded source may open another one. */
   get isKnown(): boolean {
-    return this.#wasIdle || (this.#hasReported && this.#unreported.size === 0);
+    if (this.#hasTimedOut) return true;
+    return !this.#isAnnouncing && this.#open.size > 0 && this.#unreported.size === 0;
   }
 
   add({ split = "", hasMore, isLast }: Batch<unknown>): void {
-    this.#hasReported ||= hasMore !== undefined;
+    this.#isAnnouncing = split !== "" && !this.#open.has(split);
+    if (isLast) this.#open.delete(split);
+    else this.#open.add(split);
     if (hasMore === undefined && !isLast) this.#unreported.add(split);
     else this.#unreported.delete(split);
   }
 
-  idle(): void {
-    this.#wasIdle = true;
+  /** Call it when the source has been quiet for `loadedAfterMs`. */
+  timedOut(): void {
+    this.#hasTimedOut = true;
+  }
+
+  /** Adds time in which the table held the watermark without reporting a backlog. */
+  waited(forMs: number): void {
+    if (this.#waitedMs >= WARN_AFTER_MS) return;
+    this.#waitedMs += forMs;
+    if (this.#waitedMs >= WARN_AFTER_MS) this.#options.onUnreported();
   }
 }

@@ -128,6 +128,7 @@ export class Subtask {
         watermarkBefore,
         isAwaited: group !== undefined,
         hasIdleTimeout: input.hasIdleTimeout,
+        isTable: input.isTable,
         joined: group && {
           others: group.others.flatMap((other) => this.job.sources.get(other) ?? []),
           pause: group.pause,

@@ -48,6 +48,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   readonly #signal: AbortSignal;
   readonly #watermarkBefore: SourceContext["watermarkBefore"];
   readonly #watermarks: SourceContext["watermarks"];
+  readonly #isTable: boolean;
   readonly #quiet: QuietDirectory;
   readonly #disk: InputDisk;
   readonly #clock: Clock;
@@ -76,6 +77,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     this.#signal = context.signal;
     this.#watermarkBefore = context.watermarkBefore;
     this.#watermarks = context.watermarks;
+    this.#isTable = context.isTable === true;
     this.#quiet = new QuietDirectory(settings.directory, context, clock);
     this.#disk = disk;
     this.#clock = clock;
@@ -100,6 +102,12 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
         yield { records: [], position: undefined, hasMore: true };
         yield* this.#scan();
         yield { records: [], position: undefined, isLast: true };
+      } else if (this.#isTable && follow) {
+        yield* this.#scan();
+        // An empty directory is awaited for `settledAfterMs`, because its first file may be on its way.
+        if (this.#queue.size === 0 && this.#listing.selected > 0) {
+          yield { records: [], position: undefined, isLast: true, isIdle: true };
+        }
       }
       while (!this.#signal.aborted) {
         if (this.#clock.now() >= this.#nextScanAtMs) yield* this.#scan();

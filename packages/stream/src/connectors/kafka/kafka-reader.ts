@@ -31,7 +31,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   readonly #partitions: OwnPartitions;
   #cursors: readonly PartitionCursor[];
   readonly #clock: Clock;
-  readonly #hasIdleTimeout: boolean;
+  readonly #reportsBacklogs: boolean;
   readonly #invalid: InvalidRecords<KafkaRecord>;
   /** Whether `decode` has returned a promise. */
   #isAsync = false;
@@ -53,7 +53,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     this.#partitions = partitions;
     this.#cursors = cursors;
     this.#clock = clock;
-    this.#hasIdleTimeout = context.hasIdleTimeout === true;
+    this.#reportsBacklogs = context.hasIdleTimeout === true || context.isTable === true;
     this.#invalid = new InvalidRecords(options.onInvalid);
   }
 
@@ -84,7 +84,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
   async *#batches(): AsyncGenerator<Batch<T>, void> {
     try {
       yield* this.#partitionCounts();
-      yield* announcements(this.#cursors, this.#hasIdleTimeout);
+      yield* announcements(this.#cursors, this.#reportsBacklogs);
       yield* this.#read();
     } catch (error) {
       if (!this.#client.isClosed) throw error;
@@ -123,7 +123,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
     const isReadCommitted = isolation !== "uncommitted";
     const limits = { maxWaitMs, maxPartitionBytes, maxResponseBytes, isReadCommitted, afterLoss };
     const reader = new PartitionReader(this.#client, this.#cursors, limits);
-    const reports = this.#hasIdleTimeout ? new BacklogReports(reader) : undefined;
+    const reports = this.#reportsBacklogs ? new BacklogReports(reader) : undefined;
     const empty = this.#partitions.skipsEmpty
       ? new EmptyPartitions(this.#client, this.#options.partitions, this.#clock)
       : undefined;
@@ -143,7 +143,7 @@ export class KafkaReader<T> implements AsyncIterable<Batch<T>> {
       if (this.#clock.now() < discoverAtMs || this.#signal.aborted) continue;
       const found = await this.#partitions.discover();
       this.#cursors = [...this.#cursors, ...found];
-      yield* announcements(found, this.#hasIdleTimeout);
+      yield* announcements(found, this.#reportsBacklogs);
       reader.add(found);
       discoverAtMs = nextDiscoveryMs();
     }

@@ -27,6 +27,8 @@ describe.each(["runPipeline", "runOnKafka"])("%s keeps the backlog of a downtime
     ["intervalJoin", 1, 1],
     ["intervalJoin", 2, 100],
     ["tableJoin", 2, 100],
+    ["tableJoinById", 2, 100],
+    ["tableJoinAfterKeyBy", 3, 100],
   ] as const)("in a %s of %i partitions, idle after %i ms", async (shape, count, idleAfterMs) => {
     const name = `${runner}-${shape}-${count}`;
     const brokers = [broker.address];
@@ -45,7 +47,7 @@ describe.each(["runPipeline", "runOnKafka"])("%s keeps the backlog of a downtime
       return pipeline.from(source, isTimed ? { watermarks } : {});
     };
     const windows = new Map<number, number>();
-    combine(shape, from("left", true), from("right", shape !== "tableJoin"))
+    combine(shape, from("left", true), from("right", !shape.startsWith("tableJoin")))
       .keyBy(() => 0)
       .window(tumbling(10))
       .aggregate(
