@@ -107,7 +107,7 @@ it("with loadedAfterMs, windows wait for the first pause only, and late matches 
   expect(run.dropped.total).toBe(1);
 });
 
-const FILES = { directory: "/in", format: jsonLines<number>(), settledAfterMs: 3_600_000 };
+const FILES = { directory: "/in", format: jsonLines<number>(), settledAfterMs: 100 };
 
 it.each([false, true])(
   "windows close once all files of a table are read (follow: %s)",
@@ -121,16 +121,27 @@ it.each([false, true])(
   },
 );
 
+it("windows wait for a followed table whose files are still arriving", async () => {
+  const fileSystem = await diskWith({ a: "1\n", ".b": "11\n", ".c": "21\n" });
+  const options = { ...FILES, follow: true, settledAfterMs: 10_000 };
+  const { results, wait } = start((pipeline, clock) =>
+    pipeline.from(filesSource(options, { fileSystem, clock })),
+  );
+  for (const name of ["b", "c"]) {
+    await wait(6);
+    await fileSystem.rename(`/in/.${name}`, `/in/${name}`);
+  }
+  await wait(20);
+  expect(results).toEqual(ROWS);
+});
+
 it.each([
-  ["is empty", {}, 100],
-  ["has files for other subtasks only", { a: "1\n" }, FILES.settledAfterMs],
-])("a followed table directory that %s holds no window back", async (_, files, settledAfterMs) => {
+  ["is empty", {}],
+  ["has files for other subtasks only", { a: "1\n" }],
+])("a followed table directory that %s holds no window back", async (_, files) => {
   const fileSystem = await diskWith(files);
   const { clock, results } = start((pipeline, own) => {
-    const source = filesSource(
-      { ...FILES, follow: true, settledAfterMs },
-      { fileSystem, clock: own },
-    );
+    const source = filesSource({ ...FILES, follow: true }, { fileSystem, clock: own });
     const share = (subtask: number): Source<number> => ({
       open: (context) => source.open({ ...context, subtask, subtasks: 2 }),
     });

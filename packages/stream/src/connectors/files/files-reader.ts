@@ -63,6 +63,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
   #nextScanAtMs = -Infinity;
   #isIdle = false;
   #hasScanned = false;
+  #hasSettled = false;
   /** Whether the unnamed split is open, which holds the watermark for the joined sources. */
   #isHolding = false;
   #unsortedRecords = 0;
@@ -161,7 +162,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
 
   async #read(file: TrackedFile, reading: FileReading<T>, isRemoved = false): Promise<Batch<T>> {
     const read = await reading.read(this.#clock.now() - file.changedAtMs, isRemoved);
-    const { retryAtQuietMs, ...batch } = read;
+    const { retryAtQuietMs, hasMore: _, ...batch } = read;
     file.position = read.position;
     file.retryAtQuietMs = retryAtQuietMs;
     file.isActive = read.hasMore;
@@ -177,7 +178,15 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     const isLast = !read.hasMore && !this.#settings.follow;
     if (isLast) await this.#close(file);
     const hasMore = read.hasMore || retryAtQuietMs !== undefined;
-    return { ...batch, split: file.name, hasMore, isLast, ...(isUnsorted && { isUnsorted }) };
+    // A table may still be being copied, so it does not report its end before it has first settled.
+    const isKnown = hasMore || !this.#isTable || this.#hasSettled;
+    return {
+      ...batch,
+      split: file.name,
+      ...(isKnown && { hasMore }),
+      isLast,
+      ...(isUnsorted && { isUnsorted }),
+    };
   }
 
   async #openFile(file: TrackedFile): Promise<FileReading<T> | undefined> {
@@ -287,6 +296,7 @@ export class FilesReader<T> implements AsyncIterable<Batch<T>> {
     file.entry = entry;
     file.changedAtMs = this.#clock.now();
     file.isSettled = false;
+    this.#hasSettled ||= this.#isIdle;
     this.#isIdle = false;
     return file;
   }
