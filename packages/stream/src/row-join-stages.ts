@@ -35,7 +35,8 @@ export function addRowJoin<Left, Right, Out>(
 ): DataStream<TableJoinChange<Out>> {
   checkFunction("the function of tableJoin", join);
   const pairing = pairRows(checkingFirstResult("the function of tableJoin", join));
-  const [lefts, rights] = [addRouting(pipeline, left), addRouting(pipeline, right)];
+  const lefts = addRouting(pipeline, left);
+  const rights = addRouting(pipeline, right);
   const keys = { left: joinKeyOf, right: joinKeyOf };
   const { output: pairs } = pipeline.operator<PairUpdate<Out>>(
     "tableJoin",

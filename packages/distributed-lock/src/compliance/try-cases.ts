@@ -41,7 +41,8 @@ export function tryCases(factory: StoreFactory): void {
         `failing ${title}, and leave nothing behind`,
         withStore(factory, async (fixture) => {
           const { store } = await fixture.member();
-          const [a, b] = [fixture.queue("a"), fixture.queue("b")];
+          const a = fixture.queue("a");
+          const b = fixture.queue("b");
           await using locks = createLocks(store, { ttlMs: 30_000, requestTimeoutMs: 30_000 });
           const holder = await held(locks, a, b);
           const results = await Promise.all(
@@ -60,7 +61,8 @@ export function tryCases(factory: StoreFactory): void {
     it(
       "leaveAll has the effect of each leave",
       withMethod(factory, "leaveAll", async (member, [a, b, c]) => {
-        const [first, second] = [await member.join(a), await member.join(b)];
+        const first = await member.join(a);
+        const second = await member.join(b);
         await member.store.leaveAll!([
           { place: a, token: first.token },
           { place: b, token: second.token + 1n },

@@ -1,8 +1,8 @@
-/** What a try, which is a request that does not wait, concludes from the contenders ahead of it. */
+/** The admission rules for a try, which is a request that does not wait. */
 import type { Contender, Role } from "../store/coordination-store.ts";
 import { decodePermits } from "./admission.ts";
 
-/** What a caller needs from one queue. */
+/** The access that a caller requests in one queue. */
 export interface Demand {
   readonly role: Role;
   /** The semaphore's total number of permits, or 1 for any other lock. */

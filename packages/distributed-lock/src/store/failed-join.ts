@@ -3,7 +3,7 @@ import { StoreError } from "./store-error.ts";
 /** A transaction has at most 128 operations by default, and each place needs four. */
 export const MAX_PLACES_PER_TRANSACTION = 32;
 
-/** What a transaction read about one place after its condition, an empty queue, had failed. */
+/** The state of one place, read by a transaction whose condition of an empty queue failed. */
 export interface PlaceState {
   /** The place's own entry, if an earlier copy of the request created it. */
   readonly own: object | undefined;
