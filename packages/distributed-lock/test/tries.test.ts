@@ -100,7 +100,11 @@ it("a try that cannot leave reports mayBlockMs, and counts as a holder until its
 it("a try does not share a busy result that is older than its call", async () => {
   const world = new LockWorld();
   const { store } = world;
-  const joinIfFree = (request) => store.joinIfFree(request).finally(() => world.sleep(100));
+  const joinIfFree = async (request) => {
+    const result = await store.joinIfFree(request);
+    await world.sleep(100);
+    return result;
+  };
   world.store = overriding(store, { joinIfFree });
   const mutex = world.process().locks.mutex("m");
   const held = await mutex.acquire();
