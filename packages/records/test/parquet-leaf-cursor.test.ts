@@ -1,7 +1,9 @@
 import { expect, it } from "vitest";
 import type { ColumnPages, Page } from "../src/parquet/column-pages.ts";
 import { LeafCursor } from "../src/parquet/leaf-cursor.ts";
+import { nestedValues } from "../src/parquet/nested-values.ts";
 
+const COLUMN = { element: { name: "n", repetition_type: "REPEATED" }, children: [] };
 const LISTS = [[1, 2, 3], [], [4], [5, 6, 7, 8, 9, 10, 11], [], [], [12, 13]];
 
 /** Cuts the lists into pages without regard to rows, as version 1 of the format allows. */
@@ -30,8 +32,8 @@ it.each([1, 200, 1e6])("reads whole lists wherever pages end, in %i bytes of hea
     const cursor = new LeafCursor(pagesOf(pageEntries));
     for (const remaining = [...LISTS]; remaining.length > 0;) {
       const rows = cursor.rowsWithin(3, heapBytes);
-      expect(cursor.read(rows).flatMap(({ values }) => values)).toEqual(
-        remaining.splice(0, rows).flat(),
+      expect(nestedValues(COLUMN, rows, () => cursor.read(rows))).toEqual(
+        remaining.splice(0, rows),
       );
     }
     expect(() => cursor.rowsWithin(1, heapBytes)).toThrow("fewer values");

@@ -1,11 +1,10 @@
 /** Decodes a row group in small parts, so that the heap does not depend on how it was written. */
 import { describeValue } from "@quorate/runtime/options";
 import type { ColumnMetaData, RowGroup, SchemaTree } from "hyparquet";
-import { assembleColumn } from "hyparquet/src/assemble.js";
-import { DEFAULT_PARSERS } from "hyparquet/src/convert.js";
 import { getTreePath } from "hyparquet/src/schema.js";
 import { ColumnPages, type PageSource } from "./column-pages.ts";
 import { type Entries, LeafCursor } from "./leaf-cursor.ts";
+import { nestedValues } from "./nested-values.ts";
 import { unreadable } from "./parquet-errors.ts";
 import { DecodedRows, type RowLayout } from "./parquet-rows.ts";
 
@@ -15,10 +14,10 @@ const PART_HEAP_BYTES = 4 * 2 ** 20;
 /** The heap for converted dictionaries, which the columns share. */
 const DICTIONARIES_HEAP_BYTES = 8 * 2 ** 20;
 
-/** A top-level column, with a cursor for each leaf by its dotted path. */
+/** A top-level column, with a cursor for each leaf. */
 interface OpenColumn {
   readonly node: SchemaTree;
-  readonly leaves: readonly (readonly [path: string, cursor: LeafCursor])[];
+  readonly leaves: readonly (readonly [leaf: SchemaTree, cursor: LeafCursor])[];
 }
 
 /** @throws {RecordsError} `invalid-input` */
@@ -34,7 +33,7 @@ export function* decodeRowGroup(
     const leaves = chunks.get(name)?.map((chunk) => {
       const path = getTreePath(schema, chunk.path_in_schema);
       const pages = new ColumnPages(source, chunk, path, DICTIONARIES_HEAP_BYTES / leafCount);
-      return [chunk.path_in_schema.join("."), new LeafCursor(pages)] as const;
+      return [path.at(-1)!, new LeafCursor(pages)] as const;
     });
     if (!leaves) throw new Error("a row group does not store it");
     return { node: getTreePath(schema, [name])[1]!, leaves };
@@ -81,14 +80,12 @@ function rowsWithin(columns: readonly OpenColumn[], maxRows: number, leafBytes: 
 function readColumn({ node, leaves }: OpenColumn, rows: number): ArrayLike<unknown> {
   const isFlat = node.children.length === 0 && node.element.repetition_type !== "REPEATED";
   if (isFlat) return withNulls(leaves[0]![1].read(rows)[0]!);
-  const entries = leaves.map(([path, cursor]) => {
-    const parts = cursor.read(rows);
-    const data = parts.map(({ values }) => values);
-    const definitionLevels = Buffer.concat(parts.map(({ definitions }) => definitions));
-    const repetitionLevels = Buffer.concat(parts.map(({ repetitions }) => repetitions));
-    return [path, { skipped: 0, data, definitionLevels, repetitionLevels }] as const;
+  const cursors = new Map(leaves);
+  return nestedValues(node, rows, (leaf) => {
+    const cursor = cursors.get(leaf);
+    if (!cursor) throw new Error(`a row group does not store ${leaf.path.join(".")}`);
+    return cursor.read(rows);
   });
-  return assembleColumn(node, new Map(entries), DEFAULT_PARSERS, 0, rows);
 }
 
 function withNulls({ values, definitions }: Entries): ArrayLike<unknown> {
