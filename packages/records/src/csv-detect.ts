@@ -151,8 +151,8 @@ export function describeTitles(
 ): string | undefined {
   const [first, header] = [rows.at(0)!, rows.at(count)!];
   if (hasNames(header, hints)) return undefined;
+  if (hints.isDelimiterSet && startsTable(rows, count, hints)) return undefined;
   const isPadded = first.cells.length > 1;
-  if (hints.isDelimiterSet && (!isPadded || startsTable(rows, count, hints))) return undefined;
   const titles = Array.from({ length: count }, (_, index) => describeRow(rows.at(index)!));
   const other = isPadded
     ? `skipRows: ${first.rowsAbove} if row ${first.rowsAbove + 1} is the header`

@@ -77,6 +77,14 @@ describe("rows above the header", () => {
     expect(warnings).toEqual([expect.stringContaining('"Staff;;"')]);
   });
 
+  it.each(["name\nSmith, John\nDoe, Jane\n", "city\nBonn\nUlm\nParis, TX\nRome, GA\n"])(
+    "a column of text with unquoted delimiters warns even with a delimiter: %j",
+    async (text) => {
+      const { warnings } = await read(text, { delimiter: "," });
+      expect(warnings).toEqual([expect.stringContaining("for a single column")]);
+    },
+  );
+
   it.each([1, 20_000])(
     "a stray quote in a skipped row is an error, above %i records",
     async (count) => {
