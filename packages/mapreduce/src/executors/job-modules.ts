@@ -10,8 +10,14 @@ import { getHeapSpaceStatistics } from "node:v8";
 /** Imports in which a step leaves no state for the next. */
 const STATELESS = [
   /^@?quorate\/(mapreduce|records)(\/|$)/,
-  /^(node:)?(assert|buffer|crypto|events|fs|os|path|process|readline|stream|timers|url|util|worker_threads|zlib)(\/|$)/,
+  /^(node:)?(assert|buffer|crypto|events|fs|os|path|process|readline|stream|timers\/promises|url|util|worker_threads|zlib)(\/|$)/,
 ];
+
+/** A task can run inside the callback of the file request that loaded its module. */
+const IDLE_RESOURCES: ReadonlySet<string> = new Set(["MessagePort", "CloseReq", "FSReqPromise"]);
+
+/** A preload runs once per thread, and may configure a module that the job imports. */
+const PRELOAD_FLAG = /(^|[\s"])(-r|--require|--import|--(experimental[-_])?loader)[\s="]/;
 
 interface Resolved {
   readonly url: string;
@@ -33,11 +39,19 @@ export class JobModules {
   readonly #maxLeftoverBytes: number;
   #entry: string;
   #reloads = 0;
-  #hasOtherImports = false;
+  #hasOtherState = false;
 
   constructor(entry: string, maxLeftoverBytes: number) {
     this.#maxLeftoverBytes = maxLeftoverBytes;
     this.#entry = entry;
+    if (PRELOAD_FLAG.test([...process.execArgv, process.env["NODE_OPTIONS"]].join(" "))) return;
+    // Node.js does not list a timer after `unref`, and it would run during all later steps.
+    globalThis.setInterval = new Proxy(setInterval, {
+      apply: (target, self, args): unknown => {
+        this.#hasOtherState = true;
+        return Reflect.apply(target, self, args);
+      },
+    });
     // Node.js has this function from version 22.15. Without it, no module can be reloaded.
     const registerHooks = Reflect.get(nodeModule, "registerHooks") as RegisterHooks | undefined;
     registerHooks?.({
@@ -48,12 +62,12 @@ export class JobModules {
 
   /** Whether a step that runs after `nextUrl` would find nothing that an earlier step has left. */
   canReload(): boolean {
-    if (this.#hasOtherImports || this.#ownUrls.size === 0) return false;
+    if (this.#hasOtherState || this.#ownUrls.size === 0) return false;
     // CommonJS, JSON and the modules that jiti transpiles are cached by path, whatever their URL.
     const { cache } = nodeModule.createRequire(this.#entry);
     return (
       ![...this.#ownUrls].some((url) => fileURLToPath(url) in cache) &&
-      process.getActiveResourcesInfo().every((kind) => kind === "MessagePort") &&
+      process.getActiveResourcesInfo().every((kind) => IDLE_RESOURCES.has(kind)) &&
       describeGlobals() === this.#globals &&
       leftoverBytes() <= this.#maxLeftoverBytes
     );
@@ -70,7 +84,7 @@ export class JobModules {
     const isOfJob = specifier === this.#entry || this.#ownUrls.has(parentURL);
     if (!isOfJob || STATELESS.some((pattern) => pattern.test(specifier))) return resolved;
     if (!/^(\.|file:)/.test(specifier) || !resolved.url.startsWith("file:")) {
-      this.#hasOtherImports = true;
+      this.#hasOtherState = true;
       return resolved;
     }
     const url = this.#currentUrl(resolved.url);
@@ -88,7 +102,12 @@ export class JobModules {
 
 function describeGlobals(): string {
   const names = Reflect.ownKeys(globalThis).map(String);
-  return JSON.stringify([names.filter((name) => !/^Symbol\(@?quorate/.test(name)), process.env]);
+  const listeners = process.eventNames().map((name) => [name, process.listenerCount(name)]);
+  return JSON.stringify([
+    names.filter((name) => !/^Symbol\(@?quorate/.test(name)),
+    listeners,
+    process.env,
+  ]);
 }
 
 /** A limit for the memory that the job's modules hold. Node.js never frees a module. */

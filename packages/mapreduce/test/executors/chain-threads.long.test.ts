@@ -11,6 +11,7 @@ const COUNTER = "let calls = 0; export const count = () => ++calls;";
 const FILES = {
   input: "start\n",
   "counter.mjs": COUNTER,
+  "preload.mjs": 'import { count } from "./counter.mjs"; count();',
   "counter.cjs": "let calls = 0; exports.count = () => ++calls;",
   "node_modules/counter/index.mjs": COUNTER,
   "main.mjs": `import { runJob } from "@quorate/mapreduce";
@@ -29,7 +30,11 @@ const CHAIN = `
   export default defineChain("three steps", step("input"), step, step);`;
 
 /** Runs a chain that calls `count` once per step, in a process that must exit on its own. */
-async function runChain(definesCount: string): Promise<string> {
+async function runChain(
+  definesCount: string,
+  flags: string[] = [],
+  nodeOptions = "",
+): Promise<string> {
   const cwd = mkdtempSync(join(tmpdir(), "mapreduce chain-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   mkdirSync(join(cwd, "node_modules/counter"), { recursive: true });
@@ -39,7 +44,8 @@ async function runChain(definesCount: string): Promise<string> {
   for (const [name, text] of Object.entries({ ...FILES, "job.mjs": definesCount + CHAIN })) {
     writeFileSync(join(cwd, name), text);
   }
-  const { stdout } = await promisify(execFile)(process.execPath, ["main.mjs"], { cwd });
+  const options = { cwd, env: { ...process.env, NODE_OPTIONS: nodeOptions } };
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, "main.mjs"], options);
   return stdout || readFileSync(join(cwd, "out/part-00000"), "utf8");
 }
 
@@ -52,6 +58,9 @@ it.each([
   ["a library", 3, 'import { count } from "counter/index.mjs";'],
   ["a global", 3, "const count = () => (globalThis.calls = (globalThis.calls ?? 0) + 1);"],
   ["a timer", 3, "const count = () => (setInterval(() => {}, 1e6), 1);"],
+  ["a background timer", 3, `setInterval(() => {}, 1e6).unref(); ${COUNTER}`],
+  ["a listener", 3, `process.on("unhandledRejection", () => {}); ${COUNTER}`],
+  ["a file read", ONE, `import fs from "node:fs/promises"; await fs.readFile("input"); ${COUNTER}`],
   ["a large table", 3, "const table = []; const count = () => table.push(Buffer.alloc(1e8));"],
   [
     "a module that loads only once",
@@ -62,6 +71,14 @@ it.each([
   const line = await runChain(code);
   expect(line.match(/count=\d+/g)).toEqual(["count=1", "count=1", "count=1"]);
   expect(new Set(line.match(/thread=\d+/g)).size).toBe(threads);
+});
+
+it.each([
+  ["a flag", ["--import", "./preload.mjs"], ""],
+  ["NODE_OPTIONS", [], "--import=./preload.mjs"],
+])("every step finds a module as a preload from %s left it", async (_, flags, nodeOptions) => {
+  const line = await runChain('import { count } from "./counter.mjs";', flags, nodeOptions);
+  expect(line.match(/count=\d+/g)).toEqual(["count=2", "count=2", "count=2"]);
 });
 
 it("reports the error of a later step, and lets the process exit", async () => {
