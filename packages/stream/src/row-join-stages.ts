@@ -15,7 +15,7 @@ import type { DataStream } from "./data-stream.ts";
 import type { GraphInput } from "./graph.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { StagedNode } from "./stages.ts";
-import { checkingFirstResult } from "./warnings.ts";
+import { checkingFirstResult, comparingIdTypes } from "./warnings.ts";
 
 interface Side<T> {
   readonly input: GraphInput;
@@ -54,12 +54,11 @@ export function addRowJoin<Left, Right, Out>(
 }
 
 function addRouting<T>(pipeline: Pipeline, { input, keyOf, rows }: Side<T>): GraphInput {
+  const idOf = comparingIdTypes(rows.idOf);
   const routing = routeRows(keyOf, rows);
-  return pipeline.operator<RowUpdate<T>>(
-    "tableJoinRows",
-    [keyed(input, rows.idOf)],
-    (context, next) => [new ProcessOperator(context, next, rows.idOf, routing)],
-  ).output;
+  return pipeline.operator<RowUpdate<T>>("tableJoinRows", [keyed(input, idOf)], (context, next) => [
+    new ProcessOperator(context, next, idOf, routing),
+  ]).output;
 }
 
 function keyed(input: GraphInput, keyOf: (value: never) => Key): GraphInput {

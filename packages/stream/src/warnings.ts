@@ -168,3 +168,23 @@ export function comparingKeyTypes<K, Left, Right>(
     right: (value) => (types.right ? right(value) : compare("right", right(value))),
   };
 }
+
+/** Wraps `idOf`, to warn once if its IDs have different types, as a row and its tombstone can. */
+export function comparingIdTypes<T, Id>(idOf: (record: T) => Id): (record: T) => Id {
+  let firstType: string | undefined;
+  let hasWarned = false;
+  return (record) => {
+    const id = idOf(record);
+    if (id === undefined || id === null || hasWarned) return id;
+    firstType ??= typeof id;
+    if (typeof id === firstType) return id;
+    hasWarned = true;
+    emitWarning(
+      "QUORATE_STREAM_KEY_TYPES",
+      `a side of tableJoin has ${firstType} and ${typeof id} IDs, which never replace or delete ` +
+        "each other's rows; convert them in idOf",
+      { operator: "tableJoin" },
+    );
+    return id;
+  };
+}

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import {
   createPipeline,
   type DeadLetter,
@@ -112,6 +112,18 @@ describe("tableJoin with row IDs", () => {
     await runForTest(changes.to(sink, "out"));
     expect(sink.committed).toMatchObject([{ after: "1" }, { before: "1", after: undefined }]);
     expect(letters.committed).toMatchObject([{ operator: "join (pairs)" }]);
+  });
+
+  it("warns once if a deletion's ID has another type than the row's", async () => {
+    using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
+    const rows = [{ id: 1, key: 1 }, { id: "1" }, { id: "2" }].map((row) => ({
+      side: "left",
+      ...row,
+    }));
+    await runForTest(joined(rows as Row[]).to(new MemorySink(), "out"));
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([
+      expect.stringContaining("number and string IDs"),
+    ]);
   });
 
   it("stores nothing for deleted rows", async () => {
