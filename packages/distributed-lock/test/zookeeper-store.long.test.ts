@@ -64,7 +64,11 @@ onServer(ZOOKEEPER, (bench) => {
     const [holder] = await store.contenders("numbers", 1);
     await store.writeRecord!(holder!, held.token, "done");
     lastNumbers = 1;
-    const busy = locks.mutex("numbers").tryAcquire();
+    const busy = store.join({
+      ...holder!,
+      id: `${holder!.id}.99`,
+      blockers: { roles: "any", limit: 1 },
+    });
     await expect(busy).rejects.toMatchObject({ code: "unreachable" });
     await expect(locks.mutex("numbers").list()).resolves.toHaveLength(1);
     await held.release();

@@ -69,4 +69,11 @@ export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
     reason:
       "The rejection also hit tables that earlier releases read. Such files are read with a warning.",
   },
+  {
+    file: "packages/distributed-lock/test/zookeeper-store.long.test.ts",
+    tests: [
+      "on a real ZooKeeper > recreates a queue whose sequence numbers ran out, and retains its record",
+    ],
+    reason: "It expects a try of a held lock to fail in a join, but that try writes nothing.",
+  },
 ];
