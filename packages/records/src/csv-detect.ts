@@ -149,7 +149,8 @@ export function describeTitles(
   delimiter: string,
   hints: Hints,
 ): string | undefined {
-  const [first, header] = [rows.at(0)!, rows.at(count)!];
+  const first = rows.at(0)!;
+  const header = rows.at(count)!;
   if (hasNames(header, hints)) return undefined;
   if (hints.isDelimiterSet && startsTable(rows, count, hints)) return undefined;
   const isPadded = first.cells.length > 1;
@@ -222,7 +223,8 @@ function countTitles(rows: HeadRows, delimiter: string, hints: Hints): number {
 /** Whether a blank row above or data below marks a row as the header. */
 function startsTable(rows: HeadRows, index: number, hints: Hints): boolean {
   if (followsBlankRow(rows, index)) return true;
-  const [header, next] = [rows.at(index)!, rows.at(index + 1)];
+  const header = rows.at(index)!;
+  const next = rows.at(index + 1);
   const isAboveData = hasDataBelow(header, next, isValue) && !hasFloatColumn(header, next);
   return isAboveData && (!hints.isLenient || PHRASE.test(rows.at(0)!.cells[0]!));
 }
