@@ -116,9 +116,9 @@ describe("tableJoin with row IDs", () => {
 
   it("warns once if a deletion's ID has another type than the row's", async () => {
     using warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    const rows = [{ id: 1, key: 1 }, { id: "1" }, { id: "2" }].map((row) => ({
+    const rows = [{ id: 1, key: 1 }, { id: "1" }, { id: "2" }].map((each) => ({
       side: "left",
-      ...row,
+      ...each,
     }));
     await runForTest(joined(rows as Row[]).to(new MemorySink(), "out"));
     expect(warn.mock.calls.map(([text]) => text)).toEqual([
