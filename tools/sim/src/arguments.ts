@@ -1,12 +1,14 @@
 import { parsed, UsageError } from "@quorate/command-line";
 import type { TargetOptions } from "@quorate/simulation";
 import { ALL_USAGE } from "./all-targets.ts";
+import { BLIND_USAGE } from "./blind/blind-command.ts";
 import { EXPLORE_USAGE } from "./explore.ts";
 import { MUTANTS_USAGE } from "./mutants/mutants-command.ts";
 
 export const USAGE =
   "usage: pnpm sim <target> [--seeds N] [--seed S] [--minutes M] [--mode safety|liveness] " +
-  `[--only NUMBERS] [--twice] [--json]\n${ALL_USAGE}\n${EXPLORE_USAGE}\n${MUTANTS_USAGE}`;
+  `[--only NUMBERS] [--twice] [--json]\n${ALL_USAGE}\n${EXPLORE_USAGE}\n${MUTANTS_USAGE}\n` +
+  BLIND_USAGE;
 
 const DEFAULT_SEEDS = 100;
 

@@ -6,6 +6,7 @@ import type { SimulationTarget } from "@quorate/simulation";
 import cliProgress from "cli-progress";
 import { parseAllCommand, runAllTargets } from "./all-targets.ts";
 import { type Command, parseCommand, USAGE } from "./arguments.ts";
+import { runBlind } from "./blind/blind-command.ts";
 import { Campaign, type Summary } from "./campaign.ts";
 import { parseExploreCommand, runExplorations } from "./explore.ts";
 import {
@@ -26,6 +27,7 @@ async function main(args: readonly string[]): Promise<void> {
   // The time in seconds gives each run different seeds that are short enough to type.
   const clockSeed = Math.floor(Date.now() / 1_000);
   if (args[0] === "mutants") return hunt(parseMutantsCommand(args.slice(1)));
+  if (args[0] === "blind") return runBlind(PACKAGES, args.slice(1), printLine);
   if (args[0] === "explore") {
     const command = parseExploreCommand(args.slice(1));
     if (!(await runExplorations(PACKAGES, command, printLine))) process.exitCode = 1;

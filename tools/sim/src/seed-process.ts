@@ -6,6 +6,8 @@ export interface SeedRange {
   readonly count: number;
   /** Continues up to this many seeds while a declared situation is unreached. @default count */
   readonly maxCount?: number;
+  /** Starts no further seed after this much CPU time. @default no limit */
+  readonly maxCpuSeconds?: number;
 }
 
 /** The result of a range in which no seed failed. */
@@ -30,7 +32,8 @@ export function modeOf(seed: number): TargetOptions["mode"] {
 
 /** The main function of a bundle. Runs the seeds in its argument until one fails. */
 export async function runInChild(target: SimulationTarget): Promise<void> {
-  const { firstSeed, count, maxCount = count } = JSON.parse(process.argv[2]!) as SeedRange;
+  const range = JSON.parse(process.argv[2]!) as SeedRange;
+  const { firstSeed, count, maxCount = count, maxCpuSeconds = Infinity } = range;
   const reached = Object.fromEntries(target.coverage.map((name) => [name, 0]));
   let seeds = 0;
   while (seeds < (Object.values(reached).includes(0) ? maxCount : count)) {
@@ -39,9 +42,14 @@ export async function runInChild(target: SimulationTarget): Promise<void> {
     const { failure, coverage } = await target.run(seed, { mode: modeOf(seed) });
     if (failure) return send({ kind: "failed", reason: failure.reason });
     for (const name of target.coverage) if (coverage[name]) reached[name]!++;
+    if (cpuSeconds() >= maxCpuSeconds) break;
   }
+  await send({ kind: "passed", seeds, reached, cpuSeconds: cpuSeconds() });
+}
+
+function cpuSeconds(): number {
   const { user, system } = process.cpuUsage();
-  await send({ kind: "passed", seeds, reached, cpuSeconds: (user + system) / 1e6 });
+  return (user + system) / 1e6;
 }
 
 /** Waits until the message is written, because the next seed may block the event loop forever. */

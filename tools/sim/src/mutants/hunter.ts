@@ -31,8 +31,8 @@ export class Hunter {
   ): Promise<Hunted> {
     const outcome = await this.#run(targetFile, range, mutant, signal);
     if (outcome.kind === "passed") {
-      const reason = `${range.count} seeds do not find it`;
-      return { found: false, seeds: range.count, reason, isExhausted: true };
+      const reason = `${outcome.seeds} seeds do not find it`;
+      return { found: false, seeds: outcome.seeds, reason, isExhausted: true };
     }
     const { seed } = outcome;
     const seeds = seed - range.firstSeed + 1;
