@@ -7,7 +7,13 @@ import {
   type SwarmContext,
   swarmTarget,
 } from "@quorate/simulation";
-import { LedgerRun, MAX_LOG_BYTES, withBoundedLog } from "@quorate/test-kit/ledger";
+import {
+  LedgerRun,
+  MAX_LOG_BYTES,
+  TRANSFER_COVERAGE,
+  transferAtRandom,
+  withBoundedLog,
+} from "@quorate/test-kit/ledger";
 import { createPaxosLog, LogWalStorage } from "../src/log/index.ts";
 import { MEMBERSHIP_COVERAGE, MembershipOperator } from "./log-membership-operator.ts";
 import type { PaxosLedger } from "./log-operator.ts";
@@ -48,6 +54,7 @@ class ChangingRun extends LedgerRun<PaxosLedger["log"]> {
 
   override startUsers(): void {
     super.startUsers();
+    transferAtRandom(this.#context).catch((error: unknown) => this.#context.world.fail(error));
     // Liveness mode heals a random majority of the nodes, which must be a quorum of the voters.
     if (this.#context.mode === "liveness") return;
     this.#operator.run().catch((error: unknown) => this.#context.world.fail(error));
@@ -80,7 +87,13 @@ class ChangingRun extends LedgerRun<PaxosLedger["log"]> {
 
 const target: SimulationTarget = swarmTarget<PaxosLedger>({
   name: "paxos-changes",
-  coverage: ["elections", "snapshots received", "linearizable reads", ...MEMBERSHIP_COVERAGE],
+  coverage: [
+    "elections",
+    "snapshots received",
+    "linearizable reads",
+    ...MEMBERSHIP_COVERAGE,
+    ...TRANSFER_COVERAGE,
+  ],
   // Only the operator destroys data, because a voter may be the only one.
   faults: FAULT_KINDS.filter((kind) => kind !== "wipe" && kind !== "bit-rot"),
   unreliableMessages: true,

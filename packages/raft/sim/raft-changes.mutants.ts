@@ -7,6 +7,12 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 100,
   mutants: [
     {
+      bug: "a leader keeps its lease during a transfer",
+      file: "packages/replication/src/driver/leadership-transfer.ts",
+      original: "lease?.giveUp(term);",
+      planted: "",
+    },
+    {
       bug: "a snapshot is taken without the membership",
       file: "packages/replication/src/driver/snapshot/snapshot-keeper.ts",
       original: "const members = this.#engine.core.membersAt?.(position.index);",

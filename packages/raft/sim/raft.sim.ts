@@ -1,6 +1,6 @@
 import { FAULT_KINDS, type SimulationTarget, swarmTarget } from "@quorate/simulation";
-import { LEDGER_COVERAGE } from "@quorate/test-kit/ledger";
-import { type RaftLedger, RaftRun } from "./raft-run.ts";
+import { LEDGER_COVERAGE, LedgerRun } from "@quorate/test-kit/ledger";
+import { type RaftLedger, raftNodes } from "./raft-nodes.ts";
 
 /** Raft nodes, with clients that append to a ledger. */
 const target: SimulationTarget = swarmTarget<RaftLedger>({
@@ -16,7 +16,7 @@ const target: SimulationTarget = swarmTarget<RaftLedger>({
   faults: FAULT_KINDS,
   unreliableMessages: true,
   damagedNodes: (size) => Math.floor((size - 1) / 2),
-  begin: (context) => new RaftRun(context),
+  begin: (context) => new LedgerRun(context, raftNodes(context)),
 });
 
 export default target;

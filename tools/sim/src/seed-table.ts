@@ -56,6 +56,7 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   "keeper-raft": 10,
   "keeper-paxos": 10,
   zab: 10,
+  "zab-changes": 6,
   "zab-lifecycle": 6,
   "zab-disk-loss": 5,
   "zab-identity": 4,
