@@ -1,5 +1,5 @@
 /**
- * The parts that Raft and Paxos share: the state machine and log interfaces, the outcomes of a
+ * The parts that Raft, Paxos and Zab share: the state machine and log interfaces, the outcomes of a
  * proposal, and sessions that make retries safe.
  *
  * @example

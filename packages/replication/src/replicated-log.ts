@@ -14,7 +14,7 @@ export type ReadConsistency = "linearizable" | "stale";
 
 /**
  * A log of commands that a cluster agrees on, and that each node applies to its state machine `S`.
- * Raft and Paxos implement it, and both pass the suite in `@quorate/replication/compliance`.
+ * Raft, Paxos and Zab implement it, and pass the suite in `@quorate/replication/compliance`.
  */
 export interface ReplicatedLog<S extends StateMachine = StateMachine> {
   /**

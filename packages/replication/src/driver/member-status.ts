@@ -1,7 +1,7 @@
 import type { ReplicationStatus } from "../replicated-log.ts";
 import { STALL_MS } from "./stalls.ts";
 
-/** Status of a cluster member, common to Raft and Paxos. */
+/** Status of a cluster member, common to Raft, Paxos and Zab. */
 export interface MemberStatus extends ReplicationStatus {
   /**
    * Whether this node's votes count. False for a learner, and for a node that has not been added,

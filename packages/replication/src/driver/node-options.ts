@@ -2,7 +2,7 @@ import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
 import { ReplicationError, validate } from "../replication-error.ts";
 import type { SessionOptions } from "../session-options.ts";
 
-/** Options that Raft and Paxos nodes share. Use the same values on every node of a cluster. */
+/** Options that Raft, Paxos and Zab nodes share. Use the same values on every node of a cluster. */
 export interface NodeOptions {
   /**
    * Name of the consensus group, for running several groups on one transport. Each group has its
