@@ -1407,7 +1407,7 @@ importers:
   packages/paxos:
     dependencies:
       '@quorate/replication':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
         specifier: workspace:^
@@ -1444,7 +1444,7 @@ importers:
   packages/raft:
     dependencies:
       '@quorate/replication':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
         specifier: workspace:^
@@ -1863,7 +1863,7 @@ importers:
   packages/zab:
     dependencies:
       '@quorate/replication':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../replication
       '@quorate/runtime':
         specifier: workspace:^

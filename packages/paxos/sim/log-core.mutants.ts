@@ -106,9 +106,9 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "entries are evicted from memory before they are on disk",
-      file: `${LOG}/log-core.ts`,
-      original: "Math.min(this.#deliveredUpTo, persistence.durableIndex)",
-      planted: "this.#deliveredUpTo",
+      file: "packages/replication/src/core/delivery.ts",
+      original: "Math.min(this.#deliveredIndex, this.#disk.durableIndex)",
+      planted: "this.#deliveredIndex",
     },
     {
       bug: "a deposed leader serves a read without a heartbeat round",

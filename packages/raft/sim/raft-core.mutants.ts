@@ -9,9 +9,9 @@ const mutants: MutantsOfTarget = {
   mutants: [
     {
       bug: "entries are evicted from memory before they are on disk",
-      file: `${CORE}/raft-core.ts`,
-      original: "Math.min(server.commitIndex, server.persistence.durableIndex)",
-      planted: "server.commitIndex",
+      file: "packages/replication/src/core/delivery.ts",
+      original: "Math.min(this.#deliveredIndex, this.#disk.durableIndex)",
+      planted: "this.#deliveredIndex",
     },
     {
       bug: "quorum minus one",
@@ -83,8 +83,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "ReadIndex before the first commit of the term",
       file: `${CORE}/leader.ts`,
-      original: "if (this.#reads.isDue && this.knowsCommitIndex) {",
-      planted: "if (this.#reads.isDue) {",
+      original: "if (this.reads.isDue && this.knowsCommitIndex) {",
+      planted: "if (this.reads.isDue) {",
     },
     {
       bug: "a read is confirmed by an earlier round",
@@ -143,7 +143,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a follower that is behind the snapshot is sent no snapshot",
-      file: `${CORE}/leader.ts`,
+      file: "packages/replication/src/core/follower-set.ts",
       original: "    this.#snapshotsToSend.push(to);\n",
       planted: "",
     },
@@ -151,7 +151,7 @@ const mutants: MutantsOfTarget = {
       bug: "a group quiesces while a responsive follower is behind",
       file: `${CORE}/quiescence.ts`,
       original:
-        "return this.#responsive.every(([, { matchIndex }]) => matchIndex === log.lastIndex);",
+        "return this.#responsive.every(([, { progress }]) => progress.matchIndex === log.lastIndex);",
       planted: "return true;",
     },
   ],

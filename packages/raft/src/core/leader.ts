@@ -1,22 +1,19 @@
 import {
-  type ChangeEnd,
   type Configuration,
-  type ConfirmedRead,
   createEntry,
-  DiskReads,
   encodeMembers,
-  type EntriesToRead,
   type Entry,
   type EntryKind,
   Handover,
-  inRuns,
   invariant,
+  type LogPosition,
   type Members,
   Progress,
   ReadRounds,
   Reconfiguration,
   type Successor,
 } from "@quorate/replication/driver";
+import { type Delivery, FollowerSet } from "@quorate/replication/internal";
 import type { AppendRejected, Received } from "./message.ts";
 import { Quiescence } from "./quiescence.ts";
 import type { Role, Server } from "./server.ts";
@@ -27,11 +24,11 @@ const MAX_FOLLOWERS = 100;
 /** §5.3, §5.4, §6 and §8: replicates and commits entries, changes members and confirms reads. */
 export class Leader implements Role {
   readonly name = "leader";
-  readonly #server: Server;
   /** The other voters, learners, joining nodes, and removed nodes that have yet to be notified. */
-  readonly #followers = new Map<string, Progress>();
-  readonly #reconfiguration: Reconfiguration;
-  readonly #reads = new ReadRounds();
+  readonly followerSet: FollowerSet;
+  readonly changes: Reconfiguration;
+  readonly reads: ReadRounds = new ReadRounds();
+  readonly #server: Server;
   readonly #quiescence: Quiescence;
   /** Index of this term's first entry. The commit index is unknown until it is committed (§8). */
   readonly #firstOwnIndex: number;
@@ -39,9 +36,7 @@ export class Leader implements Role {
   #uncommittedBytes = 0;
   #sinceHeartbeatMs = 0;
   #sinceQuorumCheckMs = 0;
-  #snapshotsToSend: string[] = [];
-  readonly #diskReads = new DiskReads();
-  readonly #confirmedReads: ConfirmedRead[] = [];
+  readonly #delivery: Delivery<unknown>;
   /**
    * A new voter has caught up when it has this entry: the last one at the latest quorum check or at
    * the start of the change.
@@ -51,15 +46,23 @@ export class Leader implements Role {
   /** The successor that was last sent `timeout-now`. */
   #notifiedSuccessor: Successor | undefined;
 
-  constructor(server: Server) {
+  constructor(server: Server, delivery: Delivery<unknown>) {
     this.#server = server;
-    this.#reconfiguration = new Reconfiguration(server, {
+    this.#delivery = delivery;
+    this.followerSet = new FollowerSet(server, {
+      probesWithEntries: true,
+      commitIndex: () => server.commitIndex,
+      sendEntries: (to, index, entries) =>
+        this.#sendAppend(to, { index, term: server.log.termAt(index)! }, entries),
+    });
+    this.changes = new Reconfiguration(server, {
       append: (members) => this.#configure(members),
-      hasCaughtUp: (node) => (this.#followers.get(node)?.matchIndex ?? 0) >= this.#catchUpIndex,
+      hasCaughtUp: (node) =>
+        (this.followerSet.progressOf(node)?.matchIndex ?? 0) >= this.#catchUpIndex,
       startRound: () => (this.knowsCommitIndex ? this.#startRound() : undefined),
       isConfirmed: (round, configuration) => this.#confirmedRound(configuration) >= round,
     });
-    this.#quiescence = new Quiescence(server, this.#followers);
+    this.#quiescence = new Quiescence(server, this.followerSet.all);
     this.#firstOwnIndex = server.log.lastIndex + 1;
     this.#catchUpIndex = this.#firstOwnIndex;
     this.append("noop");
@@ -73,13 +76,7 @@ export class Leader implements Role {
 
   /** The progress of each follower, for monitoring. */
   get followers(): ReadonlyMap<string, Progress> {
-    return this.#followers;
-  }
-
-  /** Some responsive follower still needs the entries after this index. */
-  get neededAfter(): number {
-    const needs = [...this.#followers.values()].map(({ neededAfter }) => neededAfter);
-    return Math.min(...needs);
+    return new Map(Array.from(this.followerSet.all, ([node, { progress }]) => [node, progress]));
   }
 
   get isTransferring(): boolean {
@@ -117,12 +114,12 @@ export class Leader implements Role {
 
   read(id: number): void {
     this.#quiescence.end();
-    this.#reads.add(id);
+    this.reads.add(id);
   }
 
-  /** Returns false if another change is in progress. The result appears in `takeChangesEnded`. */
+  /** Returns false if another change is in progress. */
   reconfigure(id: number, target: Members, force: boolean): boolean {
-    if (!this.#reconfiguration.start(id, target, force)) return false;
+    if (!this.changes.start(id, target, force)) return false;
     // A new voter may have been wiped since its last acknowledgement, which may even still be in
     // flight. Only the acknowledgement of a new entry shows that it has the log now.
     const hasNewVoters = target.voters.some((node) => !this.#server.voters.has(node));
@@ -137,21 +134,9 @@ export class Leader implements Role {
    */
   notifyIfRemoved(node: string): void {
     const { log, options } = this.#server;
-    if (!log.configured || this.#followers.has(node)) return;
-    if (this.#followers.size >= MAX_FOLLOWERS) return;
-    this.#followers.set(node, new Progress(log.lastIndex, options));
-  }
-
-  withdrawChange(id: number): void {
-    this.#reconfiguration.withdraw(id);
-  }
-
-  takeChangesEnded(): ChangeEnd[] {
-    return this.#reconfiguration.takeEnded();
-  }
-
-  abandonChange(): ChangeEnd[] {
-    return this.#reconfiguration.abandon();
+    if (!log.configured || this.followerSet.all.has(node)) return;
+    if (this.followerSet.all.size >= MAX_FOLLOWERS) return;
+    this.followerSet.all.set(node, { progress: new Progress(log.lastIndex, options) });
   }
 
   /**
@@ -161,51 +146,10 @@ export class Leader implements Role {
    */
   handOver(to: string | undefined, isUrgent: boolean): boolean {
     const { voters, options } = this.#server;
-    const candidates = [...this.#followers]
+    const candidates = [...this.followerSet.all]
       .filter(([node]) => voters.has(node))
-      .map(([id, { active, matchIndex }]) => ({ id, active, reached: matchIndex }));
+      .map(([id, { progress }]) => ({ id, active: progress.active, reached: progress.matchIndex }));
     return this.#handover.begin(candidates, to, isUrgent, options.electionTimeoutMs);
-  }
-
-  takeConfirmedReads(): ConfirmedRead[] {
-    return this.#confirmedReads.splice(0);
-  }
-
-  abandonReads(): number[] {
-    return this.#reads.abandon();
-  }
-
-  takeEntriesToRead(): EntriesToRead[] {
-    return this.#diskReads.take();
-  }
-
-  /** Sends entries that were read from disk for `to`. `entries` is empty if the read failed. */
-  entriesRead(to: string, first: number, entries: readonly Entry[]): void {
-    this.#diskReads.ended(to);
-    const progress = this.#followers.get(to);
-    let next = first;
-    for (const run of inRuns(entries, this.#server.options.maxAppendBytes)) {
-      // The follower may need other entries by now, or its window may be full.
-      if (!progress?.canSend || progress.nextIndex !== next) return;
-      next += run.length;
-      this.#sendAppend(to, progress, next - 1, run);
-    }
-  }
-
-  takeSnapshotsToSend(): string[] {
-    return this.#snapshotsToSend.splice(0);
-  }
-
-  /** Records the index of the snapshot being sent, so that the log retains the entries after it. */
-  snapshotBegun(to: string, index: number): void {
-    const progress = this.#followers.get(to);
-    if (progress?.state === "snapshot") progress.needSnapshot(index);
-  }
-
-  /** Records whether the snapshot up to `index` reached `to`. */
-  snapshotSent(to: string, index: number, arrived: boolean): void {
-    const progress = this.#followers.get(to);
-    if (progress?.state === "snapshot") progress.snapshotEnded(index, arrived);
   }
 
   tick(elapsedMs: number): boolean {
@@ -214,7 +158,7 @@ export class Leader implements Role {
     this.#quiescence.tick(elapsedMs);
     this.#sinceQuorumCheckMs += elapsedMs;
     this.#handover.tick(elapsedMs);
-    this.#reconfiguration.tick(elapsedMs);
+    this.changes.tick(elapsedMs);
     const isCheckDue = this.#sinceQuorumCheckMs >= electionTimeoutMs;
     if (isCheckDue) {
       this.#sinceQuorumCheckMs = 0;
@@ -226,15 +170,14 @@ export class Leader implements Role {
     this.#sinceHeartbeatMs += elapsedMs;
     if (this.#sinceHeartbeatMs < heartbeatMs) return isCheckDue;
     this.#sinceHeartbeatMs = 0;
-    const hasWork =
-      this.#handover.successor || !this.#reads.isEmpty || this.#reconfiguration.isInProgress;
+    const hasWork = this.#handover.successor || !this.reads.isEmpty || this.changes.isInProgress;
     const isIdle = !hasWork && this.#quiescence.isDue;
-    for (const [to, progress] of this.#followers) {
+    for (const [to, { progress }] of this.followerSet.all) {
       // Among many groups, the heartbeats of the busy ones would outnumber their appends.
       const isInContact = progress.takeExchanged() && options.quiesces && !hasWork;
       // With no entries left to send, only an empty append can reveal the follower's position.
       const isUnknown = progress.state === "probe" && progress.nextIndex > log.lastIndex;
-      if (progress.seemsLost() || isUnknown) this.#sendEmptyAppend(to, progress);
+      if (progress.seemsLost() || isUnknown) this.followerSet.sendEmpty(to, progress);
       if (isInContact || (isIdle && this.#quiescence.isSupportedBy(to))) continue;
       this.#sendHeartbeat(to, progress);
     }
@@ -247,7 +190,7 @@ export class Leader implements Role {
       if (message.type === "append-accepted") this.#ownAccepted(message.matchIndex);
       return;
     }
-    const progress = this.#followers.get(from);
+    const progress = this.followerSet.progressOf(from);
     if (!progress) return; // The sender is not a member.
     progress.active = true;
     switch (message.type) {
@@ -278,14 +221,12 @@ export class Leader implements Role {
     const { log } = this.#server;
     this.#advanceChange();
     this.#confirmReads(); // This may free capacity for another round.
-    if (this.#reads.isDue && this.knowsCommitIndex) {
+    if (this.reads.isDue && this.knowsCommitIndex) {
       this.#startRound();
       this.#confirmReads(); // A sole voter needs no replies.
     }
-    for (const [to, progress] of this.#followers) {
-      while (progress.canSend && progress.nextIndex <= log.lastIndex) {
-        if (!this.#sendNext(to, progress)) break;
-      }
+    for (const [to, { progress }] of this.followerSet.all) {
+      this.followerSet.sendUpTo(to, progress, log.lastIndex);
       this.#announceCommit(to, progress);
     }
     this.#notifySuccessor();
@@ -308,14 +249,14 @@ export class Leader implements Role {
     const { id, isUrgent } = successor;
     const { commitIndex, log, outbox, term } = this.#server;
     // Waiting for the commit gives pending proposals a definite outcome before the leader changes.
-    const reached = Math.min(commitIndex, this.#followers.get(id)?.matchIndex ?? 0);
+    const reached = Math.min(commitIndex, this.followerSet.progressOf(id)?.matchIndex ?? 0);
     if (!isUrgent && reached !== log.lastIndex) return;
     this.#notifiedSuccessor = successor;
     outbox.send(id, { type: "timeout-now", term });
   }
 
   #advanceChange(): void {
-    this.#reconfiguration.advance();
+    this.changes.advance();
     const { voters, isVoter, log, commitIndex, term, become } = this.#server;
     if (isVoter || voters.isJoint || log.configured!.index > commitIndex) return;
     // §6: "the leader steps down ... once it has committed the C_new log entry".
@@ -332,88 +273,39 @@ export class Leader implements Role {
   #trackNewReplicas(): void {
     const { log, options, id } = this.#server;
     for (const node of this.#replicas) {
-      if (node === id || this.#followers.has(node)) continue;
-      this.#followers.set(node, new Progress(log.lastIndex, options));
+      if (node === id || this.followerSet.all.has(node)) continue;
+      this.followerSet.all.set(node, { progress: new Progress(log.lastIndex, options) });
     }
   }
 
   /** The nodes that need the log: voters, learners and the voters of a pending change. */
   get #replicas(): readonly string[] {
     const { ids, learners } = this.#server.voters;
-    return [...ids, ...learners, ...this.#reconfiguration.targetVoters];
-  }
-
-  /** Stops replicating to a removed node once it was notified of the commit, or is unresponsive. */
-  #dropRemovedFollowers(): void {
-    const removedBy = this.#server.log.configured?.index ?? 0;
-    const replicas = this.#replicas;
-    for (const [node, { commitTold, matchIndex, active }] of this.#followers) {
-      if (replicas.includes(node)) continue;
-      if (Math.min(commitTold, matchIndex) >= removedBy || !active) this.#followers.delete(node);
-    }
+    return [...ids, ...learners, ...this.changes.targetVoters];
   }
 
   /** Sends heartbeats with a new round number, which also covers all waiting reads. */
   #startRound(): number {
-    this.#reads.begin(this.#server.commitIndex);
+    this.reads.begin(this.#server.commitIndex);
     this.#heartbeat();
-    return this.#reads.number;
+    return this.reads.number;
   }
 
   /** Returns the last heartbeat round to which a quorum of `configuration` has replied. */
   #confirmedRound(configuration: Configuration): number {
     return configuration.reachedByQuorum((voter) =>
-      voter === this.#server.id ? this.#reads.number : this.#followers.get(voter)!.readRound,
+      voter === this.#server.id ? this.reads.number : this.followerSet.progressOf(voter)!.readRound,
     );
   }
 
   #confirmReads(): void {
-    const confirmed = this.#reads.takeConfirmed(() => this.#confirmedRound(this.#server.voters));
-    for (const read of confirmed) this.#confirmedReads.push(read);
+    const confirmed = this.reads.takeConfirmed(() => this.#confirmedRound(this.#server.voters));
+    this.#delivery.confirmReads(confirmed);
   }
 
-  #sendNext(to: string, progress: Progress): boolean {
-    const { log, options, snapshot } = this.#server;
-    const { nextIndex } = progress;
-    if (nextIndex >= log.firstInMemory) {
-      this.#sendAppend(to, progress, log.reach(nextIndex, options.maxAppendBytes));
-      return true;
-    }
-    if (nextIndex > log.base.index) {
-      this.#diskReads.ask(to, nextIndex, log);
-      return false;
-    }
-    // An unresponsive peer would only block snapshot transfers to others.
-    if (!progress.active) return false;
-    progress.needSnapshot(snapshot.index);
-    this.#snapshotsToSend.push(to);
-    return true;
-  }
-
-  #sendAppend(
-    to: string,
-    progress: Progress,
-    lastIndex: number,
-    entries: readonly Entry[] = this.#server.log.slice(progress.nextIndex, lastIndex),
-  ): void {
-    const { log, outbox, term, commitIndex } = this.#server;
-    const index = progress.nextIndex - 1;
-    const previous = { index, term: log.termAt(index)! };
+  #sendAppend(to: string, previous: LogPosition, entries: readonly Entry[]): void {
+    const { outbox, term, commitIndex } = this.#server;
     outbox.send(to, { type: "append-request", term, previous, commitIndex, entries });
-    progress.sent(
-      lastIndex,
-      entries.reduce((sum, { record }) => sum + record.length, 0),
-    );
-    progress.commitTold = Math.min(commitIndex, lastIndex);
-  }
-
-  /** Sends an empty append. It is accepted if only replies were lost, and rejected otherwise. */
-  #sendEmptyAppend(to: string, progress: Progress): void {
-    if (progress.nextIndex > this.#server.log.base.index) {
-      this.#sendAppend(to, progress, progress.nextIndex - 1);
-    } else {
-      progress.probeFrom(progress.matchIndex + 1);
-    }
   }
 
   #rejected(from: string, progress: Progress, { previousIndex, hint }: AppendRejected): void {
@@ -434,7 +326,7 @@ export class Leader implements Role {
   #commit(): void {
     const { log, voters, id, term } = this.#server;
     const index = voters.reachedByQuorum((voter) =>
-      voter === id ? this.#ownMatchIndex : this.#followers.get(voter)!.matchIndex,
+      voter === id ? this.#ownMatchIndex : this.followerSet.progressOf(voter)!.matchIndex,
     );
     if (index <= this.#server.commitIndex || log.termAt(index) !== term) return;
     for (let at = this.#server.commitIndex + 1; at <= index; at++) {
@@ -444,7 +336,7 @@ export class Leader implements Role {
   }
 
   #heartbeat(): void {
-    for (const [to, progress] of this.#followers) this.#sendHeartbeat(to, progress);
+    for (const [to, { progress }] of this.followerSet.all) this.#sendHeartbeat(to, progress);
   }
 
   #sendHeartbeat(to: string, progress: Progress): void {
@@ -452,7 +344,7 @@ export class Leader implements Role {
     // A follower's log is known to match only up to its match index.
     const commitIndex = Math.min(this.#server.commitIndex, progress.matchIndex);
     progress.commitTold = commitIndex;
-    outbox.send(to, { type: "heartbeat", term, commitIndex, readRound: this.#reads.number });
+    outbox.send(to, { type: "heartbeat", term, commitIndex, readRound: this.reads.number });
   }
 
   /**
@@ -461,12 +353,8 @@ export class Leader implements Role {
   #checkQuorum(): boolean {
     const { id, voters, diskHangs, log } = this.#server;
     this.#catchUpIndex = log.lastIndex;
-    this.#dropRemovedFollowers();
-    const active = new Set([id]);
-    for (const [follower, progress] of this.#followers) {
-      if (progress.active) active.add(follower);
-      progress.checked();
-    }
+    this.followerSet.dropRemoved(this.#replicas, log.configured?.index ?? 0);
+    const active = this.followerSet.takeActive().add(id);
     return voters.isQuorum(active) && !diskHangs;
   }
 }

@@ -1,4 +1,4 @@
-import type { Progress } from "@quorate/replication/driver";
+import type { Tracked } from "@quorate/replication/internal";
 import type { Server } from "./server.ts";
 
 /**
@@ -9,13 +9,13 @@ import type { Server } from "./server.ts";
  */
 export class Quiescence {
   readonly #server: Server;
-  readonly #followers: ReadonlyMap<string, Progress>;
+  readonly #followers: ReadonlyMap<string, Tracked>;
   readonly #quiesced = new Set<string>();
   /** Followers that have agreed at least once, and so are known to support quiescence. */
   readonly #supporting = new Set<string>();
   #idleMs = 0;
 
-  constructor(server: Server, followers: ReadonlyMap<string, Progress>) {
+  constructor(server: Server, followers: ReadonlyMap<string, Tracked>) {
     this.#server = server;
     this.#followers = followers;
   }
@@ -40,7 +40,7 @@ export class Quiescence {
     const { log, commitIndex, options, persistence } = this.#server;
     const isIdle = this.#idleMs >= options.heartbeatMs && persistence.isIdle;
     if (!options.quiesces || !isIdle || commitIndex < log.lastIndex) return false;
-    return this.#responsive.every(([, { matchIndex }]) => matchIndex === log.lastIndex);
+    return this.#responsive.every(([, { progress }]) => progress.matchIndex === log.lastIndex);
   }
 
   /**
@@ -67,8 +67,8 @@ export class Quiescence {
   }
 
   /** An unresponsive node is left out. When it returns, its pre-vote request wakes the others. */
-  get #responsive(): readonly (readonly [string, Progress])[] {
-    return [...this.#followers].filter(([, { neededAfter }]) => neededAfter < Infinity);
+  get #responsive(): readonly (readonly [string, Tracked])[] {
+    return [...this.#followers].filter(([, { progress }]) => progress.neededAfter < Infinity);
   }
 
   #evaluate(): void {

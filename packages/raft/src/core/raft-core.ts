@@ -3,7 +3,6 @@ import {
   baseBehind,
   type CatchUpBytes,
   type ChangeEnd,
-  type ConfirmedRead,
   type ConsensusCore,
   decodeMembers,
   EarlyElection,
@@ -21,6 +20,7 @@ import {
   type Persisted,
   type Ready as AnyReady,
 } from "@quorate/replication/driver";
+import { Delivery } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import { Candidate, PreCandidate } from "./candidate.ts";
 import type { CoreOptions } from "./core-options.ts";
@@ -62,11 +62,8 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   readonly #server: Server;
   readonly #earlyElection: EarlyElection;
   #role: Role;
-  #lastDelivered: number;
+  readonly #delivery: Delivery<Outgoing>;
   #hasDurableMachine = false;
-  readonly #confirmedReads: ConfirmedRead[] = [];
-  #abandonedReads: number[] = [];
-  readonly #changesEnded: ChangeEnd[] = [];
 
   constructor(options: CoreOptions, recovered: RecoveredState, random: Random) {
     this.#server = new Server(options, recovered, random, {
@@ -77,7 +74,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     });
     this.#earlyElection = new EarlyElection(this.#server);
     this.#role = new Follower(this.#server);
-    this.#lastDelivered = recovered.snapshot.index;
+    this.#delivery = new Delivery(this.#server, this.#server.persistence);
   }
 
   get role(): Role["name"] {
@@ -90,7 +87,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   /** The leader's state, or undefined if this node is not the leader. */
-  get leadership(): Pick<Leader, "followers" | "knowsCommitIndex"> | undefined {
+  get leadership(): Pick<Leader, "followers" | "followerSet" | "knowsCommitIndex"> | undefined {
     return this.#leading;
   }
 
@@ -219,11 +216,11 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
 
   /** Drops a change, unless part of it is already in the log. */
   withdrawChange(id: number): void {
-    this.#leading?.withdrawChange(id);
+    this.#leading?.changes.withdraw(id);
   }
 
   takeChangesEnded(): readonly ChangeEnd[] {
-    return this.#changesEnded.splice(0);
+    return this.#delivery.takeChangesEnded();
   }
 
   /**
@@ -238,7 +235,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
 
   /** Delivers entries that `ready` requested, starting at `first`. Empty if the read failed. */
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
-    this.#leading?.entriesRead(to, first, entries);
+    this.#leading?.followerSet.entriesRead(to, first, entries);
   }
 
   /**
@@ -287,11 +284,11 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   snapshotBegun(to: string, index: number): void {
-    this.#leading?.snapshotBegun(to, index);
+    this.#leading?.followerSet.snapshotBegun(to, index);
   }
 
   snapshotSent(to: string, index: number, arrived: boolean): void {
-    this.#leading?.snapshotSent(to, index, arrived);
+    this.#leading?.followerSet.snapshotSent(to, index, arrived);
   }
 
   /**
@@ -308,10 +305,10 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
       if (!log.has(position)) return log.base;
       // Only committed entries are ever applied.
       this.#server.commitTo(position.index);
-      this.#lastDelivered = position.index;
+      this.#delivery.skipTo(position.index);
     }
     this.#server.snapshot = position;
-    const needed = this.#leading?.neededAfter ?? Number.POSITIVE_INFINITY;
+    const needed = this.#leading?.followerSet.neededAfter ?? Number.POSITIVE_INFINITY;
     const base = baseBehind(position.index, keepEntries, keepBytes, needed, (index) =>
       log.sizeAt(index),
     );
@@ -327,27 +324,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     const write = server.persistence.takeWrite(server);
     if (write && leader) server.promise(server.id, ownAcceptance(server));
     this.#release();
-    const restore = this.#takeRestore();
-    const firstCommittedIndex = this.#lastDelivered + 1;
-    const upTo = this.#mayApplyUpTo();
-    const committed =
-      upTo >= firstCommittedIndex ? server.log.slice(firstCommittedIndex, upTo) : [];
-    this.#lastDelivered = Math.max(this.#lastDelivered, upTo);
-    const { maxLogBytesInMemory = Number.POSITIVE_INFINITY } = server.options;
-    const evictable = Math.min(server.commitIndex, server.persistence.durableIndex);
-    server.log.keepInMemory(maxLogBytesInMemory, evictable);
-    if (leader) this.#collect(leader);
-    return {
-      messages: server.outbox.take(),
-      write,
-      restore,
-      committed,
-      firstCommittedIndex,
-      reads: this.#confirmedReads.splice(0),
-      abandonedReads: this.#abandonedReads.splice(0),
-      snapshotsToSend: leader?.takeSnapshotsToSend() ?? [],
-      entriesToRead: leader?.takeEntriesToRead() ?? [],
-    };
+    return this.#delivery.take(write, this.#mayApplyUpTo(), leader);
   }
 
   #mayApplyUpTo(): number {
@@ -356,12 +333,6 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     // A snapshot of the machine takes its members from the log.
     persistence.guard(log.configured?.index ?? 0);
     return Math.min(commitIndex, persistence.applicableIndex);
-  }
-
-  /** Collects the leader's finished reads and changes. */
-  #collect(leader: Leader): void {
-    for (const read of leader.takeConfirmedReads()) this.#confirmedReads.push(read);
-    for (const end of leader.takeChangesEnded()) this.#changesEnded.push(end);
   }
 
   get #leading(): Leader | undefined {
@@ -377,13 +348,6 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     if (this.#server.leasedMs > 0) return true;
     if (this.#role instanceof Follower) return this.#role.hasLiveLeader;
     return this.#role instanceof Leader;
-  }
-
-  #takeRestore(): LogPosition | undefined {
-    const { snapshot } = this.#server;
-    if (snapshot.index <= this.#lastDelivered) return undefined;
-    this.#lastDelivered = snapshot.index;
-    return snapshot;
   }
 
   #release(): void {
@@ -448,12 +412,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
   }
 
   #follow(term: number, leader: string | undefined): void {
-    const leading = this.#leading;
-    if (leading) {
-      this.#collect(leading);
-      this.#abandonedReads.push(...leading.abandonReads());
-      this.#changesEnded.push(...leading.abandonChange());
-    }
+    if (this.#leading) this.#delivery.steppedDown(this.#leading);
     // A node keeps its vote when it steps down within a term.
     if (term > this.#server.term) this.#server.setHardState(term, undefined);
     this.#server.leader = leader;
@@ -482,7 +441,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     const { id, term, votedFor } = this.#server;
     invariant(votedFor === id, `${id} would lead term ${term} without having campaigned in it`);
     this.#server.leader = this.#server.id;
-    this.#role = new Leader(this.#server);
+    this.#role = new Leader(this.#server, this.#delivery);
   }
 }
 

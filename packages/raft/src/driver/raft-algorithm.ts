@@ -2,11 +2,11 @@ import {
   type Algorithm,
   EncodeOnceCodec,
   explainMember,
-  type FollowerStatus,
   type LogPosition,
   type MessageCodec,
   stoppedStatus,
 } from "@quorate/replication/driver";
+import { followerStatuses } from "@quorate/replication/internal";
 import type { CoreOptions } from "../core/core-options.ts";
 import type { Message } from "../core/message.ts";
 import { decodeMessage, encodeMessage } from "../core/message-codec.ts";
@@ -88,17 +88,7 @@ function statusOf(core: RaftCore, appliedIndex: number): RaftStatus {
     snapshotIndex: server.snapshot.index,
     voters: server.voters.ids,
     learners: server.voters.learners,
-    followers: leadership && followersOf(core, leadership),
+    followers:
+      leadership && followerStatuses(leadership.followerSet.all, (node) => server.voters.has(node)),
   };
-}
-
-function followersOf(
-  { server }: RaftCore,
-  { followers }: NonNullable<RaftCore["leadership"]>,
-): Readonly<Record<string, FollowerStatus>> {
-  const statuses: Record<string, FollowerStatus> = {};
-  for (const [id, { matchIndex, state, active }] of followers) {
-    statuses[id] = { matchIndex, state, active, isVoter: server.voters.has(id) };
-  }
-  return statuses;
 }

@@ -142,3 +142,8 @@ export class BoundedLog {
     );
   }
 }
+
+/** A log that can return a range of entries without gaps. */
+export interface ReadableLog extends BoundedLog {
+  slice(from: number, to: number): Entry[];
+}

@@ -1,4 +1,4 @@
-import type { EntriesToRead } from "../driver/consensus-core.ts";
+import type { EntriesToRead } from "./ready.ts";
 import type { Entry } from "./entry.ts";
 import type { BoundedLog } from "./bounded-log.ts";
 

@@ -1,4 +1,4 @@
-import type { ConfirmedRead } from "../driver/consensus-core.ts";
+import type { ConfirmedRead } from "./ready.ts";
 
 interface Round {
   readonly number: number;

@@ -1,39 +1,8 @@
 import type { Entry, LogPosition } from "../core/entry.ts";
 import type { CatchUpBytes } from "../core/progress.ts";
+import type { Ready } from "../core/ready.ts";
 
-/** The work that a core has produced since the last call of `ready`. @internal */
-export interface Ready<Message, Write> {
-  /** Messages to send now, in order. They need not wait for `write`. */
-  readonly messages: readonly { readonly to: string; readonly message: Message }[];
-  /** State to persist. Pass the resulting proof to `persisted`. */
-  readonly write: Write | undefined;
-  /** If set, restore this node's newest snapshot before applying `committed`. */
-  readonly restore: LogPosition | undefined;
-  /** Entries to apply, in order. The first has the index `firstCommittedIndex`. */
-  readonly committed: readonly Entry[];
-  readonly firstCommittedIndex: number;
-  /** Reads that may be served once their index is applied. */
-  readonly reads: readonly ConfirmedRead[];
-  /** Reads that will not be confirmed, because this node is no longer the leader. */
-  readonly abandonedReads: readonly number[];
-  /** Nodes that need this node's newest snapshot. Report the result to `snapshotSent`. */
-  readonly snapshotsToSend: readonly string[];
-  /** Entries that other nodes need and that are only on disk. Pass them to `entriesRead`. */
-  readonly entriesToRead?: readonly EntriesToRead[];
-}
-
-/** An inclusive range of entries to read from disk for another node. @internal */
-export interface EntriesToRead {
-  readonly to: string;
-  readonly first: number;
-  readonly last: number;
-}
-
-/** A read that may be served once `index` is applied. @internal */
-export interface ConfirmedRead {
-  readonly id: number;
-  readonly index: number;
-}
+export type { ConfirmedRead, EntriesToRead, Ready } from "../core/ready.ts";
 
 /** A core's view of its cluster and of its own snapshot. @internal */
 export interface Standing {

@@ -38,6 +38,7 @@ export { ConfiguredLog, readEntries } from "../core/joint/configured-log.ts";
 export { Reconfiguration } from "../core/joint/reconfiguration.ts";
 export { baseBehind, type CatchUpBytes, type FlowLimits, Progress } from "../core/progress.ts";
 export { ReadRounds } from "../core/read-rounds.ts";
+export type { ChangeEnd } from "../core/ready.ts";
 export { Succession } from "../core/succession.ts";
 export { isAtLeastAsUpToDate } from "../core/up-to-date.ts";
 export type { FirstStart } from "../identity/admission.ts";
@@ -81,7 +82,6 @@ export {
 } from "./node-options.ts";
 export {
   type MembershipChange,
-  type ChangeEnd,
   learnersAfter,
   MAX_LEARNERS,
   namesAfter,

@@ -1,3 +1,4 @@
+import type { Tracked } from "../core/follower-set.ts";
 import type { ReplicationStatus } from "../replicated-log.ts";
 import { STALL_MS } from "./stalls.ts";
 
@@ -27,6 +28,19 @@ export interface FollowerStatus {
    * Whether the node's votes count. False for a learner and for a new voter that is catching up.
    */
   readonly isVoter: boolean;
+}
+
+/** Returns a leader's view of its followers. */
+export function followerStatuses<F extends Tracked>(
+  followers: ReadonlyMap<string, F>,
+  isVoter: (node: string, follower: F) => boolean,
+): Record<string, FollowerStatus> {
+  const statuses: Record<string, FollowerStatus> = {};
+  for (const [node, follower] of followers) {
+    const { matchIndex, state, active } = follower.progress;
+    statuses[node] = { matchIndex, state, active, isVoter: isVoter(node, follower) };
+  }
+  return statuses;
 }
 
 /**

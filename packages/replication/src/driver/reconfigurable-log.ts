@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { is, type OptionRules } from "@quorate/runtime/options";
 import { WAIT_RULES } from "../call-arguments.ts";
+import type { ChangeEnd } from "../core/ready.ts";
 import type { Outcome, UnknownReason } from "../outcome.ts";
 import type { WaitOptions } from "../replicated-log.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
@@ -79,17 +80,6 @@ export interface ReconfigurableNode<
   transferLeadership(to?: string): Promise<string>;
   /** The storage ID that this node has recorded for `node`, which may be itself. @internal */
   storageIdOf?(node: string): number | undefined;
-}
-
-/** The result of a change that a leader accepted. @internal */
-export interface ChangeEnd {
-  readonly id: number;
-  /**
-   * Log index of the new configuration. Undefined if the change was rejected or leadership lost.
-   */
-  readonly index: number | undefined;
-  /** Set if the change was rejected before any part of it reached the log. */
-  readonly rejected?: "no-quorum";
 }
 
 /**

@@ -1,10 +1,5 @@
-import {
-  type DiskReads,
-  type Entry,
-  inRuns,
-  LOG_START,
-  Progress,
-} from "@quorate/replication/driver";
+import { LOG_START, Progress } from "@quorate/replication/driver";
+import type { FollowerSet } from "@quorate/replication/internal";
 import type { AckEpoch, Zxid } from "./message.ts";
 import type { Peer } from "./peer.ts";
 
@@ -13,8 +8,7 @@ export interface Leadership {
   readonly peer: Peer;
   /** The end of the epoch's initial history. */
   readonly initial: Zxid;
-  readonly diskReads: DiskReads;
-  readonly snapshotsToSend: string[];
+  readonly followerSet: FollowerSet;
 }
 
 /**
@@ -48,7 +42,8 @@ export class FollowerLink {
   /** Chooses between DIFF, TRUNC and SNAP. A report can be late, so it never undoes an ack. */
   reported(report: AckEpoch): void {
     const { epoch, currentEpoch, last } = report;
-    const { log, outbox } = this.#leadership.peer;
+    const { peer, followerSet } = this.#leadership;
+    const { log, outbox } = peer;
     const { progress } = this;
     const isPrefix = log.has(last);
     if (progress.state === "replicate" && !(isPrefix && last.index >= progress.matchIndex)) {
@@ -64,7 +59,8 @@ export class FollowerLink {
       this.#isNewLeaderDue = !this.#isSynchronized;
     } else if (progress.state === "probe") {
       const to = log.lastPossibleMatch(last);
-      if (to.index < log.base.index || to.term > last.term) return this.#sendSnapshot();
+      if (to.index < log.base.index || to.term > last.term)
+        return followerSet.sendSnapshot(this.#to, progress);
       outbox.send(this.#to, { type: "truncate", epoch, reported: last, to });
     }
   }
@@ -77,15 +73,10 @@ export class FollowerLink {
 
   /** Sends what the follower is missing, as far as its window allows. */
   flush(): void {
-    const { peer, initial, diskReads } = this.#leadership;
-    const { log, options, outbox, term: epoch } = peer;
+    const { peer, initial, followerSet } = this.#leadership;
+    const { log, outbox, term: epoch } = peer;
     const { progress } = this;
-    while (this.#hasRoom && progress.nextIndex <= log.lastIndex) {
-      const first = progress.nextIndex;
-      if (first <= log.base.index) return this.#sendSnapshot();
-      if (first < log.firstInMemory) return diskReads.ask(this.#to, first, log);
-      this.#propose(log.slice(first, log.reach(first, options.maxAppendBytes)));
-    }
+    followerSet.sendUpTo(this.#to, progress, log.lastIndex);
     if (progress.state !== "replicate") return;
     if (this.#isNewLeaderDue && progress.nextIndex > initial.index) {
       this.#isNewLeaderDue = false;
@@ -96,16 +87,6 @@ export class FollowerLink {
     if (isIdle && progress.commitTold < log.lastIndex) {
       progress.commitTold = log.lastIndex;
       outbox.send(this.#to, { type: "commit", epoch, upTo: log.last });
-    }
-  }
-
-  /** Sends entries from the disk. An earlier leadership may have requested them. */
-  entriesRead(first: number, entries: readonly Entry[]): void {
-    const { log, options } = this.#leadership.peer;
-    const isCurrent = entries.every(({ term }, at) => log.termAt(first + at) === term);
-    if (!isCurrent || first <= log.base.index || first !== this.progress.nextIndex) return;
-    for (const run of inRuns(entries, options.maxAppendBytes)) {
-      if (this.#hasRoom) this.#propose(run);
     }
   }
 
@@ -133,29 +114,5 @@ export class FollowerLink {
   #revealsLoss({ last, inquiry }: AckEpoch): boolean {
     if (inquiry === 0) return last.index > this.#resumedAfter;
     return inquiry === this.#inquiry?.id && last.index < this.#inquiry.sentIndex;
-  }
-
-  get #hasRoom(): boolean {
-    return this.progress.state === "replicate" && this.progress.canSend;
-  }
-
-  #propose(entries: readonly Entry[]): void {
-    const { peer } = this.#leadership;
-    const { progress } = this;
-    const { term: epoch, commitIndex } = peer;
-    const previous = peer.zxidAt(progress.nextIndex - 1);
-    const end = previous.index + entries.length;
-    peer.outbox.send(this.#to, { type: "proposal", epoch, previous, commitIndex, entries });
-    let bytes = 0;
-    for (const { record } of entries) bytes += record.length;
-    progress.sent(end, bytes);
-    progress.commitTold = Math.min(commitIndex, end);
-  }
-
-  /** A follower that does not respond would only delay the transfers to others. */
-  #sendSnapshot(): void {
-    if (!this.progress.active) return;
-    this.progress.needSnapshot(this.#leadership.peer.snapshot.index);
-    this.#leadership.snapshotsToSend.push(this.#to);
   }
 }

@@ -2,7 +2,6 @@ import {
   type Configuration,
   type ConfirmedRead,
   createEntry,
-  DiskReads,
   encodeMembers,
   type Entry,
   type EntryKind,
@@ -12,6 +11,7 @@ import {
   Reconfiguration,
   type Successor,
 } from "@quorate/replication/driver";
+import { FollowerSet } from "@quorate/replication/internal";
 import { FollowerLink, type Leadership } from "./follower-link.ts";
 import type { Ack, AckEpoch, Pong, Zxid } from "./message.ts";
 import type { Peer } from "./peer.ts";
@@ -26,9 +26,8 @@ const MAX_LINKS = 100;
 export class Leader implements Leadership {
   readonly peer: Peer;
   readonly initial: Zxid;
-  readonly diskReads: DiskReads = new DiskReads();
-  readonly snapshotsToSend: string[] = [];
-  readonly links: Map<string, FollowerLink> = new Map();
+  readonly followerSet: FollowerSet<FollowerLink>;
+  readonly links: Map<string, FollowerLink>;
   readonly reads: ReadRounds = new ReadRounds();
   readonly changes: Reconfiguration;
   readonly #handover = new Handover();
@@ -46,6 +45,16 @@ export class Leader implements Leadership {
   constructor(peer: Peer, reports: ReadonlyMap<string, AckEpoch>) {
     this.peer = peer;
     this.initial = peer.log.last;
+    this.followerSet = new FollowerSet(peer, {
+      probesWithEntries: false,
+      commitIndex: () => peer.commitIndex,
+      sendEntries: (to, previousIndex, entries) => {
+        const { term: epoch, commitIndex } = peer;
+        const previous = peer.zxidAt(previousIndex);
+        peer.outbox.send(to, { type: "proposal", epoch, previous, commitIndex, entries });
+      },
+    });
+    this.links = this.followerSet.all;
     this.changes = new Reconfiguration(peer, {
       append: (members) => {
         this.#append("configuration", encodeMembers(members));
@@ -72,11 +81,6 @@ export class Leader implements Leadership {
   /** Whether this node has lost its quorum or its disk, or has committed its own removal. */
   get mustStepDown(): boolean {
     return this.#mustStepDown;
-  }
-
-  /** Some responsive follower still needs the transactions after this index. */
-  get neededAfter(): number {
-    return Math.min(...Array.from(this.links.values(), ({ progress }) => progress.neededAfter));
   }
 
   propose(payload: Uint8Array): number | "overloaded" {
@@ -224,15 +228,8 @@ export class Leader implements Leadership {
   /** Runs once per election timeout. Also drops the removed nodes that know it, or are silent. */
   #check(): void {
     const { id, voters, log, diskHangs } = this.peer;
-    const replicas = this.#replicas;
-    const responsive = new Set([id]);
-    for (const [node, { progress }] of this.links) {
-      const isTold =
-        Math.min(progress.commitTold, progress.matchIndex) >= (log.configured?.index ?? 0);
-      if (!replicas.includes(node) && (isTold || !progress.active)) this.links.delete(node);
-      if (progress.active) responsive.add(node);
-      progress.checked();
-    }
+    this.followerSet.dropRemoved(this.#replicas, log.configured?.index ?? 0);
+    const responsive = this.followerSet.takeActive().add(id);
     this.#sinceCheckMs = 0;
     this.#catchUpIndex = Math.max(this.#catchUpIndex, log.lastIndex);
     this.#mustStepDown = diskHangs || !voters.isQuorum(responsive);

@@ -11,18 +11,27 @@ import {
   learnersAfter,
   type MembershipChange,
   namesAfter,
+  type Outgoing,
   outlived,
   type Persisted,
   type Ready,
   type ReconfigurableCore,
 } from "@quorate/replication/driver";
+import { Delivery } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import { Discovery } from "./discovery.ts";
 import { Election } from "./election.ts";
 import { Follower } from "./follower.ts";
 import type { StoredHistory, Write } from "./history.ts";
 import { Leader } from "./leader.ts";
-import type { Message, NewEpoch, Notification, PromisingMessage, Zxid } from "./message.ts";
+import type {
+  FreeMessage,
+  Message,
+  NewEpoch,
+  Notification,
+  PromisingMessage,
+  Zxid,
+} from "./message.ts";
 import { type CoreOptions, Peer } from "./peer.ts";
 
 /** A node that learns of a later epoch listens this long for its leader, before it looks for one. */
@@ -42,15 +51,13 @@ type Phase = Election | Discovery | Leader | Follower;
 export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
   readonly server: Peer;
   #phase: Phase;
-  #deliveredIndex: number;
+  readonly #delivery: Delivery<Outgoing<FreeMessage, PromisingMessage>>;
   #hasDurableMachine = false;
-  #abandonedReads: number[] = [];
-  readonly #changesEnded: ChangeEnd[] = [];
 
   constructor(options: CoreOptions, stored: StoredHistory, random: Random) {
     this.server = new Peer(options, stored, random);
     this.#phase = new Follower(this.server);
-    this.#deliveredIndex = stored.snapshot.index;
+    this.#delivery = new Delivery(this.server, this.server.history);
   }
 
   /** A node is the leader from phase 2 on, although its proposals wait for phase 3. */
@@ -127,7 +134,7 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
   }
 
   takeChangesEnded(): readonly ChangeEnd[] {
-    return this.#changesEnded.splice(0);
+    return this.#delivery.takeChangesEnded();
   }
 
   handOver(to?: string, isUrgent: boolean = false): boolean {
@@ -150,8 +157,7 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
   }
 
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
-    this.leadership?.diskReads.ended(to);
-    this.leadership?.links.get(to)?.entriesRead(first, entries);
+    this.leadership?.followerSet.entriesRead(to, first, entries);
   }
 
   wantsSnapshot(epoch: number, last: Zxid): boolean {
@@ -181,13 +187,11 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
   }
 
   snapshotBegun(to: string, index: number): void {
-    const progress = this.leadership?.links.get(to)?.progress;
-    if (progress?.state === "snapshot") progress.needSnapshot(index);
+    this.leadership?.followerSet.snapshotBegun(to, index);
   }
 
   snapshotSent(to: string, index: number, arrived: boolean): void {
-    const progress = this.leadership?.links.get(to)?.progress;
-    if (progress?.state === "snapshot") progress.snapshotEnded(index, arrived);
+    this.leadership?.followerSet.snapshotSent(to, index, arrived);
   }
 
   compact(position: Zxid, keepEntries: number, keepBytes?: CatchUpBytes): Zxid {
@@ -196,9 +200,9 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
     // After a restart, a durable machine can be ahead of the commit index, and even of the log.
     if (!log.has(position)) return log.base;
     peer.commitTo(position.index);
-    this.#deliveredIndex = Math.max(this.#deliveredIndex, position.index);
+    this.#delivery.skipTo(position.index);
     peer.snapshot = position;
-    const needed = this.leadership?.neededAfter ?? Number.POSITIVE_INFINITY;
+    const needed = this.leadership?.followerSet.neededAfter ?? Number.POSITIVE_INFINITY;
     const base = baseBehind(position.index, keepEntries, keepBytes, needed, (at) => log.sizeAt(at));
     if (base > log.base.index) log.compactTo(base);
     return log.base;
@@ -206,31 +210,13 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
 
   ready(): Ready<Message, Write> {
     const peer = this.server;
-    const { history, log, snapshot } = peer;
+    const { history, log } = peer;
     this.#releasePromises();
-    const leader = this.leadership;
-    const reads = leader?.flush() ?? [];
-    if (leader) this.#changesEnded.push(...leader.changes.takeEnded());
+    if (this.leadership) this.#delivery.confirmReads(this.leadership.flush());
     this.#advance();
     const write = history.takeWrite();
     if (write && this.leadership) peer.acknowledge(peer.id, log.lastIndex);
-    const restore = snapshot.index > this.#deliveredIndex ? snapshot : undefined;
-    const firstCommittedIndex = Math.max(this.#deliveredIndex, snapshot.index) + 1;
-    const committed = log.slice(firstCommittedIndex, this.#deliverableIndex);
-    this.#deliveredIndex = firstCommittedIndex + committed.length - 1;
-    const evictable = Math.min(this.#deliveredIndex, history.durableIndex);
-    log.keepInMemory(peer.options.maxLogBytesInMemory, evictable);
-    return {
-      messages: peer.outbox.take(),
-      write,
-      restore,
-      committed,
-      firstCommittedIndex,
-      reads,
-      abandonedReads: this.#abandonedReads.splice(0),
-      snapshotsToSend: this.leadership?.snapshotsToSend.splice(0) ?? [],
-      entriesToRead: this.leadership?.diskReads.take() ?? [],
-    };
+    return this.#delivery.take(write, this.#deliverableIndex, this.leadership);
   }
 
   /** A durable machine must not pass a configuration before the log on disk has it. */
@@ -328,11 +314,7 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
 
   /** Enters a phase in which no leader is known yet. */
   #enter<P extends Exclude<Phase, Leader>>(phase: P): P {
-    const leader = this.leadership;
-    if (leader) {
-      this.#abandonedReads = this.#abandonedReads.concat(leader.reads.abandon());
-      this.#changesEnded.push(...leader.changes.abandon());
-    }
+    if (this.leadership) this.#delivery.steppedDown(this.leadership);
     this.server.leader = undefined;
     this.#phase = phase;
     return phase;

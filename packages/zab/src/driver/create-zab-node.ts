@@ -5,7 +5,6 @@ import {
   type DriverDependencies,
   EncodeOnceCodec,
   explainMember,
-  type FollowerStatus,
   type MemberStatus,
   type NodeOptions,
   type Persisted,
@@ -15,6 +14,7 @@ import {
   stoppedStatus,
   validatedNodeOptions,
 } from "@quorate/replication/driver";
+import { followerStatuses } from "@quorate/replication/internal";
 import type { StoredHistory, Write } from "../core/history.ts";
 import type { Message } from "../core/message.ts";
 import { decodeMessage, encodeMessage } from "../core/message-codec.ts";
@@ -86,11 +86,6 @@ function isSameProposal(one: Message, other: Message): boolean {
 
 function statusOf({ server, role, leadership }: ZabCore, appliedIndex: number): MemberStatus {
   const { id, leader, term, voters, commitIndex, log, snapshot } = server;
-  const followers: Record<string, FollowerStatus> = {};
-  for (const [node, { progress }] of leadership?.links ?? []) {
-    const { matchIndex, state, active } = progress;
-    followers[node] = { matchIndex, state, active, isVoter: voters.has(node) };
-  }
   return {
     nodeId: id,
     role,
@@ -104,7 +99,7 @@ function statusOf({ server, role, leadership }: ZabCore, appliedIndex: number): 
     snapshotIndex: snapshot.index,
     voters: voters.ids,
     learners: voters.learners,
-    followers: leadership && followers,
+    followers: leadership && followerStatuses(leadership.links, (node) => voters.has(node)),
   };
 }
 

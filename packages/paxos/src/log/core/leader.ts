@@ -1,7 +1,5 @@
 import {
   type MembershipChange,
-  type ChangeEnd,
-  type ConfirmedRead,
   createEntry,
   type Entry,
   type EntryKind,
@@ -9,6 +7,7 @@ import {
   invariant,
   ReadRounds,
 } from "@quorate/replication/driver";
+import type { Delivery, FollowerSet } from "@quorate/replication/internal";
 import { compareBallots, isSameBallot } from "../../core/ballot.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Member, Role } from "./member.ts";
@@ -30,11 +29,12 @@ import { Reconfiguration } from "./reconfiguration.ts";
  */
 export class Leader implements Role {
   readonly name = "leader";
+  readonly followerSet: FollowerSet<Peer>;
+  readonly changes: Reconfiguration;
+  readonly reads: ReadRounds = new ReadRounds();
   readonly #member: Member;
   readonly #phase1: Phase1;
   readonly #peers: Peers;
-  readonly #reconfiguration: Reconfiguration;
-  readonly #reads = new ReadRounds();
   /** The last slot in which an earlier ballot may have chosen an entry. */
   #recoveredUpTo: number;
   #isEstablished = false;
@@ -46,7 +46,7 @@ export class Leader implements Role {
   #undecidedBytes = 0;
   #sinceHeartbeatMs = 0;
   #sinceQuorumCheckMs = 0;
-  readonly #confirmedReads: ConfirmedRead[] = [];
+  readonly #delivery: Delivery<unknown>;
   readonly #handover = new Handover();
   /** The heartbeat round that the successor must reply to, to show that it is still alive. */
   #handoverRound = 0;
@@ -55,11 +55,13 @@ export class Leader implements Role {
   /** Caches the last configuration that was found to have a quorum of promises. */
   #promisedBy: Configuration | undefined;
 
-  constructor(member: Member, phase1: Phase1) {
+  constructor(member: Member, phase1: Phase1, delivery: Delivery<unknown>) {
     this.#member = member;
     this.#phase1 = phase1;
     this.#peers = new Peers(member);
-    this.#reconfiguration = new Reconfiguration(member, this.#peers, {
+    this.#delivery = delivery;
+    this.followerSet = this.#peers.followerSet;
+    this.changes = new Reconfiguration(member, this.#peers, {
       appendConfiguration: (payload) => this.append("configuration", payload),
       requestRound: () => this.#requestRound(),
     });
@@ -95,12 +97,6 @@ export class Leader implements Role {
   /** The progress of each other node, for status reports. */
   get peers(): ReadonlyMap<string, Peer> {
     return this.#peers.all;
-  }
-
-  /** Responsive followers need only the slots after this one. */
-  get neededAfter(): number {
-    const needs = [...this.#peers.all.values()].map(({ progress }) => progress.neededAfter);
-    return Math.min(...needs);
   }
 
   /** Whether another node is about to lead: a transfer is in progress, or this node was removed. */
@@ -144,65 +140,19 @@ export class Leader implements Role {
     return this.lastIndex;
   }
 
-  read(id: number): void {
-    this.#reads.add(id);
-  }
-
-  /** Returns false if another change is in progress. The result appears in `takeChangesEnded`. */
+  /** Returns false if another change is in progress. */
   reconfigure(id: number, change: MembershipChange, force: boolean): boolean {
-    if (!this.#reconfiguration.start(id, change, force)) return false;
-    this.#peers.forgetRemoved(this.#reconfiguration.pendingMembers);
+    if (!this.changes.start(id, change, force)) return false;
+    this.#peers.forgetRemoved(this.changes.pendingMembers);
     this.#updatePeers();
     return true;
-  }
-
-  withdrawChange(id: number): void {
-    this.#reconfiguration.withdraw(id);
-  }
-
-  takeConfirmedReads(): ConfirmedRead[] {
-    return this.#confirmedReads.splice(0);
-  }
-
-  abandonReads(): number[] {
-    return this.#reads.abandon();
-  }
-
-  takeSnapshotsToSend(): string[] {
-    return this.#peers.takeSnapshotsToSend();
-  }
-
-  takeChangesEnded(): ChangeEnd[] {
-    return this.#reconfiguration.takeEnded();
-  }
-
-  /** Called when the leader steps down. The outcome of a pending change is then unknown. */
-  abandonChange(): ChangeEnd[] {
-    return this.#reconfiguration.abandon();
-  }
-
-  /** Passes the entries read from disk for `to`, starting at `first`. Empty if the read failed. */
-  entriesRead(to: string, first: number, entries: readonly Entry[]): void {
-    this.#peers.entriesRead(to, first, entries);
-  }
-
-  /**
-   * Called when a snapshot up to `index` starts to be sent. The log must retain the later slots.
-   */
-  snapshotBegun(to: string, index: number): void {
-    this.#peers.snapshotBegun(to, index);
-  }
-
-  /** Called when a snapshot up to `index` has arrived at `to`, or its transfer has failed. */
-  snapshotSent(to: string, index: number, arrived: boolean): void {
-    this.#peers.snapshotSent(to, index, arrived);
   }
 
   tick(elapsedMs: number): void {
     const { electionTimeoutMs, heartbeatMs } = this.#member.options;
     this.#handover.tick(elapsedMs);
     this.#queue.tick(elapsedMs);
-    this.#reconfiguration.tick(elapsedMs);
+    this.changes.tick(elapsedMs);
     this.#sinceQuorumCheckMs += elapsedMs;
     if (this.#sinceQuorumCheckMs >= electionTimeoutMs) {
       this.#sinceQuorumCheckMs = 0;
@@ -211,7 +161,7 @@ export class Leader implements Role {
     this.#sinceHeartbeatMs += elapsedMs;
     if (this.#sinceHeartbeatMs < heartbeatMs) return;
     this.#peers.retransmit();
-    if (this.knowsDecided) this.#reconfiguration.pin();
+    if (this.knowsDecided) this.changes.pin();
     this.#prepareMore();
     this.#heartbeat();
   }
@@ -250,36 +200,36 @@ export class Leader implements Role {
   /** Proposes what the window allows, replicates it, and starts a heartbeat round for new reads. */
   flush(): void {
     if (!this.#isEstablished) this.#establish();
-    if (this.knowsDecided) this.#reconfiguration.advance();
+    if (this.knowsDecided) this.changes.advance();
     // Even if a later configuration has this node again, only a voter can lead until then.
-    if (!this.#member.isVoter && this.#reconfiguration.isInUse(this.#member.acceptor.decided + 1)) {
+    if (!this.#member.isVoter && this.changes.isInUse(this.#member.acceptor.decided + 1)) {
       this.handOver(undefined, true);
       return this.#stepDown();
     }
     this.#fillWindow();
     this.#propose();
     this.#confirmReads(); // This may free capacity for another round.
-    if ((this.#reads.isDue || this.#isRoundRequested) && this.knowsDecided) {
+    if ((this.reads.isDue || this.#isRoundRequested) && this.knowsDecided) {
       this.#isRoundRequested = false;
-      this.#reads.begin(this.#member.acceptor.decided);
+      this.reads.begin(this.#member.acceptor.decided);
       this.#heartbeat();
       this.#confirmReads(); // A sole voter is its own quorum.
     }
     this.#peers.sendUpTo(this.#proposedUpTo);
     if (this.#member.acceptor.decided === this.lastIndex)
-      this.#peers.announceDecided(this.#reads.number);
+      this.#peers.announceDecided(this.reads.number);
     if (this.#isSuccessorReady) this.#stepDown();
   }
 
   /** Returns the number of the next heartbeat round. A reply to it was sent after this call. */
   #requestRound(): number {
     this.#isRoundRequested = true;
-    return this.#reads.number + 1;
+    return this.reads.number + 1;
   }
 
   #isMember(node: string): boolean {
     const { configurations, decided } = this.#member.acceptor;
-    const { pendingMembers } = this.#reconfiguration;
+    const { pendingMembers } = this.changes;
     return configurations.hasMemberSince(decided + 1, node) || pendingMembers.includes(node);
   }
 
@@ -436,19 +386,19 @@ export class Leader implements Role {
 
   #confirmReads(): void {
     const { acceptor, configuration } = this.#member;
-    const confirmed = this.#reads.takeConfirmed(() =>
+    const confirmed = this.reads.takeConfirmed(() =>
       reachedByQuorum(
         configuration,
         acceptor.promised,
-        this.#peers.reached(this.#reads.number, ({ progress }) => progress.readRound),
+        this.#peers.reached(this.reads.number, ({ progress }) => progress.readRound),
       ),
     );
-    for (const read of confirmed) this.#confirmedReads.push(read);
+    this.#delivery.confirmReads(confirmed);
   }
 
   #heartbeat(): void {
     this.#sinceHeartbeatMs = 0;
-    this.#peers.heartbeat(this.#reads.number);
+    this.#peers.heartbeat(this.reads.number);
   }
 
   /** Whether a quorum has responded since the last check and this node's disk works. */
@@ -471,6 +421,6 @@ export class Leader implements Role {
   }
 
   #updatePeers(): void {
-    this.#peers.update(this.#reconfiguration.pendingMembers);
+    this.#peers.update(this.changes.pendingMembers);
   }
 }

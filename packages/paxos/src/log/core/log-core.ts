@@ -3,7 +3,6 @@ import {
   type CatchUpBytes,
   type MembershipChange,
   type ChangeEnd,
-  type ConfirmedRead,
   type ConsensusCore,
   EarlyElection,
   type Entry,
@@ -13,6 +12,7 @@ import {
   type Persisted,
   type Ready as AnyReady,
 } from "@quorate/replication/driver";
+import { Delivery } from "@quorate/replication/internal";
 import type { Random } from "@quorate/runtime";
 import { compareBallots, isSameBallot } from "../../core/ballot.ts";
 import type { Identity } from "../../core/identity.ts";
@@ -60,10 +60,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   readonly #member: Member;
   readonly #earlyElection: EarlyElection;
   #role: Role;
-  #deliveredUpTo: number;
-  #confirmedReads: ConfirmedRead[] = [];
-  #abandonedReads: number[] = [];
-  #changesEnded: ChangeEnd[] = [];
+  readonly #delivery: Delivery<Outgoing<FreeMessage, PromisingMessage>>;
   readonly #catchUp: CatchUpSender;
 
   constructor(
@@ -81,7 +78,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     this.#role = new Follower(this.#member);
     this.#earlyElection = new EarlyElection(this.#member);
     this.#catchUp = new CatchUpSender(this.#member);
-    this.#deliveredUpTo = recovered.snapshot.index;
+    this.#delivery = new Delivery(this.#member, this.#member.persistence);
   }
 
   /** A leader reports `candidate` until no entry of an earlier leader can come between its own. */
@@ -193,7 +190,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   read(id: number): boolean {
     const leader = this.#leading;
     if (!leader?.isEstablished) return false;
-    leader.read(id);
+    leader.reads.add(id);
     return true;
   }
 
@@ -234,7 +231,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   /** Drops a change, unless its entry was already appended. */
   withdrawChange(id: number): void {
-    this.#leading?.withdrawChange(id);
+    this.#leading?.changes.withdraw(id);
   }
 
   /**
@@ -246,7 +243,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   takeChangesEnded(): readonly ChangeEnd[] {
-    return this.#changesEnded.splice(0);
+    return this.#delivery.takeChangesEnded();
   }
 
   persisted(proof: Persisted): void {
@@ -275,18 +272,18 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   snapshotBegun(to: string, index: number): void {
-    this.#leading?.snapshotBegun(to, index);
+    this.#leading?.followerSet.snapshotBegun(to, index);
   }
 
   snapshotSent(to: string, index: number, arrived: boolean): void {
     this.#catchUp.snapshotSent(to);
-    this.#leading?.snapshotSent(to, index, arrived);
+    this.#leading?.followerSet.snapshotSent(to, index, arrived);
   }
 
   /** Passes the entries that `ready` requested, starting at `first`. Empty if the read failed. */
   entriesRead(to: string, first: number, entries: readonly Entry[]): void {
     this.#member.diskReads.ended(to);
-    (this.#leaderOf(to) ?? this.#catchUp).entriesRead(to, first, entries);
+    (this.#leaderOf(to)?.followerSet ?? this.#catchUp).entriesRead(to, first, entries);
   }
 
   compact(position: LogPosition, keepEntries: number, keepBytes?: CatchUpBytes): LogPosition {
@@ -294,7 +291,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     // After a restart, a durable state machine can be ahead of the decided slots.
     if (position.index > acceptor.decided) this.#learn(() => acceptor.restore(position));
     acceptor.snapshot = position;
-    const needed = this.#leading?.neededAfter ?? Number.POSITIVE_INFINITY;
+    const needed = this.#leading?.followerSet.neededAfter ?? Number.POSITIVE_INFINITY;
     const index = baseBehind(position.index, keepEntries, keepBytes, needed, (slot) =>
       acceptor.log.sizeAt(slot),
     );
@@ -306,34 +303,14 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   ready(): LogReady {
     this.#leading?.flush();
-    const leader = this.#leading;
-    const { acceptor, persistence, diskReads, options, outbox } = this.#member;
+    const { acceptor, persistence, diskReads } = this.#member;
     const write = persistence.takeWrite();
     this.#release();
-    const restore = this.#takeRestore();
-    const firstCommittedIndex = this.#deliveredUpTo + 1;
-    const upTo = acceptor.mayApplyUpTo;
-    const committed =
-      upTo >= firstCommittedIndex ? acceptor.log.slice(firstCommittedIndex, upTo) : [];
-    this.#deliveredUpTo = Math.max(this.#deliveredUpTo, upTo);
-    const { maxLogBytesInMemory = Number.POSITIVE_INFINITY } = options;
-    const evictableUpTo = Math.min(this.#deliveredUpTo, persistence.durableIndex);
-    acceptor.log.keepInMemory(maxLogBytesInMemory, evictableUpTo);
-    if (leader) this.#changesEnded.push(...leader.takeChangesEnded());
-    return {
-      messages: outbox.take(),
-      write,
-      restore,
-      committed,
-      firstCommittedIndex,
-      reads: [...this.#confirmedReads.splice(0), ...(leader?.takeConfirmedReads() ?? [])],
-      abandonedReads: this.#abandonedReads.splice(0),
-      snapshotsToSend: [
-        ...this.#catchUp.takeSnapshotsToSend(),
-        ...(leader?.takeSnapshotsToSend() ?? []),
-      ],
-      entriesToRead: diskReads.take(),
-    };
+    const ready = this.#delivery.take(write, acceptor.mayApplyUpTo, this.#leading);
+    // A node in any role may be helping another one to catch up.
+    const snapshotsToSend = this.#catchUp.takeSnapshotsToSend().concat(ready.snapshotsToSend);
+    const entriesToRead = diskReads.take().concat(ready.entriesToRead ?? []);
+    return { ...ready, snapshotsToSend, entriesToRead };
   }
 
   get #leading(): Leader | undefined {
@@ -350,13 +327,6 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   get #hasLiveLeader(): boolean {
     if (this.#role instanceof Follower) return this.#role.hasLiveLeader;
     return this.#role instanceof Leader;
-  }
-
-  #takeRestore(): LogPosition | undefined {
-    const { snapshot } = this.#member;
-    if (snapshot.index <= this.#deliveredUpTo) return undefined;
-    this.#deliveredUpTo = snapshot.index;
-    return snapshot;
   }
 
   /** Sends the messages whose writes have completed. */
@@ -462,12 +432,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   #follow(leader: string | undefined): void {
-    const leading = this.#leading;
-    if (leading) {
-      this.#confirmedReads.push(...leading.takeConfirmedReads());
-      this.#abandonedReads.push(...leading.abandonReads());
-      this.#changesEnded.push(...leading.takeChangesEnded(), ...leading.abandonChange());
-    }
+    if (this.#leading) this.#delivery.steppedDown(this.#leading);
     this.#member.leader = leader;
     this.#role = new Follower(this.#member);
   }
@@ -493,7 +458,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
   }
 
   #lead(phase1: Phase1): void {
-    this.#role = new Leader(this.#member, phase1);
+    this.#role = new Leader(this.#member, phase1, this.#delivery);
   }
 }
 

@@ -17,6 +17,7 @@ import type { LogCoreOptions } from "./log-core-options.ts";
 import type { LogRecord } from "./log-record.ts";
 import type { FreeMessage, Message, PromisingMessage, Withheld } from "./message.ts";
 import type { Phase1 } from "./phase1.ts";
+import type { SlotLog } from "./slot-log.ts";
 
 /** A node's current role, which handles the messages for that role and the passing of time. */
 export interface Role {
@@ -70,6 +71,10 @@ export class Member {
 
   get id(): string {
     return this.options.id;
+  }
+
+  get log(): SlotLog {
+    return this.acceptor.log;
   }
 
   /** The round of this node's next ballot. */

@@ -1,4 +1,5 @@
-import { type Entry, inRuns } from "@quorate/replication/driver";
+import type { Entry } from "@quorate/replication/driver";
+import { FollowerSet } from "@quorate/replication/internal";
 import type { StorageIdentity } from "./configuration.ts";
 import type { Member } from "./member.ts";
 import { Peer } from "./peer.ts";
@@ -6,12 +7,24 @@ import type { Reached } from "./reached-by-quorum.ts";
 
 /** Tracks a leader's followers and sends each the slots that it is missing. */
 export class Peers {
+  readonly followerSet: FollowerSet<Peer>;
   readonly #member: Member;
-  readonly #peers = new Map<string, Peer>();
-  #snapshotsToSend: string[] = [];
+  readonly #peers: Map<string, Peer>;
 
   constructor(member: Member) {
+    const { acceptor, outbox, diskReads } = member;
     this.#member = member;
+    this.followerSet = new FollowerSet(
+      member,
+      {
+        probesWithEntries: true,
+        commitIndex: () => acceptor.decided,
+        sendEntries: (to, previous, entries) => this.#sendAccept(to, previous + 1, entries),
+        beforeSnapshot: (to) => outbox.send(to, acceptor.knownConfigurations),
+      },
+      diskReads,
+    );
+    this.#peers = this.followerSet.all;
   }
 
   get all(): ReadonlyMap<string, Peer> {
@@ -20,36 +33,6 @@ export class Peers {
 
   get(node: string): Peer | undefined {
     return this.#peers.get(node);
-  }
-
-  /** Returns the nodes that need a snapshot, because the slots they are missing were compacted. */
-  takeSnapshotsToSend(): string[] {
-    return this.#snapshotsToSend.splice(0);
-  }
-
-  entriesRead(to: string, first: number, entries: readonly Entry[]): void {
-    const progress = this.#peers.get(to)?.progress;
-    let next = first;
-    for (const run of inRuns(entries, this.#member.options.maxAppendBytes)) {
-      // During the read, the node may have moved on or reached its in-flight limit.
-      if (!progress?.canSend || progress.nextIndex !== next) return;
-      next += run.length;
-      this.#sendAccept(to, run);
-    }
-  }
-
-  /**
-   * Called when a snapshot up to `index` starts to be sent. The log must retain the later slots.
-   */
-  snapshotBegun(to: string, index: number): void {
-    const progress = this.#peers.get(to)?.progress;
-    if (progress?.state === "snapshot") progress.needSnapshot(index);
-  }
-
-  /** Called when a snapshot up to `index` has arrived at `to`, or its transfer has failed. */
-  snapshotSent(to: string, index: number, arrived: boolean): void {
-    const progress = this.#peers.get(to)?.progress;
-    if (progress?.state === "snapshot") progress.snapshotEnded(index, arrived);
   }
 
   /**
@@ -117,9 +100,7 @@ export class Peers {
   /** Sends each node the proposed slots that it is missing, within its flow-control limits. */
   sendUpTo(proposedUpTo: number): void {
     for (const [to, { progress }] of this.#peers) {
-      while (progress.canSend && progress.nextIndex <= proposedUpTo) {
-        if (!this.#sendNext(to, proposedUpTo)) break;
-      }
+      this.followerSet.sendUpTo(to, progress, proposedUpTo);
     }
   }
 
@@ -128,11 +109,9 @@ export class Peers {
    * was lost.
    */
   retransmit(): void {
-    const { log } = this.#member.acceptor;
     for (const [to, { progress }] of this.#peers) {
       if (!progress.seemsLost()) continue;
-      if (progress.nextIndex > log.base.index) this.#sendAccept(to, []);
-      else progress.probeFrom(progress.matchIndex + 1);
+      this.followerSet.sendEmpty(to, progress);
     }
   }
 
@@ -144,38 +123,8 @@ export class Peers {
     outbox.send(to, { type: "heartbeat", ballot, decided, readRound });
   }
 
-  #sendNext(to: string, proposedUpTo: number): boolean {
-    const { acceptor, diskReads, options, outbox } = this.#member;
-    const { log, snapshot } = acceptor;
-    const { progress } = this.#peers.get(to)!;
-    const { nextIndex } = progress;
-    if (nextIndex >= log.firstInMemory) {
-      const last = log.reach(nextIndex, proposedUpTo, options.maxAppendBytes);
-      this.#sendAccept(to, log.slice(nextIndex, last));
-      return true;
-    }
-    if (nextIndex > log.base.index) {
-      diskReads.ask(to, nextIndex, log);
-      return false;
-    }
-    // A transfer to an unresponsive node would only delay snapshots for others.
-    if (!progress.active) return false;
-    progress.needSnapshot(snapshot.index);
-    outbox.send(to, acceptor.knownConfigurations);
-    this.#snapshotsToSend.push(to);
-    return true;
-  }
-
-  #sendAccept(to: string, entries: readonly Entry[]): void {
-    const { outbox, acceptor } = this.#member;
-    const { promised: ballot, decided } = acceptor;
-    const { progress } = this.#peers.get(to)!;
-    const first = progress.nextIndex;
-    const last = first + entries.length - 1;
-    outbox.send(to, { type: "accept", ballot, first, entries, decided });
-    let bytes = 0;
-    for (const { record } of entries) bytes += record.length;
-    progress.sent(last, bytes);
-    progress.commitTold = Math.min(decided, last);
+  #sendAccept(to: string, first: number, entries: readonly Entry[]): void {
+    const { promised: ballot, decided } = this.#member.acceptor;
+    this.#member.outbox.send(to, { type: "accept", ballot, first, entries, decided });
   }
 }

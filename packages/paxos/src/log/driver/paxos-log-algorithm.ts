@@ -1,12 +1,12 @@
 import {
   type Algorithm,
   EncodeOnceCodec,
-  type FollowerStatus,
   type MessageCodec,
   ownTrouble,
   type Stalls,
   stoppedStatus,
 } from "@quorate/replication/driver";
+import { followerStatuses } from "@quorate/replication/internal";
 import { formatBallot, isSameBallot } from "../../core/ballot.ts";
 import { LogCore } from "../core/log-core.ts";
 import type { Message } from "../core/message.ts";
@@ -81,22 +81,13 @@ function statusOf(core: LogCore, appliedIndex: number): PaxosLogStatus {
     snapshotIndex: server.snapshot.index,
     voters: nodes,
     learners,
-    followers: leadership && followersOf(core, leadership),
+    followers:
+      leadership &&
+      followerStatuses(
+        leadership.peers,
+        (node, { life }) => life !== undefined && configurations.latest.admits(node, life),
+      ),
   };
-}
-
-function followersOf(
-  { server }: LogCore,
-  { peers }: NonNullable<LogCore["leadership"]>,
-): Readonly<Record<string, FollowerStatus>> {
-  const { latest } = server.acceptor.configurations;
-  const followers: Record<string, FollowerStatus> = {};
-  for (const [node, { progress, life }] of peers) {
-    const { matchIndex, state, active } = progress;
-    const isVoter = life !== undefined && latest.admits(node, life);
-    followers[node] = { matchIndex, state, active, isVoter };
-  }
-  return followers;
 }
 
 /** Returns human-readable reasons why a node makes no progress. Empty if it is healthy. */

@@ -1,4 +1,4 @@
-import type { ChangeEnd } from "../../driver/reconfigurable-log.ts";
+import type { ChangeEnd } from "../ready.ts";
 import { Configuration, type Members } from "./configuration.ts";
 import type { ConfiguredLog } from "./configured-log.ts";
 

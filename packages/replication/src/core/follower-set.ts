@@ -1,0 +1,141 @@
+import type { ReadableLog } from "./bounded-log.ts";
+import { DiskReads, inRuns } from "./disk-reads.ts";
+import type { Entry, LogPosition } from "./entry.ts";
+import type { Progress } from "./progress.ts";
+
+/** The leader's own state. */
+interface Server {
+  readonly log: ReadableLog;
+  readonly snapshot: LogPosition;
+  readonly options: { readonly maxAppendBytes: number };
+}
+
+/** The algorithm's part in replication. */
+interface Protocol {
+  /** Whether a follower in the state `probe` is sent entries. If not, it reports its position. */
+  readonly probesWithEntries: boolean;
+  commitIndex(): number;
+  /** Sends the entries that follow `previousIndex`, together with the commit index. */
+  sendEntries(to: string, previousIndex: number, entries: readonly Entry[]): void;
+  beforeSnapshot?(to: string): void;
+}
+
+/** A leader's record of one follower. An algorithm may add its own fields. */
+export interface Tracked {
+  readonly progress: Progress;
+}
+
+/**
+ * The nodes to which a leader replicates. Each is sent the entries that it is missing, from memory,
+ * from disk or as a snapshot. The algorithm decides who belongs to the set, and what is committed.
+ */
+export class FollowerSet<F extends Tracked = Tracked> {
+  readonly all: Map<string, F> = new Map();
+  readonly diskReads: DiskReads;
+  readonly #server: Server;
+  readonly #protocol: Protocol;
+  readonly #snapshotsToSend: string[] = [];
+
+  constructor(server: Server, protocol: Protocol, diskReads: DiskReads = new DiskReads()) {
+    this.#server = server;
+    this.#protocol = protocol;
+    this.diskReads = diskReads;
+  }
+
+  progressOf(node: string): Progress | undefined {
+    return this.all.get(node)?.progress;
+  }
+
+  /** Some responsive follower still needs the entries after this index. */
+  get neededAfter(): number {
+    return Math.min(...Array.from(this.all.values(), ({ progress }) => progress.neededAfter));
+  }
+
+  /** Returns the followers that have responded since the last call, for the quorum check. */
+  takeActive(): Set<string> {
+    const active = new Set<string>();
+    for (const [node, { progress }] of this.all) {
+      if (progress.active) active.add(node);
+      progress.checked();
+    }
+    return active;
+  }
+
+  /** Drops each node outside `replicas` that was sent the commit of `removedAt`, or is silent. */
+  dropRemoved(replicas: readonly string[], removedAt: number): void {
+    for (const [node, { progress }] of this.all) {
+      const isNotified = Math.min(progress.commitTold, progress.matchIndex) >= removedAt;
+      if (!replicas.includes(node) && (isNotified || !progress.active)) this.all.delete(node);
+    }
+  }
+
+  /** Sends a follower its missing entries up to `lastIndex`, as far as its window allows. */
+  sendUpTo(to: string, progress: Progress, lastIndex: number): void {
+    const { log, options } = this.#server;
+    while (this.#maySend(progress) && progress.nextIndex <= lastIndex) {
+      const first = progress.nextIndex;
+      if (first <= log.base.index) return this.sendSnapshot(to, progress);
+      if (first < log.firstInMemory) return this.diskReads.ask(to, first, log);
+      const last = log.reachWithin(first, lastIndex, options.maxAppendBytes);
+      this.#send(to, progress, log.slice(first, last));
+    }
+  }
+
+  /** Sends an empty append. It is accepted if only replies were lost, and rejected otherwise. */
+  sendEmpty(to: string, progress: Progress): void {
+    if (progress.nextIndex > this.#server.log.base.index) this.#send(to, progress, []);
+    else progress.probeFrom(progress.matchIndex + 1);
+  }
+
+  /** Sends entries that were read from disk for `to`. `entries` is empty if the read failed. */
+  entriesRead(to: string, first: number, entries: readonly Entry[]): void {
+    const { log, options } = this.#server;
+    this.diskReads.ended(to);
+    // The log may have been compacted since the request, or replaced if an earlier term made it.
+    const isCurrent = entries.every(({ term }, at) => log.termAt(first + at) === term);
+    const progress = this.progressOf(to);
+    if (!isCurrent || first <= log.base.index || first !== progress?.nextIndex) return;
+    for (const run of inRuns(entries, options.maxAppendBytes)) {
+      if (!this.#maySend(progress)) return;
+      this.#send(to, progress, run);
+    }
+  }
+
+  /** Does nothing for an unresponsive follower, which would only delay the transfers to others. */
+  sendSnapshot(to: string, progress: Progress): void {
+    if (!progress.active) return;
+    progress.needSnapshot(this.#server.snapshot.index);
+    this.#protocol.beforeSnapshot?.(to);
+    this.#snapshotsToSend.push(to);
+  }
+
+  takeSnapshotsToSend(): string[] {
+    return this.#snapshotsToSend.splice(0);
+  }
+
+  /** Records the index of the snapshot being sent, so that the log retains the entries after it. */
+  snapshotBegun(to: string, index: number): void {
+    const progress = this.progressOf(to);
+    if (progress?.state === "snapshot") progress.needSnapshot(index);
+  }
+
+  /** Records whether the snapshot up to `index` reached `to`. */
+  snapshotSent(to: string, index: number, arrived: boolean): void {
+    const progress = this.progressOf(to);
+    if (progress?.state === "snapshot") progress.snapshotEnded(index, arrived);
+  }
+
+  #maySend({ canSend, state }: Progress): boolean {
+    return canSend && (state === "replicate" || this.#protocol.probesWithEntries);
+  }
+
+  #send(to: string, progress: Progress, entries: readonly Entry[]): void {
+    const previousIndex = progress.nextIndex - 1;
+    const lastIndex = previousIndex + entries.length;
+    this.#protocol.sendEntries(to, previousIndex, entries);
+    let bytes = 0;
+    for (const { record } of entries) bytes += record.length;
+    progress.sent(lastIndex, bytes);
+    progress.commitTold = Math.min(this.#protocol.commitIndex(), lastIndex);
+  }
+}

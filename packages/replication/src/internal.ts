@@ -1,0 +1,8 @@
+/**
+ * Parts for sibling packages. They can change in any release.
+ *
+ * @packageDocumentation
+ */
+export { Delivery } from "./core/delivery.ts";
+export { FollowerSet, type Tracked } from "./core/follower-set.ts";
+export { followerStatuses } from "./driver/member-status.ts";
