@@ -125,7 +125,7 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a lost accept is not retransmitted",
       file: `${LOG}/peers.ts`,
-      original: "if (!progress.seemsLost()) continue;",
+      original: "if (!progress.seemsLost() && !isUnconfirmed) continue;",
       planted: "if (!progress.seemsLost() || to !== this.#member.id) continue;",
     },
     {

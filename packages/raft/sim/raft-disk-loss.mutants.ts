@@ -36,6 +36,18 @@ const mutants: MutantsOfTarget = {
       original: "const places = machine.durable ?",
       planted: "const places = false ?",
     },
+    {
+      bug: "a leader keeps the match index of a follower that lost its last writes",
+      file: "packages/replication/src/core/follower-set.ts",
+      original: "progress.forgetMatch();",
+      planted: "",
+    },
+    {
+      bug: "a leader floods a follower that lost its last writes",
+      file: "packages/replication/src/core/follower-set.ts",
+      original: "if (mayHave < progress.matchIndex) this.inquire(from, progress);",
+      planted: "if (mayHave < progress.matchIndex) progress.probeFrom(mayHave + 1);",
+    },
   ],
 };
 

@@ -5,4 +5,6 @@
  */
 export { Delivery } from "./core/delivery.ts";
 export { FollowerSet, type Tracked } from "./core/follower-set.ts";
+export { Transfer } from "./core/transfer.ts";
+export { explainLosses } from "./driver/lost-entries.ts";
 export { followerStatuses } from "./driver/member-status.ts";

@@ -17,6 +17,12 @@ const mutants: MutantsOfTarget = {
         'if (!position || (owner !== undefined && owner === identity.storageId)) return "own";',
       planted: 'if (!position || position.index >= 0) return "own";',
     },
+    {
+      bug: "a leader keeps the match index of a follower that lost its last writes",
+      file: "packages/replication/src/core/follower-set.ts",
+      original: "progress.forgetMatch();",
+      planted: "",
+    },
   ],
 };
 

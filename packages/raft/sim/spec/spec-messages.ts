@@ -82,6 +82,7 @@ function specMessage(
       return { mtype: "append-response", msubtype: "app", ...common, ...result };
     }
     case "append-request": {
+      if (message.previous.term > message.term) return undefined; // An inquiry changes nothing.
       // The specification accepts no entries from a message that starts before the commit index.
       // The leader could equally have sent only the later entries.
       const known = Math.max(0, before.commitIndex - message.previous.index);

@@ -3,8 +3,8 @@ import type { Role, Server } from "./server.ts";
 
 /** Counts the votes of an election, one per voter. */
 class Ballot {
+  readonly granted = new Set<string>();
   readonly #server: Server;
-  readonly #granted = new Set<string>();
   readonly #denied = new Set<string>();
 
   constructor(server: Server) {
@@ -12,7 +12,7 @@ class Ballot {
   }
 
   get won(): boolean {
-    return this.#server.voters.isQuorum(this.#granted);
+    return this.#server.voters.isQuorum(this.granted);
   }
 
   /** Whether so many voters denied their vote that a quorum is impossible. */
@@ -22,7 +22,7 @@ class Ballot {
   }
 
   count(from: string, granted: boolean): void {
-    (granted ? this.#granted : this.#denied).add(from);
+    (granted ? this.granted : this.#denied).add(from);
   }
 }
 
@@ -104,7 +104,7 @@ export class Candidate implements Role {
   receive(from: string, message: Received): void {
     if (message.type === "vote-granted" || message.type === "vote-denied") {
       this.#ballot.count(from, message.type === "vote-granted");
-      if (this.#ballot.won) this.#server.become.lead();
+      if (this.#ballot.won) this.#server.become.lead(this.#ballot.granted);
       else if (this.#ballot.lost) this.#server.become.follow(this.#server.term, undefined);
     }
   }

@@ -153,17 +153,15 @@ export class Follower implements Role {
   }
 
   /**
-   * Commits up to an index that, according to the leader, this node has acknowledged. That may be
-   * untrue of a non-voter, which can be wiped at any time.
+   * Commits up to an index that, according to the leader, this node has acknowledged. The node may
+   * have lost those entries since, and may even have older ones in their place again.
    */
   #commitAcknowledged(leader: string, index: number): void {
-    const { log, outbox, term, isVoter } = this.#server;
-    if (index > log.lastIndex) {
-      outbox.send(leader, { type: "append-rejected", term, previousIndex: index, hint: log.last });
-    } else if (isVoter || log.last.term === term) {
-      // A log that ends in the leader's term is a prefix of the leader's log.
-      this.#server.commitTo(index);
-    }
+    const { log, outbox, term, commitIndex } = this.#server;
+    if (index <= commitIndex) return;
+    // A log that ends in the leader's term is a prefix of the leader's log.
+    if (index <= log.lastIndex && log.last.term === term) return this.#server.commitTo(index);
+    outbox.send(leader, { type: "append-rejected", term, previousIndex: index, hint: log.last });
   }
 
   #accept(from: string, matchIndex: number): void {

@@ -4,16 +4,14 @@ import {
   encodeMembers,
   type Entry,
   type EntryKind,
-  Handover,
   invariant,
   type LogPosition,
   type Members,
   Progress,
   ReadRounds,
   Reconfiguration,
-  type Successor,
 } from "@quorate/replication/driver";
-import { type Delivery, FollowerSet } from "@quorate/replication/internal";
+import { type Delivery, FollowerSet, Transfer } from "@quorate/replication/internal";
 import type { AppendRejected, Received } from "./message.ts";
 import { Quiescence } from "./quiescence.ts";
 import type { Role, Server } from "./server.ts";
@@ -42,11 +40,9 @@ export class Leader implements Role {
    * the start of the change.
    */
   #catchUpIndex: number;
-  readonly #handover = new Handover();
-  /** The successor that was last sent `timeout-now`. */
-  #notifiedSuccessor: Successor | undefined;
+  readonly #transfer: Transfer;
 
-  constructor(server: Server, delivery: Delivery<unknown>) {
+  constructor(server: Server, delivery: Delivery<unknown>, electedBy: Iterable<string>) {
     this.#server = server;
     this.#delivery = delivery;
     this.followerSet = new FollowerSet(server, {
@@ -54,7 +50,12 @@ export class Leader implements Role {
       commitIndex: () => server.commitIndex,
       sendEntries: (to, index, entries) =>
         this.#sendAppend(to, { index, term: server.log.termAt(index)! }, entries),
+      // No log has an entry of the next term, so the follower rejects this with its last position.
+      sendInquiry: (to, id) => this.#sendAppend(to, { index: id, term: server.term + 1 }, []),
     });
+    this.#transfer = new Transfer(this.followerSet.all, (node, { progress }) =>
+      server.voters.has(node) ? progress.matchIndex : undefined,
+    );
     this.changes = new Reconfiguration(server, {
       append: (members) => this.#configure(members),
       hasCaughtUp: (node) =>
@@ -67,6 +68,7 @@ export class Leader implements Role {
     this.#catchUpIndex = this.#firstOwnIndex;
     this.append("noop");
     this.#trackNewReplicas();
+    for (const voter of electedBy) this.followerSet.progressOf(voter)?.responded();
   }
 
   /** §8: a leader knows the commit index only once an entry of its own term is committed. */
@@ -80,7 +82,7 @@ export class Leader implements Role {
   }
 
   get isTransferring(): boolean {
-    return this.#handover.successor !== undefined;
+    return this.#transfer.successor !== undefined;
   }
 
   /** Whether a proposal of this size fits within `maxUncommittedBytes`. False during a transfer. */
@@ -145,11 +147,7 @@ export class Leader implements Role {
    * leader resumes after an election timeout. Returns false if there is no successor.
    */
   handOver(to: string | undefined, isUrgent: boolean): boolean {
-    const { voters, options } = this.#server;
-    const candidates = [...this.followerSet.all]
-      .filter(([node]) => voters.has(node))
-      .map(([id, { progress }]) => ({ id, active: progress.active, reached: progress.matchIndex }));
-    return this.#handover.begin(candidates, to, isUrgent, options.electionTimeoutMs);
+    return this.#transfer.begin(to, isUrgent, this.#server.options.electionTimeoutMs);
   }
 
   tick(elapsedMs: number): boolean {
@@ -157,7 +155,7 @@ export class Leader implements Role {
     const { electionTimeoutMs, heartbeatMs } = options;
     this.#quiescence.tick(elapsedMs);
     this.#sinceQuorumCheckMs += elapsedMs;
-    this.#handover.tick(elapsedMs);
+    this.#transfer.tick(elapsedMs);
     this.changes.tick(elapsedMs);
     const isCheckDue = this.#sinceQuorumCheckMs >= electionTimeoutMs;
     if (isCheckDue) {
@@ -170,7 +168,8 @@ export class Leader implements Role {
     this.#sinceHeartbeatMs += elapsedMs;
     if (this.#sinceHeartbeatMs < heartbeatMs) return isCheckDue;
     this.#sinceHeartbeatMs = 0;
-    const hasWork = this.#handover.successor || !this.reads.isEmpty || this.changes.isInProgress;
+    this.followerSet.startInterval();
+    const hasWork = this.#transfer.successor || !this.reads.isEmpty || this.changes.isInProgress;
     const isIdle = !hasWork && this.#quiescence.isDue;
     for (const [to, { progress }] of this.followerSet.all) {
       // Among many groups, the heartbeats of the busy ones would outnumber their appends.
@@ -192,7 +191,7 @@ export class Leader implements Role {
     }
     const progress = this.followerSet.progressOf(from);
     if (!progress) return; // The sender is not a member.
-    progress.active = true;
+    progress.responded();
     switch (message.type) {
       case "append-accepted":
         if (progress.accepted(message.matchIndex)) this.#commit();
@@ -244,15 +243,9 @@ export class Leader implements Role {
   }
 
   #notifySuccessor(): void {
-    const { successor } = this.#handover;
-    if (!successor || successor === this.#notifiedSuccessor) return;
-    const { id, isUrgent } = successor;
     const { commitIndex, log, outbox, term } = this.#server;
-    // Waiting for the commit gives pending proposals a definite outcome before the leader changes.
-    const reached = Math.min(commitIndex, this.followerSet.progressOf(id)?.matchIndex ?? 0);
-    if (!isUrgent && reached !== log.lastIndex) return;
-    this.#notifiedSuccessor = successor;
-    outbox.send(id, { type: "timeout-now", term });
+    const successor = this.#transfer.takeDue(commitIndex, log.lastIndex);
+    if (successor !== undefined) outbox.send(successor, { type: "timeout-now", term });
   }
 
   #advanceChange(): void {
@@ -309,12 +302,11 @@ export class Leader implements Role {
   }
 
   #rejected(from: string, progress: Progress, { previousIndex, hint }: AppendRejected): void {
-    // A non-voter that rejects an entry it has acknowledged may have been wiped. For a voter, which
-    // must keep its data, that can only be a late reply.
-    const mayBeWiped = previousIndex <= progress.matchIndex && !this.#server.voters.has(from);
-    if (mayBeWiped) return progress.forgetMatch();
-    const possible = this.#server.log.lastPossibleMatch(hint);
-    progress.rejected(previousIndex, possible.index);
+    const { log } = this.#server;
+    const answersInquiry = previousIndex === progress.inquiry?.id;
+    this.followerSet.rejected(from, progress, previousIndex, log.lastPossibleMatch(hint).index);
+    // A log that ends in a conflict may differ anywhere before it. Only probing can show where.
+    if (answersInquiry && !log.has(hint)) progress.forgetMatch();
   }
 
   #ownAccepted(index: number): void {

@@ -70,7 +70,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
       follow: (term, leader) => this.#follow(term, leader),
       preCampaign: () => this.#preCampaign(),
       campaign: (byTransfer) => this.#campaign(byTransfer),
-      lead: () => this.#lead(),
+      lead: (electedBy) => this.#lead(electedBy),
     });
     this.#earlyElection = new EarlyElection(this.#server);
     this.#role = new Follower(this.#server);
@@ -137,6 +137,7 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
 
   /** If `peer` is the leader, stops following it and campaigns as soon as its lease has expired. */
   suspect(peer: string): void {
+    this.#leading?.followerSet.suspect(peer);
     if (peer !== this.#server.leader || this.#leading) return;
     this.wake();
     this.#server.leader = undefined;
@@ -437,11 +438,11 @@ export class RaftCore implements ConsensusCore<Message, Write, Persisted> {
     role.start(byTransfer);
   }
 
-  #lead(): void {
+  #lead(electedBy: Iterable<string>): void {
     const { id, term, votedFor } = this.#server;
     invariant(votedFor === id, `${id} would lead term ${term} without having campaigned in it`);
     this.#server.leader = this.#server.id;
-    this.#role = new Leader(this.#server, this.#delivery);
+    this.#role = new Leader(this.#server, this.#delivery, electedBy);
   }
 }
 

@@ -27,7 +27,7 @@ export interface Transitions {
   preCampaign(): void;
   /** @param byTransfer Whether the leader requested the campaign. */
   campaign(byTransfer?: boolean): void;
-  lead(): void;
+  lead(electedBy: Iterable<string>): void;
 }
 
 /** The state read from disk when a node starts. @internal */

@@ -85,6 +85,7 @@ export class Delivery<Outgoing> {
       abandonedReads: this.#abandonedReads.splice(0),
       snapshotsToSend: leader?.followerSet.takeSnapshotsToSend() ?? [],
       entriesToRead: leader?.followerSet.diskReads.take() ?? [],
+      losses: leader?.followerSet.takeLosses(),
     };
   }
 }

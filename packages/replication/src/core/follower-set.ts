@@ -2,6 +2,7 @@ import type { ReadableLog } from "./bounded-log.ts";
 import { DiskReads, inRuns } from "./disk-reads.ts";
 import type { Entry, LogPosition } from "./entry.ts";
 import type { Progress } from "./progress.ts";
+import type { Loss } from "./ready.ts";
 
 /** The leader's own state. */
 interface Server {
@@ -17,6 +18,8 @@ interface Protocol {
   commitIndex(): number;
   /** Sends the entries that follow `previousIndex`, together with the commit index. */
   sendEntries(to: string, previousIndex: number, entries: readonly Entry[]): void;
+  /** Asks where the follower's log ends. The reply repeats `id`, an index beyond the leader's log. */
+  sendInquiry(to: string, id: number): void;
   beforeSnapshot?(to: string): void;
 }
 
@@ -35,6 +38,8 @@ export class FollowerSet<F extends Tracked = Tracked> {
   readonly #server: Server;
   readonly #protocol: Protocol;
   readonly #snapshotsToSend: string[] = [];
+  readonly #losses: Loss[] = [];
+  #lastInquiryId = 0;
 
   constructor(server: Server, protocol: Protocol, diskReads: DiskReads = new DiskReads()) {
     this.#server = server;
@@ -49,6 +54,20 @@ export class FollowerSet<F extends Tracked = Tracked> {
   /** Some responsive follower still needs the entries after this index. */
   get neededAfter(): number {
     return Math.min(...Array.from(this.all.values(), ({ progress }) => progress.neededAfter));
+  }
+
+  /** Call it once per heartbeat interval, before the heartbeats are sent. */
+  startInterval(): void {
+    for (const { progress } of this.all.values()) {
+      progress.silentHeartbeats++;
+      progress.hasInquired = false;
+    }
+  }
+
+  /** Makes a follower the last choice for a successor, until it responds again. */
+  suspect(node: string): void {
+    const progress = this.progressOf(node);
+    if (progress) progress.silentHeartbeats = Number.POSITIVE_INFINITY;
   }
 
   /** Returns the followers that have responded since the last call, for the quorum check. */
@@ -123,6 +142,59 @@ export class FollowerSet<F extends Tracked = Tracked> {
   snapshotSent(to: string, index: number, arrived: boolean): void {
     const progress = this.progressOf(to);
     if (progress?.state === "snapshot") progress.snapshotEnded(index, arrived);
+  }
+
+  /**
+   * Handles the rejection of the append after `previousIndex`, which may have been an inquiry.
+   * `possibleMatch` is the last index where the logs may match.
+   */
+  rejected(from: string, progress: Progress, previousIndex: number, possibleMatch: number): void {
+    if (previousIndex === progress.inquiry?.id) {
+      this.inquiryAnswered(from, progress, possibleMatch);
+    } else if (previousIndex <= this.#server.log.lastIndex) {
+      const mayHave = Math.min(previousIndex - 1, possibleMatch);
+      if (mayHave < progress.matchIndex) this.inquire(from, progress);
+      progress.rejected(previousIndex, possibleMatch);
+    }
+  }
+
+  /**
+   * Checks a follower whose reply suggests that it has less than it acknowledged. That reply may
+   * just be late. The reply to an inquiry cannot be, because its ID is newer than the
+   * acknowledgement. A repetition has the same ID, so a round trip may take any time.
+   */
+  inquire(to: string, progress: Progress): void {
+    const { hasInquired, matchIndex } = progress;
+    if (hasInquired) return;
+    progress.hasInquired = true;
+    if (progress.inquiry?.matchIndex !== matchIndex) {
+      progress.inquiry = { id: this.nextInquiryId(), matchIndex };
+    }
+    this.#protocol.sendInquiry(to, progress.inquiry.id);
+  }
+
+  /** Returns a number that no message of this leader has had as an index or an inquiry's ID. */
+  nextInquiryId(): number {
+    this.#lastInquiryId = Math.max(this.#lastInquiryId, this.#server.log.lastIndex) + 1;
+    return this.#lastInquiryId;
+  }
+
+  /**
+   * Handles the reply to `progress.inquiry`. After a loss, replication restarts from what is left.
+   * A lower match index can only delay commits, because the commit index never decreases.
+   */
+  inquiryAnswered(node: string, progress: Progress, retainedIndex: number): void {
+    const acknowledgedIndex = progress.inquiry!.matchIndex;
+    progress.inquiry = undefined;
+    if (retainedIndex >= acknowledgedIndex) return;
+    this.#losses.push({ node, acknowledgedIndex, retainedIndex });
+    progress.lostUpTo = Math.max(progress.lostUpTo, acknowledgedIndex);
+    progress.forgetMatch();
+    if (progress.state === "probe") progress.probeFrom(retainedIndex + 1);
+  }
+
+  takeLosses(): Loss[] | undefined {
+    return this.#losses.length > 0 ? this.#losses.splice(0) : undefined;
   }
 
   #maySend({ canSend, state }: Progress): boolean {

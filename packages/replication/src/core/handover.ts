@@ -51,6 +51,13 @@ export class Handover {
     return true;
   }
 
+  /** Replaces an inactive successor with an active one, if there is any. The deadline stays. */
+  replaceInactive(heirs: readonly Heir[]): void {
+    const successor = this.#successor;
+    if (!successor || heirs.some(({ id, active }) => active && id === successor.id)) return;
+    this.begin(heirs, undefined, successor.isUrgent, this.#remainingMs);
+  }
+
   tick(elapsedMs: number): void {
     this.#remainingMs -= elapsedMs;
     if (this.#remainingMs <= 0) this.#successor = undefined;

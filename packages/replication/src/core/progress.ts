@@ -62,6 +62,14 @@ export class Progress {
   active = true;
   /** The value of `active` at that check. */
   #wasActive = false;
+  /** Heartbeats since its last response. Infinity before the first, and while it is suspected. */
+  silentHeartbeats: number = Number.POSITIVE_INFINITY;
+  /** The unanswered check of the follower's log, and the match index when it was first sent. */
+  inquiry: { readonly id: number; readonly matchIndex: number } | undefined;
+  /** Whether an inquiry was sent in this heartbeat interval. */
+  hasInquired = false;
+  /** The highest index that the follower has acknowledged and then lost, or 0. */
+  lostUpTo = 0;
   /** The last commit index sent to the follower, capped at the entries it was sent. */
   commitTold = 0;
   /** The last read round to which the follower has replied. */
@@ -91,9 +99,19 @@ export class Progress {
     }
   }
 
+  /** Whether the follower has responded in this interval between quorum checks, or in the last. */
+  get isResponsive(): boolean {
+    return this.active || this.#wasActive;
+  }
+
+  responded(): void {
+    this.active = true;
+    this.silentHeartbeats = 0;
+  }
+
   /** The follower needs the entries after this index. Infinity if it has not responded recently. */
   get neededAfter(): number {
-    if (!this.active && !this.#wasActive) return Number.POSITIVE_INFINITY;
+    if (!this.isResponsive) return Number.POSITIVE_INFINITY;
     if (this.state === "snapshot") return this.snapshotIndex;
     return this.state === "probe" ? this.nextIndex - 1 : this.matchIndex;
   }
@@ -135,12 +153,12 @@ export class Progress {
 
   /**
    * Records that the follower has no matching entry at `previousIndex`. `possibleMatch` is the last
-   * index where the logs may match. Returns false if the rejection is of an earlier append.
+   * index where the logs may match. Returns false if the rejection is of an earlier append, or
+   * contradicts an acknowledgement.
    */
   rejected(previousIndex: number, possibleMatch: number): boolean {
-    if (this.state === "snapshot") return false;
+    if (this.state === "snapshot" || previousIndex <= this.matchIndex) return false;
     if (this.state === "replicate") {
-      if (previousIndex <= this.matchIndex) return false;
       this.probeFrom(this.matchIndex + 1);
       return true;
     }
@@ -150,7 +168,7 @@ export class Progress {
   }
 
   /**
-   * Discards what the follower has acknowledged, because it may have been wiped since. This is
+   * Discards what the follower has acknowledged, because it may have lost data since. This is
    * always safe. If the follower still has its log, one probe restores the match index.
    */
   forgetMatch(): void {

@@ -19,6 +19,16 @@ export interface Ready<Message, Write> {
   readonly snapshotsToSend: readonly string[];
   /** Entries that other nodes need and that are only on disk. Pass them to `entriesRead`. */
   readonly entriesToRead?: readonly EntriesToRead[];
+  /** Followers that were found to have lost acknowledged entries. */
+  readonly losses?: readonly Loss[] | undefined;
+}
+
+/** A follower whose log is shorter than it has acknowledged. */
+export interface Loss {
+  readonly node: string;
+  readonly acknowledgedIndex: number;
+  /** The follower's log matches the leader's up to this index at most. */
+  readonly retainedIndex: number;
 }
 
 /** An inclusive range of entries to read from disk for another node. @internal */

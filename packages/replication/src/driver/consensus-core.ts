@@ -37,7 +37,8 @@ export interface ConsensusCore<Message, Write, Proof> {
   wake?(silentMs?: number): void;
   /**
    * Reports that the process of `peer` appears to have exited. If that is the leader, an election
-   * starts early. The report may be wrong, so only liveness may depend on it.
+   * starts early. A leader avoids it as its successor. The report may be wrong,
+   * so only liveness may depend on it.
    */
   suspect(peer: string): void;
   /**

@@ -31,6 +31,7 @@ import { failureOf, warnOfFailure } from "./failure.ts";
 import { FirstElection } from "./first-election.ts";
 import { LeaderWatch } from "./leader-watch.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
+import { warnOfLosses } from "./lost-entries.ts";
 import type { ValidatedNodeOptions } from "./node-options.ts";
 import { Proposals } from "./write/proposals.ts";
 import { Proposer } from "./write/proposer.ts";
@@ -407,6 +408,7 @@ export class DrivenLog<
       ready.committed.length > 0 ? ready.firstCommittedIndex + ready.committed.length - 1 : 0,
     );
     readIndexes.settle(ready);
+    if (ready.losses) warnOfLosses(ready.losses, this.status(), this.#options.group);
     this.carriedOut(this.#running!.core);
     for (const to of ready.snapshotsToSend) snapshots.send(to);
     for (const wanted of ready.entriesToRead ?? []) void this.#readEntries(wanted);

@@ -1,3 +1,4 @@
+import { explainLosses } from "./lost-entries.ts";
 import { type MemberStatus, ownTrouble } from "./member-status.ts";
 import type { Stalls } from "./stalls.ts";
 
@@ -16,6 +17,7 @@ export function explainMember(
   const isMember = isVoter || learners.includes(nodeId);
   return [
     ...leaderTrouble(status),
+    ...explainLosses(status),
     ...followerTrouble(status, stalls),
     ...(stalls.commit ? commitTrouble(status) : []),
     ...(isMember ? [] : [`${nodeId} does not vote: it was not added, or was removed`]),

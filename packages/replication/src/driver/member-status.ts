@@ -22,8 +22,13 @@ export interface FollowerStatus {
   /** The node is known to have every entry up to this index. */
   readonly matchIndex: number;
   readonly state: "probe" | "replicate" | "snapshot";
-  /** Whether the node has responded since the last quorum check. */
+  /** False once the node has been silent for one to two election timeouts. */
   readonly active: boolean;
+  /**
+   * Set if the node has lost entries that it acknowledged to this leader: the last such index. The
+   * loss is repaired once `matchIndex` has reached it.
+   */
+  readonly lostUpTo?: number;
   /**
    * Whether the node's votes count. False for a learner and for a new voter that is catching up.
    */
@@ -37,8 +42,9 @@ export function followerStatuses<F extends Tracked>(
 ): Record<string, FollowerStatus> {
   const statuses: Record<string, FollowerStatus> = {};
   for (const [node, follower] of followers) {
-    const { matchIndex, state, active } = follower.progress;
-    statuses[node] = { matchIndex, state, active, isVoter: isVoter(node, follower) };
+    const { matchIndex, state, isResponsive: active, lostUpTo } = follower.progress;
+    const status = { matchIndex, state, active, isVoter: isVoter(node, follower) };
+    statuses[node] = lostUpTo > 0 ? { ...status, lostUpTo } : status;
   }
   return statuses;
 }

@@ -24,6 +24,9 @@ export function watchLeaderExit(transport: Transport, engine: CoreInput): Unsubs
   };
   return transport.onPeer(({ peer, state }) => {
     if (state === "down" && peer === engine.core.server.leader) void probe(peer);
+    const { id, leader } = engine.core.server;
+    // A leader only prefers another successor, which needs no confirmation.
+    if (state === "down" && leader === id) engine.input((core) => core.suspect(peer));
   });
 }
 

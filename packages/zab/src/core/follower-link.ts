@@ -30,7 +30,6 @@ export class FollowerLink {
   #inquiry:
     | { readonly id: number; readonly matchIndex: number; readonly sentIndex: number }
     | undefined;
-  #inquiries = 0;
 
   constructor(to: string, leadership: Leadership) {
     this.#to = to;
@@ -39,15 +38,21 @@ export class FollowerLink {
     this.progress = new Progress(log.lastIndex + 1, options);
   }
 
-  /** Chooses between DIFF, TRUNC and SNAP. A report can be late, so it never undoes an ack. */
+  /** Chooses between DIFF, TRUNC and SNAP. Only the reply to an inquiry can undo an ack. */
   reported(report: AckEpoch): void {
     const { epoch, currentEpoch, last } = report;
     const { peer, followerSet } = this.#leadership;
     const { log, outbox } = peer;
     const { progress } = this;
+    const to = log.lastPossibleMatch(last);
+    if (report.inquiry === progress.inquiry?.id) {
+      followerSet.inquiryAnswered(this.#to, progress, to.index);
+      if (progress.matchIndex < this.acknowledged) this.acknowledged = -1;
+    }
+    if (to.index < progress.matchIndex) return followerSet.inquire(this.#to, progress);
     const isPrefix = log.has(last);
-    if (progress.state === "replicate" && !(isPrefix && last.index >= progress.matchIndex)) {
-      // Only a new report can tell a late one from that of a node that was wiped.
+    if (progress.state === "replicate" && !isPrefix) {
+      // The report may be late, so the next heartbeat requests a new one.
       progress.probeFrom(progress.matchIndex + 1);
     } else if (isPrefix) {
       const isResumed = progress.state !== "replicate" || this.#revealsLoss(report);
@@ -58,7 +63,6 @@ export class FollowerLink {
       this.#inquiry = undefined;
       this.#isNewLeaderDue = !this.#isSynchronized;
     } else if (progress.state === "probe") {
-      const to = log.lastPossibleMatch(last);
       if (to.index < log.base.index || to.term > last.term)
         return followerSet.sendSnapshot(this.#to, progress);
       outbox.send(this.#to, { type: "truncate", epoch, reported: last, to });
@@ -97,12 +101,15 @@ export class FollowerLink {
     this.#isNewLeaderDue ||= !this.#isSynchronized;
     if (!progress.seemsLost() && state !== "probe") return this.ping(round);
     if (this.#inquiry?.matchIndex !== matchIndex) {
-      this.#inquiry = { id: ++this.#inquiries, matchIndex, sentIndex: nextIndex - 1 };
+      const id = this.#leadership.followerSet.nextInquiryId();
+      this.#inquiry = { id, matchIndex, sentIndex: nextIndex - 1 };
     }
     this.ping(round, this.#inquiry.id);
   }
 
-  ping(round: number, inquiry: number = 0): void {
+  ping(round: number, ownInquiry: number = 0): void {
+    // A follower sends only the last of several reports, so each ping repeats a check for lost data.
+    const inquiry = this.progress.inquiry?.id ?? ownInquiry;
     const { peer } = this.#leadership;
     const index = Math.min(peer.commitIndex, this.progress.matchIndex);
     const committed = index < peer.log.base.index ? LOG_START : peer.zxidAt(index);

@@ -5,13 +5,11 @@ import {
   encodeMembers,
   type Entry,
   type EntryKind,
-  Handover,
   type Members,
   ReadRounds,
   Reconfiguration,
-  type Successor,
 } from "@quorate/replication/driver";
-import { FollowerSet } from "@quorate/replication/internal";
+import { FollowerSet, Transfer } from "@quorate/replication/internal";
 import { FollowerLink, type Leadership } from "./follower-link.ts";
 import type { Ack, AckEpoch, Pong, Zxid } from "./message.ts";
 import type { Peer } from "./peer.ts";
@@ -30,8 +28,7 @@ export class Leader implements Leadership {
   readonly links: Map<string, FollowerLink>;
   readonly reads: ReadRounds = new ReadRounds();
   readonly changes: Reconfiguration;
-  readonly #handover = new Handover();
-  #toldToTakeOver: Successor | undefined;
+  readonly #transfer: Transfer<FollowerLink>;
   /** Transactions that wait for phase 3. Undefined once it has started. */
   #waiting: Entry[] | undefined = [];
   #ownAcknowledged = -1;
@@ -53,8 +50,12 @@ export class Leader implements Leadership {
         const previous = peer.zxidAt(previousIndex);
         peer.outbox.send(to, { type: "proposal", epoch, previous, commitIndex, entries });
       },
+      sendInquiry: (to) => this.links.get(to)!.ping(this.reads.number),
     });
     this.links = this.followerSet.all;
+    this.#transfer = new Transfer(this.links, (node, { acknowledged }) =>
+      peer.voters.has(node) ? acknowledged : undefined,
+    );
     this.changes = new Reconfiguration(peer, {
       append: (members) => {
         this.#append("configuration", encodeMembers(members));
@@ -67,7 +68,11 @@ export class Leader implements Leadership {
     peer.leader = peer.id;
     peer.history.markSynchronized();
     this.#linkReplicas();
-    for (const [from, report] of reports) this.links.get(from)?.reported(report);
+    for (const [from, report] of reports) {
+      const link = this.links.get(from);
+      link?.progress.responded();
+      link?.reported(report);
+    }
   }
 
   get isBroadcasting(): boolean {
@@ -75,7 +80,7 @@ export class Leader implements Leadership {
   }
 
   get isTransferring(): boolean {
-    return this.#handover.successor !== undefined;
+    return this.#transfer.successor !== undefined;
   }
 
   /** Whether this node has lost its quorum or its disk, or has committed its own removal. */
@@ -101,11 +106,7 @@ export class Leader implements Leadership {
 
   /** Returns false if there is no such successor. */
   handOver(to: string | undefined, isUrgent: boolean): boolean {
-    const { voters, options } = this.peer;
-    const heirs = [...this.links]
-      .filter(([id]) => voters.has(id))
-      .map(([id, link]) => ({ id, active: link.progress.active, reached: link.acknowledged }));
-    return this.#handover.begin(heirs, to, isUrgent, options.electionTimeoutMs);
+    return this.#transfer.begin(to, isUrgent, this.peer.options.electionTimeoutMs);
   }
 
   /** A node that looks for a leader and has no link has missed its removal. It is sent the log. */
@@ -116,7 +117,7 @@ export class Leader implements Leadership {
 
   receive(from: string, message: AckEpoch | Ack | Pong): void {
     const link = this.links.get(from);
-    if (link) link.progress.active = true;
+    link?.progress.responded();
     if (message.type === "pong") {
       if (link) link.progress.readRound = Math.max(link.progress.readRound, message.round);
       return;
@@ -129,12 +130,13 @@ export class Leader implements Leadership {
 
   tick(elapsedMs: number): boolean {
     const { electionTimeoutMs, heartbeatMs } = this.peer.options;
-    this.#handover.tick(elapsedMs);
+    this.#transfer.tick(elapsedMs);
     this.changes.tick(elapsedMs);
     if ((this.#sinceCheckMs += elapsedMs) >= electionTimeoutMs) this.#check();
     if (this.#mustStepDown) return true;
     if ((this.#sincePingMs += elapsedMs) < heartbeatMs) return false;
     this.#sincePingMs = 0;
+    this.followerSet.startInterval();
     for (const link of this.links.values()) link.heartbeat(this.reads.number);
     return true;
   }
@@ -197,15 +199,10 @@ export class Leader implements Leadership {
     );
   }
 
-  /** Unless it is urgent, the transfer waits until every proposal has a definite outcome. */
   #tellSuccessor(): void {
-    const { successor } = this.#handover;
-    if (!successor || successor === this.#toldToTakeOver) return;
     const { log, commitIndex, outbox, term } = this.peer;
-    const reached = Math.min(commitIndex, this.links.get(successor.id)?.acknowledged ?? -1);
-    if (!successor.isUrgent && reached < log.lastIndex) return;
-    this.#toldToTakeOver = successor;
-    outbox.send(successor.id, { type: "take-over", epoch: term });
+    const successor = this.#transfer.takeDue(commitIndex, log.lastIndex);
+    if (successor !== undefined) outbox.send(successor, { type: "take-over", epoch: term });
   }
 
   get #replicas(): readonly string[] {

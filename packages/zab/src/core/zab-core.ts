@@ -81,6 +81,7 @@ export class ZabCore implements ReconfigurableCore<Message, Write, Persisted> {
   }
 
   suspect(node: string): void {
+    this.leadership?.followerSet.suspect(node);
     if (node !== this.server.leader || !(this.#phase instanceof Follower)) return;
     this.server.leader = undefined;
     this.#phase.timeOutIn(0);

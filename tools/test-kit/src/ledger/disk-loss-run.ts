@@ -10,15 +10,20 @@ import {
   type SwarmRun,
   swarmTarget,
 } from "@quorate/simulation";
-import { createMemoryNetwork } from "@quorate/transport";
+import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { addressOf, withAddresses } from "../replicate/address-transport.ts";
 import { BackgroundLedger, STATE_DIRECTORY, type StateVolume } from "./background-ledger.ts";
 import { LedgerOracle } from "./ledger-oracle.ts";
+import { copyParts } from "./lost-files.ts";
 import { allOn, DATA_DIRECTORY, FILE_PARTS, mountParts, type Volumes } from "./part-volumes.ts";
 
 const PARTS = [...FILE_PARTS, "state"] as const;
 type Part = (typeof PARTS)[number];
 const REFUSALS: readonly string[] = ["damaged", "data-lost", "wrong-directory"];
+/** The size of the lines that are written before a rollback. */
+const LINE_BYTES = 2_000;
+/** A generous bound on the heartbeats of the whole cluster. */
+const IDLE_BYTES_PER_MS = 20;
 
 /** A node's storage. */
 interface Disks {
@@ -41,12 +46,21 @@ interface Pod {
  *
  * The member must catch up, or refuse its data and name every directory to empty. All ledgers agree
  * and have every acknowledged line. A member whose data only went through crashes never refuses it.
+ *
+ * Finally a follower loses its last writes. The idle cluster must repair it in bounded bytes.
  */
 export function diskLossTarget(name: string, consensus: Consensus): SimulationTarget {
   return swarmTarget<Pod>({
     name,
     clusterSizes: [3],
-    coverage: ["lost parts", "foreign parts", "states of a peer", "refusals", "repairs"],
+    coverage: [
+      "lost parts",
+      "foreign parts",
+      "states of a peer",
+      "refusals",
+      "repairs",
+      "lost writes",
+    ],
     faults: ["crash", "kill", "pause", "partition", "slow", "leader-cut-off"],
     begin: (context) => new DiskLossRun(context, consensus),
   });
@@ -65,6 +79,9 @@ class DiskLossRun implements SwarmRun<Pod> {
   readonly #snapshotAfterBytes: number;
   /** A node that stays down, so that it misses acknowledged lines. */
   #lagging: string | undefined;
+  /** A node whose next start first copies its storage to `disks`. */
+  #backup: { readonly name: string; readonly disks: Disks } | undefined;
+  #sentBytes = 0;
   #lastId = 0;
   #isOperating = true;
 
@@ -109,6 +126,7 @@ class DiskLossRun implements SwarmRun<Pod> {
       }
       await this.#repair(victim!);
     }
+    if (this.#context.core.length === nodes.length) await this.#loseLastWrites();
     this.#isOperating = false;
   }
 
@@ -146,6 +164,76 @@ class DiskLossRun implements SwarmRun<Pod> {
     return this.#context.nodes.every(
       ({ state, instance }) => state === "running" && instance!.member?.health().isCaughtUp,
     );
+  }
+
+  /**
+   * Rolls a follower back to a copy of its storage. No algorithm is safe if an election depends on
+   * what was lost, so this happens after the other faults have ended.
+   */
+  async #loseLastWrites(): Promise<void> {
+    const { world, nodes } = this.#context;
+    await this.#untilReplicated();
+    const leader = nodes.find(({ name }) => name === this.leader())!;
+    const victim = pick(
+      this.#random,
+      nodes.filter((node) => node !== leader),
+    );
+    const { log } = leader.instance!.member!;
+    const { term } = log.status();
+    const disks = this.#emptyDisks();
+    this.#backup = { name: victim.name, disks };
+    this.#restart(victim);
+    await this.#untilReplicated();
+    const lost = pick(this.#random, [1, 8]);
+    await this.#write(leader, lost);
+    await this.#untilReplicated();
+    this.#lagging = victim.name;
+    this.#restart(victim);
+    const missed = pick(this.#random, [0, 4]);
+    await this.#write(leader, missed);
+    this.#lagging = undefined;
+    // After an election, the rollback would also undo a vote.
+    if (log.status().term !== term) return this.#restart(victim);
+
+    this.#disks.set(victim.name, disks);
+    this.#restart(victim);
+    this.#context.cover("lost writes");
+    this.#sentBytes = 0;
+    for (let idleMs = 100; idleMs <= 2_000 || !this.#isReplicated; idleMs += 100) {
+      await world.sleep(100);
+      if (this.#sentBytes > 10 * (lost + missed) * LINE_BYTES + idleMs * IDLE_BYTES_PER_MS) {
+        throw new Error(`the idle cluster has sent ${this.#sentBytes} bytes in ${idleMs} ms`);
+      }
+    }
+  }
+
+  async #write({ instance }: SimulatedNode<Pod>, count: number): Promise<void> {
+    for (let left = count; left > 0; left--) {
+      await instance!.member!.log.propose(Buffer.from(String(++this.#lastId).padEnd(LINE_BYTES)));
+    }
+  }
+
+  /** Whether every node has applied the leader's whole log. */
+  get #isReplicated(): boolean {
+    if (!this.#isHealthy) return false;
+    const statuses = this.#context.nodes.map(({ instance }) => instance!.member!.log.status());
+    const leader = statuses.find(({ role }) => role === "leader");
+    return statuses.every(({ appliedIndex }) => appliedIndex === leader?.lastIndex);
+  }
+
+  async #untilReplicated(): Promise<void> {
+    do await this.#context.world.sleep(100);
+    while (!this.#isReplicated);
+  }
+
+  #countingBytes(transport: Transport): Transport {
+    return {
+      ...transport,
+      send: (to, protocol, message, ...rest) => {
+        this.#sentBytes += message.length;
+        return transport.send(to, protocol, message, ...rest);
+      },
+    };
   }
 
   /** Loses a random subset of the parts, and sometimes replaces one more. */
@@ -224,7 +312,7 @@ class DiskLossRun implements SwarmRun<Pod> {
         clock,
         random,
         fileSystem: await mountParts(fileSystem, volumes),
-        createTransport: () => withAddresses(transport),
+        createTransport: () => this.#countingBytes(withAddresses(transport)),
       },
     );
   }
@@ -249,7 +337,14 @@ class DiskLossRun implements SwarmRun<Pod> {
     disks: Disks,
     failed: (error: ReplicationError) => void,
   ): Promise<void> {
-    const { name, clock, random } = environment;
+    const { name, clock, random, fileSystem } = environment;
+    if (this.#backup?.name === name) {
+      const { state, volumes } = this.#backup.disks;
+      this.#backup = undefined;
+      Object.assign(state, disks.state);
+      const source = await mountParts(fileSystem, disks.volumes);
+      await copyParts(source, await mountParts(fileSystem, volumes), DATA_DIRECTORY);
+    }
     const member = await this.#start(environment, disks, this.#context.swarm.names);
     member.onError(failed);
     pod.member = member;

@@ -1,4 +1,4 @@
-import type { FileSystem } from "@quorate/runtime";
+import { type FileSystem, makeDurableDirectory, replaceFile } from "@quorate/runtime";
 
 /** Returns every subset of `parts` except the empty one. */
 export function subsetsOf<T>(parts: readonly T[]): T[][] {
@@ -16,5 +16,30 @@ export async function loseParts(
     const path = `${directory}/${part}`;
     if (part.includes(".")) await disk.remove(path);
     else for (const name of await disk.list(path)) await disk.remove(`${path}/${name}`);
+  }
+}
+
+/** Copies the data directory of a stopped node, as a snapshot of its virtual machine would. */
+export async function copyParts(
+  from: FileSystem,
+  to: FileSystem,
+  directory: string,
+): Promise<void> {
+  const copy = async (path: string): Promise<void> => {
+    const file = await from.open(path);
+    const bytes = new Uint8Array(await file.size());
+    await file.read(bytes, 0);
+    await file.close();
+    await replaceFile(to, path, [bytes]);
+  };
+  await makeDurableDirectory(to, directory);
+  for (const part of await from.list(directory)) {
+    const path = `${directory}/${part}`;
+    if (part.includes(".")) {
+      await copy(path);
+    } else {
+      await makeDurableDirectory(to, path);
+      for (const name of await from.list(path)) await copy(`${path}/${name}`);
+    }
   }
 }

@@ -194,6 +194,7 @@ export class LogAcceptor {
    * Stores slots that another node reports as decided, replacing what this node accepted in them.
    */
   learn(decided: readonly AcceptedSlot[]): void {
+    const before = this.#decided;
     for (const { slot, ballot, entry } of decided) {
       if (slot <= this.#decided) continue;
       if (slot !== this.#decided + 1) break;
@@ -202,6 +203,8 @@ export class LogAcceptor {
       this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);
       this.#decideUpTo(slot);
     }
+    // These slots count toward `match` only as decided ones, and a restart must not lower it.
+    if (this.#decided > before) this.#record();
     this.#recount();
   }
 

@@ -3,11 +3,10 @@ import {
   createEntry,
   type Entry,
   type EntryKind,
-  Handover,
   invariant,
   ReadRounds,
 } from "@quorate/replication/driver";
-import type { Delivery, FollowerSet } from "@quorate/replication/internal";
+import { type Delivery, type FollowerSet, Transfer } from "@quorate/replication/internal";
 import { compareBallots, isSameBallot } from "../../core/ballot.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Member, Role } from "./member.ts";
@@ -47,7 +46,7 @@ export class Leader implements Role {
   #sinceHeartbeatMs = 0;
   #sinceQuorumCheckMs = 0;
   readonly #delivery: Delivery<unknown>;
-  readonly #handover = new Handover();
+  readonly #transfer: Transfer<Peer>;
   /** The heartbeat round that the successor must reply to, to show that it is still alive. */
   #handoverRound = 0;
   /** Whether a heartbeat round must start even if no read is waiting. */
@@ -61,6 +60,10 @@ export class Leader implements Role {
     this.#peers = new Peers(member);
     this.#delivery = delivery;
     this.followerSet = this.#peers.followerSet;
+    this.#transfer = new Transfer(this.peers, (node, { life, decided }) => {
+      const isVoter = life && member.configuration.admits(node, life);
+      return isVoter && member.acceptor.configurations.latest.has(node) ? decided : undefined;
+    });
     this.changes = new Reconfiguration(member, this.#peers, {
       appendConfiguration: (payload) => this.append("configuration", payload),
       requestRound: () => this.#requestRound(),
@@ -68,6 +71,10 @@ export class Leader implements Role {
     this.#proposedUpTo = member.acceptor.decided;
     this.#recoveredUpTo = Math.max(phase1.lastSlot, this.#proposedUpTo);
     this.#updatePeers();
+    for (const [node, peer] of this.peers) {
+      const identity = phase1.identityOf(node);
+      if (identity) peer.responded(identity);
+    }
     this.#heartbeat();
     this.#establish();
   }
@@ -102,7 +109,7 @@ export class Leader implements Role {
   /** Whether another node is about to lead: a transfer is in progress, or this node was removed. */
   get isTransferring(): boolean {
     const { acceptor, id } = this.#member;
-    return this.#handover.successor !== undefined || !acceptor.configurations.latest.has(id);
+    return this.#transfer.successor !== undefined || !acceptor.configurations.latest.has(id);
   }
 
   /**
@@ -119,12 +126,7 @@ export class Leader implements Role {
   /** Starts a leadership transfer; see `LogCore`. It is abandoned after an election timeout. */
   handOver(to: string | undefined, isUrgent: boolean): boolean {
     if (!this.#isEstablished) return false;
-    const { configuration, acceptor, options } = this.#member;
-    const { latest } = acceptor.configurations;
-    const candidates = [...this.#peers.all]
-      .filter(([node, { life }]) => life && configuration.admits(node, life) && latest.has(node))
-      .map(([id, { progress, decided }]) => ({ id, active: progress.active, reached: decided }));
-    if (!this.#handover.begin(candidates, to, isUrgent, options.electionTimeoutMs)) return false;
+    if (!this.#transfer.begin(to, isUrgent, this.#member.options.electionTimeoutMs)) return false;
     if (!isUrgent) this.#handoverRound = this.#requestRound();
     return true;
   }
@@ -150,7 +152,7 @@ export class Leader implements Role {
 
   tick(elapsedMs: number): void {
     const { electionTimeoutMs, heartbeatMs } = this.#member.options;
-    this.#handover.tick(elapsedMs);
+    this.#transfer.tick(elapsedMs);
     this.#queue.tick(elapsedMs);
     this.changes.tick(elapsedMs);
     this.#sinceQuorumCheckMs += elapsedMs;
@@ -160,6 +162,7 @@ export class Leader implements Role {
     }
     this.#sinceHeartbeatMs += elapsedMs;
     if (this.#sinceHeartbeatMs < heartbeatMs) return;
+    this.followerSet.startInterval();
     this.#peers.retransmit();
     if (this.knowsDecided) this.changes.pin();
     this.#prepareMore();
@@ -190,10 +193,11 @@ export class Leader implements Role {
         if (peer.progress.accepted(message.match)) this.#decide();
         return;
       case "missing":
-        peer.progress.rejected(message.first - 1, message.match);
+        this.followerSet.rejected(from, peer.progress, message.first - 1, message.match);
+        peer.decided = Math.min(peer.decided, message.match);
         return;
       case "heartbeat-reply":
-        return this.#heartbeatReply(peer, message);
+        return this.#heartbeatReply(from, peer, message);
     }
   }
 
@@ -235,7 +239,7 @@ export class Leader implements Role {
 
   /** A dead or lagging successor would lose the election to another node, so the leader waits. */
   get #isSuccessorReady(): boolean {
-    const { successor } = this.#handover;
+    const { successor } = this.#transfer;
     if (!successor) return false;
     if (successor.isUrgent) return true;
     const peer = this.#peers.get(successor.id);
@@ -245,7 +249,7 @@ export class Leader implements Role {
 
   #stepDown(): void {
     const { acceptor, outbox, become } = this.#member;
-    const { successor } = this.#handover;
+    const { successor } = this.#transfer;
     const message = { type: "take-over", ballot: acceptor.promised } as const;
     for (const node of this.#peers.all.keys()) {
       outbox.send(node, { ...message, isSuccessor: node === successor?.id });
@@ -330,7 +334,11 @@ export class Leader implements Role {
     if (message.next > 0) this.#prepare(from);
   }
 
-  #heartbeatReply(peer: Peer, { decided, readRound }: HeartbeatReply): void {
+  #heartbeatReply(from: string, peer: Peer, { decided, readRound }: HeartbeatReply): void {
+    const { matchIndex, commitTold } = peer.progress;
+    // A node that does not learn the decision of slots that it has accepted may have lost them.
+    const isStuck = decided <= peer.decided && decided < Math.min(matchIndex, commitTold);
+    if (isStuck) this.followerSet.inquire(from, peer.progress);
     peer.updateDecided(decided);
     peer.progress.readRound = Math.max(peer.progress.readRound, readRound);
     // The report counts only toward a quorum. A later ballot may have chosen other entries, which

@@ -128,6 +128,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   /** If `peer` is the leader, stops following it and campaigns without an election timeout. */
   suspect(peer: string): void {
+    this.#leading?.followerSet.suspect(peer);
     if (peer !== this.#member.leader || this.#leading) return;
     this.#follow(undefined);
     this.#earlyElection.start();

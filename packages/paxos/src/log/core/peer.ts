@@ -6,7 +6,7 @@ export class Peer {
   progress: Progress;
   /** The identity of the node's data. Undefined until the node responds in this ballot. */
   life: StorageIdentity | undefined;
-  /** The highest decided slot that the node has reported. */
+  /** The highest decided slot that the node has reported, unless it has reported a gap since. */
   decided = 0;
   readonly #limits: FlowLimits;
 
@@ -24,7 +24,7 @@ export class Peer {
       this.decided = 0;
     }
     this.life = identity;
-    this.progress.active = true;
+    this.progress.responded();
   }
 
   /**

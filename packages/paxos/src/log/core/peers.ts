@@ -20,6 +20,7 @@ export class Peers {
         probesWithEntries: true,
         commitIndex: () => acceptor.decided,
         sendEntries: (to, previous, entries) => this.#sendAccept(to, previous + 1, entries),
+        sendInquiry: (to, id) => this.#sendAccept(to, id + 1, []),
         beforeSnapshot: (to) => outbox.send(to, acceptor.knownConfigurations),
       },
       diskReads,
@@ -109,8 +110,13 @@ export class Peers {
    * was lost.
    */
   retransmit(): void {
+    const { match } = this.#member.acceptor;
     for (const [to, { progress }] of this.#peers) {
-      if (!progress.seemsLost()) continue;
+      const { state, matchIndex, nextIndex } = progress;
+      // The node reported the last slots as decided, but has not acknowledged them.
+      const isUnconfirmed =
+        state === "probe" && matchIndex > 0 && matchIndex < match && nextIndex > match;
+      if (!progress.seemsLost() && !isUnconfirmed) continue;
       this.followerSet.sendEmpty(to, progress);
     }
   }

@@ -70,6 +70,11 @@ export class Phase1 {
     return true;
   }
 
+  /** The identity of the data with which a node has promised, if it has. */
+  identityOf(node: string): StorageIdentity | undefined {
+    return this.#promises.get(node)?.life;
+  }
+
   /** Whether a quorum of these voters has promised. */
   hasQuorum(configuration: Configuration): boolean {
     const count = new PromiseCount<never>(configuration.quorums, this.ballot);

@@ -6,7 +6,7 @@ import {
   type Stalls,
   stoppedStatus,
 } from "@quorate/replication/driver";
-import { followerStatuses } from "@quorate/replication/internal";
+import { explainLosses, followerStatuses } from "@quorate/replication/internal";
 import { formatBallot, isSameBallot } from "../../core/ballot.ts";
 import { LogCore } from "../core/log-core.ts";
 import type { Message } from "../core/message.ts";
@@ -99,6 +99,7 @@ function explain(
 ): string[] {
   return [
     ...leaderTrouble(status),
+    ...explainLosses(status),
     ...followerTrouble(status, stalls),
     ...membershipTrouble(status),
     ...ownTrouble(status, diskPendingMs, isRestoring, stalls.apply),
