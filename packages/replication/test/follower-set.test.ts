@@ -9,7 +9,11 @@ class Pair {
   readonly progress = new Progress(1, { maxInflightMessages: 4, maxInflightBytes: 1_000 });
   readonly messages: (() => void)[] = [];
   readonly followers = new FollowerSet(
-    { log: this.log, snapshot: LOG_START, options: { maxAppendBytes: 1 } },
+    {
+      log: this.log,
+      snapshot: LOG_START,
+      options: { maxAppendBytes: 1, heartbeatMs: 1, electionTimeoutMs: 10 },
+    },
     {
       probesWithEntries: true,
       commitIndex: () => 0,

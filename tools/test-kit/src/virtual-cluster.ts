@@ -3,6 +3,7 @@ import type { ConsensusNode } from "@quorate/replication/driver";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
 import { type Clock, type FileSystem, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { skipPreallocation } from "./skip-preallocation.ts";
 
 /** Virtual time advances in steps of this size. A wait fails after `MAX_STEPS` of them. */
 const STEP_MS = 10;
@@ -53,8 +54,8 @@ export class VirtualCluster<S extends StateMachine, N extends ConsensusNode<S>> 
     );
   }
 
-  async start(): Promise<this> {
-    for (const name of this.#voters) await this.boot(name);
+  async start(createDisk?: () => MemoryFileSystem): Promise<this> {
+    for (const name of this.#voters) await this.boot(name, createDisk?.());
     return this;
   }
 
@@ -141,4 +142,11 @@ export class VirtualCluster<S extends StateMachine, N extends ConsensusNode<S>> 
   async stop(): Promise<void> {
     await Promise.all(this.members.map((member) => member.stop()));
   }
+}
+
+/** Returns a disk without preallocated space, which makes it quick to copy and to restart from. */
+export function smallDisk(): MemoryFileSystem {
+  const disk = new MemoryFileSystem();
+  skipPreallocation(disk);
+  return disk;
 }

@@ -8,7 +8,11 @@ import type { Loss } from "./ready.ts";
 interface Server {
   readonly log: ReadableLog;
   readonly snapshot: LogPosition;
-  readonly options: { readonly maxAppendBytes: number };
+  readonly options: {
+    readonly maxAppendBytes: number;
+    readonly heartbeatMs: number;
+    readonly electionTimeoutMs: number;
+  };
 }
 
 /** The algorithm's part in replication. */
@@ -58,8 +62,10 @@ export class FollowerSet<F extends Tracked = Tracked> {
 
   /** Call it once per heartbeat interval, before the heartbeats are sent. */
   startInterval(): void {
+    const { heartbeatMs, electionTimeoutMs } = this.#server.options;
     for (const { progress } of this.all.values()) {
-      progress.silentHeartbeats++;
+      const silentMs = progress.silentHeartbeats++ * heartbeatMs;
+      progress.isResponsive = progress.active || silentMs < electionTimeoutMs;
       progress.hasInquired = false;
     }
   }

@@ -62,6 +62,8 @@ export class Progress {
   active = true;
   /** The value of `active` at that check. */
   #wasActive = false;
+  /** Whether it has responded within an election timeout. A quorum check does not clear this. */
+  isResponsive = true;
   /** Heartbeats since its last response. Infinity before the first, and while it is suspected. */
   silentHeartbeats: number = Number.POSITIVE_INFINITY;
   /** The unanswered check of the follower's log, and the match index when it was first sent. */
@@ -99,19 +101,15 @@ export class Progress {
     }
   }
 
-  /** Whether the follower has responded in this interval between quorum checks, or in the last. */
-  get isResponsive(): boolean {
-    return this.active || this.#wasActive;
-  }
-
   responded(): void {
     this.active = true;
+    this.isResponsive = true;
     this.silentHeartbeats = 0;
   }
 
   /** The follower needs the entries after this index. Infinity if it has not responded recently. */
   get neededAfter(): number {
-    if (!this.isResponsive) return Number.POSITIVE_INFINITY;
+    if (!this.active && !this.#wasActive) return Number.POSITIVE_INFINITY;
     if (this.state === "snapshot") return this.snapshotIndex;
     return this.state === "probe" ? this.nextIndex - 1 : this.matchIndex;
   }

@@ -22,7 +22,7 @@ export interface FollowerStatus {
   /** The node is known to have every entry up to this index. */
   readonly matchIndex: number;
   readonly state: "probe" | "replicate" | "snapshot";
-  /** False once the node has been silent for one to two election timeouts. */
+  /** False once the node has been silent for an election timeout, or sooner if it disconnects. */
   readonly active: boolean;
   /**
    * Set if the node has lost entries that it acknowledged to this leader: the last such index. The

@@ -1,9 +1,8 @@
 import type { Ledger } from "@quorate/replication/compliance";
 import type { ReconfigurableNode } from "@quorate/replication/driver";
-import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { copyParts } from "../ledger/lost-files.ts";
-import type { VirtualCluster } from "../virtual-cluster.ts";
+import { smallDisk, type VirtualCluster } from "../virtual-cluster.ts";
 
 type Cluster = VirtualCluster<Ledger, ReconfigurableNode<Ledger>>;
 type CreateCluster = (size: number, options: object, delayMs: number) => Cluster;
@@ -40,10 +39,10 @@ export function lostWritesCases(create: CreateCluster): void {
     it.each(LOSSES)("catches up in bounded bytes, and any loss is reported: %j", async (loss) => {
       const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
       onTestFinished(() => warn.mockRestore());
-      const cluster = await create(3, OPTIONS, loss.delayMs ?? 4).start();
+      const cluster = await create(3, OPTIONS, loss.delayMs ?? 4).start(smallDisk);
       await write(cluster, 2);
       const { name, disk } = await stopVictim(cluster, loss);
-      const copy = new MemoryFileSystem();
+      const copy = smallDisk();
       await copyParts(disk, copy, `/${name}`);
       if (loss.wasLeader) await write(cluster, 1);
       const restarted = await cluster.boot(name, disk);
@@ -88,7 +87,7 @@ async function stopVictim(cluster: Cluster, loss: Loss): Promise<Cluster["member
   const leader = await cluster.leader();
   let victim = cluster.members.find((member) => member !== leader)!;
   if (loss.isLearner) {
-    victim = await cluster.boot("n4");
+    victim = await cluster.boot("n4", smallDisk());
     await cluster.settled(leader.log.reconfigure({ addLearner: victim.name }));
     await write(cluster, 1);
   } else if (loss.wasLeader) {

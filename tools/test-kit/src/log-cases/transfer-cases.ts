@@ -1,7 +1,7 @@
 import type { Ledger } from "@quorate/replication/compliance";
 import type { ReconfigurableNode } from "@quorate/replication/driver";
-import { describe, expect, it } from "vitest";
-import type { VirtualCluster } from "../virtual-cluster.ts";
+import { describe, expect, it, vi } from "vitest";
+import { smallDisk, type VirtualCluster } from "../virtual-cluster.ts";
 
 type Cluster = VirtualCluster<Ledger, ReconfigurableNode<Ledger>>;
 type CreateCluster = (size: number, options: object, delayMs: number) => Cluster;
@@ -30,12 +30,13 @@ export function transferCases(create: CreateCluster): void {
     it.each(["idle", "busy"])(
       "transfers at every phase of the quorum check when %s, with a follower down",
       async (load) => {
-        const cluster = await create(5, TIMING, DELAY_MS).start();
+        const cluster = await create(5, TIMING, DELAY_MS).start(smallDisk);
         for (let phaseMs = 0; phaseMs <= TIMING.electionTimeoutMs; phaseMs += STEP_MS) {
           const leader = await cluster.leader();
           await cluster.pass(TIMING.heartbeatMs);
           const [down, ...live] = cluster.members.filter((member) => member !== leader);
-          cluster.isolate(down!.name);
+          // Its connections stay open, so only its silence shows that it is down.
+          const send = vi.spyOn(down!.transport, "send").mockReturnValue(true);
           for (let ms = 0; ms < 3 * TIMING.heartbeatMs + phaseMs; ms += STEP_MS) {
             if (load === "busy") void leader.log.propose(COMMAND);
             await cluster.pass(STEP_MS);
@@ -43,14 +44,14 @@ export function transferCases(create: CreateCluster): void {
             expect(live.every(({ name }) => followers![name]!.active)).toBe(true);
           }
           await expectTransfer(cluster, `at ${phaseMs} ms`);
-          cluster.heal();
+          send.mockRestore();
         }
         await cluster.settled(cluster.stop());
       },
     );
 
     it("avoids a follower whose connection has just closed", async () => {
-      const cluster = await create(5, TIMING, DELAY_MS).start();
+      const cluster = await create(5, TIMING, DELAY_MS).start(smallDisk);
       const leader = await cluster.leader();
       await cluster.pass(TIMING.electionTimeoutMs);
       await cluster.members.find((member) => member !== leader)!.stop();
@@ -60,11 +61,11 @@ export function transferCases(create: CreateCluster): void {
     });
 
     it("transfers right after its election, with a follower down", async () => {
-      const cluster = await create(5, TIMING, DELAY_MS).start();
+      const cluster = await create(5, TIMING, DELAY_MS).start(smallDisk);
       const { log } = await cluster.leader();
       await cluster.pass(TIMING.electionTimeoutMs);
       const [down, next] = cluster.members.filter((member) => member.log !== log);
-      cluster.isolate(down!.name);
+      await down!.log.stop();
       log.transferLeadership(next!.name).catch(() => {}); // It may see only the leader after that.
       for (let ms = 0; ms < TIMING.electionTimeoutMs; ms++) {
         if (next!.log.status().role !== "leader") await cluster.pass(1);
@@ -75,11 +76,11 @@ export function transferCases(create: CreateCluster): void {
   });
 
   it("transferLeadership() chooses again if its successor has just fallen silent", async () => {
-    const cluster = await create(3, TIMING, DELAY_MS).start();
+    const cluster = await create(3, TIMING, DELAY_MS).start(smallDisk);
     const leader = await cluster.leader();
     await cluster.pass(TIMING.electionTimeoutMs);
     const [down, live] = cluster.members.filter((member) => member !== leader);
-    cluster.isolate(down!.name);
+    await down!.log.stop();
     expect(await cluster.settled(leader.log.transferLeadership())).toBe(live!.name);
     await cluster.settled(cluster.stop());
   });

@@ -162,6 +162,7 @@ export class Leader implements Role {
     }
     this.#sinceHeartbeatMs += elapsedMs;
     if (this.#sinceHeartbeatMs < heartbeatMs) return;
+    this.#sinceHeartbeatMs = 0;
     this.followerSet.startInterval();
     this.#peers.retransmit();
     if (this.knowsDecided) this.changes.pin();
@@ -405,7 +406,6 @@ export class Leader implements Role {
   }
 
   #heartbeat(): void {
-    this.#sinceHeartbeatMs = 0;
     this.#peers.heartbeat(this.reads.number);
   }
 
