@@ -1,56 +1,29 @@
-import type { Entry, LogPosition } from "@quorate/replication/driver";
-import type { Random } from "@quorate/runtime";
-import {
-  type ExploredAlgorithm,
-  type ExploredDisk,
-  nodeNames,
-  type Setup,
-  TIMING,
-} from "@quorate/test-kit/explorer";
-import { reborn } from "../src/index.ts";
+import { type ExploredAlgorithm, nodeNames } from "@quorate/test-kit/explorer";
+import { decodeMessage, encodeMessage } from "../src/log/core/message-codec.ts";
 import { roundOf } from "../src/log/core/message.ts";
-import { LogCore, type LogCoreOptions, type LogMessage } from "../src/log/index.ts";
-import { LOG_CORE_DEFAULTS, LogDisk } from "../test/log-core-cluster.ts";
+import type { LogCore, LogMessage } from "../src/log/index.ts";
+import { LogDisk, windowOf } from "./log-disk.ts";
+import { WindowMembership } from "./window-membership.ts";
 import { type LogFact, LogProof } from "./log-proof.ts";
 import { LogWitness } from "./log-witness.ts";
 
 /** Describes Multi-Paxos to the explorer. */
 export const exploredLog: ExploredAlgorithm<LogFact> = {
-  createDisk: (id, setup) => new ExploredLogDisk(id, setup),
+  codec: { encode: encodeMessage, decode: decodeMessage },
+  createDisk: (id, setup, wipes) => new LogDisk(id, setup, wipes),
+  createMembership: (setup) => new WindowMembership(nodeNames(setup.voters), windowOf(setup)),
   createWitness: (_id, report) => new LogWitness(report),
-  createProof: ({ voters, batchEntries }) => new LogProof(nodeNames(voters), batchEntries),
+  createProof: (setup) => new LogProof(nodeNames(setup.voters), windowOf(setup)),
   // The round of a pre-vote request is only a question.
   termOf: (message: LogMessage) => (message.type === "canvass" ? 0 : (roundOf(message) ?? 0)),
+  meaningOf: (message: LogMessage) => {
+    if (message.type === "accepted") return { acknowledges: message.match };
+    if (message.type === "heartbeat-reply") return "confirmation";
+    if (message.type === "take-over" && message.isSuccessor) return "transfer";
+    return message.type === "heartbeat" ? "heartbeat" : undefined;
+  },
+  indexesOf: ({ server: { acceptor } }: LogCore) => ({
+    commitIndex: acceptor.decided,
+    lastIndex: acceptor.log.lastIndex,
+  }),
 };
-
-class ExploredLogDisk extends LogDisk implements ExploredDisk {
-  readonly #options: LogCoreOptions;
-
-  constructor(id: string, { nodes, voters, batchEntries }: Setup) {
-    const birth = nodeNames(nodes).indexOf(id) + 1;
-    super({ node: id, birth, incarnation: birth, votes: birth <= voters });
-    this.#options = {
-      ...LOG_CORE_DEFAULTS,
-      ...TIMING,
-      id,
-      voters: nodeNames(voters),
-      window: batchEntries,
-      maxAppendBytes: 12 * batchEntries,
-    };
-  }
-
-  start(random: Random): LogCore {
-    this.identity = reborn(this.identity);
-    return new LogCore(this.#options, this.identity, this.recovered(), random);
-  }
-
-  storeSnapshot(last: LogPosition): void {
-    this.snapshot = last;
-  }
-
-  contradicts(slot: number, { term, kind }: Entry): boolean {
-    const hasConfiguration = this.configurations.some(({ index }) => index === slot);
-    if (kind === "configuration" && !hasConfiguration) return true;
-    return (this.accepted.get(slot)?.entry.term ?? term) !== term;
-  }
-}

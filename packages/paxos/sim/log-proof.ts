@@ -56,6 +56,8 @@ export class LogProof implements Proof<LogFact> {
   /** The promise on each disk, by storage ID. */
   readonly #promises = new Map<number, { readonly by: Acceptor; readonly ballot: Ballot }>();
   readonly #everPromised = new Set<string>();
+  /** The ballot that was promised to a candidate, by storage ID and round. */
+  readonly #roundPromises = new Map<string, Ballot>();
   /** The ballot of each stored entry, by storage ID and slot. */
   readonly #storedBallots = new Map<string, Ballot>();
   readonly #proposals = new Map<number, Votes[]>();
@@ -75,9 +77,13 @@ export class LogProof implements Proof<LogFact> {
     switch (fact.kind) {
       case "promised":
         this.#requireKeptPromise(by, fact.ballot, "promised");
+        // A candidate's promise to itself is stored, but never sent.
+        if (fact.ballot.node === by.node)
+          this.#roundPromises.set(`${by.birth}/${fact.ballot.round}`, fact.ballot);
         this.#everPromised.add(promiseKey(by, fact.ballot));
         return void this.#promises.set(by.birth, fact);
       case "reported":
+        this.#requireOnePerRound(by, fact.ballot);
         if (this.#everPromised.has(promiseKey(by, fact.ballot))) return;
         throw new Error(
           `${by.node} reports a promise of ${formatBallot(fact.ballot)} that it never stored`,
@@ -164,6 +170,14 @@ export class LogProof implements Proof<LogFact> {
     this.#storedBallots.set(key, ballot);
   }
 
+  #requireOnePerRound({ node, birth }: Acceptor, ballot: Ballot): void {
+    const key = `${birth}/${ballot.round}`;
+    if (compare(ballot, this.#roundPromises.get(key) ?? ballot) !== 0) {
+      throw new Error(`${node} promised two ballots of round ${ballot.round}`);
+    }
+    this.#roundPromises.set(key, ballot);
+  }
+
   #requireKeptPromise({ node, birth }: Acceptor, ballot: Ballot, action: string): void {
     const promised = this.#promises.get(birth)?.ballot;
     if (!promised || compare(ballot, promised) >= 0) return;
@@ -191,7 +205,7 @@ function promiseKey({ birth }: Acceptor, { round, node, incarnation }: Ballot): 
   return `${birth}/${round}/${node}/${incarnation}`;
 }
 
-function compare(a: Ballot, b: Ballot): number {
+export function compare(a: Ballot, b: Ballot): number {
   if (a.round !== b.round) return a.round - b.round;
   return a.node === b.node ? a.incarnation - b.incarnation : a.node < b.node ? -1 : 1;
 }

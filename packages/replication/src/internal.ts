@@ -8,3 +8,6 @@ export { FollowerSet, type Tracked } from "./core/follower-set.ts";
 export { Transfer } from "./core/transfer.ts";
 export { explainLosses } from "./driver/lost-entries.ts";
 export { followerStatuses } from "./driver/member-status.ts";
+export { transferLeadership } from "./driver/leadership-transfer.ts";
+export { ReadIndexService } from "./driver/read/read-index-service.ts";
+export { ReadLease } from "./driver/read/read-lease.ts";

@@ -1,42 +1,28 @@
-import type { Entry } from "@quorate/replication/driver";
-import type { Random } from "@quorate/runtime";
-import {
-  type ExploredAlgorithm,
-  type ExploredDisk,
-  nodeNames,
-  type Setup,
-} from "@quorate/test-kit/explorer";
+import { type ExploredAlgorithm, JointMembership } from "@quorate/test-kit/explorer";
+import { decodeMessage, encodeMessage } from "../src/core/message-codec.ts";
 import type { Message } from "../src/core/message.ts";
-import type { CoreOptions } from "../src/core/peer.ts";
-import { ZabCore } from "../src/core/zab-core.ts";
-import { CORE_DEFAULTS, CoreDisk } from "../test/core-cluster.ts";
+import type { ZabCore } from "../src/core/zab-core.ts";
+import { ZabDisk } from "./zab-disk.ts";
 import { type ZabFact, ZabProof } from "./zab-proof.ts";
 import { ZabWitness } from "./zab-witness.ts";
 
 /** Describes Zab to the explorer. */
 export const exploredZab: ExploredAlgorithm<ZabFact> = {
-  createDisk: (id, setup) => new ExploredZabDisk(id, setup),
+  codec: { encode: encodeMessage, decode: decodeMessage },
+  createDisk: (id, setup) => new ZabDisk(id, setup),
+  createMembership: (setup) => new JointMembership(setup),
   createWitness: (_id, report) => new ZabWitness(report),
   createProof: () => new ZabProof(),
   // A notification makes no node accept its epoch.
   termOf: (message: Message) => (message.type === "notification" ? 0 : message.epoch),
+  meaningOf: (message: Message) => {
+    if (message.type === "ack") return { acknowledges: message.index };
+    if (message.type === "pong") return "confirmation";
+    if (message.type === "take-over") return "transfer";
+    return message.type === "ping" ? "heartbeat" : undefined;
+  },
+  indexesOf: ({ server }: ZabCore) => ({
+    commitIndex: server.commitIndex,
+    lastIndex: server.log.lastIndex,
+  }),
 };
-
-class ExploredZabDisk extends CoreDisk implements ExploredDisk {
-  readonly #options: CoreOptions;
-
-  constructor(id: string, { voters, batchEntries }: Setup) {
-    super();
-    const limits = { maxAppendBytes: 12 * batchEntries, maxInflightMessages: batchEntries };
-    this.#options = { ...CORE_DEFAULTS, ...limits, id, voters: nodeNames(voters) };
-  }
-
-  start(random: Random): ZabCore {
-    return new ZabCore(this.#options, this.load(), random);
-  }
-
-  contradicts(index: number, { term, kind }: Entry): boolean {
-    const epoch = this.log.has(this.snapshot) ? this.log.termAt(index) : undefined;
-    return epoch === undefined ? kind === "configuration" : epoch !== term;
-  }
-}

@@ -66,11 +66,12 @@ export function decodeHardState(bytes: Uint8Array): HardStateRecord {
 }
 
 /** Opens or creates the hard-state log in a node's data directory. */
-export function openHardStates(directory: string, dependencies: WalDependencies): Promise<Wal> {
-  return openWal(
-    { directory: `${directory}/hard-state`, segmentBytes: SEGMENT_BYTES },
-    dependencies,
-  );
+export function openHardStates(
+  directory: string,
+  dependencies: WalDependencies,
+  open: typeof openWal = openWal,
+): Promise<Wal> {
+  return open({ directory: `${directory}/hard-state`, segmentBytes: SEGMENT_BYTES }, dependencies);
 }
 
 /**

@@ -37,6 +37,8 @@ export interface WalStorageOptions {
   readonly voters: readonly string[];
   /** Size of one log file, the unit in which space is freed; 512 B to 1 GiB. @default 64 MiB */
   readonly segmentBytes?: number;
+  /** Replaces the write-ahead log in a simulation. @internal */
+  readonly openWal?: typeof openWal;
 }
 
 /**
@@ -128,7 +130,7 @@ export class WalStorage implements RaftStorage {
     const { directory } = this.#options;
     const dependencies = { fileSystem: this.#fileSystem, random: this.#random };
     await this.snapshots.load();
-    this.#hardStates = await openHardStates(directory, dependencies);
+    this.#hardStates = await openHardStates(directory, dependencies, this.#options.openWal);
     const hardState = await lastHardState(this.#hardStates);
     requireOwn(hardState, this.#options);
     await this.#openLog(hardState);
@@ -159,7 +161,7 @@ export class WalStorage implements RaftStorage {
           "If it voted without its log, acknowledged commands could be lost",
       );
     }
-    this.#log = await openWal(
+    this.#log = await (this.#options.openWal ?? openWal)(
       { directory, ...(segmentBytes === undefined ? {} : { segmentBytes }) },
       { fileSystem: this.#fileSystem, random: this.#random },
     );

@@ -26,10 +26,11 @@ export interface Replayed {
 export async function openAndReplay(
   options: WalOptions,
   dependencies: WalDependencies,
+  open: typeof openWal = openWal,
 ): Promise<Replayed & { readonly wal: Wal }> {
   let wal: Wal | undefined;
   try {
-    wal = await openWal(options, dependencies);
+    wal = await open(options, dependencies);
     return { wal, ...(await replay(wal)) };
   } catch (error) {
     await wal?.close();

@@ -14,7 +14,7 @@ import {
   storedEntry,
 } from "@quorate/replication/driver";
 import type { FileSystem, Random } from "@quorate/runtime";
-import { type Wal, WalError } from "@quorate/wal";
+import { type openWal, type Wal, WalError } from "@quorate/wal";
 import type { StoredHistory, Write } from "../core/history.ts";
 import type { Zxid } from "../core/message.ts";
 import { LogWitness } from "./log-witness.ts";
@@ -28,6 +28,8 @@ export interface ZabStorageOptions {
   readonly voters: readonly string[] | undefined;
   /** @default 64 MiB */
   readonly segmentBytes?: number;
+  /** Replaces the write-ahead log in a simulation. @internal */
+  readonly openWal?: typeof openWal;
 }
 
 /**
@@ -70,7 +72,12 @@ export class ZabStorage implements LogStorage<StoredHistory, Write, Persisted> {
     await witness.requireLog();
     await this.snapshots.load();
     const place = { directory: `${directory}/log`, ...(segmentBytes && { segmentBytes }) };
-    const { wal, marker, log: found, runs } = await openAndReplay(place, this.#dependencies);
+    const {
+      wal,
+      marker,
+      log: found,
+      runs,
+    } = await openAndReplay(place, this.#dependencies, this.#options.openWal);
     this.#wal = wal;
     this.#runs = [...runs];
     this.#last = found.last;

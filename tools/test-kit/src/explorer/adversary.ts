@@ -5,7 +5,22 @@ import type { ExploredCluster, Sent } from "./explored-cluster.ts";
 const MAX_STEPS_PER_ACTION = 500;
 const FAULTS = ["restarts", "compacts", "hands-over", "reconfigures", "times-out"] as const;
 
-type Action = (typeof FAULTS)[number] | "proposes" | "ticks";
+/** The further actions of a busy run. */
+const FEATURES = [
+  "reads",
+  "reads",
+  "compacts",
+  "adds-learner",
+  "adds-learner",
+  "transfers",
+  "waits",
+  "sleeps",
+  "suspects",
+  "partitions",
+  "releases",
+] as const;
+
+type Action = (typeof FAULTS)[number] | (typeof FEATURES)[number] | "proposes" | "ticks";
 
 /** The messages of a campaign that are held: the votes, or what the winner sends or receives. */
 type Cut = "votes" | "from leader" | "to leader" | "none";
@@ -19,10 +34,10 @@ type Cut = "votes" | "from leader" | "to leader" | "none";
  * - A campaign is usually cut short by holding back one part of its messages. A few other messages
  *   are held or duplicated at random.
  * - The held messages arrive after the last campaign, one at a time. Then the stale nodes time out.
+ *
+ * A *busy* run combines a random subset of all features, with many actions in each term.
  */
 export class Adversary {
-  /** Number of messages that arrived after a later term had elected a leader. */
-  lateMessages = 0;
   readonly #cluster: ExploredCluster;
   readonly #random: Random;
   readonly #names: readonly string[];
@@ -32,7 +47,16 @@ export class Adversary {
   readonly #slowDiskProbability: number;
   /** The highest term that each stale node hears of. */
   readonly #horizons = new Map<string, number>();
-  readonly #termsLed = new Set<number>();
+  readonly #isBusy: boolean;
+  /** The probability that an action comes before the next message in flight. */
+  readonly #haste: number;
+  /** The probability that a node crashes after a step that leaves a write pending. */
+  readonly #crashProbability: number;
+  readonly #batchProbability: number;
+  /** The messages between these nodes and the others are held. */
+  #separated: readonly string[] = [];
+  /** The nodes whose snapshots and disk reads take long. */
+  #slowTasks: readonly string[] = [];
   /** Messages in flight between stale nodes, and all others. */
   readonly #nearby: Sent[] = [];
   readonly #inFlight: Sent[] = [];
@@ -41,21 +65,28 @@ export class Adversary {
   #slowDisks: readonly string[] = [];
   #isCut: (sent: Sent) => boolean = () => false;
 
-  constructor(cluster: ExploredCluster, random: Random) {
+  constructor(cluster: ExploredCluster, random: Random, isBusy: boolean) {
     this.#cluster = cluster;
     this.#random = random;
     this.#names = [...cluster.nodes.keys()];
-    this.#actions = ["proposes", "proposes", "ticks", ...FAULTS.filter(() => this.#chance(0.25))];
+    this.#isBusy = isBusy;
+    const optional = isBusy ? [...FAULTS, ...FEATURES] : FAULTS;
+    this.#actions = [
+      "proposes",
+      "proposes",
+      "ticks",
+      ...optional.filter(() => this.#chance(isBusy ? 0.55 : 0.25)),
+    ];
+    this.#haste = isBusy ? pick(random, [0.02, 0.1, 0.3]) : 0.01;
+    this.#crashProbability = isBusy ? pick(random, [0, 0.01, 0.04]) : 0;
+    this.#batchProbability = isBusy ? pick(random, [0, 0, 0.2]) : 0;
     this.#lossProbability = pick(random, [0, 0, 0, 0.1]);
-    this.#slowDiskProbability = pick(random, [0, 0, 0.3]);
-  }
-
-  get elections(): number {
-    return this.#termsLed.size;
+    this.#slowDiskProbability = pick(random, isBusy ? [0, 0.3, 0.7] : [0, 0, 0.3]);
   }
 
   run(): void {
-    for (let rounds = pick(this.#random, [1, 1, 2]); rounds > 0; rounds--) {
+    if (this.#isBusy) this.#campaign("none");
+    for (let rounds = this.#isBusy ? 1 : pick(this.#random, [1, 1, 2]); rounds > 0; rounds--) {
       this.#horizons.clear();
       for (let left = pick(this.#random, [1, 2, 2, 2, 3]); left > 0; left--) {
         const cut = pick<Cut>(this.#random, ["votes", "from leader", "to leader", "none"]);
@@ -70,12 +101,18 @@ export class Adversary {
   #campaign(cut: Cut): string {
     this.#holdProbability = pick(this.#random, [0, 0.1, 0.5]);
     this.#slowDisks = this.#names.filter(() => this.#chance(this.#slowDiskProbability));
+    this.#slowTasks = this.#names.filter(() => this.#chance(this.#slowDiskProbability));
+    this.#separated = [];
     const current = this.#names.filter((id) => !this.#horizons.has(id));
     for (const id of current) {
       this.#stepDown(id);
       this.#run(id, `${id} suspects`);
+      // Lets the lease expire. The node's own pre-vote is lost.
+      if (this.#cluster.history.setup.leases && this.#chance(0.8))
+        this.#cluster.run(`${id} times-out`);
     }
-    const candidate = pick(this.#random, current);
+    const voters = current.filter((id) => this.#cluster.nodes.get(id)!.conditions!.isElectable);
+    const candidate = pick(this.#random, voters.length > 0 ? voters : current);
     const node = this.#cluster.nodes.get(candidate)!;
     const { term } = node;
     const share = pick(this.#random, [0.7, 1, 1]);
@@ -85,7 +122,8 @@ export class Adversary {
     };
     this.#isCut = (sent) => isPart(sent) && this.#chance(share);
     this.#run(candidate, `${candidate} times-out`);
-    this.#act(integerBetween(this.#random, 1, 4));
+    if (this.#isBusy && this.#chance(0.6)) this.#act(0);
+    this.#act(integerBetween(this.#random, 1, this.#isBusy && cut === "none" ? 40 : 4));
     this.#isCut = () => false;
     return candidate;
   }
@@ -106,13 +144,13 @@ export class Adversary {
   #release(): void {
     const held = this.#held;
     this.#held = [];
-    const latest = Math.max(0, ...this.#termsLed);
+    const { latestTerm, cover } = this.#cluster.history;
     // Messages of stale nodes can change the most, so the others are more often lost.
     const lucky = this.#names.filter((id) => this.#chance(this.#horizons.has(id) ? 0.6 : 0.05));
     const due = held.filter(({ from, to }) => lucky.includes(from) || lucky.includes(to));
     while (due.length > 0) {
       const sent = this.#takeAny(due);
-      if (sent.term > 0 && sent.term < latest) this.lateMessages++;
+      if (sent.term > 0 && sent.term < latestTerm) cover("messages of an earlier term released");
       this.#deliver(sent);
       this.#act(0);
     }
@@ -127,10 +165,14 @@ export class Adversary {
     for (let steps = 0, left = count; steps < MAX_STEPS_PER_ACTION * (count + 1); steps++) {
       const next = this.#nearby.length > 0 ? this.#nearby : this.#inFlight;
       const writing = this.#slowDisks.filter((id) => this.#cluster.nodes.get(id)!.pendingWrites);
-      if (writing.length > 0 && this.#chance(next.length === 0 ? 0.7 : 0.02)) {
+      const working = this.#slowTasks.filter((id) => this.#taskOf(id));
+      if (working.length > 0 && this.#chance(next.length === 0 ? 0.3 : 0.02)) {
+        const id = pick(this.#random, working);
+        this.#run(id, `${id} ${this.#chance(0.1) ? "fails-sending" : this.#taskOf(id)}`);
+      } else if (writing.length > 0 && this.#chance(next.length === 0 ? 0.7 : 0.02)) {
         const id = pick(this.#random, writing);
         this.#run(id, `${id} writes`);
-      } else if (left > 0 && (next.length === 0 || this.#chance(0.01))) {
+      } else if (left > 0 && (next.length === 0 || this.#chance(this.#haste))) {
         left--;
         this.#perform(pick(this.#random, this.#actions));
       } else if (next.length > 0) {
@@ -143,14 +185,54 @@ export class Adversary {
 
   #perform(action: Action): void {
     const any = pick(this.#random, this.#names);
-    if (action === "times-out") return this.#timeOut(any);
-    if (action === "restarts" || action === "compacts") return this.#run(any, `${any} ${action}`);
-    for (const [id, node] of this.#cluster.nodes) {
-      if (!node.isLeader) continue;
-      const share = this.#random.next();
-      const voters = this.#names.filter((name) => name === any || this.#chance(share));
-      this.#run(id, `${id} ${action}${action === "reconfigures" ? ` ${voters.join()}` : ""}`);
+    switch (action) {
+      case "times-out":
+        return this.#timeOut(any);
+      case "restarts":
+      case "suspects":
+      case "sleeps":
+        return this.#run(any, `${any} ${action}`);
+      case "partitions":
+        this.#separated = this.#separated.length > 0 ? [] : this.#someWith(any, 0.2);
+        return;
+      case "releases":
+        for (let left = Math.min(this.#held.length, 8); left > 0; left--)
+          this.#inFlight.push(this.#takeAny(this.#held));
+        return;
+      case "compacts":
+      case "waits":
+        for (const id of this.#someWith(any, this.#isBusy ? 0.5 : 0))
+          this.#request(id, action, any);
+        return;
+      default:
+        for (const [id, node] of this.#cluster.nodes)
+          if (node.isLeader) this.#request(id, action, any);
     }
+  }
+
+  #request(id: string, action: Action, other: string): void {
+    const words: (string | number)[] = [id, action];
+    if (action === "compacts") words.push(pick(this.#random, [0, 0, 1, 3]));
+    if (action === "transfers") words.push(other);
+    if (action === "adds-learner") words.push(pick(this.#random, [other, this.#names.at(-1)!]));
+    if (action === "reconfigures") words.push(this.#someWith(other, this.#random.next()).join());
+    if (action === "reconfigures" && this.#chance(0.3)) words.push("force");
+    this.#run(id, words.join(" "));
+  }
+
+  #crashWhileWriting(id: string): void {
+    while (this.#chance(0.65)) this.#cluster.run(`${id} stores`);
+    this.#run(id, `${id} restarts`);
+  }
+
+  #someWith(one: string, share: number): string[] {
+    return this.#names.filter((name) => name === one || this.#chance(share));
+  }
+
+  #taskOf(id: string): string | undefined {
+    const { hasTasks, isSendingSnapshot } = this.#cluster.nodes.get(id)!;
+    if (hasTasks) return "finishes";
+    return isSendingSnapshot ? "ends-sending" : undefined;
   }
 
   #timeOut(id: string): void {
@@ -170,16 +252,24 @@ export class Adversary {
     if (!isBeyondHorizon && !this.#chance(this.#lossProbability)) this.#run(to, step);
   }
 
-  /** Runs a step of node `id`, and its writes unless its disk is slow. */
+  /** Runs a step of node `id`, and its tasks and writes unless they are slow. */
   #run(id: string, step: string): void {
     const node = this.#cluster.nodes.get(id)!;
+    if (this.#chance(this.#batchProbability) && this.#inFlight.some(({ to }) => to === id)) {
+      for (const sent of this.#cluster.run(`${id} batches`)) this.#route(sent);
+    }
     for (const sent of this.#cluster.run(step)) this.#route(sent);
-    if (node.isLeader) this.#termsLed.add(node.term);
+    if (node.pendingWrites > 0 && this.#chance(this.#crashProbability))
+      return this.#crashWhileWriting(id);
+    const task = this.#taskOf(id);
+    if (task && !this.#slowTasks.includes(id)) this.#run(id, `${id} ${task}`);
     if (node.pendingWrites > 0 && !this.#slowDisks.includes(id)) this.#run(id, `${id} writes`);
   }
 
   #route(sent: Sent): void {
-    const isCut = this.#isCut(sent);
+    const isCut =
+      this.#isCut(sent) ||
+      this.#separated.includes(sent.from) !== this.#separated.includes(sent.to);
     const isHeld = isCut || this.#chance(this.#holdProbability);
     if (isHeld) this.#held.push(sent);
     if (isCut || (isHeld && this.#chance(0.1))) return; // Otherwise it is held as a duplicate.

@@ -2,8 +2,10 @@ import { shrink } from "@quorate/simulation";
 import { type ExploredAlgorithm, type Setup, TIMING } from "./explored-algorithm.ts";
 import { ExploredCluster, type Sent } from "./explored-cluster.ts";
 
-/** The last step of a schedule that also checks liveness. */
+/** The step that checks liveness. */
 export const HEAL = "heal";
+/** The step `audit n1` checks the real storage against the disk of n1 so far. */
+export const AUDIT = "audit ";
 /** A healed cluster must apply a new command within this many heartbeat intervals. */
 const HEALING_TICKS = (20 * TIMING.electionTimeoutMs) / TIMING.heartbeatMs;
 /** Heartbeat intervals that a membership change is given to take effect. */
@@ -23,12 +25,16 @@ export interface Violation extends Schedule {
 }
 
 /** Runs a schedule on a new cluster. Returns its steps up to the first violation, if there is one. */
-export function replay(algorithm: ExploredAlgorithm, schedule: Schedule): Violation | undefined {
+export async function replay(
+  algorithm: ExploredAlgorithm,
+  schedule: Schedule,
+): Promise<Violation | undefined> {
   const { setup, steps } = schedule;
   const cluster = new ExploredCluster(algorithm, setup);
   for (const [at, step] of steps.entries()) {
     try {
       if (step === HEAL) heal(cluster);
+      else if (step.startsWith(AUDIT)) await cluster.audit(step.slice(AUDIT.length));
       else cluster.run(step);
     } catch (error) {
       return { setup, steps: steps.slice(0, at + 1), error: error as Error };
@@ -44,9 +50,9 @@ export async function minimize(
 ): Promise<Violation> {
   const { setup } = schedule;
   const fails = async (steps: readonly string[]): Promise<boolean> =>
-    replay(algorithm, { setup, steps }) !== undefined;
+    (await replay(algorithm, { setup, steps })) !== undefined;
   const steps = await shrink(schedule.steps, fails, Infinity);
-  const violation = replay(algorithm, { setup, steps });
+  const violation = await replay(algorithm, { setup, steps });
   if (!violation) throw new Error("a failed schedule passes when it is replayed");
   return violation;
 }
@@ -92,7 +98,9 @@ function settle(cluster: ExploredCluster, first: string): void {
   const run = (step: string, id: string): void => {
     inFlight.push(...cluster.run(step));
     const node = cluster.nodes.get(id)!;
-    while (node.pendingWrites > 0) inFlight.push(...cluster.run(`${id} writes`));
+    if (node.pendingWrites > 0) run(`${id} writes`, id);
+    else if (node.hasTasks) run(`${id} finishes`, id);
+    else if (node.isSendingSnapshot) run(`${id} ends-sending`, id);
   };
   run(first, first.split(" ")[0]!);
   for (const { step, to } of inFlight) {

@@ -49,10 +49,11 @@ export async function openLog(
   options: WalOptions,
   dependencies: WalDependencies,
   snapshot: LogPosition,
+  open: typeof openWal = openWal,
 ): Promise<{ readonly wal: Wal; readonly found: Replayed }> {
   let wal: Wal | undefined;
   try {
-    wal = await openWal(options, dependencies);
+    wal = await open(options, dependencies);
     const replay = new LogReplay(snapshot);
     for await (const { index, record } of wal.read(wal.firstIndex)) replay.add(index, record);
     return { wal, found: replay.finish() };

@@ -14,7 +14,7 @@ import {
 } from "@quorate/replication/driver";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
-import { type Wal, WalError } from "@quorate/wal";
+import { type openWal, type Wal, WalError } from "@quorate/wal";
 import { born, type Identity, reborn } from "../../core/identity.ts";
 import type { Write } from "../../core/persistence.ts";
 import type { AcceptedRecord, LogRecord } from "../core/log-record.ts";
@@ -40,6 +40,8 @@ export interface LogWalStorageOptions {
   readonly bootstrap: boolean;
   /** Size of one log file, the unit in which space is freed; 512 B to 1 GiB. @default 64 MiB */
   readonly segmentBytes?: number;
+  /** Replaces the write-ahead log in a simulation. @internal */
+  readonly openWal?: typeof openWal;
 }
 
 /**
@@ -95,6 +97,7 @@ export class LogWalStorage implements PaxosLogStorage {
       { directory: `${directory}/log`, ...(segmentBytes === undefined ? {} : { segmentBytes }) },
       { fileSystem: this.#fileSystem, random: this.#random },
       snapshot,
+      this.#options.openWal,
     );
     this.#wal = wal;
     const { state, log, decided, promised } = found;
