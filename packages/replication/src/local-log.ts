@@ -3,7 +3,6 @@ import { is, type OptionRules } from "@quorate/runtime/options";
 import { checkOpenSession, checkPropose, checkRead } from "./call-arguments.ts";
 import { resultOf, sessionOf } from "./caller-outcome.ts";
 import { formatClusterId, randomId } from "./core/random-id.ts";
-import { STATE_MACHINE_RULE } from "./driver/node-options.ts";
 import { LogClock } from "./log-clock.ts";
 import { encodeLogCommand, type LogCommand } from "./log-command.ts";
 import type { Outcome } from "./outcome.ts";
@@ -19,7 +18,7 @@ import type {
 import { ReplicationError, validate } from "./replication-error.ts";
 import { SESSION_OPTION_RULES, type SessionOptions } from "./session-options.ts";
 import { type Applied, SessionedStateMachine } from "./sessioned-state-machine.ts";
-import type { StateMachine } from "./state-machine.ts";
+import { STATE_MACHINE_RULE, type StateMachine } from "./state-machine.ts";
 
 /** Options for `LocalLog`. */
 export interface LocalLogOptions {

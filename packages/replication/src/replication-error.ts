@@ -111,3 +111,17 @@ export function describeThrown(thrown: unknown): string {
 export const KEEP_DIRECTORY: string =
   "Do not delete the old directory until you have checked the cluster's data: it may hold the " +
   "only copy, which recoverRaft or recoverPaxosLog (or recoverZab) can turn into a cluster again";
+
+const RECOVERABLE_PROBLEMS = new WeakMap<Error, string>();
+
+/** Creates the error that rejects an intact directory, which a recovery could still use. */
+export function recoverableDirectory(problem: string): ReplicationError {
+  const error = new ReplicationError("wrong-directory", `${problem}. ${KEEP_DIRECTORY}`);
+  RECOVERABLE_PROBLEMS.set(error, problem);
+  return error;
+}
+
+/** Returns the argument of `recoverableDirectory`, or undefined for any other error. */
+export function recoverableProblemOf(error: Error): string | undefined {
+  return RECOVERABLE_PROBLEMS.get(error);
+}

@@ -1,7 +1,6 @@
 import { type Clock, pause } from "@quorate/runtime";
-import { messageOf } from "@quorate/runtime/options";
 import type { Log } from "../supervisor/log.ts";
-import { type MemberChanges, STOPPING } from "./member-changes.ts";
+import type { MemberChanges } from "./member-changes.ts";
 
 interface DueRepairs {
   /** Returns the nodes that have lost all of their data, so that a repair destroys no evidence. */
@@ -15,7 +14,7 @@ const REPAIR_INTERVAL_MS = 5_000;
 /** Runs the repairs that need no operator, as soon as it can. Returns a function that stops it. */
 export function keepRepairing(
   { lost, recorded }: DueRepairs,
-  changes: Pick<MemberChanges, "repair">,
+  changes: Pick<MemberChanges, "repair" | "isStopped">,
   log: Pick<Log, "info" | "warn">,
   clock: Clock,
 ): () => Promise<void> {
@@ -28,7 +27,7 @@ export function keepRepairing(
           await changes.repair(id);
           log.info(`${id} had lost its data and was restored from the other nodes`);
         } catch (error) {
-          if (messageOf(error).startsWith(STOPPING)) return;
+          if (changes.isStopped) return;
           log.warn(`${id} has lost its data, and cannot be repaired yet`, { error });
         }
       }

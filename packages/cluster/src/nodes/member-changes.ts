@@ -71,7 +71,7 @@ interface Run {
 }
 
 /** Starts the message of every operation that `stop` interrupts or prevents. */
-export const STOPPING = "the cluster is stopping";
+const STOPPING = "the cluster is stopping";
 const RETRY_MS = 200;
 /** Attempts before a delay is reported in `steps`. An election makes a few attempts fail. */
 const QUIET_ATTEMPTS = 20;
@@ -189,6 +189,11 @@ export class MemberChanges {
     }
     if (this.#isStopped) throw new ChangeRejected(STOPPING);
     return this.#startRepair(nodeId);
+  }
+
+  /** Whether `stop` was called. */
+  get isStopped(): boolean {
+    return this.#isStopped;
   }
 
   /** Interrupts a change in progress. The next start resumes it. */

@@ -99,7 +99,10 @@ export function serveCalls(broker: Broker, transport: Transport, name: string): 
   };
 }
 
-/** Whether the error is that of a node whose version does not have the call. */
+/**
+ * Whether the error is that of a node whose version does not have the call. Older nodes report
+ * this only in the text of the message, so that text must never change.
+ */
 export function isUnknownCall(error: unknown): boolean {
   return hasCode(error, "invalid-option") && messageOf(error).startsWith("unknown call");
 }

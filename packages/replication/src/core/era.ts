@@ -1,5 +1,5 @@
 import { integerBetween, type Random } from "@quorate/runtime";
-import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
+import { recoverableDirectory, ReplicationError } from "../replication-error.ts";
 
 /**
  * More elections than a cluster ever holds. An entry's term has 48 bits, which allows 2^22 eras.
@@ -40,10 +40,9 @@ export function nextEra(term: number, random: Random): number {
  * @internal
  */
 export function outlived(nodeId: string, witness: string): ReplicationError {
-  return new ReplicationError(
-    "wrong-directory",
+  return recoverableDirectory(
     `${nodeId} has data from before the cluster was recovered without it, according to ${witness}. ` +
-      `To rejoin, start it with an empty directory and add it to the cluster. ${KEEP_DIRECTORY}`,
+      "To rejoin, start it with an empty directory and add it to the cluster",
   );
 }
 

@@ -1,5 +1,6 @@
 import {
   KEEP_DIRECTORY,
+  recoverableProblemOf,
   ReplicationError,
   type ReplicationErrorCode,
 } from "../replication-error.ts";
@@ -10,6 +11,8 @@ const REFUSALS: readonly ReplicationErrorCode[] = ["damaged", "data-lost", "wron
 const ADVICE = "To start this node without its data and add it to its cluster again, empty";
 const KEEP_PARTS =
   "Keep the old files until you have checked the cluster's data, because they may be its only copy";
+/** The errors that already have the advice. */
+const ADVISED = new WeakSet<Error>();
 
 /** Names the place where a durable machine stores its state. */
 export function describeStateOf({ durable }: StateMachine): string {
@@ -26,11 +29,17 @@ export function withDirectoryAdvice<E>(
   machine: StateMachine,
 ): E | ReplicationError {
   if (!(error instanceof ReplicationError) || !REFUSALS.includes(error.code)) return error;
-  if (error.message.includes(ADVICE)) return error;
-  const problem = error.message.replace(`. ${KEEP_DIRECTORY}`, "");
+  if (ADVISED.has(error)) return error;
+  const problem = recoverableProblemOf(error);
   const places = machine.durable ? `both ${directory} and ${describeStateOf(machine)}` : directory;
   // A recovery needs all parts of a node, so it is mentioned only by errors that leave them intact.
-  const warning = problem === error.message ? KEEP_PARTS : KEEP_DIRECTORY;
-  const message = `${problem}. ${ADVICE} ${places}. ${warning}`;
-  return new ReplicationError(error.code, message, "cause" in error ? { cause: error.cause } : {});
+  const warning = problem === undefined ? KEEP_PARTS : KEEP_DIRECTORY;
+  const message = `${problem ?? error.message}. ${ADVICE} ${places}. ${warning}`;
+  const advised = new ReplicationError(
+    error.code,
+    message,
+    "cause" in error ? { cause: error.cause } : {},
+  );
+  ADVISED.add(advised);
+  return advised;
 }

@@ -44,7 +44,7 @@ import type { OpenSnapshot } from "./snapshot/snapshot-store.ts";
 import { StallDetector } from "./stalls.ts";
 import { originOfState, type StateOrigin } from "./state-origin.ts";
 import { Ticking } from "./ticking.ts";
-import { LOG_METRICS, POSITION_METRICS } from "../metric-tables.ts";
+import { LOG_METRICS, POSITION_METRICS } from "./metric-tables.ts";
 
 /**
  * A cluster member for any consensus algorithm. It connects the algorithm's core to the callers,

@@ -69,6 +69,7 @@ export {
   stoppedStatus,
 } from "./member-status.ts";
 export { namesIn } from "./names-in.ts";
+export { STATE_MACHINE_RULE } from "../state-machine.ts";
 export {
   NODE_OPTION_RULES,
   type NodeOptions,
@@ -76,7 +77,6 @@ export {
   requireThat,
   requireVoters,
   requireWhole,
-  STATE_MACHINE_RULE,
   type ValidatedNodeOptions,
   validatedNodeOptions,
 } from "./node-options.ts";
@@ -108,6 +108,6 @@ export { BIRTHS_RULE, parseStoredRecord } from "./stored-record.ts";
 export { trySend } from "./try-send.ts";
 export { VersionGate } from "./version-gate.ts";
 export { invariant, validate } from "../replication-error.ts";
-export type { Change, DrivenNode } from "../deprecated.ts";
+export type { Change, DrivenNode } from "./deprecated.ts";
 export type { Stalls } from "./stalls.ts";
 export { warnOfFailure } from "./failure.ts";

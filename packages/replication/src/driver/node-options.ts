@@ -1,4 +1,4 @@
-import { is, type OptionRules, type Rule } from "@quorate/runtime/options";
+import { is, type OptionRules } from "@quorate/runtime/options";
 import { ReplicationError, validate } from "../replication-error.ts";
 import type { SessionOptions } from "../session-options.ts";
 
@@ -142,12 +142,6 @@ export const NODE_OPTION_RULES: OptionRules<NodeOptions> = {
     maxResultsPerSession: POSITIVE_INTEGER,
   }),
 };
-
-/** Rule for an argument or option that must be a `StateMachine`. @internal */
-export const STATE_MACHINE_RULE: Rule = is.object(
-  "a StateMachine (an object with the methods apply, snapshot and restore)",
-  ["apply", "snapshot", "restore"],
-);
 
 const DEFAULTS: ValidatedNodeOptions = {
   electionTimeoutMs: 1_000,

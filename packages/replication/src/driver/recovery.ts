@@ -8,7 +8,7 @@ import {
 import { lockDataDirectory, lockDirectory } from "@quorate/runtime/directory-lock";
 import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
-import { reinstateMember, requireAlgorithm } from "../member/member-record.ts";
+import { reinstateMember, requireAlgorithm } from "../identity/member-record.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import { namesIn } from "./names-in.ts";
 import { SnapshotStore } from "./snapshot/snapshot-store.ts";

@@ -14,7 +14,7 @@ import { ByteReader } from "../core/byte-reader.ts";
 import { ByteWriter } from "../core/byte-writer.ts";
 import { formatClusterId } from "../core/random-id.ts";
 import type { ReplicationStatus } from "../replicated-log.ts";
-import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
+import { KEEP_DIRECTORY, recoverableDirectory, ReplicationError } from "../replication-error.ts";
 import type { MemberStatus } from "../driver/member-status.ts";
 import type { Protocols } from "../driver/protocols.ts";
 import { trySend } from "../driver/try-send.ts";
@@ -288,8 +288,8 @@ export class ClusterGate {
       `than ${witnesses.join(", ")} (${formatClusterId(clusterId)}). ` +
       "Either they lost their data and created a new cluster, or this node has the wrong directory. " +
       "In the first case, stop them and recover this node. In the second, start it with the right " +
-      `directory, or with an empty one and add it to the cluster. ${KEEP_DIRECTORY}`;
-    failed(new ReplicationError("wrong-directory", message));
+      "directory, or with an empty one and add it to the cluster";
+    failed(recoverableDirectory(message));
   }
 
   #track(peer: string, state: "accepted" | Mismatch): void {

@@ -9,7 +9,7 @@ import {
   type ClusterView,
   describeMismatch,
 } from "./member-protocol.ts";
-import type { FinalState } from "./member-record.ts";
+import type { FinalState } from "../identity/member-record.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
 import { onView } from "./serve-view.ts";
 

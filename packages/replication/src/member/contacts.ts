@@ -2,7 +2,7 @@ import { type Clock, pause, type Timer } from "@quorate/runtime";
 import { TransportError } from "@quorate/transport";
 import { parseAddress } from "@quorate/transport/tcp";
 import { messageOf } from "@quorate/runtime/options";
-import { isAddress, LOCAL_ADDRESS } from "./member-options.ts";
+import { isAddress, LOCAL_ADDRESS } from "../identity/member-address.ts";
 import {
   allMembers,
   type ClusterKey,

@@ -7,7 +7,7 @@ import { ReplicationError } from "../replication-error.ts";
 import { chooseCluster } from "./choose-cluster.ts";
 import type { MemberSettings } from "./member-options.ts";
 import { allMembers, type ClusterView } from "./member-protocol.ts";
-import type { MemberRecord } from "./member-record.ts";
+import type { MemberRecord } from "../identity/member-record.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
 
 export interface JoinAttempt {

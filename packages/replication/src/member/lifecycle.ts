@@ -14,10 +14,10 @@ import type { MemberSettings } from "./member-options.ts";
 import { MAX_ATTEMPT_MS } from "./member-protocol.ts";
 import {
   describeDataLoss,
-  describeRemoval,
+  removalError,
   type FinalState,
   type MemberRecord,
-} from "./member-record.ts";
+} from "../identity/member-record.ts";
 import { type ClusterLink, RETRY_MS } from "./request-change.ts";
 import { serveView } from "./serve-view.ts";
 import { UnlistedMembers } from "./unlisted-members.ts";
@@ -121,7 +121,7 @@ export class Lifecycle<S extends StateMachine> {
     if (this.isJoining) return this.#completeJoin();
     if (await this.watch.poll()) {
       await this.retire("removed");
-      throw new ReplicationError("wrong-directory", describeRemoval(address, directory));
+      throw removalError(address, directory);
     }
     if (this.#record.joined) return;
     await this.watch.awaitAdmission(() => this.#hasLostData);

@@ -7,7 +7,7 @@ import { ReplicationError } from "../replication-error.ts";
 import { checkedTransport } from "./checked-transport.ts";
 import { belongsTo, chooseCluster, findReplacement } from "./choose-cluster.ts";
 import { Contacts, newestView } from "./contacts.ts";
-import { canonicalAddress } from "./member-options.ts";
+import { canonicalAddress } from "../identity/member-address.ts";
 import { allMembers, type ClusterView } from "./member-protocol.ts";
 import type { MemberTransport } from "./member-transport.ts";
 import { requestChange } from "./request-change.ts";

@@ -1,7 +1,6 @@
 import type { Clock, FileSystem, Random } from "@quorate/runtime";
 import {
   critical,
-  describeValue,
   is,
   type OptionRules,
   required,
@@ -12,13 +11,17 @@ import {
   ADDRESS,
   formatAddress,
   type NetworkAddress,
-  parseAddress,
   type TcpAddress,
   type TlsOptions,
-  toTcpAddress,
 } from "@quorate/transport/tcp";
 import { NODE_OPTION_RULES, type NodeOptions, requireThat } from "../driver/node-options.ts";
-import { ReplicationError, validate } from "../replication-error.ts";
+import {
+  canonicalAddress,
+  canonicalAddresses,
+  LOCAL_ADDRESS,
+  parseOption,
+  WILDCARD_HOST,
+} from "../identity/member-address.ts";
 import type { MemberTransport } from "./member-transport.ts";
 
 /**
@@ -101,8 +104,6 @@ export interface MemberDependencies {
 
 /** @internal */
 export const DEFAULT_CLUSTER_NAME = "quorate";
-/** The name of a node that does not listen. Stored in its directory. */
-export const LOCAL_ADDRESS = "local";
 
 /** Rule for one address or several. @internal */
 export const ADDRESSES_RULE: Rule = {
@@ -112,7 +113,6 @@ export const ADDRESSES_RULE: Rule = {
     (Array.isArray(value) && value.length > 0 && value.every(ADDRESS.accepts)),
 };
 const PEM = required(is.either(is.nonEmptyString, is.bytes));
-const WILDCARD_HOST = /^(0\.0\.0\.0|[0:]+)$/;
 
 /** @internal */
 export const MEMBER_OPTION_RULES: OptionRules<MemberOptions<NetworkAddress>> = {
@@ -160,7 +160,7 @@ export interface MemberSettings {
 export function memberSettings(options: MemberOptions<NetworkAddress>): MemberSettings {
   const { directory, advertise, voting, tls, log = {}, waitForAllPeers = true } = options;
   const { joinTimeoutMs = 30_000, clusterName = DEFAULT_CLUSTER_NAME } = options;
-  const listen = options.listen === undefined ? undefined : parse("listen", options.listen);
+  const listen = options.listen === undefined ? undefined : parseOption("listen", options.listen);
   const peers = canonicalAddresses("peers", options.peers ?? []);
   const join = canonicalAddresses("join", options.join ?? []);
   const common = {
@@ -197,56 +197,4 @@ export function memberSettings(options: MemberOptions<NetworkAddress>): MemberSe
       "to use port 0, start one node without peers and let the others join it",
   );
   return { ...common, address: formatAddress(listen) };
-}
-
-/**
- * Returns the canonical form of an address that can be dialed.
- *
- * @param option The option or argument that holds the address, for messages.
- * @throws {ReplicationError} `invalid-option`.
- */
-export function canonicalAddress(option: string, given: NetworkAddress): string {
-  const address = parse(option, given);
-  const canonical = formatAddress(address);
-  requireThat(
-    address.port !== 0 && !WILDCARD_HOST.test(address.host),
-    `${option} must have a specific host and port that can be dialed, not "${canonical}"`,
-  );
-  return canonical;
-}
-
-/** Applies `canonicalAddress` to one address or several, and drops duplicates. @internal */
-export function canonicalAddresses(
-  option: string,
-  given: NetworkAddress | readonly NetworkAddress[],
-): string[] {
-  return [...new Set([given].flat().map((each) => canonicalAddress(option, each)))];
-}
-
-/** An address names a node, so the default host is the same for listening and for dialing. */
-function parse(option: string, given: NetworkAddress): TcpAddress {
-  const address = toTcpAddress(validate, option, given, "listen");
-  try {
-    return parseAddress(formatAddress(address));
-  } catch (cause) {
-    const message = `${option}.host must be a host name or an IP address, not ${describeValue(address.host)}`;
-    throw new ReplicationError("invalid-option", message, { cause });
-  }
-}
-
-/** Whether a value from the network or the disk is a canonical address. */
-export function isAddress(value: unknown): value is string {
-  if (typeof value !== "string") return false;
-  try {
-    return value === LOCAL_ADDRESS || canonicalAddress("address", value) === value;
-  } catch {
-    return false;
-  }
-}
-
-/** Upper bound on a list of addresses from the network or the disk. No configuration is larger. */
-const MAX_ADDRESSES = 128;
-
-export function isAddressList(value: unknown): value is string[] {
-  return Array.isArray(value) && value.length <= MAX_ADDRESSES && value.every(isAddress);
 }

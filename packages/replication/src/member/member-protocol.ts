@@ -1,4 +1,5 @@
-import { isAddress, isAddressList } from "./member-options.ts";
+import { isAddress, isAddressList } from "../identity/member-address.ts";
+import { parseObject } from "../parse-object.ts";
 
 /** An empty request, whose response is a `ClusterView` as JSON. Also a message that carries one. */
 export const VIEW_PROTOCOL = "member/view";
@@ -7,7 +8,6 @@ export const CHANGE_PROTOCOL = "member/change";
 
 /** Longest time that a leader works on one request. The sender retries after that. */
 export const MAX_ATTEMPT_MS = 10_000;
-const MAX_MESSAGE_BYTES = 128 * 1024;
 
 /** One node's view of its cluster. It may be out of date. */
 export interface ClusterView {
@@ -63,17 +63,6 @@ const FAILURES = ["retry", "unknown", "invalid", "no-quorum"] as const;
 
 export function encodeJson(message: ClusterView | ChangeRequest | ChangeResponse): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(message));
-}
-
-/** Returns undefined unless the bytes are a JSON object of limited size. */
-export function parseObject(bytes: Uint8Array): Record<string, unknown> | undefined {
-  if (bytes.length > MAX_MESSAGE_BYTES) return undefined;
-  try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(bytes));
-    return typeof value === "object" && value ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 export function decodeView(bytes: Uint8Array): ClusterView {

@@ -13,11 +13,11 @@ import { ReplicationError, validate } from "../replication-error.ts";
 import type { StateMachine } from "../state-machine.ts";
 import { warn } from "./cluster-watch.ts";
 import type { Lifecycle } from "./lifecycle.ts";
-import { canonicalAddress } from "./member-options.ts";
+import { canonicalAddress } from "../identity/member-address.ts";
 import { allMembers } from "./member-protocol.ts";
-import { describeDuplicate, describeRemoval, type FinalState } from "./member-record.ts";
+import { describeDuplicate, removalError, type FinalState } from "../identity/member-record.ts";
 import { type ClusterLink, requestChange, RETRY_MS } from "./request-change.ts";
-import { MEMBER_METRICS } from "../metric-tables.ts";
+import { MEMBER_METRICS } from "./metric-tables.ts";
 
 /** A running node of a cluster, together with its transport. */
 export interface Member<S extends StateMachine = StateMachine> extends AsyncDisposable {
@@ -290,8 +290,10 @@ export class RunningMember<S extends StateMachine> implements Member<S> {
   }
 
   #describe(state: FinalState): string {
-    const describe = state === "removed" ? describeRemoval : describeDuplicate;
-    return describe(this.address, this.#parts.directory);
+    const { directory } = this.#parts;
+    return state === "removed"
+      ? removalError(this.address, directory).message
+      : describeDuplicate(this.address, directory);
   }
 
   async #retire(state: FinalState): Promise<void> {

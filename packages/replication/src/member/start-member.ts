@@ -13,19 +13,19 @@ import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport } from "@quorate/transport";
 import { type NetworkAddress, parseAddress } from "@quorate/transport/tcp";
 import { withDirectoryAdvice } from "../driver/directory-advice.ts";
-import { requireThat, STATE_MACHINE_RULE } from "../driver/node-options.ts";
+import { requireThat } from "../driver/node-options.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { stateWithoutLog } from "../driver/state-origin.ts";
 import { validate } from "../replication-error.ts";
 import { hasAppliedEntries } from "../sessioned-state-machine.ts";
-import type { StateMachine } from "../state-machine.ts";
+import { STATE_MACHINE_RULE, type StateMachine } from "../state-machine.ts";
 import type { Consensus } from "./consensus.ts";
 import { Contacts } from "./contacts.ts";
 import { seedsOf } from "./join.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import { type Member, RunningMember, stoppedError } from "./member.ts";
+import { LOCAL_ADDRESS } from "../identity/member-address.ts";
 import {
-  LOCAL_ADDRESS,
   MEMBER_DEPENDENCY_RULES,
   MEMBER_OPTION_RULES,
   type MemberDependencies,
@@ -39,7 +39,7 @@ import {
   readRecord,
   requireUsable,
   writeRecord,
-} from "./member-record.ts";
+} from "../identity/member-record.ts";
 import { createMemberTransport, withChosenPort } from "./member-transport.ts";
 import { serveChanges } from "./serve-changes.ts";
 

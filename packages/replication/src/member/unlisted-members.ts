@@ -1,4 +1,4 @@
-import { isAddress } from "./member-options.ts";
+import { isAddress } from "../identity/member-address.ts";
 import {
   allMembers,
   type ClusterKey,

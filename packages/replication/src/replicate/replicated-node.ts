@@ -38,7 +38,8 @@ import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
 import { describeMemberWithoutTimers, describeOrphan } from "./timers.ts";
 import { Upkeep } from "./upkeep.ts";
-import { MEMBER_METRICS, REPLICATE_METRICS } from "../metric-tables.ts";
+import { MEMBER_METRICS } from "../member/metric-tables.ts";
+import { REPLICATE_METRICS } from "./metric-tables.ts";
 
 interface Settings {
   readonly program: Program;

@@ -5,7 +5,7 @@
 import { type Clock, emitFailure, pause } from "@quorate/runtime";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
-import { parseObject } from "../member/member-protocol.ts";
+import { parseObject } from "../parse-object.ts";
 import { ReplicationError } from "../replication-error.ts";
 import type { Program } from "./definition.ts";
 import { migrate, type VersionedState } from "./migration.ts";

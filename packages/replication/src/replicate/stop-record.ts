@@ -1,5 +1,5 @@
 import { type FileSystem, FileSystemError, replaceFile } from "@quorate/runtime";
-import { parseObject } from "../member/member-protocol.ts";
+import { parseObject } from "../parse-object.ts";
 
 /**
  * The contents of `stopped.json`: the last run of this node that served a state of `stateVersion`

@@ -18,15 +18,15 @@ import {
 import { randomName } from "../../core/random-id.ts";
 import { requireThat } from "../../driver/node-options.ts";
 import { MemberList } from "../../member/member-list.ts";
+import { canonicalAddresses } from "../../identity/member-address.ts";
 import {
   ADDRESSES_RULE,
-  canonicalAddresses,
   DEFAULT_CLUSTER_NAME,
   MEMBER_DEPENDENCY_RULES,
   MEMBER_OPTION_RULES,
 } from "../../member/member-options.ts";
 import type { MemberTransport } from "../../member/member-transport.ts";
-import { CALL_METRICS } from "../../metric-tables.ts";
+import { CALL_METRICS } from "../metric-tables.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
 import { wantsEachAction } from "../action-listeners.ts";

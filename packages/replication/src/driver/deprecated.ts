@@ -1,8 +1,8 @@
-import { ReplicationError } from "./replication-error.ts";
-import type { MembershipChange } from "./driver/reconfigurable-log.ts";
-import type { ConsensusNode } from "./driver/consensus-node.ts";
-import type { ReplicationStatus } from "./replicated-log.ts";
-import type { StateMachine } from "./state-machine.ts";
+import { ReplicationError } from "../replication-error.ts";
+import type { MembershipChange } from "./reconfigurable-log.ts";
+import type { ConsensusNode } from "./consensus-node.ts";
+import type { ReplicationStatus } from "../replicated-log.ts";
+import type { StateMachine } from "../state-machine.ts";
 
 /** An argument of a function, and the rules for its fields. */
 type Argument = readonly [given: unknown, rules: object];

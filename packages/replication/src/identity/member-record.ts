@@ -1,7 +1,7 @@
 import { type FileSystem, rejectEncrypted, replaceFile } from "@quorate/runtime";
-import { KEEP_DIRECTORY, ReplicationError } from "../replication-error.ts";
-import { isAddress, isAddressList, LOCAL_ADDRESS } from "./member-options.ts";
-import { parseObject } from "./member-protocol.ts";
+import { recoverableDirectory, ReplicationError } from "../replication-error.ts";
+import { isAddress, isAddressList, LOCAL_ADDRESS } from "./member-address.ts";
+import { parseObject } from "../parse-object.ts";
 
 /**
  * The contents of `member.json`: what a restart needs in addition to the log. The file is written
@@ -149,7 +149,7 @@ export function requireUsable(
   const reject = (message: string): never => {
     throw new ReplicationError("wrong-directory", message);
   };
-  if (record.state === "removed") reject(describeRemoval(record.address, directory));
+  if (record.state === "removed") throw removalError(record.address, directory);
   if (record.state === "duplicate") {
     throw new ReplicationError("data-lost", describeDuplicate(record.address, directory));
   }
@@ -188,9 +188,9 @@ export function describeDuplicate(address: string, directory: string): string {
   );
 }
 
-export function describeRemoval(address: string, directory: string): string {
-  return (
+export function removalError(address: string, directory: string): ReplicationError {
+  return recoverableDirectory(
     `${address} is no longer a member of its cluster: it left or was removed. ` +
-    `To add it again, move ${directory} aside and start it with peers or join. ${KEEP_DIRECTORY}`
+      `To add it again, move ${directory} aside and start it with peers or join`,
   );
 }

@@ -1,0 +1,25 @@
+/** The Prometheus metrics of `replicate()` and its clients. */
+import type { Durations, MetricTable } from "@quorate/runtime/metrics";
+import type { MemberMetrics } from "../member/member.ts";
+import type { CallMetrics } from "./pending-calls.ts";
+import type { ReplicatedMetrics } from "./replicated.ts";
+
+export const CALL_METRICS: MetricTable<CallMetrics & { call: Durations }> = {
+  calls: ["counter", "Calls made on this node or client."],
+  failedCalls: ["counter", "Calls that the cluster could not serve."],
+  pendingCalls: ["gauge", "Calls that wait for their result."],
+  call: ["histogram", "Time from a call until its result or failure."],
+};
+
+export const REPLICATE_METRICS: MetricTable<
+  Omit<ReplicatedMetrics, keyof MemberMetrics> & { call: Durations }
+> = {
+  ...CALL_METRICS,
+  isReady: ["gauge", "Whether calls and reads are served."],
+  stateVersion: ["gauge", "Version of the replicated state."],
+  codeVersion: ["gauge", "This node's version option."],
+  divergences: ["counter", "Times that this replica went out of sync."],
+  clockSkewMs: ["gauge", "How far this node's clock is ahead of the other members."],
+  timers: ["gauge", "Pending timers."],
+  clients: ["gauge", "Clients that this node serves."],
+};
