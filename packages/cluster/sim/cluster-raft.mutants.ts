@@ -48,6 +48,12 @@ const mutants: MutantsOfTarget = {
       original: "others.length > 0 && !this.#state.isUp",
       planted: "others.length > 0",
     },
+    {
+      bug: "a cancelled replacement waits for the dead node to catch up",
+      file: `${NODES}/member-changes.ts`,
+      original: "part !== CONFIG && this.#mayAwaitDeadNode(change)",
+      planted: "false",
+    },
   ],
 };
 

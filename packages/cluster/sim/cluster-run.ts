@@ -39,6 +39,7 @@ interface Process {
 const OPENINGS = [
   "restarts after all known nodes have left",
   "restarts of an empty replica after an initial voter has left",
+  "cancelled replacements of a dead node",
 ] as const;
 export type Opening = (typeof OPENINGS)[number];
 
@@ -67,6 +68,10 @@ class ClusterRun implements SwarmRun<Process> {
   readonly #disturbs: boolean;
   /** A node that receives no messages of the added store. */
   #unreached: string | undefined;
+  /** A joining node that receives no messages of the last log, so that its join cannot finish. */
+  #stuck: string | undefined;
+  /** A node whose machine never returns. */
+  #dead: string | undefined;
   /** A node that starts with the first cluster file. */
   #outdated: string | undefined;
   #members: Members;
@@ -227,11 +232,13 @@ class ClusterRun implements SwarmRun<Process> {
 
   async #open(opening: Opening): Promise<void> {
     if (!(await this.#operateUntil((whole) => whole.length === MIN_NODES))) return;
-    const isComplete =
-      opening === "restarts after all known nodes have left"
-        ? await this.#restartWithOutdatedFile()
-        : await this.#restartEmptyReplica();
-    this.#outdated = this.#unreached = undefined;
+    const isComplete = await {
+      "restarts after all known nodes have left": () => this.#restartWithOutdatedFile(),
+      "restarts of an empty replica after an initial voter has left": () =>
+        this.#restartEmptyReplica(),
+      "cancelled replacements of a dead node": () => this.#cancelReplacement(),
+    }[opening]();
+    this.#outdated = this.#unreached = this.#stuck = undefined;
     if (isComplete) this.#context.cover(opening);
   }
 
@@ -253,6 +260,29 @@ class ClusterRun implements SwarmRun<Process> {
     if (!(await this.#operateUntil(() => this.#hasAddedStore(id)))) return false;
     if (!(await this.#replace(other))) return false;
     this.#restart(id);
+    return true;
+  }
+
+  /** The join is cancelled after it has taken the dead node's vote in one log. */
+  async #cancelReplacement(): Promise<boolean> {
+    const [dead, other] = this.#founders as [string, string];
+    const newNode = this.#setUpSpare();
+    this.#dead = dead;
+    this.#stuck = newNode.id;
+    this.#restart(dead);
+    this.#wanted = { joins: true, newNode, leaves: dead };
+    const hasLostVote = (): boolean =>
+      this.#node(other).instance?.logs.get(SHARD)?.status().voters.includes(dead) === false;
+    if (!(await this.#operateUntil(hasLostVote)) || !this.#wanted) return false;
+    this.#wanted = { joins: false, leaves: newNode.id };
+    for (const name of this.#gateways) this.#restart(name);
+    const { world, nemesis, nodes } = this.#context;
+    if (!(await this.#operateUntil(() => !this.#wanted))) {
+      world.network.heal();
+      nemesis.heal(nodes);
+      for (; this.#wanted; await world.sleep(OPERATOR_INTERVAL_MS)) this.#runCommands();
+    }
+    await this.#replace(dead);
     return true;
   }
 
@@ -384,7 +414,8 @@ class ClusterRun implements SwarmRun<Process> {
   async #runNode({ logs }: Process, environment: NodeEnvironment): Promise<void> {
     const { world } = this.#context;
     const { name, clock } = environment;
-    const mayRun = (): boolean => this.#files.has(name) && !this.#members.formerIds.includes(name);
+    const mayRun = (): boolean =>
+      name !== this.#dead && this.#files.has(name) && !this.#members.formerIds.includes(name);
     while (!mayRun()) await pause(clock, OPERATOR_INTERVAL_MS);
     const fileSystem = this.#volumes.get(name)!.mount(environment.fileSystem);
     const exit = (): void => this.#context.replace(name, (process) => process.logs === logs);
@@ -406,6 +437,7 @@ class ClusterRun implements SwarmRun<Process> {
         const send = transport.send.bind(transport);
         transport.send = (to, protocol, ...rest) =>
           (to === this.#unreached && protocol.includes(`@${ADDED_STORE}`)) ||
+          (to === this.#stuck && protocol.includes(`@${COORDINATION}`)) ||
           send(to, protocol, ...rest);
         return transport;
       },

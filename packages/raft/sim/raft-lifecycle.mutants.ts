@@ -36,6 +36,24 @@ const mutants: MutantsOfTarget = {
       original: "clusterId: this.#lastClusterId }",
       planted: "clusterId }",
     },
+    {
+      bug: "a forwarded proposal waits for a leader that was replaced",
+      file: "packages/replication/src/driver/write/forwarding.ts",
+      original: "this.#requests.leaderChanged(leader);",
+      planted: "",
+    },
+    {
+      bug: "a leader compacts the entries after the snapshot of a joining node",
+      file: "packages/replication/src/driver/snapshot/snapshot-keeper.ts",
+      original: "Math.max(catchUpEntries, neededEntries)",
+      planted: "catchUpEntries",
+    },
+    {
+      bug: "a recovered cluster polls only its members",
+      file: `${MEMBER}/cluster-watch.ts`,
+      original: "if (eraOf(status.term) > 0)",
+      planted: "if (false)",
+    },
   ],
 };
 

@@ -54,7 +54,8 @@ export type RejectionReason =
 /**
  * - `timeout`: the command was not committed within the timeout.
  * - `aborted`: the caller's signal aborted.
- * - `leadership-lost`: this node lost leadership before the entry was committed.
+ * - `leadership-lost`: this node lost leadership before the entry was committed, or the leader to
+ *   which it forwarded the command was replaced.
  * - `snapshot`: a snapshot from the new leader replaced the part of the log that held the entry.
  * - `stopped`: the node stopped before the entry was committed.
  * - `connection-lost`: the connection to the node that handled the request broke before it replied.

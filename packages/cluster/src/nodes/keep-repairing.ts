@@ -14,7 +14,7 @@ const REPAIR_INTERVAL_MS = 5_000;
 /** Runs the repairs that need no operator, as soon as it can. Returns a function that stops it. */
 export function keepRepairing(
   { lost, recorded }: DueRepairs,
-  changes: Pick<MemberChanges, "repair" | "isStopped">,
+  changes: Pick<MemberChanges, "repair"> & Partial<Pick<MemberChanges, "isStopped">>,
   log: Pick<Log, "info" | "warn">,
   clock: Clock,
 ): () => Promise<void> {

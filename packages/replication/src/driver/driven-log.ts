@@ -82,6 +82,7 @@ export class DrivenLog<
   #running: Running<Message, Write, Proof, Core> | undefined;
   /** Whether the state machine has been restored from the snapshot found at startup. */
   #isRestored = false;
+  #toleratesRivals = false;
   #failure: ReplicationError | undefined;
   #starting: Promise<void> | undefined;
   #ended: Promise<void> | undefined;
@@ -133,6 +134,11 @@ export class DrivenLog<
     const pinned = core && this.#algorithm.pinnedStorageId?.(core, node);
     const recorded = this.#identity?.peer(node).storageId;
     return [pinned, recorded].find((id) => id !== undefined && id !== NO_STORAGE_ID);
+  }
+
+  /** @internal */
+  tolerateRivals(): void {
+    this.#toleratesRivals = true;
   }
 
   stop(): Promise<void> {
@@ -248,6 +254,11 @@ export class DrivenLog<
     return running?.engine.input(() => give(running.core));
   }
 
+  /** Call it when a membership change ends, after which the core may drop its new voters. */
+  protected recordNewcomers(): void {
+    this.#running?.newcomers.update();
+  }
+
   /** Called after each round of the core's output has been dispatched. */
   protected carriedOut(_core: Core): void {}
 
@@ -319,6 +330,7 @@ export class DrivenLog<
       timeoutMs: this.#options.electionTimeoutMs,
       term: () => this.#running?.core.server.term ?? 0,
       clusterId: () => this.#running?.gate.id ?? storedId,
+      toleratesRivals: this.#toleratesRivals,
       withoutVote: withoutVote && (() => this.input(withoutVote)),
       failed: (error) => this.#fail("storage-failed", error),
       // A quiescent leader must send a heartbeat before the node that has started campaigns.
@@ -388,6 +400,7 @@ export class DrivenLog<
       identity: this.#identity,
       clusterId: this.#storedClusterId(recovered),
       stateOrigin,
+      status: () => this.status(),
       view: () => memberViewOf(this.status()),
       log: this,
       startAdmission,
@@ -435,7 +448,9 @@ export class DrivenLog<
     if (leader === id) this.#logClock.resumeFrom(this.#machine.timeMs);
     // The next leader may still commit these entries, so their outcomes are unknown.
     this.#proposals.settleAll("leadership-lost");
-    if (leader !== undefined) this.#running!.forwarding.retryNow();
+    if (leader === undefined) return;
+    this.#running!.forwarding.leaderChanged(leader);
+    this.#running!.readIndexes.leaderChanged(leader);
   }
 
   /** The running node, once it can serve requests. */

@@ -71,7 +71,7 @@ export interface NodeOptions {
   readonly catchUpEntries?: number;
   /**
    * Maximum size of the `catchUpEntries`. Four times as much is retained while a responsive
-   * follower is catching up, so that it can continue from the snapshot it received.
+   * follower or a joining node is catching up, so that it can continue from its snapshot.
    *
    * @default `snapshotAfterBytes`
    */

@@ -55,7 +55,7 @@ export interface ReconfigurableNode<
    * `no-quorum` if a quorum of the new voters does not respond within an election timeout.
    * `wrong-cluster` means that a new node has another cluster's data: move that data aside, since
    * it may be the only copy. If a new voter does not catch up within `timeoutMs`, the outcome is
-   * `unknown`.
+   * `unknown`, and a retry continues from the snapshot that it was sent.
    *
    * `addLearner` does not wait for the learner. `voters` promotes the learners that it lists, and
    * other learners stay.
@@ -80,6 +80,13 @@ export interface ReconfigurableNode<
   transferLeadership(to?: string): Promise<string>;
   /** The storage ID that this node has recorded for `node`, which may be itself. @internal */
   storageIdOf?(node: string): number | undefined;
+  /**
+   * Keeps a recovered node from stopping when it reaches another recovery of its cluster at
+   * startup. Call it before `start`, and report that conflict instead.
+   *
+   * @internal
+   */
+  tolerateRivals?(): void;
 }
 
 /**
@@ -305,6 +312,7 @@ export class ReconfigurableLog<
   }
 
   #settle(id: number, outcome: Outcome<readonly string[]>): void {
+    this.recordNewcomers();
     this.#changes.get(id)?.(outcome);
     this.#changes.delete(id);
   }

@@ -17,6 +17,7 @@ import type { Proposals } from "./write/proposals.ts";
 import type { Protocols } from "./protocols.ts";
 import { ReadIndexService } from "./read/read-index-service.ts";
 import type { ReadLease } from "./read/read-lease.ts";
+import { Newcomers, type ReplicaStatus } from "./snapshot/newcomers.ts";
 import { SnapshotKeeper, type SnapshotTold } from "./snapshot/snapshot-keeper.ts";
 import { requireSameHistory, type StateOrigin } from "./state-origin.ts";
 import { watchLeaderExit } from "./watch-leader-exit.ts";
@@ -30,6 +31,7 @@ export interface Running<Message, Write, Proof, Core extends ConsensusCore<Messa
   readonly readIndexes: ReadIndexService;
   readonly forwarding: Forwarding;
   readonly snapshots: SnapshotKeeper;
+  readonly newcomers: Newcomers;
   readonly admission: Admission | undefined;
   readonly gate: ClusterGate;
   readonly upgrade: ClusterUpgrade;
@@ -54,6 +56,7 @@ interface NodeContext<Message, Write, Proof> {
   /** The cluster ID that was stored with this node's data. */
   readonly clusterId: number | undefined;
   readonly stateOrigin: StateOrigin;
+  readonly status: () => ReplicaStatus;
   readonly view: () => MemberView;
   /** Serves the proposals that other nodes forward. */
   readonly log: ConstructorParameters<typeof Forwarding>[0]["log"];
@@ -138,6 +141,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
       isAdmitted,
       deliver: (from, bytes) => {
         if (!isAdmitted(from)) return;
+        forwarding.receivedFrom(from);
         const message = codec.decode(bytes);
         if (message) engine.input(() => receive(from, message));
         else counters.messagesRefused++;
@@ -168,6 +172,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     context.lease,
   );
   const reads = new LinearizableReads(applied.index, (listener) => readIndexes.ask(listener));
+  const newcomers = new Newcomers(context.status);
   const snapshots: SnapshotKeeper = new SnapshotKeeper(
     options,
     {
@@ -176,6 +181,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
       engine,
       applier,
       counters,
+      newcomers,
       transport: guarded,
       clock,
       takesPart: () => isStateConfirmed && (admission?.isOpen ?? true),
@@ -186,11 +192,12 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     (cause) => failed("storage-failed", cause),
   );
   const admission = context.startAdmission?.();
-  const forwarding = new Forwarding({
+  const forwarding: Forwarding = new Forwarding({
     transport,
     protocol: protocols.forward,
     clock,
     heartbeatMs,
+    electionTimeoutMs,
     log: context.log,
     trusts,
     isTransferring: () => core.isTransferring === true,
@@ -203,6 +210,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     readIndexes,
     forwarding,
     snapshots,
+    newcomers,
     admission,
     gate,
     upgrade,

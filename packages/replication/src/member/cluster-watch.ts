@@ -1,5 +1,5 @@
 import { emitWarning, Listeners, pause } from "@quorate/runtime";
-import { isOfLaterEra } from "../core/era.ts";
+import { eraOf, isOfLaterEra } from "../core/era.ts";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { KEEP_DIRECTORY } from "../replication-error.ts";
 import { newestView } from "./contacts.ts";
@@ -25,12 +25,15 @@ interface WatchOptions {
   readonly signal: AbortSignal;
   /** Whether the node may create its cluster at this start. */
   readonly isNew: boolean;
+  /** The other nodes that the options name. */
+  readonly seeds: readonly string[];
   readonly sendView: (peers: Iterable<string>) => void;
 }
 
 /**
  * Dials the members in the log's configuration, and polls them for what the log cannot show: that
  * a peer belongs to another cluster, or that this node was removed while it was unreachable.
+ * A recovered cluster also polls its seeds, one of which may have been recovered separately.
  */
 export class ClusterWatch {
   /** Called with the views that other nodes send without being queried. */
@@ -44,6 +47,8 @@ export class ClusterWatch {
   /** Aborts when this node's cluster is found to be a duplicate. */
   readonly #duplicate = new AbortController();
   #conflicts: readonly string[] = [];
+  readonly #seeds: readonly string[];
+  #isDiscovering = false;
   #hasSeenLeader = false;
   /** A failed log reports no ID, and without one any cluster could confirm this node's removal. */
   #lastClusterId: string | undefined;
@@ -60,12 +65,13 @@ export class ClusterWatch {
     this.#intervalMs = options.intervalMs;
     this.#signal = options.signal;
     this.#sendView = options.sendView;
+    this.#seeds = options.seeds;
     const probationEndMs = options.isNew ? link.clock.now() + PROBATION_MS : -Infinity;
     onView(link.transport, (from, view) => {
       this.announcements.emit(from, view);
       if (link.clock.now() < probationEndMs && this.#isOriginal(view)) this.#duplicate.abort();
       // The next poll reports the conflict.
-      if (this.#isFormerCluster(view)) link.contacts.dial([from]);
+      if (this.#isFormerCluster(view) || this.#isRival(view)) link.contacts.dial([from]);
     });
     log.onLeader(() => this.dialMembers());
   }
@@ -78,7 +84,7 @@ export class ClusterWatch {
     return { algorithm, initialVoters, clusterId: this.#lastClusterId };
   }
 
-  /** One sentence for each member that belonged to another cluster at the last poll. */
+  /** One sentence for each node that belonged to another cluster at the last poll. */
   get conflicts(): readonly string[] {
     return this.#conflicts;
   }
@@ -119,23 +125,54 @@ export class ClusterWatch {
     contacts.prune();
     const { views } = await contacts.survey();
     if (this.#signal.aborted) return false;
-    const members = allMembers(this.#log.status());
+    const status = this.#log.status();
+    const members = allMembers(status);
+    if (eraOf(status.term) > 0) void this.#dialRunningSeeds(members);
     const strays = [...views].filter(
       ([peer, view]) =>
+        this.#isRival(view) ||
         this.#isFormerCluster(view) ||
         (members.includes(peer) && !view.isEmpty && describeMismatch(this.cluster, peer, view)),
     );
-    this.#setConflicts(strays.map(([peer, view]) => describeMismatch(this.cluster, peer, view)!));
+    this.#setConflicts(strays.map(([peer, view]) => this.#describe(peer, view)));
     // A wiped first node knows no other node, so it learns of this cluster only from this message.
     if (strays.length > 0) this.#sendView(strays.map(([peer]) => peer));
     const newest = newestView(
-      [...views].filter(([peer, view]) => !describeMismatch(this.cluster, peer, view)),
+      [...views].filter(
+        ([peer, view]) =>
+          !isOfLaterEra(status.term, view.term) && !describeMismatch(this.cluster, peer, view),
+      ),
     );
     this.#hasSeenLeader = newest !== undefined;
     if (!newest) return false;
     contacts.follow(newest);
     if (allMembers(newest).includes(transport.nodeId)) return false;
     return !this.#mayBeSecondCluster(views) && this.#confirmRemoval(newest.leader);
+  }
+
+  /** Adds the seeds that respond to the next poll. A seed that is down delays no poll. */
+  async #dialRunningSeeds(members: readonly string[]): Promise<void> {
+    if (this.#isDiscovering) return;
+    const { contacts } = this.#link;
+    this.#isDiscovering = true;
+    const { views } = await contacts.discover(
+      this.#seeds.filter((seed) => !members.includes(seed)),
+    );
+    this.#isDiscovering = false;
+    if (!this.#signal.aborted) contacts.dial(views.keys());
+  }
+
+  /** Whether this node's cluster was recovered, and the view shows another recovery with a leader. */
+  #isRival(view: ClusterView): boolean {
+    const [own, other] = [eraOf(this.#log.status().term), eraOf(view.term)];
+    if (own === 0 || other === 0 || own === other || view.leader === undefined) return false;
+    return !describeMismatch({ ...this.cluster, clusterId: undefined }, view.leader, view);
+  }
+
+  #describe(peer: string, view: ClusterView): string {
+    return this.#isRival(view)
+      ? `${peer} and this node belong to two separate recoveries of one cluster`
+      : describeMismatch(this.cluster, peer, view)!;
   }
 
   /**

@@ -75,6 +75,7 @@ export class Lifecycle<S extends StateMachine> {
       intervalMs,
       signal,
       isNew: !stored && join.length === 0,
+      seeds: seedsOf(settings),
       sendView: this.sendView,
     };
     this.watch = new ClusterWatch(link, this.log, () => this.#record, options);
@@ -182,6 +183,7 @@ export class Lifecycle<S extends StateMachine> {
 
   async #startLog(): Promise<void> {
     const node = this.#createNode();
+    node.tolerateRivals?.(); // The watch reports them.
     node.onFailure((error) => {
       const { committed, snapshotsReceived } = node.metrics();
       this.#wasEmpty &&= committed + snapshotsReceived === 0;

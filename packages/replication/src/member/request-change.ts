@@ -16,7 +16,7 @@ import type { MemberTransport } from "./member-transport.ts";
 
 /** Pause between two attempts. */
 export const RETRY_MS = 50;
-/** Time for the leader's response to arrive after its own timeout. */
+/** Time for the leader's response to arrive after its own timeout, or after it was replaced. */
 const RESPONSE_MARGIN_MS = 500;
 
 /** The parts of a node that talk to the rest of its cluster. */
@@ -76,15 +76,9 @@ export async function requestChange(
 async function attempt(link: ClusterLink, call: ChangeCall): Promise<ChangeResponse> {
   const { transport, contacts, clock } = link;
   const { action, address, force = false, signal } = call;
-  let leader = call.knownLeader?.();
+  const { leader, problems } = await findLeader(link, call);
   if (leader === undefined) {
-    const { views, problems } = await contacts.findLeader(call.cluster);
-    const own = [...views].filter(([peer, view]) => !describeMismatch(call.cluster, peer, view));
-    for (const [, view] of own) contacts.follow(view);
-    leader = newestView(own)?.leader;
-    if (leader === undefined) {
-      return { kind: "retry", reason: ["the cluster has no leader", ...problems].join("; ") };
-    }
+    return { kind: "retry", reason: ["the cluster has no leader", ...problems].join("; ") };
   }
   contacts.dial([leader]);
   const remainingMs = Math.max(RETRY_MS, Math.ceil(call.deadlineMs - clock.now()));
@@ -96,14 +90,54 @@ async function attempt(link: ClusterLink, call: ChangeCall): Promise<ChangeRespo
     force,
     timeoutMs,
   });
-  const options = { timeoutMs: timeoutMs + RESPONSE_MARGIN_MS, ...(signal && { signal }) };
+  const ended = new AbortController();
+  const abort = (): void => ended.abort(signal?.reason);
+  if (signal?.aborted) abort();
+  signal?.addEventListener("abort", abort);
+  // After a failed query, the request still ends at its timeout.
+  abortOnceReplaced(link, call, leader, ended).catch(() => {});
+  const options = { timeoutMs: timeoutMs + RESPONSE_MARGIN_MS, signal: ended.signal };
   try {
     return decodeChangeResponse(await transport.request(leader, CHANGE_PROTOCOL, request, options));
   } catch (error) {
     const wasNotSent = NOT_SENT.includes((error as { code?: unknown } | undefined)?.code);
     const reason = `the request to the leader ${leader} failed (${messageOf(error)})`;
     return { kind: wasNotSent ? "retry" : "unknown", reason };
+  } finally {
+    signal?.removeEventListener("abort", abort);
+    ended.abort();
   }
+}
+
+async function findLeader(
+  { contacts }: ClusterLink,
+  call: ChangeCall,
+): Promise<{ readonly leader: string | undefined; readonly problems: readonly string[] }> {
+  const known = call.knownLeader?.();
+  if (known !== undefined) return { leader: known, problems: [] };
+  const { views, problems } = await contacts.findLeader(call.cluster);
+  const own = [...views].filter(([peer, view]) => !describeMismatch(call.cluster, peer, view));
+  for (const [, view] of own) contacts.follow(view);
+  return { leader: newestView(own)?.leader, problems };
+}
+
+/**
+ * Aborts a request once two successive polls have found another leader. A recipient that is running
+ * responds between them. It takes polls, because a new leader does not contact a joining node.
+ */
+async function abortOnceReplaced(
+  link: ClusterLink,
+  call: ChangeCall,
+  recipient: string,
+  request: AbortController,
+): Promise<void> {
+  for (let polls = 0; polls < 2;) {
+    await pause(link.clock, RESPONSE_MARGIN_MS, [request.signal]);
+    if (request.signal.aborted) return;
+    const { leader = recipient } = await findLeader(link, call);
+    polls = leader === recipient ? 0 : polls + 1;
+  }
+  request.abort(new Error("it was replaced and did not respond"));
 }
 
 /** Transport errors after which the handler is known not to have run. */

@@ -62,18 +62,9 @@ export class CallQueue {
   #pendingCalls = 0;
   #pendingBytes = 0;
   #sending: Promise<void> | undefined;
-  /** Aborts when this node loses its leader, which may be frozen and never respond. */
-  #leadership = new AbortController();
 
   constructor(parts: Parts) {
     this.#parts = parts;
-    let known = parts.log.status().leader;
-    parts.log.onLeader((leader) => {
-      const lost = known === undefined || known === leader ? undefined : this.#leadership;
-      known = leader;
-      if (lost) this.#leadership = new AbortController();
-      lost?.abort();
-    });
   }
 
   /** Resolves when every call made so far has settled. */
@@ -277,8 +268,7 @@ export class CallQueue {
   async #propose(entry: Uint8Array, deadlineMs: number): Promise<string | undefined> {
     const { log, replica, readiness, clock } = this.#parts;
     const timeoutMs = Math.min(ATTEMPT_TIMEOUT_MS, Math.max(1, deadlineMs - clock.now()));
-    const { signal } = this.#leadership;
-    const outcome = await log.propose(entry, { forward: true, timeoutMs, signal });
+    const outcome = await log.propose(entry, { forward: true, timeoutMs });
     if (outcome.kind === "rejected") return outcome.reason;
     if (outcome.kind === "committed") {
       await readiness.until(() => replica.index >= outcome.index, deadlineMs);

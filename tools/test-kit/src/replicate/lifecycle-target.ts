@@ -1,7 +1,8 @@
 /**
  * Simulates `startMember` under an orchestrator that only ever passes `peers`. The cluster forms,
  * grows from three nodes to five, and has volumes replaced or left unmounted. In some runs the first
- * three nodes lose their volumes together, and an operator recovers one of the other two.
+ * three nodes lose their volumes together, and an operator recovers one of the other two, or by
+ * mistake both.
  */
 import type { StateMachine } from "@quorate/replication";
 import type { RecoverDependencies, RecoverOptions } from "@quorate/replication/driver";
@@ -23,8 +24,10 @@ import {
 import type { Transport } from "@quorate/transport";
 import { skipPreallocation } from "../skip-preallocation.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
+import { NodeWatch } from "./node-watch.ts";
 
 interface Pod {
+  readonly watch: NodeWatch;
   /** Undefined while the node is starting, or is not scheduled. */
   member?: Member<StateMachine & { length: number }>;
   /** Whether the node has started its log as an initial voter. */
@@ -43,6 +46,8 @@ interface Disaster {
   /** Set once the operator has chosen the node to recover. */
   survivor?: string;
   isRecovered?: boolean;
+  /** The other survivor, while it is recovered too. */
+  rival?: string | undefined;
   /** While set, consensus messages without a cluster ID are lost, so the empty nodes stay empty. */
   isElectionStalled?: boolean;
 }
@@ -55,6 +60,13 @@ const PLAIN_PROTOCOL = /^quorate\/[^/]+@[^/]+$/;
 /** A frame of `ClusterGate` starts with its kind and the cluster ID. */
 const FRAME_HEAD_BYTES = 9;
 const CONSENSUS_FRAME = 0;
+/** Snapshots take seconds, and the log can be retained for all of that time. */
+const SLOW_SNAPSHOTS = {
+  snapshotAfterBytes: 50,
+  catchUpEntries: 0,
+  catchUpBytes: 1_000_000,
+  maxSnapshotBytesPerSecond: 100,
+};
 const INITIAL_SIZE = 3;
 const MAX_START_DELAY_MS = 1_000;
 /** Enough for a poll that times out and one that succeeds. */
@@ -111,12 +123,13 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#log = pick(context.random, [
       { snapshotAfterBytes: 2_000, catchUpEntries: 10 },
       { snapshotAfterBytes: 50, catchUpEntries: 0, catchUpBytes: 1 },
+      SLOW_SNAPSHOTS,
     ]);
   }
 
   async boot(environment: NodeEnvironment): Promise<Pod> {
     skipPreallocation(environment.fileSystem);
-    const pod: Pod = { reachableSinceMs: new Map() };
+    const pod: Pod = { watch: new NodeWatch(), reachableSinceMs: new Map() };
     this.#run(pod, environment).catch((error: unknown) => this.#failed(environment.name, error));
     return pod;
   }
@@ -144,6 +157,15 @@ class LifecycleRun implements SwarmRun<Pod> {
   }
 
   check(): void {
+    const { nodes, world } = this.#context;
+    const hasEntries = (address: string): boolean =>
+      nodes.some(
+        ({ name, instance }) => addressOf(name) === address && instance?.watch.status?.().lastIndex,
+      );
+    for (const { state, instance } of nodes) {
+      instance?.watch.checkForwarding(world.clock.now(), state === "running");
+      if (this.#log === SLOW_SNAPSHOTS) instance?.watch.checkRetention(hasEntries);
+    }
     const disaster = this.#disaster;
     if (!disaster || disaster.survivor) return;
     for (const node of this.#scheduled.slice(0, INITIAL_SIZE)) {
@@ -240,9 +262,10 @@ class LifecycleRun implements SwarmRun<Pod> {
 
     // Nodes that are waiting for a survivor need no help. The others get new volumes and `peers`.
     const survivor = pick(random, survivors);
-    const isWaiting = !hasSecondCluster && lost.every(({ instance }) => instance?.isInformed);
     disaster.survivor = survivor.name;
     this.#peersGrow = true;
+    if (random.next() < 0.25) await this.#recoverBoth(survivors, lost);
+    const isWaiting = !hasSecondCluster && lost.every(({ instance }) => instance?.isInformed);
     this.#emptyVolumes(
       this.#scheduled.filter((node) => {
         return node !== survivor && !(isWaiting && lost.includes(node));
@@ -257,6 +280,23 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#disaster = undefined;
     this.#hasRecovered = true;
     this.#context.cover("recoveries");
+  }
+
+  /** The operator notices the mistake only when both survivors report it. */
+  async #recoverBoth(
+    survivors: readonly SimulatedNode<Pod>[],
+    lost: readonly SimulatedNode<Pod>[],
+  ): Promise<void> {
+    const disaster = this.#disaster!;
+    disaster.rival = survivors.find(({ name }) => name !== disaster.survivor)!.name;
+    for (const { name } of lost) disaster.held.add(name);
+    this.#restart(this.#scheduled);
+    const reports = ({ instance }: SimulatedNode<Pod>): boolean =>
+      /separate recoveries/.test(instance?.member?.explain().join() ?? "");
+    while (!survivors.every(reports)) await this.#context.world.sleep(100);
+    disaster.rival = undefined;
+    disaster.held.clear();
+    this.#context.cover("rival recoveries");
   }
 
   /** Heals the links at about the time of the empty nodes' first election, or after five seconds. */
@@ -350,9 +390,10 @@ class LifecycleRun implements SwarmRun<Pod> {
     while (!this.#mayStart(name));
     const directory = this.#volumes.get(name) ?? "/data";
     const disaster = this.#disaster;
-    if (disaster?.survivor === name && !disaster.isRecovered) {
+    const isRival = disaster?.rival === name;
+    if (isRival || (disaster?.survivor === name && !disaster.isRecovered)) {
       await this.#recover({ directory, nodeId: addressOf(name) }, { fileSystem, random });
-      disaster.isRecovered = true;
+      disaster.isRecovered ||= !isRival;
     }
     const member = await startMember(
       {
@@ -363,11 +404,12 @@ class LifecycleRun implements SwarmRun<Pod> {
       },
       {
         consensus: observed(this.#consensus, pod),
-        machine: checkedMachine(this.#history),
+        machine: checkedMachine(isRival ? [] : this.#history),
         clock,
         random,
         fileSystem,
-        createTransport: () => this.#losingMessages(name, withAddresses(transport)),
+        createTransport: () =>
+          pod.watch.observe(this.#losingMessages(name, withAddresses(transport))),
       },
     );
     member.onError((error) => this.#failed(name, error));
@@ -377,18 +419,20 @@ class LifecycleRun implements SwarmRun<Pod> {
       const outcome = await member.log.propose(Buffer.from(String(++this.#lastId)), {
         forward: true,
       });
+      pod.watch.proposalEnded();
       if (outcome.kind === "committed") this.#context.operations++;
     }
   }
 }
 
-/** Lets `pod` report whether its node has started as an initial voter. */
+/** Lets `pod` report its status, and whether its node has started as an initial voter. */
 function observed(consensus: Consensus, pod: Pod): Consensus {
   return {
     name: consensus.name,
     createNode(options, dependencies) {
       const node = consensus.createNode(options, dependencies);
       pod.isInitialVoter = () => !options.joined && node.status().role !== "stopped";
+      pod.watch.status = () => node.status();
       return node;
     },
   };
@@ -438,6 +482,7 @@ export function lifecycleTarget(
       "second clusters",
       "second clusters before the first has an ID",
       "recoveries",
+      "rival recoveries",
     ],
     faults: ["crash", "kill", "pause", "partition", "clog", "slow", "disconnect", "leader-cut-off"],
     begin: (context) => new LifecycleRun(context, consensus, recover, announcesEra),

@@ -26,6 +26,8 @@ export class ReadIndexService {
   readonly #unsubscribe: Unsubscribe;
   /** Listeners that wait for the core, by read ID. */
   readonly #waiting = new Map<number, ReadIndexListener>();
+  /** The requests in flight to other nodes. */
+  readonly #forwarded = new Set<{ readonly to: string; readonly listener: ReadIndexListener }>();
   #lastId = 0;
 
   /** `timeoutMs` limits a request to the leader. `lease` is given if leader leases are enabled. */
@@ -52,7 +54,7 @@ export class ReadIndexService {
     if (leader === undefined) return false;
     this.#counters.reads++;
     if (leader === id) this.#askCore(listener);
-    else outsideTraces(() => void this.#askLeader(leader).then(listener));
+    else outsideTraces(() => this.#forward(leader, listener));
     return true;
   }
 
@@ -63,6 +65,15 @@ export class ReadIndexService {
   }: Pick<Ready<unknown, unknown>, "reads" | "abandonedReads">): void {
     for (const { id, index } of reads) this.#notify(id, index);
     for (const id of abandonedReads) this.#notify(id, undefined);
+  }
+
+  /** Fails the requests to former leaders, so that their reads are retried. */
+  leaderChanged(leader: string): void {
+    for (const request of this.#forwarded) {
+      if (request.to === leader) continue;
+      this.#forwarded.delete(request);
+      request.listener(undefined);
+    }
   }
 
   stop(): void {
@@ -87,6 +98,14 @@ export class ReadIndexService {
     const listener = this.#waiting.get(id);
     this.#waiting.delete(id);
     listener?.(index);
+  }
+
+  #forward(to: string, listener: ReadIndexListener): void {
+    const request = { to, listener };
+    this.#forwarded.add(request);
+    void this.#askLeader(to).then((index) => {
+      if (this.#forwarded.delete(request)) listener(index);
+    });
   }
 
   async #askLeader(leader: string): Promise<number | undefined> {

@@ -9,6 +9,7 @@ import type { CoreInput } from "../consensus-core.ts";
 import type { Counters } from "../counters.ts";
 import { failureOf } from "../failure.ts";
 import type { LogStorage, StoredLog } from "../log-storage.ts";
+import type { Newcomers } from "./newcomers.ts";
 import { pauseAfter, SnapshotSender } from "./snapshot-sender.ts";
 import type { OpenSnapshot, SnapshotStore } from "./snapshot-store.ts";
 import { type SnapshotOffer, SnapshotTransfer } from "./snapshot-transfer.ts";
@@ -48,6 +49,7 @@ export class SnapshotKeeper {
   readonly #report: SnapshotTold;
   readonly #transfer: SnapshotTransfer;
   readonly #sender: SnapshotSender;
+  readonly #newcomers: Newcomers | undefined;
   readonly #fail: (error: unknown) => void;
   readonly #borrowedIndex: number;
   readonly #inProgress = new Set<Promise<void>>();
@@ -69,6 +71,7 @@ export class SnapshotKeeper {
       readonly engine: CoreInput;
       readonly applier: Applier;
       readonly counters: Counters;
+      readonly newcomers?: Newcomers;
       readonly transport: Transport;
       readonly clock: Clock;
       readonly protocol: string;
@@ -88,6 +91,7 @@ export class SnapshotKeeper {
     this.#applier = parts.applier;
     this.#counters = parts.counters;
     this.#clock = parts.clock;
+    this.#newcomers = parts.newcomers;
     this.#fail = fail;
     this.#report = parts.tell;
     this.#borrowedIndex = parts.borrowedIndex;
@@ -111,6 +115,7 @@ export class SnapshotKeeper {
       engine,
       clock,
       heartbeatMs: policy.heartbeatMs,
+      begun: (to, index) => this.#newcomers?.snapshotBegun(to, index),
       sent: ({ index }, bytesBefore) => {
         this.#counters.snapshotsSent++;
         if (bytesBefore > 0) this.#counters.snapshotsResumed++;
@@ -241,14 +246,24 @@ export class SnapshotKeeper {
     this.#failures = 0;
     // A snapshot from a leader may have overtaken this one.
     if (this.#stopped || position.index <= this.#engine.core.server.snapshot.index) return;
-    const { snapshotAfterBytes, catchUpEntries, catchUpBytes = snapshotAfterBytes } = this.#policy;
-    const idle = this.#storage.isLowOnSpace?.() ? 0 : catchUpBytes;
-    const bytes = { idle, lagging: LAGGING_FACTOR * catchUpBytes };
-    const base = this.#engine.core.compact(position, catchUpEntries, bytes);
+    const base = this.#compact(position);
     await this.#storage.compact(base);
     await this.#sender.logBeginsAfter(base.index);
     this.#counters.snapshotsTaken++;
     this.#report("taken", position.index);
+  }
+
+  /** Compacts the core's log. A newcomer has the same allowance as a lagging follower. */
+  #compact(position: LogPosition): LogPosition {
+    const { snapshotAfterBytes, catchUpEntries, catchUpBytes = snapshotAfterBytes } = this.#policy;
+    const lagging = LAGGING_FACTOR * catchUpBytes;
+    const neededEntries = position.index - (this.#newcomers?.neededAfter() ?? Infinity);
+    const wantedBytes = neededEntries > 0 ? lagging : catchUpBytes;
+    const idle = this.#storage.isLowOnSpace?.() ? 0 : wantedBytes;
+    const entries = Math.max(catchUpEntries, neededEntries);
+    const base = this.#engine.core.compact(position, entries, { idle, lagging });
+    this.#newcomers?.logBeginsAfter(base.index);
+    return base;
   }
 
   /** Schedules a retry. The log still has every entry, so the node can continue. */

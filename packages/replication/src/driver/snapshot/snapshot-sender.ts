@@ -23,6 +23,8 @@ interface SenderParts {
   readonly engine: CoreInput;
   readonly clock: Clock;
   readonly heartbeatMs: number;
+  /** Called before a transfer of the snapshot up to `index`. */
+  readonly begun?: (to: string, index: number) => void;
   /** Called after a transfer. The receiver already had `bytesBefore` from an earlier attempt. */
   readonly sent: (upTo: LogPosition, bytesBefore: number) => void;
   /** Called if the local snapshot file is corrupt. */
@@ -93,6 +95,7 @@ export class SnapshotSender {
     // Opening takes time. An offer in a later term would claim to be from that term's leader.
     if (engine.core.server.term !== term)
       throw new ReplicationError("unavailable", "the term ended");
+    this.#parts.begun?.(to, position.index);
     const bytesBefore = await transfer.send(to, term, snapshot);
     await this.#closeUnfinished(to);
     sent(position, bytesBefore);

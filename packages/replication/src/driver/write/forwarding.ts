@@ -7,6 +7,7 @@ import { decodeLogCommand, encodeLogCommand, type LogCommand } from "../../log-c
 import type { Outcome, RejectedOutcome, RejectionReason, UnknownReason } from "../../outcome.ts";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
+import { LeaderRequests } from "./leader-requests.ts";
 import { rejected } from "./proposals.ts";
 
 /** After these transport errors, the leader may have proposed the command. */
@@ -29,6 +30,8 @@ const UNKNOWN_REASONS: readonly UnknownReason[] = [
 ];
 /** The outcome when a response cannot be decoded. It proves nothing about the command. */
 const NO_RESPONSE: Outcome<never> = { kind: "unknown", reason: "connection-lost" };
+/** The outcome when the leader was replaced without having responded. */
+const ABANDONED: Outcome<never> = { kind: "unknown", reason: "leadership-lost" };
 
 /** The outcome of a forwarded command or of a forwarded `openSession`. */
 type Forwarded = Outcome<Uint8Array | number>;
@@ -38,6 +41,7 @@ interface Parts {
   readonly protocol: string;
   readonly clock: Clock;
   readonly heartbeatMs: number;
+  readonly electionTimeoutMs: number;
   /** This node's log, which serves the requests of other nodes while it is the leader. */
   readonly log: Pick<ReplicatedLog, "propose" | "openSession">;
   /** Whether a peer is known to belong to this cluster. */
@@ -50,20 +54,37 @@ interface Parts {
 export class Forwarding {
   readonly #parts: Parts;
   readonly #unsubscribe: Unsubscribe;
+  readonly #unwatchPeers: Unsubscribe | undefined;
+  readonly #requests: LeaderRequests;
   /** Functions that end the wait of a proposal before its next attempt. */
   readonly #waiting = new Set<() => void>();
+  /** The last known leader. */
+  #leader: string | undefined;
+  /**
+   * The leader, while its connection is closed. A request would wait in the transport, and its
+   * outcome would be unknown if the leader were replaced in the meantime.
+   */
+  #disconnected: string | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
     this.#unsubscribe = parts.transport.onRequest(parts.protocol, async (from, bytes) =>
       encodeOutcome(await this.#serve(from, bytes)),
     );
+    this.#requests = new LeaderRequests(parts);
+    // The nodes accept a hand-written transport that has only messages and requests.
+    this.#unwatchPeers = parts.transport.onPeer?.(({ peer, state }) => {
+      if (peer !== this.#leader) return;
+      if (state === "down") this.#disconnected = peer;
+      else this.#reconnected(peer);
+    });
   }
 
   /**
    * Proposes locally, and forwards the command if another node is the leader. While no leader
    * accepts it, which proves that it is not in the log, retries until the timeout: every heartbeat,
-   * and as soon as there is a new leader.
+   * and as soon as there is a new leader. If a leader is replaced without having responded, the
+   * command is sent again only if its session or nonce prevents a duplicate.
    */
   async propose<R extends Uint8Array | number>(
     command: LogCommand,
@@ -71,9 +92,48 @@ export class Forwarding {
     signal: AbortSignal | undefined,
     proposeLocally: (timeoutMs: number) => Promise<Outcome<R>>,
   ): Promise<Outcome<R>> {
-    const { clock, transport, heartbeatMs, isTransferring } = this.#parts;
+    const { clock } = this.#parts;
     signal?.throwIfAborted();
     const deadlineMs = clock.now() + timeoutMs;
+    let outcome = await this.#submit(command, deadlineMs, signal, proposeLocally);
+    while (outcome === ABANDONED && isRepeatable(command)) {
+      if (signal?.aborted || clock.now() >= deadlineMs) break;
+      outcome = await this.#submit(command, deadlineMs, signal, proposeLocally);
+      // A rejection says nothing about the earlier attempt.
+      if (outcome.kind === "rejected") return ABANDONED;
+    }
+    return outcome;
+  }
+
+  /** Called when this node has learned of a new leader. */
+  leaderChanged(leader: string): void {
+    this.#leader = leader;
+    this.#disconnected = undefined;
+    this.#requests.leaderChanged(leader);
+    this.#retryNow();
+  }
+
+  /** Called for each consensus message. */
+  receivedFrom(peer: string): void {
+    if (peer !== this.#leader) return;
+    this.#requests.receivedFrom(peer);
+    this.#reconnected(peer);
+  }
+
+  stop(): void {
+    this.#unsubscribe();
+    this.#unwatchPeers?.();
+    this.#requests.stop();
+  }
+
+  /** Retries until a leader may have accepted the command. */
+  async #submit<R extends Uint8Array | number>(
+    command: LogCommand,
+    deadlineMs: number,
+    signal: AbortSignal | undefined,
+    proposeLocally: (timeoutMs: number) => Promise<Outcome<R>>,
+  ): Promise<Outcome<R>> {
+    const { clock, transport, heartbeatMs, isTransferring } = this.#parts;
     for (;;) {
       let outcome: Outcome<R> = isTransferring()
         ? rejected("not-leader")
@@ -81,7 +141,9 @@ export class Forwarding {
       const leftMs = deadlineMs - clock.now();
       if (!isNotLeader(outcome) || leftMs <= 0) return outcome;
       const { leader } = outcome;
-      if (leader !== undefined && leader !== transport.nodeId) {
+      // The leader may have changed since the local attempt.
+      const isCurrent = leader !== undefined && leader === this.#leader;
+      if (isCurrent && leader !== transport.nodeId && leader !== this.#disconnected) {
         // `decodeOutcome` has checked that the result's type matches the command.
         outcome = (await this.#forward(leader, command, leftMs, signal)) as Outcome<R>;
         if (!isNotLeader(outcome)) return outcome;
@@ -92,13 +154,14 @@ export class Forwarding {
     }
   }
 
-  /** Called when this node has learned of a new leader. */
-  retryNow(): void {
-    for (const retry of this.#waiting) retry();
+  #reconnected(peer: string): void {
+    if (peer !== this.#disconnected) return;
+    this.#disconnected = undefined;
+    this.#retryNow();
   }
 
-  stop(): void {
-    this.#unsubscribe();
+  #retryNow(): void {
+    for (const retry of this.#waiting) retry();
   }
 
   async #pause(signal: AbortSignal | undefined): Promise<void> {
@@ -119,8 +182,11 @@ export class Forwarding {
     const request = new ByteWriter(8 + entry.length).number(timeoutMs).raw(entry).finish();
     const options = signal ? { timeoutMs, signal } : { timeoutMs };
     try {
-      const response = await transport.request(leader, protocol, request, options);
-      return decodeOutcome(response, command.kind === "open-session");
+      const response = await this.#requests.wait(
+        leader,
+        transport.request(leader, protocol, request, options),
+      );
+      return response ? decodeOutcome(response, command.kind === "open-session") : ABANDONED;
     } catch (error) {
       if (signal?.aborted) return { kind: "unknown", reason: "aborted" };
       if (!(error instanceof TransportError)) throw error;
@@ -150,6 +216,10 @@ export class Forwarding {
         throw new ReplicationError("invalid-option", "a cluster ID cannot be forwarded");
     }
   }
+}
+
+function isRepeatable(command: LogCommand): boolean {
+  return command.kind === "open-session" ? command.nonce !== undefined : command.kind === "session";
 }
 
 function isNotLeader(outcome: Outcome<unknown>): outcome is RejectedOutcome {
