@@ -13,6 +13,11 @@ it.each([
     "paxos",
     "restarts of an empty replica after an initial voter has left",
   ],
+  [
+    "a join can be cancelled after it has taken the vote of a dead node",
+    "raft",
+    "cancelled replacements of a dead node",
+  ],
 ] as const)("%s", async (_title, replication, opening) => {
   const target = clusterTarget("replaced-members", [replication], opening);
   const { failure, coverage } = await target.run(1, { mode: "safety", only: [] });

@@ -3,6 +3,7 @@ import { is } from "@quorate/runtime/options";
 import { describeMetrics } from "@quorate/runtime/metrics";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import { LOG_START, type LogPosition } from "../core/entry.ts";
+import { eraOf } from "../core/era.ts";
 import { formatClusterId } from "../core/random-id.ts";
 import { LogClock } from "../log-clock.ts";
 import type { Outcome } from "../outcome.ts";
@@ -330,7 +331,10 @@ export class DrivenLog<
       timeoutMs: this.#options.electionTimeoutMs,
       term: () => this.#running?.core.server.term ?? 0,
       clusterId: () => this.#running?.gate.id ?? storedId,
-      toleratesRivals: this.#toleratesRivals,
+      isToleratedRival: (peer) => {
+        const { term, voters } = this.status();
+        return this.#toleratesRivals && eraOf(term) > 0 && !voters.includes(peer);
+      },
       withoutVote: withoutVote && (() => this.input(withoutVote)),
       failed: (error) => this.#fail("storage-failed", error),
       // A quiescent leader must send a heartbeat before the node that has started campaigns.

@@ -66,8 +66,8 @@ interface Parts {
   readonly clusterId: () => number | undefined;
   /** Lets the node continue without a vote. If undefined, a node that lost its data stops. */
   readonly withoutVote: (() => void) | undefined;
-  /** Whether a recovered node ignores a later era of nodes that are no longer its voters. */
-  readonly toleratesRivals?: boolean;
+  /** Whether this node continues to run although `peer` is in a later era. */
+  readonly isToleratedRival?: (peer: string) => boolean;
 }
 
 /** The facts about this node's data at startup. */
@@ -269,7 +269,7 @@ export class Admission {
       }
     }
     if (this.#isStopped || response === undefined) return;
-    if (response === "outlived" && this.#isToleratedRival(other)) return;
+    if (response === "outlived" && this.#parts.isToleratedRival?.(other)) return;
     if (response === "outlived") return failed(outlived(transport.nodeId, other));
     if (response === "knows-other" && record.canDisown && withoutVote) return this.#disown();
     // The peer's ID was dropped while this request was in flight. `ask` must still request it.
@@ -284,11 +284,6 @@ export class Admission {
     }
     this.#evaluate();
     if (isFirst) this.#parts.appeared();
-  }
-
-  #isToleratedRival(other: string): boolean {
-    const isRecovered = isOfLaterEra(this.#own.term, 0);
-    return this.#parts.toleratesRivals === true && isRecovered && !this.#others.includes(other);
   }
 
   async #disown(): Promise<void> {
