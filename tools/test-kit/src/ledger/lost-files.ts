@@ -1,4 +1,6 @@
-import { type FileSystem, makeDurableDirectory, replaceFile } from "@quorate/runtime";
+import { type FileSystem, makeDurableDirectory } from "@quorate/runtime";
+
+const ZEROS = Buffer.alloc(64 * 1_024);
 
 /** Returns every subset of `parts` except the empty one. */
 export function subsetsOf<T>(parts: readonly T[]): T[][] {
@@ -27,10 +29,16 @@ export async function copyParts(
 ): Promise<void> {
   const copy = async (path: string): Promise<void> => {
     const file = await from.open(path);
-    const bytes = new Uint8Array(await file.size());
-    await file.read(bytes, 0);
-    await file.close();
-    await replaceFile(to, path, [bytes]);
+    const target = await to.open(path, { create: "new" });
+    await target.truncate(await file.size());
+    for (let position = 0; ; position += ZEROS.length) {
+      const block = new Uint8Array(ZEROS.length);
+      const length = await file.read(block, position);
+      if (ZEROS.equals(block)) break; // The end of the file, or of the data in a preallocated one.
+      await target.write(block.subarray(0, length), position);
+    }
+    await target.sync();
+    await Promise.all([file.close(), target.close()]);
   };
   await makeDurableDirectory(to, directory);
   for (const part of await from.list(directory)) {
