@@ -1,8 +1,7 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
 import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
-import { LogCoreCluster, type LogEnvelope } from "../test/log-core-cluster.ts";
-import { LogSafety } from "./log-safety.ts";
+import { LogCoreCluster, type LogEnvelope } from "./scripted-log.ts";
 
 /** The log's core with fixed voters. The `paxos` target adds the driver, storage and network. */
 const target: SimulationTarget = coreTarget<LogEnvelope>({
@@ -20,7 +19,6 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
     const snapshots = new Map<string, number>();
     return {
       cluster,
-      safety: new LogSafety(cluster, limits.window),
       look: (id) => {
         for (; sent < cluster.sent.length; sent++) {
           const { message } = cluster.sent[sent]!;

@@ -60,6 +60,18 @@ const mutants: MutantsOfTarget = {
       planted:
         "const { acceptor, become } = this.#member;\n    if (this.#isEstablished) return;\n    //",
     },
+    {
+      bug: "the records of a write are stored in reverse",
+      file: "packages/paxos/src/log/storage/log-wal-storage.ts",
+      original: "of write.records) this.#add",
+      planted: "of write.records.toReversed()) this.#add",
+    },
+    {
+      bug: "an entry that was replaced is read back from disk",
+      file: "packages/paxos/src/log/storage/log-replay.ts",
+      original: "places[slot - first] = at",
+      planted: "places[slot - first] ||= at",
+    },
   ],
 };
 

@@ -1,8 +1,8 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
 import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
-import { bytes, LogCoreCluster, type LogEnvelope } from "../test/log-core-cluster.ts";
-import { LogSafety } from "./log-safety.ts";
+import { bytes, textOf } from "@quorate/test-kit/explorer";
+import { LogCoreCluster, type LogEnvelope } from "./scripted-log.ts";
 
 /**
  * The log's core while voters and learners are added, removed and wiped, and proposals expire. At
@@ -65,14 +65,14 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
       cluster.wipe(id);
       cover("nodes wiped");
     };
-    const safety = new LogSafety(cluster, limits.window);
+    const expired = new Set<string>();
     const overload = (): void => {
       const leader = cluster.leaders[0];
-      if (leader !== undefined && expireCommand(cluster, leader, safety)) cover("expired commands");
+      if (leader !== undefined && expireCommand(cluster, leader, expired))
+        cover("expired commands");
     };
     return {
       cluster,
-      safety,
       // With a wiped voter, removing another one could lose the quorum.
       extra: [
         mayWipe ? { weight: 0.2, act: wipe } : { weight: pick(random, [1, 4, 12]), act: change },
@@ -103,6 +103,9 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
           }
         }
         cluster.run(400);
+        if (cluster.history.applied.some((entry) => expired.has(textOf(entry)))) {
+          throw new Error("an expired command was applied");
+        }
       },
       commitIndexOf: (id) => cluster.acceptor(id).decided,
     };
@@ -122,13 +125,13 @@ function repeatPrepares(cluster: LogCoreCluster): void {
 }
 
 /** If the leader's window is full, lets a command expire in its queue. Returns whether it did. */
-function expireCommand(cluster: LogCoreCluster, leader: string, safety: LogSafety): boolean {
+function expireCommand(cluster: LogCoreCluster, leader: string, expired: Set<string>): boolean {
   const { leadership, server } = cluster.core(leader);
   if (leadership!.lastIndex <= server.acceptor.log.lastIndex) return false;
-  const text = `expired ${safety.expired.size}`;
+  const text = `expired ${expired.size}`;
   const propose = (): unknown => cluster.act(leader, (core) => core.propose(bytes(text), 1, true));
   if (typeof propose() !== "number") return false;
-  safety.expired.add(text);
+  expired.add(text);
   cluster.tick(leader, 2);
   if (typeof propose() === "number") throw new Error(`${leader} queued behind an expired command`);
   return true;

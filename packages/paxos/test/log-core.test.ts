@@ -1,11 +1,13 @@
 import { createEntry, nextEra } from "@quorate/replication/driver";
 import { seededRandom } from "@quorate/runtime";
+import { isolated } from "@quorate/sim/stepped-cores";
+import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { compareBallots } from "../src/index.ts";
 import { encodeMembership } from "../src/log/core/configuration.ts";
 import { Phase1 } from "../src/log/core/phase1.ts";
 import { type LogMessage } from "../src/log/index.ts";
-import { bytes, isolated, LogCoreCluster, textOf } from "./log-core-cluster.ts";
+import { LogCoreCluster } from "../sim/scripted-log.ts";
 
 /** Returns a cluster in which `n1` leads and the voters are pinned to their data. */
 function led(size = 3, options = {}): LogCoreCluster {
@@ -244,7 +246,8 @@ describe("a node that lost its data", () => {
     const cluster = led();
     cluster.wipe("n3");
     cluster.run(50);
-    const change = cluster.reconfigure("n1", { add: "n3" });
+    cluster.reconfigure("n1", { add: "n3" });
+    const change = cluster.lastChange;
     cluster.run(200);
     expect(cluster.changesEnded).toMatchObject([{ id: change }]);
     expect(cluster.core("n3").server.isVoter).toBe(true);
@@ -520,6 +523,7 @@ describe("a stable leader", () => {
     cluster.boot("n1");
     cluster.act("n1", (core) => core.appliedBefore(applied.index, applied.term));
     expect(cluster.acceptor("n1").decided).toBeLessThan(slot);
+    cluster.allowForgery();
     expect(cluster.act("n1", (core) => core.compact(applied, 10))).toEqual(applied);
     expect(cluster.acceptor("n1").decided).toBe(slot);
     expect(cluster.appliedBy("n1")).not.toContain("lost");
@@ -532,6 +536,7 @@ describe("a stable leader", () => {
     const own = cluster.acceptor("n1").promised;
     const entry = createEntry(own.round + 1, "command", bytes("chosen"));
     const decided = [{ slot, ballot: { ...own, incarnation: own.incarnation - 1 }, entry }];
+    cluster.allowForgery();
     cluster.act("n1", (core) => core.receive("n2", { type: "chosen", decided }));
     expect(cluster.appliedBy("n1")).toEqual(["chosen"]);
     expect(cluster.disk("n1").accepted.get(slot)).toEqual({ slot, ballot: own, entry });
@@ -564,6 +569,7 @@ describe("a stable leader", () => {
       { type: "configurations", upTo: 20, configurations: [{ index: 1, ...membership }] },
       { type: "accept", ballot, first: 1, entries, decided: 20 },
     ];
+    cluster.allowForgery();
     for (const message of messages) cluster.deliver({ from: "n1", to: "n2", message });
     expect(cluster.applied.get("n2")!.size).toBe(0);
     cluster.completeWrites("n2");

@@ -1,8 +1,9 @@
 import { createEntry } from "@quorate/replication/driver";
+import { isolated } from "@quorate/sim/stepped-cores";
 import { describe, expect, it } from "vitest";
 import { encodeMembership } from "../src/log/core/configuration.ts";
 import type { MembershipChange, ChangeEnd } from "../src/log/index.ts";
-import { isolated, LogCoreCluster, LogDisk } from "./log-core-cluster.ts";
+import { LogCoreCluster } from "../sim/scripted-log.ts";
 
 /** Starts `size` nodes, of which the first `voters` vote. `n1` leads and has committed "a". */
 function started(size: number, voters: number = size): LogCoreCluster {
@@ -27,7 +28,8 @@ function change(
   request: MembershipChange,
   force = false,
 ): ChangeEnd | undefined {
-  const id = cluster.reconfigure("n1", request, force);
+  cluster.reconfigure("n1", request, force);
+  const id = cluster.lastChange;
   const result = (): ChangeEnd | undefined => cluster.changesEnded.find((end) => end.id === id);
   for (let step = 0; step < 50 && !result(); step++) run(cluster, 10);
   return result();
@@ -70,7 +72,7 @@ describe("a committed change", () => {
   it("survives an immediate restart without the old voters", () => {
     const cluster = started(3, 1);
     expect(change(cluster, { voters: ["n1", "n2", "n3"] })).toMatchObject(COMMITTED);
-    for (const id of cluster.nodes) cluster.boot(id);
+    for (const id of cluster.voters) cluster.boot(id);
     cluster.connect(isolated("n1"));
     run(cluster, 1_000);
     expect(cluster.leaders).toHaveLength(1);
@@ -94,6 +96,7 @@ describe("a committed change", () => {
 
   it("takes effect although it removes the leader only until the next recovered change", () => {
     const cluster = new LogCoreCluster(3);
+    cluster.allowForgery();
     // Two deposed leaders have each left a configuration on a majority.
     const entries = [["n2"], ["n1", "n2", "n3"]].map((nodes, at) => {
       const voters = nodes.map((node) => ({ node, birth: undefined }));
@@ -119,7 +122,7 @@ describe("a committed change", () => {
     cluster.disksAreFast = false;
     cluster.reconfigure("n1", { remove: "n1" });
     for (let step = 0; step < 50 && cluster.changesEnded.length === 0; step++) {
-      for (const id of cluster.nodes) cluster.completeWrites(id, 1);
+      for (const id of cluster.voters) cluster.completeWrites(id, 1);
       cluster.run(10);
     }
     expect(cluster.changesEnded).toMatchObject([COMMITTED]);
@@ -135,7 +138,12 @@ describe("a voter that is added again", () => {
     [
       "removed and restored to an empty copy of its data",
       true,
-      (cluster: LogCoreCluster) => cluster.boot("n3", new LogDisk(cluster.disk("n3").identity)),
+      (cluster: LogCoreCluster) => {
+        const { identity } = cluster.disk("n3");
+        cluster.allowForgery().wipe("n3");
+        cluster.disk("n3").identity = identity;
+        cluster.boot("n3");
+      },
     ],
   ])("catches up and votes after it was %s", (_, isRemoved, loseData) => {
     const cluster = started(3);

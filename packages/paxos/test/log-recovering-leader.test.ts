@@ -1,7 +1,8 @@
 import { createEntry } from "@quorate/replication/driver";
+import { bytes } from "@quorate/test-kit/explorer";
 import { expect, it } from "vitest";
 import { encodeMembership } from "../src/log/core/configuration.ts";
-import { bytes, LogCoreCluster } from "./log-core-cluster.ts";
+import { LogCoreCluster } from "../sim/scripted-log.ts";
 
 it("a recovering leader steps down when it learns a slot in which it has proposed", () => {
   const cluster = new LogCoreCluster(3);
@@ -9,6 +10,7 @@ it("a recovering leader steps down when it learns a slot in which it has propose
   const voters = cluster.voters.map((node) => ({ node, birth: undefined }));
   const entry = createEntry(1, "configuration", encodeMembership({ voters }));
   const ballot = { round: 1, node: "n2", incarnation: 1 };
+  cluster.allowForgery();
   cluster.disk("n1").promised = ballot;
   cluster.disk("n1").accepted.set(1, { slot: 1, ballot, entry });
   cluster.boot("n1");

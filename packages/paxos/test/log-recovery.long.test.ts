@@ -11,7 +11,7 @@ import {
   LogWalStorage,
   recoverPaxosLog,
 } from "../src/log/index.ts";
-import { LogCoreCluster } from "./log-core-cluster.ts";
+import { LogCoreCluster } from "../sim/scripted-log.ts";
 import { VirtualPaxosCluster } from "./log-virtual-cluster.ts";
 
 recoveryCases({
@@ -90,7 +90,7 @@ describe("an acceptor in a recovered cluster", () => {
   const heartbeat: LogMessage = { type: "heartbeat", ballot: NEW, decided: 0, readRound: 0 };
 
   it("neither promises nor accepts if its data predates the recovery", () => {
-    const cluster = new LogCoreCluster(3);
+    const cluster = new LogCoreCluster(3).allowForgery();
     cluster.disk("n1").promised = OLD;
     cluster.boot("n1");
     const messages: readonly LogMessage[] = [
@@ -112,7 +112,7 @@ describe("an acceptor in a recovered cluster", () => {
   });
 
   it("reports the recovery to an outdated node, without sending it entries", () => {
-    const cluster = new LogCoreCluster(3);
+    const cluster = new LogCoreCluster(3).allowForgery();
     const disk = cluster.disk("n1");
     const [entry] = accepted(1, "a").entries;
     disk.promised = NEW;

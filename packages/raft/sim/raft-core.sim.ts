@@ -1,8 +1,7 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
 import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
-import { CoreCluster, type Envelope } from "../test/core-cluster.ts";
-import { Figure3 } from "./figure-3.ts";
+import { CoreCluster, type Envelope } from "./scripted-raft.ts";
 
 /** Simulates only the core. The target `raft` simulates whole nodes. */
 const target: SimulationTarget = coreTarget<Envelope>({
@@ -24,7 +23,6 @@ const target: SimulationTarget = coreTarget<Envelope>({
     return {
       cluster,
       hasLeases: options.readLeases,
-      safety: new Figure3(cluster),
       extra: quiesces ? [{ weight: pick(idle, [0, 0.3, 3]), act: suspect }] : [],
       look: (id) => {
         const { role, quiescentWith } = cluster.core(id);

@@ -30,6 +30,43 @@ const mutants: MutantsOfTarget = {
       original: "} else if (message.term < this.#server.term) {",
       planted: `} else if (message.term < this.#server.term && message.type !== "vote-granted") {`,
     },
+    {
+      bug: "a heartbeat reply of an earlier term confirms a read",
+      file: "packages/raft/src/core/raft-core.ts",
+      original: "} else if (message.term < this.#server.term) {",
+      planted:
+        '} else if (message.term < this.#server.term && message.type !== "heartbeat-reply") {',
+    },
+    {
+      bug: "a restart forgets the lease that the node has granted",
+      file: "packages/raft/src/core/server.ts",
+      original: "if (this.term > 0) this.lease();",
+      planted: "",
+    },
+    {
+      bug: "a read during a transfer renews the lease",
+      file: "packages/replication/src/driver/read/read-lease.ts",
+      original: "asked.term > this.#revokedTerm",
+      planted: "asked.term >= this.#revokedTerm",
+    },
+    {
+      bug: "a snapshot lists the latest members instead of those at its index",
+      file: "packages/raft/src/core/raft-core.ts",
+      original: "log.membersAt(index);",
+      planted: "log.membersAt(Infinity);",
+    },
+    {
+      bug: "the joint configuration is left before it is committed",
+      file: "packages/replication/src/core/joint/reconfiguration.ts",
+      original: "if (index > commitIndex) return;",
+      planted: "if (index > commitIndex && !voters.isJoint) return;",
+    },
+    {
+      bug: "the entries of a write can be stored before its term",
+      file: "packages/raft/src/storage/wal-storage.ts",
+      original: "      await written;\n",
+      planted: "      if (write.entries.length === 0) await written;\n",
+    },
   ],
 };
 

@@ -1,8 +1,7 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
 import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
-import { CoreCluster, type Envelope } from "../test/core-cluster.ts";
-import { Figure3 } from "./figure-3.ts";
+import { CoreCluster, type Envelope } from "./scripted-raft.ts";
 
 /**
  * Simulates only the core, with membership changes and leadership transfers. At the end, all nodes
@@ -45,7 +44,6 @@ const target: SimulationTarget = coreTarget<Envelope>({
     };
     return {
       cluster,
-      safety: new Figure3(cluster),
       extra: [
         { weight: pick(random, [1, 4, 12]), act: change },
         { weight: pick(random, [0, 1, 4]), act: handOver },

@@ -42,7 +42,7 @@ const target: SimulationTarget = {
       transitions += cluster.transitions.length;
       traces.push({
         nodes: cluster.voters,
-        initialVoters: cluster.initialVoters,
+        initialVoters: cluster.initial,
         steps: stepsOf(cluster),
       });
     }
@@ -80,9 +80,8 @@ function clusterOf(random: Random, seed: string): TracedCluster {
 
 /** Runs a random schedule, and returns the failure if the core throws. */
 function exercise(cluster: TracedCluster, random: Random, trace: Trace): TargetFailure | undefined {
-  const nothing = { check: () => {}, beginRead: () => 0 };
   const changes = memberChanges(cluster, random.fork("members"));
-  const schedule = new RandomSchedule(cluster, nothing, random, trace, changes);
+  const schedule = new RandomSchedule(cluster, random, trace, changes);
   try {
     for (let step = 0; step < SCHEDULED_STEPS; step++) schedule.step();
     return undefined;

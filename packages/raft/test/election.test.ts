@@ -1,5 +1,6 @@
+import { isolated } from "@quorate/sim/stepped-cores";
 import { describe, expect, it } from "vitest";
-import { CoreCluster, isolated } from "./core-cluster.ts";
+import { CoreCluster } from "../sim/scripted-raft.ts";
 
 describe("leader election (§5.2)", () => {
   it("a follower without a leader campaigns, wins with a quorum, and notifies the others", () => {

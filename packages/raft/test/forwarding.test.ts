@@ -1,6 +1,6 @@
 import { Ledger } from "@quorate/replication/compliance";
+import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import { bytes } from "./core-cluster.ts";
 import { type Member, VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 
 type Cluster = VirtualRaftCluster<Ledger>;

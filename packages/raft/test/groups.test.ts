@@ -2,9 +2,9 @@ import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { Ledger } from "@quorate/replication/compliance";
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
+import { bytes } from "@quorate/test-kit/explorer";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createRaftNode, type RaftNode, WalStorage } from "../src/index.ts";
-import { bytes } from "./core-cluster.ts";
 
 const VOTERS = ["n1", "n2", "n3"];
 const GROUPS = ["red", "blue", undefined];

@@ -2,8 +2,8 @@ import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { BackgroundLedger, loseParts, type StateVolume } from "@quorate/test-kit/ledger";
+import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import { bytes } from "./core-cluster.ts";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 
 type Cluster = VirtualRaftCluster<Ledger>;

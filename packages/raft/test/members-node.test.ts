@@ -1,7 +1,7 @@
 import { Ledger } from "@quorate/replication/compliance";
 import { memberCases, membershipSafetyCases } from "@quorate/test-kit/log-cases";
+import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
-import { bytes } from "./core-cluster.ts";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 
 type Cluster = VirtualRaftCluster<Ledger>;

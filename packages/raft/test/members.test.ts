@@ -1,5 +1,6 @@
+import { isolated } from "@quorate/sim/stepped-cores";
 import { describe, expect, it } from "vitest";
-import { CoreCluster, isolated } from "./core-cluster.ts";
+import { CoreCluster } from "../sim/scripted-raft.ts";
 
 /** Five nodes, of which the first three are voters and `n1` is the leader. */
 function led(options = {}): CoreCluster {

@@ -1,5 +1,6 @@
+import { isolated } from "@quorate/sim/stepped-cores";
 import { describe, expect, it } from "vitest";
-import { CoreCluster, isolated } from "./core-cluster.ts";
+import { CoreCluster } from "../sim/scripted-raft.ts";
 
 /** Three nodes with n1 as the leader and an election timeout of 100 ms. */
 function quiescent(): CoreCluster {

@@ -3,9 +3,9 @@ import { type FileSystem, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
 import { loseParts } from "@quorate/test-kit/ledger";
 import { createMemoryNetwork, type MemoryNetwork, type Transport } from "@quorate/transport";
+import { bytes } from "@quorate/test-kit/explorer";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { RaftHost, type RaftNode, recoverRaftHost } from "../src/index.ts";
-import { bytes } from "./core-cluster.ts";
 
 const PROCESSES = ["n1", "n2", "n3"];
 const GROUPS = Array.from({ length: 20 }, (_, at) => `group-${at}`);

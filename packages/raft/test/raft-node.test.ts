@@ -3,9 +3,9 @@ import type { ReplicationError } from "@quorate/replication";
 import { Ledger } from "@quorate/replication/compliance";
 import { FileSystemError } from "@quorate/runtime";
 import { batchingCases } from "@quorate/test-kit/log-cases";
+import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { createRaftNode } from "../src/index.ts";
-import { bytes } from "./core-cluster.ts";
 import { type Member, VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 
 type Cluster = VirtualRaftCluster<Ledger>;

@@ -1,5 +1,6 @@
+import { isolated } from "@quorate/sim/stepped-cores";
 import { describe, expect, it } from "vitest";
-import { CoreCluster, isolated } from "./core-cluster.ts";
+import { CoreCluster } from "../sim/scripted-raft.ts";
 
 describe("ReadIndex (dissertation, §6.4)", () => {
   it("a quorum's replies confirm a read at the commit index of its start", () => {

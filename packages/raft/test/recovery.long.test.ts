@@ -7,6 +7,7 @@ import { seededRandom } from "@quorate/runtime";
 import { lockDirectory } from "@quorate/runtime/directory-lock";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { crashAtEachStep, recoveryCases } from "@quorate/test-kit/log-cases";
+import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import {
   createEntry,
@@ -16,7 +17,7 @@ import {
   WalStorage,
   Write,
 } from "../src/index.ts";
-import { bytes, CoreCluster } from "./core-cluster.ts";
+import { CoreCluster } from "../sim/scripted-raft.ts";
 import { VirtualRaftCluster } from "./virtual-raft-cluster.ts";
 
 recoveryCases({

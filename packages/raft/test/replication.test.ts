@@ -1,6 +1,8 @@
+import { isolated } from "@quorate/sim/stepped-cores";
+import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { createEntry } from "../src/index.ts";
-import { bytes, CoreCluster, isolated } from "./core-cluster.ts";
+import { CoreCluster } from "../sim/scripted-raft.ts";
 
 describe("log replication (§5.3)", () => {
   it("a proposal is committed by a quorum and applied everywhere, in the leader's order", () => {
@@ -269,6 +271,7 @@ describe("log replication (§5.3)", () => {
         commitIndex: 1,
         entries: [createEntry(appendTerm, "command", bytes(text))],
       }) as const;
+    cluster.allowForgery();
     cluster.act("n2", (core) => core.receive("n1", append(term, "old")));
     cluster.act("n2", (core) => core.receive("n3", append(term + 1, "new")));
     const before = cluster.sentOf("append-accepted").length;

@@ -1,9 +1,9 @@
 import { integerBetween, pick, type Random, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createEntry, type Entry } from "@quorate/replication/driver";
+import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { SharedLog } from "../src/host/shared-log.ts";
-import { bytes, textOf } from "./core-cluster.ts";
 
 const GROUPS = ["red", "blue", "green"];
 const NOTHING = { resetTo: undefined, firstIndex: 0, entries: [] };

@@ -1,6 +1,8 @@
+import { isolated } from "@quorate/sim/stepped-cores";
+import { bytes } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { createEntry } from "../src/index.ts";
-import { bytes, CoreCluster, isolated } from "./core-cluster.ts";
+import { CoreCluster } from "../sim/scripted-raft.ts";
 
 /** A leader that has compacted entries which the partitioned `n3` is missing. */
 function compacted(keepEntries = 0): CoreCluster {
@@ -21,6 +23,7 @@ function compacted(keepEntries = 0): CoreCluster {
 function install(cluster: CoreCluster, to: string): void {
   const { term, snapshot } = cluster.core("n1").server;
   const message = { type: "install-snapshot", term, last: snapshot } as const;
+  cluster.disk(to).storeSnapshot(snapshot, undefined);
   cluster.act(to, (core) => core.receive("n1", message));
   cluster.settle();
 }
@@ -52,6 +55,7 @@ describe("log compaction (§7)", () => {
     cluster.run(20);
     cluster.act("n1", (core) => core.compact({ index: 12, term }, 0));
     const first = { type: "install-snapshot", term, last: snapshot } as const;
+    cluster.disk("n3").storeSnapshot(snapshot, undefined);
     cluster.act("n3", (core) => core.receive("n1", first));
     cluster.act("n1", (core) => core.snapshotSent("n3", snapshot.index, true));
     cluster.run(50);
@@ -142,6 +146,7 @@ describe("log compaction (§7)", () => {
     const previous = { index: 2, term };
     const stale = [createEntry(term, "command", bytes("uncommitted"))];
     const request = { type: "append-request", term, previous, commitIndex: 2 } as const;
+    cluster.allowForgery();
     cluster.act("n2", (core) => core.receive("n1", { ...request, entries: stale }));
     const early = { ...request, previous: { index: 0, term: 0 }, entries: [] };
     cluster.act("n2", (core) => core.receive("n1", early));

@@ -1,8 +1,8 @@
 import { seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
+import { bytes, textOf } from "@quorate/test-kit/explorer";
 import { describe, expect, it } from "vitest";
 import { createEntry, type Entry, type LogPosition, WalStorage, Write } from "../src/index.ts";
-import { bytes, textOf } from "./core-cluster.ts";
 
 const NODE = { directory: "/data/n1", nodeId: "n1", voters: ["n1", "n2", "n3"] };
 

@@ -1,8 +1,7 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
 import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
-import { CoreCluster, type Envelope } from "../test/core-cluster.ts";
-import { CoreSafety } from "./core-safety.ts";
+import { CoreCluster, type Envelope } from "./scripted-zab.ts";
 
 /** Simulates only the core. The target `zab` simulates whole nodes. */
 const target: SimulationTarget = coreTarget<Envelope>({
@@ -17,7 +16,6 @@ const target: SimulationTarget = coreTarget<Envelope>({
     const cluster = new CoreCluster(size, options, seed);
     return {
       cluster,
-      safety: new CoreSafety(cluster),
       look: () => {
         const sent = cluster.sent.splice(0);
         cover("truncations", sent.filter(({ message }) => message.type === "truncate").length);

@@ -1,8 +1,7 @@
 import { integerBetween, pick } from "@quorate/runtime";
 import type { SimulationTarget } from "@quorate/simulation";
 import { CORE_COVERAGE, coreTarget } from "@quorate/test-kit/core-run";
-import { CoreCluster, type Envelope } from "../test/core-cluster.ts";
-import { CoreSafety } from "./core-safety.ts";
+import { CoreCluster, type Envelope } from "./scripted-zab.ts";
 
 /** The core with membership changes and leadership transfers. At the end, all nodes must vote. */
 const target: SimulationTarget = coreTarget<Envelope>({
@@ -50,15 +49,14 @@ const target: SimulationTarget = coreTarget<Envelope>({
     };
     return {
       cluster,
-      safety: new CoreSafety(cluster),
       extra: [
         { weight: pick(random, [1, 4, 12]), act: changeAtRandom },
         { weight: pick(random, [0, 1, 4]), act: handOver },
         { weight: pick(random, [0, 20]), act: handOverToOutdated },
         { weight: pick(random, [0, 4]), act: (id) => restore(id, random.next() < 0.5) },
       ],
-      look: (id) => {
-        const ended = cluster.core(id).takeChangesEnded();
+      look: () => {
+        const ended = cluster.changesEnded.splice(0);
         cover("changes committed", ended.filter(({ index }) => index !== undefined).length);
       },
       settle: () => {

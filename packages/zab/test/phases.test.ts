@@ -2,19 +2,21 @@ import { createEntry } from "@quorate/replication/driver";
 import { isolated } from "@quorate/sim/stepped-cores";
 import { describe, expect, it } from "vitest";
 import type { Message } from "../src/core/message.ts";
-import { CoreCluster, CoreDisk } from "./core-cluster.ts";
+import { CoreCluster } from "../sim/scripted-zab.ts";
 
 /** A node's current epoch, and its transactions as "epoch:text". */
 type Stored = readonly [currentEpoch: number, ...history: string[]];
 
 function clusterWith(...nodes: Stored[]): CoreCluster {
-  const cluster = new CoreCluster(nodes.length, { maxAppendBytes: 1 });
+  const cluster = new CoreCluster(nodes.length, { maxAppendBytes: 1 }).allowForgery();
   for (const [at, [currentEpoch, ...history]] of nodes.entries()) {
-    const disk = Object.assign(new CoreDisk(), { acceptedEpoch: 9, currentEpoch });
+    const disk = Object.assign(cluster.disk(`n${at + 1}`), { acceptedEpoch: 9, currentEpoch });
     for (const [epoch, text] of history.map((each) => each.split(":"))) {
-      disk.log.append(createEntry(Number(epoch), "command", Buffer.from(text!)));
+      disk.log.put(disk.log.lastIndex + 1, [
+        createEntry(Number(epoch), "command", Buffer.from(text!)),
+      ]);
     }
-    cluster.boot(`n${at + 1}`, disk);
+    cluster.boot(`n${at + 1}`);
   }
   return cluster;
 }
@@ -143,11 +145,11 @@ describe("synchronization", () => {
       expect(cluster.historyOf(id)).toEqual(["1:a"]);
       expect(cluster.core(id).server.commitIndex).toBe(0);
     }
-    expect(cluster.confirmedReads).toEqual([]);
+    expect(cluster.reads.get("n1")).toEqual([]);
     lose(cluster);
     cluster.run(20);
-    expect([...cluster.delivered.get("n2")!.keys()]).toEqual([1, 2]);
-    expect(cluster.confirmedReads).toEqual([{ id: 1, index: 1 }]);
+    expect([...cluster.applied.get("n2")!.keys()]).toEqual([1, 2]);
+    expect(cluster.reads.get("n1")).toEqual([{ id: 1, index: 1 }]);
   });
 
   it("leaves the current epoch unchanged if NEWLEADER overtakes the history", () => {
@@ -176,7 +178,7 @@ describe("broadcast", () => {
     cluster.settle();
     for (const id of cluster.voters) {
       expect(cluster.historyOf(id)).toEqual(["1:a", "1:b", "1:c"]);
-      expect([...cluster.delivered.get(id)!.keys()]).toEqual([1, 2, 3]);
+      expect([...cluster.applied.get(id)!.keys()]).toEqual([1, 2, 3]);
     }
   });
 
@@ -201,9 +203,9 @@ describe("broadcast", () => {
     const late = cluster.sent.filter(({ message }) => message.type === "pong");
     cluster.act("n1", (core) => core.read(1));
     for (const envelope of late) cluster.deliver(envelope);
-    expect([late.length, cluster.confirmedReads]).toEqual([2, []]);
+    expect([late.length, cluster.reads.get("n1")]).toEqual([2, []]);
     cluster.settle();
-    expect(cluster.confirmedReads).toEqual([{ id: 1, index: 0 }]);
+    expect(cluster.reads.get("n1")).toEqual([{ id: 1, index: 0 }]);
   });
 
   it("discards the transactions after a lost one when the leader fails", () => {

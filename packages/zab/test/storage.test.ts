@@ -5,11 +5,11 @@ import { loseParts } from "@quorate/test-kit/ledger";
 import { crashAtEachStep } from "@quorate/test-kit/log-cases";
 import { openWal } from "@quorate/wal";
 import { expect, it } from "vitest";
+import { ZabDisk } from "../sim/zab-disk.ts";
 import { Write } from "../src/core/history.ts";
 import type { Zxid } from "../src/core/message.ts";
 import { recoverZab } from "../src/index.ts";
 import { ZabStorage, type ZabStorageOptions } from "../src/storage/zab-storage.ts";
-import { CoreDisk } from "./core-cluster.ts";
 
 const N1 = { directory: "/n1", nodeId: "n1", voters: ["n1", "n2", "n3"], segmentBytes: 1_024 };
 
@@ -57,7 +57,7 @@ it.each([1, 2, 3, 4, 5])(
   async (seed) => {
     const random = seededRandom(seed);
     const disk = new MemoryFileSystem();
-    const model = new CoreDisk();
+    const model = new ZabDisk("n1", { nodes: 1, voters: 1, durableMachines: false });
     let storage = open(disk);
     await storage.load();
     const persist = (each: Write): Promise<unknown> => {

@@ -16,13 +16,6 @@ interface Core<Message, Write, Proof> {
   };
 }
 
-/** Watches one node: before and after each input, and when a write reaches its disk. */
-interface Witness<Node extends { ready(): unknown }, Write> {
-  before(core: Node): void;
-  after(core: Node, ready: ReturnType<Node["ready"]>): void;
-  stored(write: Write): void;
-}
-
 /**
  * The cores of a cluster without their drivers. The test controls when messages arrive and writes
  * complete. Each algorithm's subclass defines how nodes start and what their disks store.
@@ -41,7 +34,6 @@ export abstract class SteppedCores<
   network: Envelope<Message>[] = [];
   /** Everything that was ever sent. */
   readonly sent: Envelope<Message>[] = [];
-  readonly witnesses = new Map<string, Witness<Node, Write>>();
   /** Whether writes complete as soon as they are issued. */
   disksAreFast = true;
   /** Whether a message arrives at all. */
@@ -66,11 +58,8 @@ export abstract class SteppedCores<
   /** Passes an input to a node's core, and processes the output. */
   act<T>(id: string, input: (core: Node) => T): T {
     const core = this.core(id);
-    const witness = this.witnesses.get(id);
-    witness?.before(core);
     const result = input(core);
     const ready = core.ready() as ReturnType<Node["ready"]>;
-    witness?.after(core, ready);
     for (const { to, message } of ready.messages) {
       const envelope = { from: id, to, message };
       this.network.push(envelope);
@@ -88,7 +77,6 @@ export abstract class SteppedCores<
     for (let done = 0; done < count && disk.pending.length > 0; done++) {
       const write = disk.pending.shift()!;
       this.store(id, write);
-      this.witnesses.get(id)?.stored(write);
       this.act(id, (core) => core.persisted(write.persisted()));
     }
   }

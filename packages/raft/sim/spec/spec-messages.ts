@@ -1,6 +1,7 @@
 import { decodeMembers } from "@quorate/replication/driver";
+import { textOf } from "@quorate/test-kit/explorer";
 import { type Entry, type Members, payloadOf } from "../../src/index.ts";
-import { type Envelope, textOf } from "../../test/core-cluster.ts";
+import type { Envelope } from "../scripted-raft.ts";
 import type { TlaValue } from "./tla-value.ts";
 import type { Sent, Transition } from "./traced-cluster.ts";
 

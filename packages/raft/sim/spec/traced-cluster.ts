@@ -1,5 +1,6 @@
+import type { Input, Output } from "@quorate/test-kit/explorer";
 import type { Entry, Members, RaftCore } from "../../src/index.ts";
-import { CoreCluster, type Envelope } from "../../test/core-cluster.ts";
+import { CoreCluster, type Envelope } from "../scripted-raft.ts";
 
 /** The part of a core's state that the published specification models. */
 export interface CoreState {
@@ -39,19 +40,21 @@ export interface Sent {
  */
 export class TracedCluster extends CoreCluster {
   readonly transitions: Transition[] = [];
-  /** The voters while the log has no configuration. */
-  readonly initialVoters: readonly string[] = this.core(this.voters[0]!).server.voters.ids;
-  readonly #running = new Map(this.cores);
   readonly #states = new Map(this.voters.map((id) => [id, stateOf(this.core(id))]));
-  #cause: Transition["cause"] = "other";
+  #arriving: Envelope | undefined;
 
   override compact(): void {}
 
-  override act<T>(id: string, input: (core: RaftCore) => T): T {
-    const core = this.core(id);
-    if (core !== this.#running.get(id)) {
-      this.#running.set(id, core);
-      this.#record(id, {
+  override deliver(envelope: Envelope): void {
+    this.#arriving = envelope;
+    super.deliver(envelope);
+  }
+
+  protected override collect(id: string, input: Input, output: Output): void {
+    super.collect(id, input, output);
+    const { action } = input;
+    if (action === "restarts") {
+      return this.#record(id, {
         cause: "restarted",
         led: false,
         proposed: [],
@@ -59,27 +62,13 @@ export class TracedCluster extends CoreCluster {
         sent: [],
       });
     }
-    return super.act(id, input);
-  }
-
-  override deliver(envelope: Envelope): void {
-    if (this.delivers(envelope)) this.#cause = envelope;
-    super.deliver(envelope);
-  }
-
-  protected override store(...write: Parameters<CoreCluster["store"]>): void {
-    super.store(...write);
-    this.#cause = "written";
-  }
-
-  protected override carryOut(id: string, ready: ReturnType<RaftCore["ready"]>): void {
-    super.carryOut(id, ready);
+    const ready = output.readies[0]!;
     const { role, server } = this.core(id);
     const before = this.#states.get(id)!;
     const { log } = server;
     const led = role === "leader" || (before.role === "leader" && before.term === server.term);
     this.#record(id, {
-      cause: this.#cause,
+      cause: action === "receives" ? this.#arriving! : action === "writes" ? "written" : "other",
       led,
       proposed: led ? log.slice(before.lastIndex + 1) : [],
       beginsWrite: ready.write !== undefined,
@@ -92,7 +81,6 @@ export class TracedCluster extends CoreCluster {
         return { envelope, committedTerm };
       }),
     });
-    this.#cause = "other";
   }
 
   #record(node: string, transition: Omit<Transition, "node" | "before" | "after">): void {

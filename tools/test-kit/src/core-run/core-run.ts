@@ -7,13 +7,13 @@ import {
   type TargetResult,
   Trace,
 } from "@quorate/simulation";
+import type { ClusterHistory } from "../explorer/conditions/cluster-history.ts";
 import { checkLeaderExit, type SuspectingCluster } from "./leader-exit.ts";
 import {
   type ExtraStep,
   RandomSchedule,
   type ScheduledCluster,
   type ScheduledEnvelope,
-  type ScheduledSafety,
 } from "./random-schedule.ts";
 
 const STEPS = 2_000;
@@ -29,7 +29,6 @@ export const CORE_COVERAGE = [
 /** The cluster of one run, with the hooks that observe and finish it. */
 export interface CoreRunParts<E extends ScheduledEnvelope> {
   readonly cluster: HealableCluster<E>;
-  readonly safety: CountedSafety;
   readonly extra?: readonly ExtraStep[];
   /** Called after each step with the affected node, to update coverage counters. */
   readonly look?: (id: string) => void;
@@ -41,13 +40,7 @@ export interface CoreRunParts<E extends ScheduledEnvelope> {
 }
 
 type HealableCluster<E extends ScheduledEnvelope> = ScheduledCluster<E> &
-  SuspectingCluster & { disksAreFast: boolean };
-
-interface CountedSafety extends ScheduledSafety {
-  readonly elections: number;
-  readonly chosen: number;
-  readonly reads: number;
-}
+  SuspectingCluster & { disksAreFast: boolean; readonly history: ClusterHistory };
 
 export interface CoreRunDefinition<E extends ScheduledEnvelope> {
   readonly name: string;
@@ -101,11 +94,11 @@ class CoreRun<E extends ScheduledEnvelope> {
     const size = pick(random, sizes);
     const cover = (what: string, by?: number): void => this.#cover(what, by);
     this.#parts = definition.begin({ size, seed: String(seed), random, cover });
-    const { cluster, safety, extra } = this.#parts;
+    const { cluster, extra } = this.#parts;
     cluster.disksAreFast = false;
     this.#trace = new Trace(() => this.#steps);
     const schedule = random.fork("schedule");
-    this.#schedule = new RandomSchedule(cluster, safety, schedule, this.#trace, extra);
+    this.#schedule = new RandomSchedule(cluster, schedule, this.#trace, extra);
     if (size === 1) this.#cover("single-node clusters");
     const mayLose = maySeparate && mode === "liveness";
     const lost = mayLose ? integerBetween(random, 0, Math.ceil(size / 2) - 1) : 0;
@@ -117,7 +110,6 @@ class CoreRun<E extends ScheduledEnvelope> {
   }
 
   run(): TargetResult {
-    const { safety } = this.#parts;
     let failure: TargetFailure | undefined;
     try {
       for (; this.#steps < STEPS; this.#steps++) this.#step();
@@ -126,11 +118,16 @@ class CoreRun<E extends ScheduledEnvelope> {
     } catch (error) {
       failure = this.#explain(error);
     }
-    this.#cover("elections", safety.elections);
-    this.#cover("entries chosen", safety.chosen);
-    this.#cover("reads confirmed", safety.reads);
+    const {
+      elections = 0,
+      "entries applied": chosen = 0,
+      "reads confirmed": reads = 0,
+    } = this.#parts.cluster.history.coverage;
+    this.#cover("elections", elections);
+    this.#cover("entries chosen", chosen);
+    this.#cover("reads confirmed", reads);
     const result = {
-      operations: safety.chosen + safety.reads,
+      operations: chosen + reads,
       faults: this.#trace.counts(),
       coverage: this.#coverage,
       events: this.#steps,
@@ -144,7 +141,6 @@ class CoreRun<E extends ScheduledEnvelope> {
   #step(): void {
     const id = this.#schedule.step();
     this.#parts.look?.(id);
-    this.#parts.safety.check(id);
     if (this.#suspicions.next() < this.#suspicionRate) this.#suspect(id);
   }
 
@@ -156,10 +152,8 @@ class CoreRun<E extends ScheduledEnvelope> {
   }
 
   #exitLeader(): void {
-    const { cluster, safety, hasLeases = false } = this.#parts;
+    const { cluster, hasLeases = false } = this.#parts;
     checkLeaderExit(cluster, hasLeases, this.#suspicions);
-    // The checks must know of the new leader before they see its commits.
-    for (const id of [...cluster.leaders, ...cluster.voters]) safety.check(id);
   }
 
   /**
@@ -167,7 +161,7 @@ class CoreRun<E extends ScheduledEnvelope> {
    * and commit a new entry on each of its nodes.
    */
   #heal(): void {
-    const { cluster, safety, settle, commitIndexOf } = this.#parts;
+    const { cluster, settle, commitIndexOf } = this.#parts;
     const lost = cluster.voters.filter((id) => !this.#core.includes(id));
     // The minority's messages may still arrive, but it receives none. A leader with such a one-way
     // link must not block the majority.
@@ -182,12 +176,10 @@ class CoreRun<E extends ScheduledEnvelope> {
       cluster.transferSnapshots(true);
     }
     settle?.();
-    for (const id of cluster.voters) safety.check(id);
     const leaders = cluster.leaders.filter((id) => this.#core.includes(id));
     if (leaders.length !== 1) throw new Error(`no progress: ${leaders.length} lead the core`);
     const last = cluster.propose(leaders[0]!, "last");
     cluster.run(100);
-    for (const id of cluster.voters) safety.check(id);
     for (const id of this.#core) {
       const commitIndex = commitIndexOf(id);
       if (!(commitIndex >= Number(last)))

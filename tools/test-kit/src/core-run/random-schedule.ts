@@ -24,17 +24,9 @@ export interface ScheduledCluster<E extends ScheduledEnvelope> {
   deliver(envelope: E): void;
   completeWrites(id: string, count?: number): void;
   propose(id: string, text: string): unknown;
-  act(id: string, input: (core: { read(id: number): boolean }) => unknown): unknown;
+  read(id: string): void;
   compact(id: string, keepEntries: number): void;
   transferSnapshots(arrives: boolean): void;
-}
-
-/** The invariants that are checked after every step. */
-export interface ScheduledSafety {
-  /** Throws if node `id` violates an invariant. */
-  check(id: string): void;
-  /** Records the start of a read and returns its id. */
-  beginRead(): number;
 }
 
 /** An algorithm-specific step, with its weight relative to the other steps. */
@@ -64,7 +56,6 @@ type Step =
  */
 export class RandomSchedule<E extends ScheduledEnvelope> {
   readonly #cluster: ScheduledCluster<E>;
-  readonly #safety: ScheduledSafety;
   readonly #random: Random;
   readonly #trace: Trace;
   readonly #weights: readonly (readonly [Step, number])[];
@@ -82,13 +73,11 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
 
   constructor(
     cluster: ScheduledCluster<E>,
-    safety: ScheduledSafety,
     random: Random,
     trace: Trace,
     extra: readonly ExtraStep[] = [],
   ) {
     this.#cluster = cluster;
-    this.#safety = safety;
     this.#random = random;
     this.#trace = trace;
     this.#lossProbability = pick(this.#random, [0, 0.05, 0.3]);
@@ -141,10 +130,7 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
       case "propose":
         return this.#atLeader(id, (leader) => this.#propose(leader));
       case "read":
-        return this.#atLeader(id, (leader) => {
-          const read = this.#safety.beginRead();
-          this.#cluster.act(leader, (core) => core.read(read));
-        });
+        return this.#atLeader(id, (leader) => this.#cluster.read(leader));
       case "crash":
         return this.#crash(
           this.#random.next() < this.#leaderCrashes ? (this.#cluster.leaders[0] ?? id) : id,
@@ -169,12 +155,8 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
     for (const voter of this.#cluster.voters) {
       this.#cluster.tick(voter, this.#clockRates.get(voter)! * 10);
       if (this.#random.next() < 0.8) this.#cluster.completeWrites(voter);
-      this.#safety.check(voter);
     }
-    for (let left = this.#cluster.network.length; left > 0; left--) {
-      const to = this.#deliver();
-      if (to !== undefined) this.#safety.check(to);
-    }
+    for (let left = this.#cluster.network.length; left > 0; left--) this.#deliver();
     return id;
   }
 
@@ -210,7 +192,6 @@ export class RandomSchedule<E extends ScheduledEnvelope> {
       const to = this.#deliver();
       if (to === undefined) return;
       if (this.#random.next() < 0.8) this.#cluster.completeWrites(to);
-      this.#safety.check(to);
       if (this.#random.next() < this.#crashAfterMessage) this.#crash(to);
     }
   }

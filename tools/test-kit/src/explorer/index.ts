@@ -16,3 +16,5 @@ export { ExploredDisk, type StoragePlace } from "./storage/explored-disk.ts";
 export { GaplessDisk } from "./storage/gapless-disk.ts";
 export { lateMessagesTarget } from "./sample.ts";
 export { replay } from "./schedule.ts";
+export type { Envelope, Input, Output } from "./explored-node.ts";
+export { bytes, ScriptedCluster, textOf } from "./scripted-cluster.ts";
