@@ -40,6 +40,9 @@ export class RaftDisk extends GaplessDisk<Write> {
     if (type === "vote-granted") return this.#has({ term, votedFor: to });
     if (type === "vote-request")
       return this.#has({ term, votedFor: this.#options.id }) && isSame(message.last, this.log.last);
+    // A node without a stored term does not assume at its start that it has granted a lease.
+    const isLease = type === "heartbeat-reply" && message.readRound > 0 && this.#options.readLeases;
+    if (isLease) return this.hardState.term > 0;
     if (type !== "append-accepted") return true;
     return term === this.hardState.term && message.matchIndex <= this.log.lastIndex;
   }

@@ -32,14 +32,14 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a heartbeat reply of an earlier term confirms a read",
-      file: "packages/raft/src/core/raft-core.ts",
+      file: `${CORE}/raft-core.ts`,
       original: "} else if (message.term < this.#server.term) {",
       planted:
         '} else if (message.term < this.#server.term && message.type !== "heartbeat-reply") {',
     },
     {
       bug: "a restart forgets the lease that the node has granted",
-      file: "packages/raft/src/core/server.ts",
+      file: `${CORE}/server.ts`,
       original: "if (this.term > 0) this.lease();",
       planted: "",
     },
@@ -51,7 +51,7 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a snapshot lists the latest members instead of those at its index",
-      file: "packages/raft/src/core/raft-core.ts",
+      file: `${CORE}/raft-core.ts`,
       original: "log.membersAt(index);",
       planted: "log.membersAt(Infinity);",
     },
@@ -66,6 +66,12 @@ const mutants: MutantsOfTarget = {
       file: "packages/raft/src/storage/wal-storage.ts",
       original: "      await written;\n",
       planted: "      if (write.entries.length === 0) await written;\n",
+    },
+    {
+      bug: "a node grants a lease before its first term is on disk",
+      file: `${CORE}/follower.ts`,
+      original: "if (this.#server.wouldForgetLease) readRound = 0;",
+      planted: "",
     },
   ],
 };

@@ -130,3 +130,26 @@ describe("ReadIndex (dissertation, §6.4)", () => {
     );
   });
 });
+
+it.each([0, 1])(
+  "a new node keeps a lease that it granted, if it restarts after %i writes",
+  (writes) => {
+    const cluster = new CoreCluster(3, { readLeases: true }).allowForgery();
+    const message = { type: "heartbeat", term: 1, commitIndex: 0, readRound: 1 } as const;
+    cluster.disksAreFast = false;
+    cluster.deliver({ from: "n1", to: "n3", message });
+    cluster.completeWrites("n3", writes);
+    cluster.deliver({ from: "n1", to: "n3", message });
+    cluster.boot("n3");
+    cluster.deliver({
+      from: "n2",
+      to: "n3",
+      message: { type: "vote-request", term: 2, last: { index: 1, term: 1 } },
+    });
+    const hasGranted = cluster
+      .sentOf("heartbeat-reply")
+      .some((reply) => reply.message.readRound > 0);
+    const hasVoted = cluster.core("n3").server.votedFor !== undefined;
+    expect({ hasGranted, hasVoted }).toEqual({ hasGranted: writes > 0, hasVoted: writes === 0 });
+  },
+);

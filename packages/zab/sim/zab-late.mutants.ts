@@ -26,17 +26,23 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "a learner's pong confirms a read",
-      file: "packages/zab/src/core/leader.ts",
+      file: `${ZAB}/core/leader.ts`,
       original: "this.links.get(voter)!.progress.readRound",
       planted:
         "Math.max(...[voter, ...configuration.learners].map((id) => this.links.get(id)?.progress.readRound ?? 0))",
     },
     {
       bug: "the current epoch is stored before the history of its write",
-      file: "packages/zab/src/storage/zab-storage.ts",
+      file: `${ZAB}/storage/zab-storage.ts`,
       original: "    for (const { record } of entries) records.push(record);",
       planted:
         "    if (currentEpoch !== this.#marker.currentEpoch) this.#addMarker(records, { currentEpoch });\n    for (const { record } of entries) records.push(record);",
+    },
+    {
+      bug: "leadership is transferred to a learner",
+      file: `${ZAB}/core/leader.ts`,
+      original: "peer.voters.has(node) ? acknowledged : undefined",
+      planted: "acknowledged",
     },
   ],
 };

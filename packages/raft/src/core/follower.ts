@@ -120,6 +120,7 @@ export class Follower implements Role {
 
   #heartbeat(from: string, { commitIndex, readRound, term }: Heartbeat): void {
     this.#commitAcknowledged(from, commitIndex);
+    if (this.#server.wouldForgetLease) readRound = 0;
     this.#server.outbox.send(from, { type: "heartbeat-reply", term, readRound });
   }
 

@@ -64,6 +64,7 @@ export class Server {
   /** Whether timers are stopped because the group is idle. */
   isQuiescent = false;
   readonly #initialVoters: Configuration;
+  readonly #startedWithoutTerm: boolean;
 
   constructor(
     options: CoreOptions,
@@ -81,6 +82,7 @@ export class Server {
     this.votedFor = recovered.hardState.votedFor;
     this.snapshot = recovered.snapshot;
     this.commitIndex = recovered.snapshot.index;
+    this.#startedWithoutTerm = this.term === 0;
     // The node may have granted a lease just before it stopped.
     if (this.term > 0) this.lease();
   }
@@ -132,6 +134,12 @@ export class Server {
     if (this.isBeforeJoin) return false;
     const isNeeded = this.isVoter || this.log.isRemoving(this.id, this.commitIndex);
     return isNeeded && !this.diskHangs && !this.isRestoring;
+  }
+
+  /** Until its first term is on disk, a node would restart without a lease, so it grants none. */
+  get wouldForgetLease(): boolean {
+    const isBlank = this.#startedWithoutTerm && this.persistence.proof.sequence === 0;
+    return isBlank && this.options.readLeases === true;
   }
 
   lease(): void {

@@ -12,6 +12,8 @@ const HEALING_TICKS = (20 * TIMING.electionTimeoutMs) / TIMING.heartbeatMs;
 const TICKS_PER_CHANGE = 3;
 /** Maximum messages per heartbeat interval in a healed cluster. More indicate an endless exchange. */
 const MAX_MESSAGES_PER_TICK = 10_000;
+/** Maximum replays for shortening a failed schedule. */
+const MAX_SHRINK_RUNS = 1_000;
 
 /** A sequence of steps of an `ExploredCluster`. */
 export interface Schedule {
@@ -43,7 +45,7 @@ export async function replay(
   return undefined;
 }
 
-/** Removes steps until the removal of any further one makes the schedule pass. */
+/** Removes steps until the removal of any further one makes the schedule pass, within a limit. */
 export async function minimize(
   algorithm: ExploredAlgorithm,
   schedule: Schedule,
@@ -51,7 +53,7 @@ export async function minimize(
   const { setup } = schedule;
   const fails = async (steps: readonly string[]): Promise<boolean> =>
     (await replay(algorithm, { setup, steps })) !== undefined;
-  const steps = await shrink(schedule.steps, fails, Infinity);
+  const steps = await shrink(schedule.steps, fails, MAX_SHRINK_RUNS);
   const violation = await replay(algorithm, { setup, steps });
   if (!violation) throw new Error("a failed schedule passes when it is replayed");
   return violation;
