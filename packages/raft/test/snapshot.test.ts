@@ -12,10 +12,7 @@ function compacted(keepEntries = 0): CoreCluster {
   cluster.delivers = isolated("n3");
   for (let at = 0; at < 10; at++) cluster.propose("n1", `${at}`);
   cluster.run(50);
-  cluster.act("n1", (core) => {
-    const { commitIndex, log } = core.server;
-    return core.compact({ index: commitIndex, term: log.termAt(commitIndex)! }, keepEntries);
-  });
+  cluster.compact("n1", keepEntries);
   cluster.delivers = () => true;
   return cluster;
 }
@@ -53,7 +50,7 @@ describe("log compaction (§7)", () => {
     const { term, snapshot } = cluster.core("n1").server;
     cluster.propose("n1", "meanwhile");
     cluster.run(20);
-    cluster.act("n1", (core) => core.compact({ index: 12, term }, 0));
+    cluster.compact("n1", 0);
     const first = { type: "install-snapshot", term, last: snapshot } as const;
     cluster.disk("n3").storeSnapshot(snapshot, undefined);
     cluster.act("n3", (core) => core.receive("n1", first));
