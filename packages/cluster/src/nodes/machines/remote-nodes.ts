@@ -285,7 +285,9 @@ export class RemoteNodes {
 
   async keep({ nodeIds, formerIds, ...rest }: Partial<ClusterDirectory>): Promise<void> {
     // A node that never responded has never voted, so its name can still be used.
-    const gone = formerIds?.filter((id) => !this.#absent.has(id));
+    // A recorded name stays, because that node may have responded to another gateway.
+    const recorded = this.#members.known.formerIds;
+    const gone = formerIds?.filter((id) => recorded.includes(id) || !this.#absent.has(id));
     await this.#members.keep({
       ...(nodeIds && { nodeIds }),
       ...(gone && { formerIds: gone }),
