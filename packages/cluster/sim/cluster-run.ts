@@ -400,7 +400,9 @@ class ClusterRun implements SwarmRun<Process> {
     if (!this.#wanted) return;
     const { newNode, leaves } = this.#wanted;
     const known = [...members.nodeIds, ...members.formerIds];
-    if (!(newNode ? known.includes(newNode.id) : members.formerIds.includes(leaves!))) return;
+    // A gateway does not record the name of a cancelled node that it has never reached.
+    const hasLeft = leaves === this.#stuck ? !members.change : members.formerIds.includes(leaves!);
+    if (!(newNode ? known.includes(newNode.id) : hasLeft)) return;
     this.#wanted = undefined;
     this.#context.cover("membership changes");
   }
