@@ -47,6 +47,8 @@ async function supervise(
 ): Promise<Outcome> {
   const child = fork(program, [JSON.stringify(seeds)], {
     cwd: REPOSITORY,
+    // Only the reason for a failure is reported, so a target need not shorten its schedule.
+    env: { ...process.env, QUORATE_REASON_ONLY: "1" },
     signal,
     execArgv: ["--no-warnings"],
     stdio: ["ignore", "ignore", "pipe", "ipc"],

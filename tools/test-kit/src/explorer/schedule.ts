@@ -53,7 +53,9 @@ export async function minimize(
   const { setup } = schedule;
   const fails = async (steps: readonly string[]): Promise<boolean> =>
     (await replay(algorithm, { setup, steps })) !== undefined;
-  const steps = await shrink(schedule.steps, fails, MAX_SHRINK_RUNS);
+  const steps = process.env["QUORATE_REASON_ONLY"]
+    ? schedule.steps
+    : await shrink(schedule.steps, fails, MAX_SHRINK_RUNS);
   const violation = await replay(algorithm, { setup, steps });
   if (!violation) throw new Error("a failed schedule passes when it is replayed");
   return violation;
