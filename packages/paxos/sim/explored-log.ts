@@ -24,6 +24,7 @@ export const exploredLog: ExploredAlgorithm<LogFact> = {
   },
   indexesOf: ({ server: { acceptor } }: LogCore) => ({
     commitIndex: acceptor.decided,
+    firstInMemory: acceptor.log.firstInMemory,
     lastIndex: acceptor.log.lastIndex,
   }),
 };

@@ -24,6 +24,7 @@ export const exploredRaft: ExploredAlgorithm<RaftFact> = {
   },
   indexesOf: ({ server }: RaftCore) => ({
     commitIndex: server.commitIndex,
+    firstInMemory: server.log.firstInMemory,
     lastIndex: server.log.lastIndex,
   }),
   hasVoted: ({ server }: RaftCore) => server.votedFor !== undefined,

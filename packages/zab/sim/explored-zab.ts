@@ -23,6 +23,7 @@ export const exploredZab: ExploredAlgorithm<ZabFact> = {
   },
   indexesOf: ({ server }: ZabCore) => ({
     commitIndex: server.commitIndex,
+    firstInMemory: server.log.firstInMemory,
     lastIndex: server.log.lastIndex,
   }),
 };

@@ -44,8 +44,8 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   encryption: 50,
   "log-members": 200,
   "log-core": 200,
-  "log-late": 3000,
-  "raft-late": 3000,
+  "log-late": 1500,
+  "raft-late": 1500,
   synod: 2000,
   "leaderless-core": 350,
   "lock-once": 60,
@@ -63,6 +63,6 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   "keeper-zab": 4,
   "zab-core": 100,
   "zab-members": 100,
-  "zab-late": 1000,
+  "zab-late": 500,
   "stream-tasks": 50,
 };

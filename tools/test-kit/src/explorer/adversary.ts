@@ -259,8 +259,9 @@ export class Adversary {
       for (const sent of this.#cluster.run(`${id} batches`)) this.#route(sent);
     }
     for (const sent of this.#cluster.run(step)) this.#route(sent);
-    if (node.pendingWrites > 0 && this.#chance(this.#crashProbability))
-      return this.#crashWhileWriting(id);
+    // A machine is rarely ahead of its disk, so that moment gets more of the crashes.
+    const risk = this.#crashProbability * (node.disk.holds(node.applied.index) ? 1 : 8);
+    if (node.pendingWrites > 0 && this.#chance(risk)) return this.#crashWhileWriting(id);
     const task = this.#taskOf(id);
     if (task && !this.#slowTasks.includes(id)) this.#run(id, `${id} ${task}`);
     if (node.pendingWrites > 0 && !this.#slowDisks.includes(id)) this.#run(id, `${id} writes`);

@@ -97,7 +97,11 @@ export interface ExploredAlgorithm<Fact = unknown> {
   /** The term that a message reveals to its receiver, or 0 if it reveals none. */
   termOf(message: ExploredMessage): number;
   meaningOf(message: ExploredMessage): Meaning | undefined;
-  indexesOf(core: ExploredCore): { readonly commitIndex: number; readonly lastIndex: number };
+  indexesOf(core: ExploredCore): {
+    readonly commitIndex: number;
+    readonly firstInMemory: number;
+    readonly lastIndex: number;
+  };
   /** Whether the node has voted in its term. Only an algorithm with read leases provides it. */
   hasVoted?(core: ExploredCore): boolean;
 }

@@ -39,8 +39,8 @@ export class NodeConditions {
     this.diskEvents.push({ kind: "started" });
     this.#reads.restarted();
     if (disk.isPartlyWritten) cover("crashes within a write");
-    const isAhead = applied.index > disk.snapshot.index && !disk.entryAt(applied.index);
-    if (setup.durableMachines && isAhead) cover("durable machines ahead of their log");
+    if (setup.durableMachines && !disk.holds(applied.index))
+      cover("durable machines ahead of their log");
   }
 
   receiving(from: string, message: ExploredMessage): void {
@@ -75,7 +75,7 @@ export class NodeConditions {
   check(ready: ExploredReady, changes: readonly ChangeEnd[]): void {
     const history = this.#history;
     const { id, core, disk, term } = this.#node;
-    const { commitIndex, lastIndex } = history.algorithm.indexesOf(core);
+    const { commitIndex, firstInMemory, lastIndex } = history.algorithm.indexesOf(core);
     history.commitIndex = Math.max(history.commitIndex, commitIndex);
     const inForce = history.membership.inForceAt(core, ready);
     if (inForce !== this.#inForce)
@@ -90,6 +90,8 @@ export class NodeConditions {
     if (term === this.#acknowledged.term && lastIndex < this.#acknowledged.index) {
       throw new Error(`${id} has dropped entries that it acknowledged in term ${term}`);
     }
+    if (!disk.holds(firstInMemory - 1))
+      throw new Error(`${id} evicts an entry that is not on its disk`);
     if (ready.restore) this.#restored(ready.restore);
     ready.committed.forEach((entry, at) =>
       this.#applied(ready.firstCommittedIndex + at, entry, commitIndex),

@@ -52,6 +52,11 @@ export abstract class ExploredDisk<Write extends ExploredWrite = ExploredWrite> 
     return this.#rest !== undefined && this.#rest.length > 0;
   }
 
+  /** Whether the snapshot or an entry covers `index`. */
+  holds(index: number): boolean {
+    return index <= this.snapshot.index || this.entryAt(index) !== undefined;
+  }
+
   /** Creates a core from the stored state. Pending writes are lost. */
   start(random: Random): ExploredCore {
     this.pending = [];
