@@ -19,6 +19,7 @@ export class NodeConditions {
   readonly #reads: ReadConditions;
   /** A successor may be removed while its transfer waits. */
   readonly #knownVoters = new Set<string>();
+  #ledTerm = 0;
   #inForce!: InForce;
   /** The highest index that the node has acknowledged in its latest term. */
   #acknowledged = { term: 0, index: 0 };
@@ -81,7 +82,7 @@ export class NodeConditions {
     if (inForce !== this.#inForce)
       for (const voter of inForce.electable) this.#knownVoters.add(voter);
     this.#inForce = inForce;
-    if (this.#node.isLeader && history.leaders.get(term) !== id) this.#elected();
+    if (this.#node.isLeader && this.#ledTerm !== term) this.#elected();
     for (const { to, message } of ready.messages) this.#sent(to, message);
     this.#reads.checkVote();
     if (disk.pending.length === 0 && !disk.mirrors(core)) {
@@ -108,9 +109,12 @@ export class NodeConditions {
   #elected(): void {
     const { leaders, transferred, cover, latestTerm } = this.#history;
     const { id, term } = this.#node;
-    if (leaders.has(term)) throw new Error(`${leaders.get(term)} and ${id} both lead term ${term}`);
+    const key = `${term}/${this.#inForce.majorities.join()}`;
+    if ((leaders.get(key) ?? id) !== id)
+      throw new Error(`${leaders.get(key)} and ${id} both lead term ${term}`);
     if (!this.isElectable) throw new Error(`${id} is elected, but is not a voter`);
-    leaders.set(term, id);
+    leaders.set(key, id);
+    this.#ledTerm = term;
     this.#history.latestTerm = Math.max(latestTerm, term);
     cover("elections");
     if (transferred.has(term - 1)) cover("leaders elected by a transfer");
@@ -118,7 +122,7 @@ export class NodeConditions {
   }
 
   #sent(to: string, message: ExploredMessage): void {
-    const { algorithm, setup, transferred, leaders, cover } = this.#history;
+    const { algorithm, setup, transferred, cover } = this.#history;
     const { id, disk } = this.#node;
     const { codec } = algorithm;
     if (!disk.backs(message, to))
@@ -131,7 +135,8 @@ export class NodeConditions {
     const term = algorithm.termOf(message);
     this.#reads.sent(to, message, meaning);
     if (meaning === "transfer") {
-      if ((leaders.get(term) ?? id) !== id)
+      // A leader can be established and step down in one step, if it finds itself removed.
+      if (term !== this.#ledTerm && this.#inForce.majorities.flat().includes(id))
         throw new Error(`${id} transfers term ${term} without leading it`);
       if (!this.#knownVoters.has(to)) {
         throw new Error(`${id} transfers its leadership to ${to}, which was never a voter`);
