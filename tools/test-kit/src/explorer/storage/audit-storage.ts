@@ -77,14 +77,14 @@ class StorageAudit {
           if (!(await this.#advance())) throw new Error("the storage never completes a write");
         }
         for (const disk of disks) disk.storeWrite();
-        return this.#finishCompaction();
+        return this.#checkIfIdle();
       case "snapshot stored":
         for (const disk of disks) disk.storeSnapshot(event.last, event.members);
         await this.#storage.snapshots.save(event.last, noState(), event.members);
         return this.#recover();
       case "compacted":
         await this.#begin(this.#storage.compact(event.base));
-        return this.#finishCompaction();
+        return this.#checkIfIdle();
       case "read": {
         const { first, entries } = event;
         const found = await this.#storage.read!(first, first + entries.length - 1);
@@ -138,8 +138,15 @@ class StorageAudit {
     return true;
   }
 
-  async #finishCompaction(): Promise<void> {
-    if (this.#after.pending.length === 0) while (await this.#advance());
+  /** Once no write is pending, finishes any compaction and reads the log back. */
+  async #checkIfIdle(): Promise<void> {
+    const disk = this.#after;
+    if (disk.pending.length > 0) return;
+    while (await this.#advance());
+    const first = disk.snapshot.index + 1;
+    const entries: Entry[] = [];
+    for (let entry; (entry = disk.entryAt(first + entries.length));) entries.push(entry);
+    if (entries.length > 0) await this.repeat({ kind: "read", first, entries });
   }
 
   /** The log that was opened last is the fastest, so that entries overtake a term if they can. */
