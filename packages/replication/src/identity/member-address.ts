@@ -12,7 +12,7 @@ import { ReplicationError, validate } from "../replication-error.ts";
 
 /** The name of a node that does not listen. Stored in its directory. */
 export const LOCAL_ADDRESS = "local";
-export const WILDCARD_HOST = /^(0\.0\.0\.0|[0:]+)$/;
+export const WILDCARD_HOST: RegExp = /^(0\.0\.0\.0|[0:]+)$/;
 
 /**
  * Returns the canonical form of an address that can be dialed.
