@@ -201,6 +201,7 @@ export function assemble<Message, Write, Proof, Core extends ConsensusCore<Messa
     log: context.log,
     trusts,
     isTransferring: () => core.isTransferring === true,
+    isQuiescent: () => core.quiescentWith !== undefined,
   });
   return {
     core,

@@ -48,6 +48,7 @@ interface Parts {
   readonly trusts: (peer: string) => boolean;
   /** Whether this node is transferring its leadership, and so takes no proposals. */
   readonly isTransferring: () => boolean;
+  readonly isQuiescent: () => boolean;
 }
 
 /** Forwards proposals to the leader, and serves the proposals that other nodes forward. */
@@ -92,8 +93,10 @@ export class Forwarding {
     signal: AbortSignal | undefined,
     proposeLocally: (timeoutMs: number) => Promise<Outcome<R>>,
   ): Promise<Outcome<R>> {
-    const { clock } = this.#parts;
+    const { clock, isQuiescent } = this.#parts;
     signal?.throwIfAborted();
+    // A quiescent leader sends nothing, so its silence counts from now, when the group wakes.
+    if (this.#leader !== undefined && isQuiescent()) this.#requests.receivedFrom(this.#leader);
     const deadlineMs = clock.now() + timeoutMs;
     let outcome = await this.#submit(command, deadlineMs, signal, proposeLocally);
     while (outcome === ABANDONED && isRepeatable(command)) {
