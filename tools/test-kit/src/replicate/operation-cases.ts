@@ -156,6 +156,19 @@ function joinCases(consensus: Consensus): void {
     expect([voters().length, leader.metrics().snapshotsSent]).toEqual([4, 1]);
   });
 
+  test("a join that the writes outpace is explained, and finishes once they slow down", async () => {
+    const { start, write, leader, voters } = await busy(512, 32, 1);
+    const isExplained = (): boolean => leader.explain().join().includes("raise catchUpBytes");
+    start(D, JOIN);
+    for (let second = 0; second < 40 && !isExplained(); second++) {
+      void leader.log.propose(new Uint8Array(20_000));
+      await write(1);
+    }
+    expect(isExplained()).toBe(true);
+    await write(60, () => voters().includes(D) && !isExplained());
+    expect([voters().length, isExplained()]).toEqual([4, false]);
+  });
+
   test("an abandoned join leaves no member, and the log shrinks again", async () => {
     const { start, write, leader, nodes } = await busy(512, 16, 1);
     start(D, JOIN);

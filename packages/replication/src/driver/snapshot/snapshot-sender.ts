@@ -44,6 +44,8 @@ export class SnapshotSender {
    */
   readonly #unfinished = new Map<string, OpenSnapshot>();
   readonly #failures = new Map<string, number>();
+  /** Followers whose last snapshot arrived after the entries that follow it were compacted. */
+  readonly #outpaced = new Set<string>();
   readonly #stopped = new AbortController();
   /** The log holds the entries after this index. */
   #logBase = 0;
@@ -74,8 +76,17 @@ export class SnapshotSender {
 
   explain(): string[] {
     const { id, leader } = this.#parts.engine.core.server;
-    if (this.#machineFailure === undefined || leader !== id) return [];
-    return [`no snapshot can be sent to a follower: ${this.#machineFailure}`];
+    if (leader !== id) return [];
+    if (this.#machineFailure !== undefined) {
+      return [`no snapshot can be sent to a follower: ${this.#machineFailure}`];
+    }
+    return [...this.#outpaced]
+      .filter((to) => this.#busy.has(to))
+      .map(
+        (to) =>
+          `${to} is being sent another snapshot, because the log was compacted during its last ` +
+          "one. If this repeats, raise catchUpBytes",
+      );
   }
 
   /** Ends all backoff delays immediately. */
@@ -98,6 +109,8 @@ export class SnapshotSender {
     this.#parts.begun?.(to, position.index);
     const bytesBefore = await transfer.send(to, term, snapshot);
     await this.#closeUnfinished(to);
+    if (position.index < this.#logBase) this.#outpaced.add(to);
+    else this.#outpaced.delete(to);
     sent(position, bytesBefore);
     return position;
   }
