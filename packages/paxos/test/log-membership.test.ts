@@ -305,3 +305,17 @@ describe("a leadership transfer", () => {
     expect(cluster.leaders).toEqual(["n2"]);
   });
 });
+
+it.each([8, 256])("a node that needs a snapshot is no voter yet, with a window of %i", (window) => {
+  const cluster = new LogCoreCluster(2, { window }, "test", 1);
+  cluster.elect("n1");
+  cluster.run(100);
+  cluster.propose("n1", "a");
+  cluster.run(20);
+  cluster.compact("n1", 0);
+  cluster.reconfigure("n1", { add: "n2" });
+  cluster.run(300);
+  expect(cluster.acceptor("n1").configurations.latest.nodes).toEqual(["n1"]);
+  run(cluster, 300);
+  expect(cluster.changesEnded).toMatchObject([COMMITTED]);
+});

@@ -120,7 +120,9 @@ export class Reconfiguration {
     const newPeers = change.newVoters
       .filter((node) => node !== id)
       .map((node) => this.#peers.get(node));
-    const areCaughtUp = newPeers.every((peer) => peer?.isUpTo(acceptor.decided - options.window));
+    // A node behind the start of the log still needs a snapshot, however few slots it misses.
+    const neededSlot = Math.max(acceptor.decided - options.window, acceptor.log.base.index);
+    const areCaughtUp = newPeers.every((peer) => peer?.isUpTo(neededSlot));
     // Under load a new voter can fall behind again, so only the start of the probe waits for it.
     if (!membership || (!pending.probe && !areCaughtUp)) return;
     pending.probe ??= {
