@@ -52,8 +52,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "a promise is not persisted",
       file: `${LOG}/acceptor.ts`,
-      original: "    this.#recount();\n    this.#record();\n    return true;",
-      planted: "    this.#recount();\n    return true;",
+      original: "    this.#recount();\n    this.#record();\n    this.#persistence.promise(",
+      planted: "    this.#recount();\n    this.#persistence.promise(",
     },
     {
       bug: "responses are sent one write too early",

@@ -55,6 +55,8 @@ export class LogAcceptor {
    */
   #recordedDecided: number;
   #durableDecided: number;
+  /** The round of the promise on disk. */
+  #durableRound: number;
   #match = 0;
   #contestedRound: number | undefined;
   /** Slots of decided configurations that may not be on disk yet. */
@@ -78,6 +80,7 @@ export class LogAcceptor {
     this.#decided = Math.max(recovered.decided, recovered.snapshot.index);
     this.#recordedDecided = this.#decided;
     this.#durableDecided = this.#decided;
+    this.#durableRound = recovered.promised.round;
     this.#contestedRound = recovered.contestedRound;
     this.#configurationsKnownUpTo = this.#decided;
     const { survivor, configurations } = recovered;
@@ -133,6 +136,16 @@ export class LogAcceptor {
    */
   knowsConfigurationsUpTo(index: number): boolean {
     return index <= this.#configurationsKnownUpTo && this.#unrecorded.length === 0;
+  }
+
+  /** Whether a known configuration was decided in a slot after `after`, up to `upTo`. */
+  hasConfigurationIn(after: number, upTo: number): boolean {
+    return this.configurations.decided.some(({ index }) => index > after && index <= upTo);
+  }
+
+  /** Whether a promise of `round` or a later one is on disk. */
+  hasStoredRound(round: number): boolean {
+    return round <= this.#durableRound;
   }
 
   /**
@@ -198,6 +211,8 @@ export class LogAcceptor {
     for (const { slot, ballot, entry } of decided) {
       if (slot <= this.#decided) continue;
       if (slot !== this.#decided + 1) break;
+      // The new voters may never have heard of the rounds that the earlier ones have used.
+      if (entry.kind === "configuration") this.#raise(ballot);
       // The reported ballot may be lower than the deciding one, so it cannot vouch for this node's
       // entry. The node's own ballot never decreases, because it may be part of the deciding quorum.
       this.#put(higherBallot(ballot, this.log.ballotAt(slot) ?? ballot), slot, [entry]);
@@ -261,6 +276,11 @@ export class LogAcceptor {
     this.#durableDecided = Math.max(this.#durableDecided, decided);
   }
 
+  /** Called once a promise of `round` is on disk. */
+  roundRecorded(round: number): void {
+    this.#durableRound = round;
+  }
+
   #raise(ballot: Ballot): boolean {
     const before = this.#state;
     const after = promise(before, ballot);
@@ -277,6 +297,7 @@ export class LogAcceptor {
     this.#match = this.#decided;
     this.#recount();
     this.#record();
+    this.#persistence.promise(this.#id, { type: "round-recorded", round: ballot.round });
     return true;
   }
 

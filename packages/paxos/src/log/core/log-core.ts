@@ -28,6 +28,7 @@ import { Member, type Role } from "./member.ts";
 import {
   type Canvass,
   type FreeMessage,
+  type KnownConfigurations,
   type Message,
   type LeaderMessage,
   type Prepare,
@@ -154,6 +155,9 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     switch (message.type) {
       case "canvass":
         return this.#handlePreVote(from, message);
+      case "canvass-reply":
+        this.#member.observe(message.promised);
+        return this.#role.receive(from, message);
       case "prepare":
         return this.#handlePrepare(from, message);
       case "accept":
@@ -162,7 +166,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
       case "take-over":
         return this.#takeOver(from, message);
       case "configurations":
-        return this.#member.acceptor.learnConfigurations(message.upTo, message.configurations);
+        return this.#learnConfigurations(from, message);
       case "chosen":
         return this.#learn((acceptor) => acceptor.learn(message.decided));
       default:
@@ -254,11 +258,15 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
 
   /**
    * A snapshot holds only decided state, so any sender will do. The voters after it must be known,
-   * and this node must have entered the sender's era, which it can do only while it is empty.
+   * and this node must have entered the sender's era, which it can do only while it is empty. To
+   * skip a configuration, it must have stored the sender's round, so that it never reuses one.
    */
   wantsSnapshot(term: number, last: LogPosition): boolean {
-    const { acceptor } = this.#member;
+    const { acceptor, isUnused } = this.#member;
     if (isOfLaterEra(term, acceptor.promised.round)) return false;
+    const skipsConfiguration = acceptor.hasConfigurationIn(acceptor.decided, last.index);
+    // An unused node requests no pre-vote, so it takes the round from the snapshot.
+    if (skipsConfiguration && !isUnused && !acceptor.hasStoredRound(term)) return false;
     return last.index > acceptor.decided && acceptor.knowsConfigurationsUpTo(last.index);
   }
 
@@ -266,8 +274,9 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     if (from === this.#member.leader) this.#member.sendAccepted(from);
   }
 
-  snapshotReceived(from: string, _term: number, last: LogPosition): void {
-    const { acceptor, leader } = this.#member;
+  snapshotReceived(from: string, term: number, last: LogPosition): void {
+    const { acceptor, leader, isUnused } = this.#member;
+    if (isUnused) this.#member.skipToRound(term);
     if (last.index > acceptor.decided) this.#learn(() => acceptor.restore(last));
     if (from === leader) this.#member.sendAccepted(from);
   }
@@ -336,6 +345,7 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     persistence.release((to, message, proof) => {
       if (message.type === "recorded") acceptor.recorded(message.upTo);
       else if (message.type === "decided-recorded") this.#decidedRecorded(message.decided);
+      else if (message.type === "round-recorded") acceptor.roundRecorded(message.round);
       else if (to === id) this.#role.receive(id, message);
       else outbox.sendPromise(to, message, proof);
     }, isSupersededBy);
@@ -369,13 +379,30 @@ export class LogCore implements ConsensusCore<Message, Write<LogRecord>, Persist
     if (decided < acceptor.decided && !knowsItIsRemoved) this.#sendDecided(from, decided);
   }
 
+  /** A snapshot follows. Unless its sender leads, its pre-vote reply has shown the round to store. */
+  #learnConfigurations(from: string, { upTo, configurations }: KnownConfigurations): void {
+    const { acceptor, leader, highestBallot } = this.#member;
+    acceptor.learnConfigurations(upTo, configurations);
+    if (from === leader || !acceptor.hasConfigurationIn(acceptor.decided, upTo)) return;
+    if (highestBallot.round <= acceptor.promised.round) return;
+    acceptor.follow(highestBallot);
+    this.#follow(undefined);
+  }
+
   #learn(update: (acceptor: LogAcceptor) => void): void {
     const { acceptor } = this.#member;
-    const before = acceptor.decided;
+    const { decided: before, promised } = acceptor;
     update(acceptor);
     const role = this.#role;
     if (acceptor.decided === before) return;
-    if (role instanceof Leader || role instanceof Candidate) role.learned(before + 1);
+    if (acceptor.promised !== promised) {
+      this.#member.observe(acceptor.promised);
+      return this.#follow(undefined);
+    }
+    if (!(role instanceof Leader || role instanceof Candidate)) return;
+    // The earlier voters may have elected another node in this round.
+    if (acceptor.hasConfigurationIn(before, acceptor.decided)) return this.#follow(undefined);
+    role.learned(before + 1);
   }
 
   #sendDecided(to: string, decided: number): void {

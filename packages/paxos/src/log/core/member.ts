@@ -7,7 +7,7 @@ import {
   Succession,
 } from "@quorate/replication/driver";
 import type { Random } from "@quorate/runtime";
-import { type Ballot, NO_BALLOT } from "../../core/ballot.ts";
+import { type Ballot, higherBallot, NO_BALLOT } from "../../core/ballot.ts";
 import { BallotSource } from "../../core/ballot-source.ts";
 import type { Identity } from "../../core/identity.ts";
 import { Persistence } from "../../core/persistence.ts";
@@ -49,8 +49,8 @@ export class Member {
   leader: string | undefined;
   /** True while the state machine restores a snapshot. */
   isRestoring = false;
-  /** The round of the highest ballot that this node has seen. */
-  #highestRound = 0;
+  /** The highest ballot that this node has seen. */
+  highestBallot: Ballot = NO_BALLOT;
 
   constructor(
     options: LogCoreOptions,
@@ -67,6 +67,7 @@ export class Member {
     this.acceptor = new LogAcceptor(options, recovered, this.persistence);
     this.ballots = new BallotSource(identity);
     this.observe(recovered.promised);
+    if (this.isUnused) this.skipToRound(recovered.snapshot.term);
   }
 
   get id(): string {
@@ -79,7 +80,7 @@ export class Member {
 
   /** The round of this node's next ballot. */
   get nextRound(): number {
-    return this.#highestRound + 1;
+    return this.highestBallot.round + 1;
   }
 
   /** The round of the promised ballot. */
@@ -103,6 +104,11 @@ export class Member {
     return this.configuration.admits(this.id, this.life);
   }
 
+  /** Whether this node is not an initial voter, and has promised nothing. */
+  get isUnused(): boolean {
+    return !this.life.votes && this.term === 0;
+  }
+
   /** Whether this node may campaign: it votes, and it could serve requests if it won. */
   get canLead(): boolean {
     return this.isVoter && !this.diskHangs && !this.isRestoring;
@@ -116,7 +122,7 @@ export class Member {
   /** Records a ballot, so that this node's next ballot is higher. */
   observe(ballot: Ballot): void {
     this.ballots.observe(ballot);
-    this.#highestRound = Math.max(this.#highestRound, ballot.round);
+    this.highestBallot = higherBallot(this.highestBallot, ballot);
   }
 
   /**
@@ -126,7 +132,12 @@ export class Member {
   enterEra(from: string, round: number): void {
     const { promised, log } = this.acceptor;
     if (promised.round > 0 || log.lastIndex > 0) throw outlived(this.id, from);
-    const ballot = { ...NO_BALLOT, round: eraOf(round) };
+    this.skipToRound(eraOf(round));
+  }
+
+  /** Promises to take part in no round before `round`. */
+  skipToRound(round: number): void {
+    const ballot = { ...NO_BALLOT, round };
     this.acceptor.follow(ballot);
     this.observe(ballot);
   }

@@ -173,8 +173,14 @@ export type PromisingMessage = Promised | Accepted;
 /** @internal */
 export type Message = FreeMessage | PromisingMessage;
 
+/** Tells the node itself that a promise of `round` is on its disk. */
+interface RoundRecorded {
+  readonly type: "round-recorded";
+  readonly round: number;
+}
+
 /** A message that waits for a disk write. */
-export type Withheld = PromisingMessage | Recorded | DecidedRecorded;
+export type Withheld = PromisingMessage | Recorded | DecidedRecorded | RoundRecorded;
 
 /**
  * Returns the highest round that a message mentions. A message without a round always follows one

@@ -45,8 +45,7 @@ export class PreCandidate implements Role {
     if (message.type === "canvass-reply") this.#handleReply(from, message);
   }
 
-  #handleReply(from: string, { round, granted, promised, life }: CanvassReply): void {
-    this.#member.observe(promised);
+  #handleReply(from: string, { round, granted, life }: CanvassReply): void {
     if (round === this.#round) this.#count(from, life, granted);
   }
 
