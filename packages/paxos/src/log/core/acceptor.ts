@@ -251,7 +251,7 @@ export class LogAcceptor {
     this.#durableDecided = last.index;
     this.#match = Math.max(this.#match, this.#decided);
     this.#recount();
-    this.#record();
+    this.#record(last.index);
   }
 
   /** Stores the configurations that another node reports as decided up to slot `upTo`. */
@@ -340,7 +340,7 @@ export class LogAcceptor {
     this.#persistence.promise(this.#id, { type: "recorded", upTo });
   }
 
-  #record(): void {
+  #record(restoredUpTo?: number): void {
     const { promised } = this.#state;
     const { decided: configurations } = this.configurations;
     const contestedRound = this.#contestedRound;
@@ -350,6 +350,7 @@ export class LogAcceptor {
       decided: this.#decided,
       configurations,
       ...(contestedRound !== undefined && { contestedRound }),
+      ...(restoredUpTo !== undefined && { restoredUpTo }),
     });
   }
 }

@@ -9,6 +9,8 @@ import type { DecidedConfiguration } from "./configurations.ts";
  */
 export interface StateRecord {
   readonly kind: "state";
+  /** Only a snapshot has decided the slots up to this one. Their stored entries may not be chosen. */
+  readonly restoredUpTo?: number | undefined;
   readonly promised: Ballot;
   /** The slots up to this one are known to be decided. It may lag behind the true value. */
   readonly decided: number;

@@ -22,6 +22,8 @@ export interface Replayed {
   readonly state: StoredState | undefined;
   readonly promised: Ballot;
   readonly decided: number;
+  /** Same as in `StateRecord`. */
+  readonly restoredUpTo: number | undefined;
   readonly log: SlotLog;
   readonly runs: readonly Run[];
 }
@@ -70,13 +72,12 @@ class LogReplay {
   #log: SlotLog;
   #state: StoredState | undefined;
   #promised: Ballot = NO_BALLOT;
-  #decided: number;
+  #decided = 0;
   #run: RunHead | undefined;
   #nextSlot = 0;
 
   constructor(snapshot: LogPosition) {
     this.#log = new SlotLog(snapshot);
-    this.#decided = snapshot.index;
   }
 
   /** @throws {ReplicationError} `damaged`. */
@@ -105,10 +106,16 @@ class LogReplay {
       if (this.#log.entryAt(slot)) continue;
       throw new ReplicationError("damaged", `slot ${slot} is decided, but its entry is missing`);
     }
+    const { index } = this.#log.base;
+    const { restoredUpTo } = this.#state ?? {};
+    if (restoredUpTo !== undefined && index < restoredUpTo) {
+      throw new ReplicationError("damaged", `the snapshot at index ${restoredUpTo} is missing`);
+    }
     return {
       state: this.#state,
       promised: this.#promised,
-      decided: this.#decided,
+      decided: Math.max(this.#decided, index),
+      restoredUpTo: index > this.#decided ? index : restoredUpTo,
       log: this.#log,
       runs: this.#runs,
     };

@@ -100,7 +100,7 @@ export class LogWalStorage implements PaxosLogStorage {
       this.#options.openWal,
     );
     this.#wal = wal;
-    const { state, log, decided, promised } = found;
+    const { state, log, decided, promised, restoredUpTo } = found;
     if (state) this.#checkOwner(state);
     else if (snapshot.index > 0) {
       throw new ReplicationError("damaged", `${directory} has a snapshot, but its log is missing`);
@@ -113,7 +113,7 @@ export class LogWalStorage implements PaxosLogStorage {
     const births = { ...state?.births, [identity.node]: identity.birth };
     for (const [node, birth] of Object.entries(births)) this.#births.set(node, birth);
     const stored = { promised, decided, configurations, contestedRound, survivor };
-    this.#state = { identity, voters, window, ...stored, births };
+    this.#state = { identity, voters, window, ...stored, births, restoredUpTo };
     this.#runs = [...found.runs];
     // The new incarnation must be durable before its first ballot or vote, so that ballots stay unique.
     await this.#wal.append([encodeState(this.#state)]);
@@ -179,6 +179,7 @@ export class LogWalStorage implements PaxosLogStorage {
     if (record.kind === "accepted") return this.#addRun(record, records);
     const { promised, decided, configurations, contestedRound } = record;
     this.#state = { ...this.#state, promised, decided, configurations, contestedRound };
+    if (record.restoredUpTo) this.#state = { ...this.#state, restoredUpTo: record.restoredUpTo };
     records.push(encodeState(this.#state));
   }
 

@@ -38,6 +38,7 @@ const STATE_RULES: OptionRules<StoredState> = {
   decided: COUNT,
   configurations: required(is.arrayOf(CONFIGURATION)),
   contestedRound: is.integer({ min: 0 }),
+  restoredUpTo: is.integer({ min: 0 }),
   survivor: VOTER,
   births: BIRTHS_RULE,
 };
