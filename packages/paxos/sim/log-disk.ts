@@ -42,7 +42,7 @@ export class LogDisk extends ExploredDisk<Write<LogRecord>> {
   configurations: readonly DecidedConfiguration[] = [];
   readonly accepted = new Map<number, AcceptedSlot>();
   readonly #options: LogCoreOptions;
-  /** The last explicit promise. A learned slot can have a higher ballot, which binds no node. */
+  /** The last explicit promise. The higher ballot of a learned slot is lost with that slot. */
   #binding: Ballot = NO_BALLOT;
 
   constructor(id: string, setup: Setup, wipes: number = 0) {
@@ -107,13 +107,24 @@ export class LogDisk extends ExploredDisk<Write<LogRecord>> {
     );
   }
 
-  createStorage({ directory, openWal, fileSystem, random }: StoragePlace): LogWalStorage {
+  createStorage({
+    directory,
+    openWal,
+    fileSystem,
+    random,
+    overrides,
+  }: StoragePlace): LogWalStorage {
     const { id: nodeId, voters, window } = this.#options;
     return new LogWalStorage(
-      { directory, nodeId, voters, window, bootstrap: true, openWal },
+      { directory, nodeId, voters, window, bootstrap: true, openWal, ...overrides },
       fileSystem,
       random,
     );
+  }
+
+  override get incompatibleOptions(): object[] {
+    const { window } = this.#options;
+    return [window - 1, window + 1].filter(Boolean).map((other) => ({ window: other }));
   }
 
   mismatchIn(found: RecoveredNode): string | undefined {
@@ -126,6 +137,8 @@ export class LogDisk extends ExploredDisk<Write<LogRecord>> {
       return "identity";
     if (compare(promised, this.#binding) < 0 || compare(promised, this.promised) > 0)
       return "promise";
+    // Otherwise a late accept could replace a learned entry whose decision was not stored.
+    if (this.#retained.some(({ ballot }) => compare(ballot, promised) > 0)) return "promise";
     if (found.contestedRound !== this.contestedRound) return "contested round";
     if (!isSame(snapshot, this.snapshot)) return "snapshot";
     if (found.decided !== Math.max(this.decided, snapshot.index)) return "decided slot";

@@ -61,6 +61,30 @@ const mutants: MutantsOfTarget = {
         "const { acceptor, become } = this.#member;\n    if (this.#isEstablished) return;\n    //",
     },
     {
+      bug: "a node learns a configuration without promising its ballot",
+      file: `${LOG}/acceptor.ts`,
+      original: 'if (entry.kind === "configuration") this.#raise(ballot);',
+      planted: "",
+    },
+    {
+      bug: "a snapshot takes a node past a configuration of a later round than its own",
+      file: `${LOG}/acceptor.ts`,
+      original: "return round <= this.#durableRound;",
+      planted: "return true;",
+    },
+    {
+      bug: "a restarted node's promise is below the ballot of a slot that it has learned",
+      file: "packages/paxos/src/log/storage/log-replay.ts",
+      original: "this.#raise(this.#run.ballot, this.#run.decided)",
+      planted: "this.#raise(NO_BALLOT, this.#run.decided)",
+    },
+    {
+      bug: "a node that has lost a received snapshot takes its own entries for the decided ones",
+      file: `${LOG}/acceptor.ts`,
+      original: "this.#record(last.index);",
+      planted: "this.#record();",
+    },
+    {
       bug: "the records of a write are stored in reverse",
       file: "packages/paxos/src/log/storage/log-wal-storage.ts",
       original: "of write.records) this.#add",

@@ -30,7 +30,6 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
     const initial = integerBetween(random, 1, size);
     const cluster = new LogCoreCluster(size, limits, seed, initial);
     const members = random.fork("members");
-    const leaders = new Map<number, string>();
     let ended = 0;
     const change = (): void => {
       const leader = cluster.leaders[0];
@@ -86,11 +85,7 @@ const target: SimulationTarget = coreTarget<LogEnvelope>({
           if (cluster.changesEnded[ended]!.index !== undefined) cover("changes in use");
         }
         const { role, server } = cluster.core(id);
-        if (role !== "leader") return;
-        const known = leaders.get(server.term) ?? id;
-        if (known !== id) throw new Error(`${known} and ${id} both led round ${server.term}`);
-        leaders.set(server.term, id);
-        if (!server.isVoter) cover("leaders voted out");
+        if (role === "leader" && !server.isVoter) cover("leaders voted out");
       },
       settle: () => {
         cluster.run(400); // Lets a pending change finish.

@@ -5,6 +5,8 @@ import type { LogCore } from "../src/log/index.ts";
 
 interface Decided {
   readonly index: number;
+  /** The round in which it was first proposed. */
+  readonly round: number;
   /** The first slot in which it is in force. */
   readonly from: number;
   readonly voters: readonly Voter[];
@@ -24,6 +26,7 @@ export class WindowMembership implements Membership {
     this.#decided = [
       {
         index: 0,
+        round: 0,
         from: 0,
         voters: voters.map((node) => ({ node, birth: undefined })),
         learners: [],
@@ -43,6 +46,9 @@ export class WindowMembership implements Membership {
       );
     }
     const known = this.#decided.filter(({ index }) => index <= decided);
+    // Otherwise the new voters could elect it in a round that has had a leader.
+    if (core.server.term < known.at(-1)!.round)
+      throw new Error(`${core.server.id} has passed a configuration of a later round than its own`);
     const current = this.#at(decided + 1);
     const inForce = {
       index: known.at(-1)!.index,
@@ -73,6 +79,7 @@ export class WindowMembership implements Membership {
       const voters = listed.map(({ node, birth }) => ({ node, birth }));
       this.#decided.push({
         index,
+        round: entry.term,
         from: index + this.#window,
         voters,
         learners: listed[0]!.learners ?? [],

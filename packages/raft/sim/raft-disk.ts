@@ -55,9 +55,9 @@ export class RaftDisk extends GaplessDisk<Write> {
     );
   }
 
-  createStorage({ directory, openWal, fileSystem, random }: StoragePlace): WalStorage {
+  createStorage({ directory, openWal, fileSystem, random, overrides }: StoragePlace): WalStorage {
     const { id: nodeId, voters } = this.#options;
-    return new WalStorage({ directory, nodeId, voters, openWal }, fileSystem, random);
+    return new WalStorage({ directory, nodeId, voters, openWal, ...overrides }, fileSystem, random);
   }
 
   mismatchIn({ hardState, snapshot, log }: RecoveredState): string | undefined {

@@ -55,9 +55,9 @@ export class ZabDisk extends GaplessDisk<Write> {
     );
   }
 
-  createStorage({ directory, openWal, fileSystem, random }: StoragePlace): ZabStorage {
+  createStorage({ directory, openWal, fileSystem, random, overrides }: StoragePlace): ZabStorage {
     const { id: nodeId, voters } = this.#options;
-    return new ZabStorage({ directory, nodeId, voters, openWal }, fileSystem, random);
+    return new ZabStorage({ directory, nodeId, voters, openWal, ...overrides }, fileSystem, random);
   }
 
   mismatchIn(stored: StoredHistory): string | undefined {

@@ -70,7 +70,7 @@ export class ExploredCluster {
     const { diskEvents } = this.nodes.get(id)!.conditions!;
     cover(
       "recoveries of the real storage",
-      await auditStorage(() => this.#algorithm.createDisk(id, setup), diskEvents),
+      await auditStorage(id, () => this.#algorithm.createDisk(id, setup), diskEvents),
     );
   }
 

@@ -222,7 +222,7 @@ export class ExploredNode {
       case "transfers":
         return this.#reads.transferTo(input.to);
       case "reconfigures":
-        return core.reconfigure(++this.#requests, input.change, input.force);
+        return this.#reconfigure(input.change, input.force);
     }
   }
 
@@ -249,6 +249,12 @@ export class ExploredNode {
     const payload = Buffer.from(`${this.id}.${++this.#requests}`);
     const index = this.#core.propose(payload);
     if (typeof index === "number") this.conditions?.proposed(index, payload);
+  }
+
+  #reconfigure(change: MembershipChange, force: boolean): void {
+    const id = ++this.#requests;
+    if (this.#core.reconfigure(id, change, force) === "begun")
+      this.conditions?.changeBegun(id, change);
   }
 
   #receive(from: string, message: ExploredMessage): void {

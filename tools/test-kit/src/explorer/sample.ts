@@ -32,8 +32,10 @@ export function lateMessagesTarget(name: string, algorithm: ExploredAlgorithm): 
           steps = [...steps, HEAL];
           heal(cluster);
         }
-        if (isBusy && random.next() < AUDITED_SHARE) {
-          const id = pick(random, [...cluster.nodes.keys()]);
+        const drawn =
+          isBusy && random.next() < AUDITED_SHARE && pick(random, [...cluster.nodes.keys()]);
+        for (const [id, node] of cluster.nodes) {
+          if (id !== drawn && !node.conditions!.needsAudit) continue;
           steps = [...steps, AUDIT + id];
           await cluster.audit(id);
         }

@@ -17,8 +17,8 @@ export class ClusterHistory {
   readonly applied: Entry[] = [];
   /** The payload for which `propose` has returned each index, by "index/term". */
   readonly proposed = new Map<string, Uint8Array>();
-  /** The leaders by term and voters. In Paxos, other voters can elect another one in the same round. */
-  readonly leaders = new Map<string, string>();
+  /** The leader of each term. */
+  readonly leaders = new Map<number, string>();
   /** The terms whose leader has told a successor to campaign. */
   readonly transferred = new Set<number>();
   /** For a heartbeat, `readsBegun` when it was sent. For a reply, that of the latest heartbeat. */

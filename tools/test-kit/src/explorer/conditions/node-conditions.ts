@@ -2,6 +2,7 @@ import {
   type ChangeEnd,
   type Entry,
   type LogPosition,
+  type MembershipChange,
   payloadOf,
 } from "@quorate/replication/driver";
 import type { ExploredMessage, ExploredReady, InForce } from "../explored-algorithm.ts";
@@ -14,12 +15,17 @@ import { ReadConditions } from "./read-conditions.ts";
 /** Checks the conditions that all algorithms share, after every step of one node. */
 export class NodeConditions {
   readonly diskEvents: DiskEvent[] = [{ kind: "started" }];
+  /** Whether a snapshot has contradicted an entry on disk, which is rare enough to always audit. */
+  needsAudit = false;
   readonly #history: ClusterHistory;
   readonly #node: ExploredNode;
   readonly #reads: ReadConditions;
   /** A successor may be removed while its transfer waits. */
   readonly #knownVoters = new Set<string>();
   #ledTerm = 0;
+  /** The last index that the core has delivered since its start, as an entry or in a snapshot. */
+  #deliveredIndex = 0;
+  #pendingChange: { readonly id: number; readonly change: MembershipChange } | undefined;
   #inForce!: InForce;
   /** The highest index that the node has acknowledged in its latest term. */
   #acknowledged = { term: 0, index: 0 };
@@ -39,6 +45,8 @@ export class NodeConditions {
     const { disk, applied } = this.#node;
     this.diskEvents.push({ kind: "started" });
     this.#reads.restarted();
+    this.#deliveredIndex = 0;
+    this.#pendingChange = undefined;
     if (disk.isPartlyWritten) cover("crashes within a write");
     if (setup.durableMachines && !disk.holds(applied.index))
       cover("durable machines ahead of their log");
@@ -57,6 +65,12 @@ export class NodeConditions {
     this.#history.proposed.set(`${index}/${this.#node.term}`, payload);
   }
 
+  changeBegun(id: number, change: MembershipChange): void {
+    if (this.#pendingChange)
+      throw new Error(`${this.#node.id} begins a change before the previous one has ended`);
+    this.#pendingChange = { id, change };
+  }
+
   snapshotBuilt(last: LogPosition, members: Uint8Array | undefined): void {
     this.#history.membership.checkSnapshot?.(last, members);
     if (this.#inForce.index > last.index)
@@ -66,6 +80,10 @@ export class NodeConditions {
   usedDisk(event: DiskEvent): void {
     const { id, disk } = this.#node;
     this.diskEvents.push(event);
+    if (event.kind === "snapshot stored") {
+      const { index, term } = event.last;
+      this.needsAudit ||= (disk.entryAt(index)?.term ?? term) !== term;
+    }
     if (event.kind === "read") this.#history.cover("entries read back from disk");
     if (event.kind === "compacted" && event.base.index > disk.snapshot.index) {
       throw new Error(`${id} compacts its log beyond its snapshot`);
@@ -97,23 +115,45 @@ export class NodeConditions {
     ready.committed.forEach((entry, at) =>
       this.#applied(ready.firstCommittedIndex + at, entry, commitIndex),
     );
-    for (const { index } of changes) {
+    for (const { id: changeId, index } of changes) {
+      if (changeId === this.#pendingChange?.id) this.#changeEnded(index !== undefined);
       if (index === undefined) continue;
       if (index > commitIndex || index !== this.#inForce.index || this.#inForce.isChanging) {
         throw new Error(`${id} reports the change at ${index} before it is in force`);
       }
       history.cover("changes completed");
     }
+    if (this.#pendingChange && !this.#node.isLeader)
+      throw new Error(`${id} steps down without ending its change`);
+  }
+
+  #changeEnded(isComplete: boolean): void {
+    const { change } = this.#pendingChange!;
+    this.#pendingChange = undefined;
+    if (!isComplete) return;
+    const voters = this.#inForce.majorities[0]!;
+    const members = [...voters, ...this.#inForce.learners];
+    if (
+      ("voters" in change && !isSame(change.voters.toSorted(), voters.toSorted())) ||
+      ("addLearner" in change && !members.includes(change.addLearner))
+    ) {
+      throw new Error(`${this.#node.id} reports ${JSON.stringify(change)}, but has other members`);
+    }
+  }
+
+  #delivered(index: number): void {
+    if (index <= this.#deliveredIndex)
+      throw new Error(`${this.#node.id} delivers entry ${index} twice`);
+    this.#deliveredIndex = index;
   }
 
   #elected(): void {
     const { leaders, transferred, cover, latestTerm } = this.#history;
     const { id, term } = this.#node;
-    const key = `${term}/${this.#inForce.majorities.join()}`;
-    if ((leaders.get(key) ?? id) !== id)
-      throw new Error(`${leaders.get(key)} and ${id} both lead term ${term}`);
+    if ((leaders.get(term) ?? id) !== id)
+      throw new Error(`${leaders.get(term)} and ${id} both lead term ${term}`);
     if (!this.isElectable) throw new Error(`${id} is elected, but is not a voter`);
-    leaders.set(key, id);
+    leaders.set(term, id);
     this.#ledTerm = term;
     this.#history.latestTerm = Math.max(latestTerm, term);
     cover("elections");
@@ -154,6 +194,7 @@ export class NodeConditions {
     if (index > disk.snapshot.index || this.#history.applied[index]?.term !== term) {
       throw new Error(`${id} restores a snapshot at ${index}/${term} that it does not have`);
     }
+    this.#delivered(index);
     this.#history.cover("snapshots restored");
   }
 
@@ -161,6 +202,7 @@ export class NodeConditions {
     const { applied, proposed, cover } = this.#history;
     const { id } = this.#node;
     if (index > commitIndex) throw new Error(`${id} applies the uncommitted entry ${index}`);
+    this.#delivered(index);
     if (applied[index]) {
       if (!isSame(applied[index], entry))
         throw new Error(`${id} applies another entry at ${index}`);

@@ -1,11 +1,10 @@
 import { setImmediate } from "node:timers/promises";
 import type { Entry, LogPosition } from "@quorate/replication/driver";
-import type { Random } from "@quorate/runtime";
-import { MemoryFileSystem } from "@quorate/runtime/testing";
 import type { ExploredWrite } from "../explored-algorithm.ts";
 import { isSame } from "../is-same.ts";
 import type { ExploredDisk, RealStorage } from "./explored-disk.ts";
-import { RecordLog } from "./record-log.ts";
+import { auditDirectory } from "./audit-directory.ts";
+import { MemoryDirectory, noState, RANDOM } from "./memory-directory.ts";
 
 /** Something that has happened to a node's disk. */
 export type DiskEvent =
@@ -19,9 +18,6 @@ export type DiskEvent =
   | { readonly kind: "compacted"; readonly base: LogPosition }
   | { readonly kind: "read"; readonly first: number; readonly entries: readonly Entry[] };
 
-const DIRECTORY = "/data";
-const RANDOM: Random = { next: () => 0.5, fork: () => RANDOM };
-
 /**
  * Repeats a node's disk events on the real storage. After every record, it loads another real
  * storage from what a crash would leave, which must recover the state that the `ExploredDisk`
@@ -30,11 +26,14 @@ const RANDOM: Random = { next: () => 0.5, fork: () => RANDOM };
  * @returns The number of recoveries that were checked.
  */
 export async function auditStorage(
+  id: string,
   createDisk: () => ExploredDisk,
   events: readonly DiskEvent[],
 ): Promise<number> {
   const audit = new StorageAudit(createDisk);
   for (const event of events) await audit.repeat(event);
+  await audit.finish(id);
+  await new StorageAudit(createDisk).finish(id); // An unused directory has an owner too.
   await new StorageAudit(createDisk).overlapWrites(events);
   return audit.recoveries;
 }
@@ -44,14 +43,14 @@ class StorageAudit {
   /** The specified states before and after the record that is being stored. Otherwise equal. */
   readonly #before: ExploredDisk;
   readonly #after: ExploredDisk;
-  readonly #fileSystem = new MemoryFileSystem();
-  /** By directory, in the order in which the storage opens them. */
-  #logs = new Map<string, RecordLog>();
+  #directory = new MemoryDirectory();
   #storage!: RealStorage;
   /** The state that a crash would leave now. */
   #recovered: unknown;
   /** The writes that the storage has not reported as durable. */
   #unconfirmed: ExploredWrite[] = [];
+  /** The storage IDs of other nodes. One more is recorded at each start. */
+  readonly #storageIds = new Map<string, number>();
   #failure: unknown;
 
   constructor(createDisk: () => ExploredDisk) {
@@ -95,6 +94,12 @@ class StorageAudit {
     }
   }
 
+  /** Restarts the storage, and audits the directory that it leaves. */
+  async finish(id: string): Promise<void> {
+    await this.repeat({ kind: "started" });
+    await auditDirectory(id, this.#after, this.#directory);
+  }
+
   /** Issues all writes up to the first restart together, with the logs' speeds reversed. */
   async overlapWrites(events: readonly DiskEvent[]): Promise<void> {
     await this.#start();
@@ -102,7 +107,7 @@ class StorageAudit {
       if (event.kind === "started") break;
       if (event.kind === "write issued") await this.#persist(event.write);
     }
-    while ([...this.#logs.values()].some((log) => log.advance())) await this.#settle();
+    while ([...this.#directory.logs.values()].some((log) => log.advance())) await this.#settle();
   }
 
   get #isUnconfirmed(): boolean {
@@ -110,11 +115,15 @@ class StorageAudit {
   }
 
   async #start(): Promise<void> {
-    this.#logs = this.#crashedLogs();
+    this.#directory = this.#directory.crashed();
     this.#unconfirmed = [];
-    this.#storage = this.#open(this.#logs);
+    this.#storage = this.#directory.open(this.#after);
     this.#requireSpecified(await this.#storage.load());
-    for (const log of this.#logs.values()) log.isHeld = true;
+    const storageId = this.#storageIds.size + 1;
+    this.#storageIds.set(`peer${storageId}`, storageId);
+    await this.#storage.births!.note(`peer${storageId}`, storageId);
+    this.#requireStorageIds(this.#storage);
+    for (const log of this.#directory.logs.values()) log.isHeld = true;
   }
 
   #persist(write: ExploredWrite): Promise<void> {
@@ -151,7 +160,7 @@ class StorageAudit {
 
   /** The log that was opened last is the fastest, so that entries overtake a term if they can. */
   async #advance(): Promise<boolean> {
-    if (![...this.#logs.values()].toReversed().some((log) => log.advance())) return false;
+    if (![...this.#directory.logs.values()].toReversed().some((log) => log.advance())) return false;
     await this.#settle();
     await this.#recover();
     return true;
@@ -159,8 +168,17 @@ class StorageAudit {
 
   async #recover(): Promise<void> {
     this.recoveries++;
-    this.#recovered = await this.#open(this.#crashedLogs()).load();
+    const storage = this.#directory.crashed().open(this.#after);
+    this.#recovered = await storage.load();
+    this.#requireStorageIds(storage);
     this.#requireSpecified(this.#recovered);
+  }
+
+  #requireStorageIds({ births }: RealStorage): void {
+    for (const [node, storageId] of this.#storageIds) {
+      if (births!.known.get(node) !== storageId)
+        throw new Error("the storage forgets a storage ID");
+    }
   }
 
   #requireSpecified(recovered: unknown): void {
@@ -179,24 +197,4 @@ class StorageAudit {
     await setImmediate();
     if (this.#failure) throw this.#failure;
   }
-
-  #crashedLogs(): Map<string, RecordLog> {
-    return new Map(Array.from(this.#logs, ([directory, log]) => [directory, log.crashed()]));
-  }
-
-  #open(logs: Map<string, RecordLog>): RealStorage {
-    const fileSystem = this.#fileSystem;
-    const openWal = async ({ directory }: { readonly directory: string }): Promise<never> => {
-      if (!logs.has(directory)) {
-        logs.set(directory, new RecordLog());
-        // The storages look for a segment to detect a lost log.
-        await fileSystem.makeDirectory(directory);
-        await (await fileSystem.open(`${directory}/1.wal`, { create: "new" })).close();
-      }
-      return logs.get(directory) as never;
-    };
-    return this.#after.createStorage({ directory: DIRECTORY, fileSystem, random: RANDOM, openWal });
-  }
 }
-
-async function* noState(): AsyncGenerator<Uint8Array> {}

@@ -14,6 +14,8 @@ export interface StoragePlace {
   readonly fileSystem: FileSystem;
   readonly random: Random;
   readonly openWal: (options: { readonly directory: string }) => Promise<never>;
+  /** Replace options of the storage, such as `nodeId` and `voters`. */
+  readonly overrides: object;
 }
 
 export type RealStorage = LogStorage<unknown, ExploredWrite, Persisted>;
@@ -47,6 +49,11 @@ export abstract class ExploredDisk<Write extends ExploredWrite = ExploredWrite> 
   /** Divides the next write into its atomic records, in the order in which they must be stored. */
   protected abstract split(write: Write): Write[];
   protected abstract createCore(random: Random): ExploredCore;
+
+  /** Options that the storage must reject for this disk, besides another node or other voters. */
+  get incompatibleOptions(): object[] {
+    return [];
+  }
 
   get isPartlyWritten(): boolean {
     return this.#rest !== undefined && this.#rest.length > 0;
