@@ -310,12 +310,16 @@ it.each([8, 256])("a node that needs a snapshot is no voter yet, with a window o
   const cluster = new LogCoreCluster(2, { window }, "test", 1);
   cluster.elect("n1");
   cluster.run(100);
+  expect(change(cluster, { addLearner: "n2" })).toMatchObject(COMMITTED);
+  cluster.run(100);
+  cluster.connect(isolated("n2"));
   cluster.propose("n1", "a");
   cluster.run(20);
   cluster.compact("n1", 0);
+  cluster.connect(() => true);
   cluster.reconfigure("n1", { add: "n2" });
   cluster.run(300);
   expect(cluster.acceptor("n1").configurations.latest.nodes).toEqual(["n1"]);
   run(cluster, 300);
-  expect(cluster.changesEnded).toMatchObject([COMMITTED]);
+  expect(cluster.changesEnded).toMatchObject([COMMITTED, COMMITTED]);
 });
