@@ -82,6 +82,23 @@ function forwardingCases(consensus: Consensus): void {
     },
   );
 
+  test.each(["stops", "is killed", "loses its quorum"])(
+    "of a session are applied once if the leader %s before the commit",
+    async (fault) => {
+      const { world, nodes, leader, follower, third, session } = await withSession();
+      const clogMs = fault === "loses its quorum" ? 2_500 : 60;
+      for (const { address } of [follower, third])
+        world.network.clog(leader.address, address, clogMs);
+      const call = follower.log.propose(COMMAND, { ...FORWARD, session });
+      await world.run(30);
+      if (fault === "stops") void leader.stop();
+      if (fault === "is killed") nodes.get(leader.address)!.kill();
+      expect(await world.settled(call)).toMatchObject({ kind: "committed" });
+      await world.run(500);
+      expect(third.log.machine.applied).toBe(1);
+    },
+  );
+
   test("are committed by the next leader if the connection had already closed", async () => {
     const { world, nodes, leader, follower } = await createMemberLab(consensus);
     const closed = new Promise((resolve) => follower.transport.onPeer(resolve));

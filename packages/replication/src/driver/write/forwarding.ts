@@ -32,6 +32,16 @@ const UNKNOWN_REASONS: readonly UnknownReason[] = [
 const NO_RESPONSE: Outcome<never> = { kind: "unknown", reason: "connection-lost" };
 /** The outcome when the leader was replaced without having responded. */
 const ABANDONED: Outcome<never> = { kind: "unknown", reason: "leadership-lost" };
+const DISCONNECTED: Outcome<never> = { kind: "unknown", reason: "connection-lost" };
+const LEADER_STOPPED: Outcome<never> = { kind: "unknown", reason: "stopped" };
+const LEADER_DEPOSED: Outcome<never> = { kind: "unknown", reason: "leadership-lost" };
+/** Compared by identity, because this node's own log reports the same reasons. */
+const LEADER_IS_GONE: readonly Outcome<unknown>[] = [
+  ABANDONED,
+  DISCONNECTED,
+  LEADER_STOPPED,
+  LEADER_DEPOSED,
+];
 
 /** The outcome of a forwarded command or of a forwarded `openSession`. */
 type Forwarded = Outcome<Uint8Array | number>;
@@ -84,7 +94,7 @@ export class Forwarding {
   /**
    * Proposes locally, and forwards the command if another node is the leader. While no leader
    * accepts it, which proves that it is not in the log, retries until the timeout: every heartbeat,
-   * and as soon as there is a new leader. If a leader is replaced without having responded, the
+   * and as soon as there is a new leader. If a leader stops or is replaced before the commit, the
    * command is sent again only if its session or nonce prevents a duplicate.
    */
   async propose<R extends Uint8Array | number>(
@@ -99,11 +109,14 @@ export class Forwarding {
     if (this.#leader !== undefined && isQuiescent()) this.#requests.receivedFrom(this.#leader);
     const deadlineMs = clock.now() + timeoutMs;
     let outcome = await this.#submit(command, deadlineMs, signal, proposeLocally);
-    while (outcome === ABANDONED && isRepeatable(command)) {
+    while (isRepeatable(command) && LEADER_IS_GONE.includes(outcome)) {
+      // Otherwise this node may not know the successor yet.
+      if (outcome !== ABANDONED) await this.#pause(signal, deadlineMs);
       if (signal?.aborted || clock.now() >= deadlineMs) break;
-      outcome = await this.#submit(command, deadlineMs, signal, proposeLocally);
+      const next = await this.#submit(command, deadlineMs, signal, proposeLocally);
       // A rejection says nothing about the earlier attempt.
-      if (outcome.kind === "rejected") return ABANDONED;
+      if (next.kind === "rejected") break;
+      outcome = next;
     }
     return outcome;
   }
@@ -152,7 +165,7 @@ export class Forwarding {
         if (!isNotLeader(outcome)) return outcome;
       }
       if (clock.now() + heartbeatMs >= deadlineMs) return outcome;
-      await this.#pause(signal);
+      await this.#pause(signal, deadlineMs);
       if (signal?.aborted) return outcome;
     }
   }
@@ -167,10 +180,12 @@ export class Forwarding {
     for (const retry of this.#waiting) retry();
   }
 
-  async #pause(signal: AbortSignal | undefined): Promise<void> {
+  async #pause(signal: AbortSignal | undefined, deadlineMs: number): Promise<void> {
+    const { clock, heartbeatMs } = this.#parts;
+    const waitMs = Math.min(heartbeatMs, Math.max(0, deadlineMs - clock.now()));
     let retry = (): void => {};
     const isDue = new Promise<void>((resolve) => this.#waiting.add((retry = resolve)));
-    await pause(this.#parts.clock, this.#parts.heartbeatMs, [signal], isDue);
+    await pause(clock, waitMs, [signal], isDue);
     this.#waiting.delete(retry);
   }
 
@@ -194,6 +209,7 @@ export class Forwarding {
       if (signal?.aborted) return { kind: "unknown", reason: "aborted" };
       if (!(error instanceof TransportError)) throw error;
       if (!AMBIGUOUS_ERRORS.has(error.code)) return rejected("not-leader");
+      if (error.code === "connection-lost") return DISCONNECTED;
       return error.code === "timeout" ? { kind: "unknown", reason: "timeout" } : NO_RESPONSE;
     }
   }
@@ -254,9 +270,13 @@ function decodeOutcome(bytes: Uint8Array, isSessionId: boolean): Forwarded {
     if (!isSessionId && result === undefined) return { kind, index, result: reader.rest() };
   } else if (kind === "rejected") {
     const reason = REJECTION_REASONS.find((known) => known === head["reason"]);
+    // A node that has stopped no longer leads, and this one can still serve the call.
+    if (reason === "stopped") return rejected("not-leader");
     if (reason) return rejected(reason, typeof leader === "string" ? leader : undefined);
   } else if (kind === "unknown") {
     const reason = UNKNOWN_REASONS.find((known) => known === head["reason"]);
+    if (reason === "stopped") return LEADER_STOPPED;
+    if (reason === "leadership-lost") return LEADER_DEPOSED;
     if (reason) return { kind, reason };
   }
   return NO_RESPONSE;
