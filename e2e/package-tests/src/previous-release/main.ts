@@ -18,6 +18,7 @@ const TESTS = [
   "packages/*/sim/**",
   "e2e/interop/test/**",
   "tools/test-kit/src/**",
+  "tools/sim/src/stepped-cores.ts",
 ].map((pattern) => `:(glob)${pattern}`);
 const REPORTER = "./e2e/package-tests/src/previous-release/reporter.ts";
 
