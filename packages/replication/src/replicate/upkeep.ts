@@ -6,6 +6,7 @@ import type { TimerFiring } from "./fire-timers.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
+import { SnapshotBudget } from "./snapshot-budget.ts";
 import type { StateSync } from "./state-sync.ts";
 
 interface Parts {
@@ -27,15 +28,6 @@ const STEP_MS = 50;
 const FOLLOWER_CHECKPOINT_MS = 500;
 const LOG_TIMEOUT_MS = 1_000;
 const CLOCK_WARNING_INTERVAL_MS = 3_600_000;
-/** A snapshot is taken once no entry has arrived for this long. */
-const IDLE_MS = 200;
-/** The interval between idle snapshots, as a multiple of the last snapshot's duration. */
-const SNAPSHOT_REST_FACTOR = 50;
-/** Idle snapshots write no more than this on average, apart from the first bytes of each. */
-const SNAPSHOT_BYTES_PER_MS = 40;
-const UNLIMITED_SNAPSHOT_BYTES = 256 * 1024;
-/** A pause this long is exempt from that limit, because a deployment may follow. */
-const LONG_IDLE_MS = 1_500;
 
 /**
  * A node's background loop: catches up, synchronizes the state, fires timers, writes
@@ -50,8 +42,8 @@ export class Upkeep {
   readonly #replica: Replica;
   #unverifiedSinceMs: number | undefined;
   #lastEntry = { index: 0, atMs: 0 };
-  #nextSnapshotMs = 0;
-  #bytesPaidMs = 0;
+  readonly #budget = new SnapshotBudget();
+  #hasSnapshotFailed = false;
   #isSnapshotting = false;
   #nextClockWarningMs = 0;
 
@@ -82,14 +74,11 @@ export class Upkeep {
     const startedMs = clock.now();
     try {
       await log.takeSnapshot();
-      const nowMs = clock.now();
-      this.#nextSnapshotMs = nowMs + SNAPSHOT_REST_FACTOR * (nowMs - startedMs);
-      this.#bytesPaidMs =
-        nowMs + (this.#replica.snapshotBytes - UNLIMITED_SNAPSHOT_BYTES) / SNAPSHOT_BYTES_PER_MS;
+      this.#budget.spend(this.#replica.snapshotBytes, startedMs, clock.now());
     } catch (error) {
       if (isTransient(error)) return;
       // The log still has every call. It takes its own snapshots and reports their failures.
-      this.#nextSnapshotMs = Infinity;
+      this.#hasSnapshotFailed = true;
       emitWarning("QUORATE_SNAPSHOT_FAILED", `cannot take a snapshot: ${String(error)}`, {
         err: error,
       });
@@ -148,9 +137,8 @@ export class Upkeep {
     const nowMs = this.#parts.clock.now();
     const { index, transfer, unverifiedCalls } = this.#replica;
     if (index !== this.#lastEntry.index) this.#lastEntry = { index, atMs: nowMs };
-    if (transfer || unverifiedCalls > 0) return false;
-    const idleMs = nowMs >= this.#bytesPaidMs ? IDLE_MS : LONG_IDLE_MS;
-    return nowMs - this.#lastEntry.atMs >= idleMs && nowMs >= this.#nextSnapshotMs;
+    if (transfer || unverifiedCalls > 0 || this.#hasSnapshotFailed) return false;
+    return this.#budget.allows(nowMs, nowMs - this.#lastEntry.atMs);
   }
 }
 

@@ -22,6 +22,20 @@ export function restartCases(consensus: Consensus): void {
     expect(await done((await start(A, second)).read(stockOf))).toBe(90);
   });
 
+  test.each([
+    [200_000, 500],
+    [1_000_000, 2_000],
+  ])("snapshots of %i bytes stay within the budget with a call every %i ms", async (bytes, ms) => {
+    const state = { soup: 100, menu: "x".repeat(bytes) };
+    const { start, done, clock } = createLab(consensus, { peers: [A], state });
+    const node = await start(A);
+    for (let count = 0; count < 20; count++) {
+      await done(node.actions.buy(1));
+      await clock.advance(ms);
+    }
+    expect(node.metrics().snapshotsTaken).toBeLessThanOrEqual((40 * clock.now()) / bytes + 3);
+  });
+
   /**
    * Stops the followers one after the other, with one sale before each stop. A third sale then
    * reaches only the leader's log.
