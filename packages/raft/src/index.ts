@@ -13,6 +13,7 @@ export type {
   Actions,
   Replicated,
   ReplicatedClient,
+  ReplicatedMember,
   ReplicateOptions,
   TestCluster,
   TimerContext,

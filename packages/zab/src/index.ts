@@ -14,6 +14,7 @@ export type {
   Actions,
   Replicated,
   ReplicatedClient,
+  ReplicatedMember,
   ReplicateOptions,
   TestCluster,
   TimerContext,

@@ -2,7 +2,7 @@ import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
   type TimerContext,
-  type Replicated,
+  type ReplicatedMember,
   replicateInMemoryWith,
   type ReplicateOptions,
   replicateWith,
@@ -18,10 +18,14 @@ import { paxosConsensus } from "./consensus.ts";
  *
  * @throws {ReplicationError} `invalid-option`, `not-storable`, and the errors of `startMember`.
  */
-export function replicate<State extends object, A extends Actions<State, TimerContext>>(
-  options: ReplicateOptions<State, A, NetworkAddress>,
+export function replicate<
+  State extends object,
+  A extends Actions<State, TimerContext>,
+  Q extends object = object,
+>(
+  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-): Promise<Replicated<State, A>> {
+): Promise<ReplicatedMember<State, A, Q>> {
   return replicateWith(paxosConsensus, options, dependencies);
 }
 

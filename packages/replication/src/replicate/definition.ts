@@ -43,7 +43,7 @@ export type Actions<State, Context = ActionContext> = Record<
   (this: Context, state: State, ...args: any[]) => unknown
 >;
 
-/** Synchronous functions that read the state. Each receives it and then the client's arguments. */
+/** Synchronous functions that read the state. Each receives it and then the caller's arguments. */
 export type Queries<State> = Record<string, (state: State, ...args: any[]) => unknown>;
 
 /** The actions as a caller sees them: without the state parameter, and asynchronous. */
@@ -67,7 +67,7 @@ export interface Definition<State extends object, A extends Actions<State, Timer
   readonly state: State;
   /** The functions that change the state, which must be synchronous and deterministic. */
   readonly actions: A;
-  /** The reads that clients can make by name. Ignored without `serveClients`. */
+  /** The reads that nodes and clients can make by name. */
   readonly queries?: Queries<NoInfer<State>> | object | undefined;
   /**
    * The version of the state's shape. Increase it when the stored state needs `migrate`.
@@ -93,9 +93,11 @@ export function defineState<
   Q extends Queries<State> = Record<never, never>, // oxlint-disable-line typescript/no-generated-empty-object-type -- no queries
 >(
   definition: Definition<State, A> & { readonly queries?: Q },
-): Omit<Definition<State, A>, "queries"> & { readonly queries?: Q } {
-  return definition;
+): Omit<Definition<State, A>, "queries"> & { readonly queries?: Q } & GivenQueries<Q> {
+  return definition as typeof definition & GivenQueries<Q>;
 }
+
+type GivenQueries<Q> = [keyof Q] extends [never] ? unknown : { readonly queries: Q };
 
 /** A validated definition with its defaults, without the user's types. */
 export interface Program {
@@ -128,6 +130,21 @@ export function toProgram<State extends object>(
   };
 }
 
+export function synchronousFunctionsOf(given: unknown): object {
+  const properties = Object.entries(Object.getOwnPropertyDescriptors(isObject(given) ? given : {}));
+  return Object.fromEntries(
+    properties.flatMap(([name, { value }]) => (isSynchronous(value) ? [[name, value]] : [])),
+  );
+}
+
+function isSynchronous(given: unknown): boolean {
+  return (
+    typeof given === "function" &&
+    !types.isAsyncFunction(given) &&
+    !types.isGeneratorFunction(given)
+  );
+}
+
 function functionsByName(option: string, functions: object): ReadonlyMap<string, unknown> {
   requireThat(
     isObject(functions) && kindOf(functions) === "object",
@@ -136,7 +153,7 @@ function functionsByName(option: string, functions: object): ReadonlyMap<string,
   for (const [name, given] of Object.entries(functions)) {
     validate.argument(`${option}.${name}`, given, is.function);
     requireThat(
-      !types.isAsyncFunction(given) && !types.isGeneratorFunction(given),
+      isSynchronous(given),
       `${option}.${name} must be synchronous; do the I/O first and pass its result as an argument`,
     );
   }

@@ -17,7 +17,13 @@ export {
   type TimerContext,
 } from "./definition.ts";
 export { type ReplicateOptions, replicateWith } from "./replicate.ts";
-export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
+export type {
+  Replicated,
+  ReplicatedMember,
+  ReplicatedMetrics,
+  ReplicatedStatus,
+  StateChange,
+} from "./replicated.ts";
 export { deepCopy } from "./state/value-copier.ts";
 export {
   replicateInMemoryWith,

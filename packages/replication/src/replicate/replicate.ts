@@ -17,10 +17,11 @@ import {
   type Actions,
   type Definition,
   DEFINITION_RULES,
+  synchronousFunctionsOf,
   type TimerContext,
   toProgram,
 } from "./definition.ts";
-import type { Replicated } from "./replicated.ts";
+import type { ReplicatedMember } from "./replicated.ts";
 import { ReplicatedNode } from "./replicated-node.ts";
 import { PART_BYTES } from "./state-sender.ts";
 
@@ -63,11 +64,15 @@ const MIN_COMMAND_BYTES = 2 * PART_BYTES;
  *
  * @internal
  */
-export async function replicateWith<State extends object, A extends Actions<State, TimerContext>>(
+export async function replicateWith<
+  State extends object,
+  A extends Actions<State, TimerContext>,
+  Q extends object = object,
+>(
   consensus: Consensus,
-  options: ReplicateOptions<State, A, NetworkAddress>,
+  options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-): Promise<Replicated<State, A>> {
+): Promise<ReplicatedMember<State, A, Q>> {
   const [checked, injected] = validate.withDependencies(
     "replicate",
     options,
@@ -82,8 +87,8 @@ export async function replicateWith<State extends object, A extends Actions<Stat
     readLocalBeforeReady = false,
     ...memberOptions
   } = nodeOptions;
-  // Only clients use `queries`, so without them it may be a property of the application's own.
-  const served = serveClients ? queries : undefined;
+  // Without clients, `queries` may be a property of the application's own, of any shape.
+  const served = serveClients ? queries : synchronousFunctionsOf(queries);
   const program = toProgram({ state, actions, queries: served, version, migrate });
   const clientLimits = serveClients === true ? {} : serveClients || undefined;
   const { maxCommandBytes = MIN_COMMAND_BYTES } = memberOptions.log ?? {};
@@ -106,7 +111,7 @@ export async function replicateWith<State extends object, A extends Actions<Stat
     random,
     fileSystem,
   };
-  const node = new ReplicatedNode<State, A>(settings);
+  const node = new ReplicatedNode<State, A, Q>(settings);
   return outsideTraces(() =>
     node.start((machine) =>
       startMember({ ...memberOptions, log }, { ...injected, consensus, machine }),

@@ -29,9 +29,15 @@ import { describeDivergence, type Divergence } from "./divergence.ts";
 import { TimerFiring } from "./fire-timers.ts";
 import { migrate } from "./migration.ts";
 import { Peers } from "./peers.ts";
+import { copyCall } from "./pending-calls.ts";
 import { Readiness } from "./readiness.ts";
 import { Replica } from "./replica.ts";
-import type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
+import type {
+  ReplicatedMember,
+  ReplicatedMetrics,
+  ReplicatedStatus,
+  StateChange,
+} from "./replicated.ts";
 import { requireOutsideAction, runQuery } from "./run-action.ts";
 import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
@@ -69,8 +75,9 @@ type StartMember = (machine: Replica) => Promise<Member<Replica>>;
 const DRAIN_MS = 2_000;
 
 /** Implements `Replicated` on a member whose state machine is a `Replica`. */
-export class ReplicatedNode<State, A> implements Replicated<State, A> {
+export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q> {
   readonly actions: ActionCalls<A>;
+  readonly queries: ActionCalls<Q>;
   readonly #settings: Settings;
   readonly #caller: string;
   readonly #replica: Replica;
@@ -134,6 +141,14 @@ export class ReplicatedNode<State, A> implements Replicated<State, A> {
       },
     ]);
     this.actions = Object.freeze(Object.fromEntries(callers)) as ActionCalls<A>;
+    const readers = [...program.queries].map(([name, query]) => [
+      name,
+      async (...given: unknown[]) => {
+        const [, args] = copyCall(name, given).call;
+        return this.read((state) => query(state as object, ...args));
+      },
+    ]);
+    this.queries = Object.freeze(Object.fromEntries(readers)) as ActionCalls<Q>;
   }
 
   async start(startMember: StartMember): Promise<this> {

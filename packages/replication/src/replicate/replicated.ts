@@ -6,7 +6,13 @@ import type { ActionEvent } from "./action-history.ts";
 import type { ActionCalls } from "./definition.ts";
 import type { CallMetrics } from "./pending-calls.ts";
 
-/** One node's replica of a state. Returned by `replicate`. */
+/** The node that `replicate` returns. */
+export interface ReplicatedMember<State, A, Q = object> extends Replicated<State, A> {
+  /** Runs a named query of the definition, with the guarantees and errors of `read`. */
+  readonly queries: ActionCalls<Q>;
+}
+
+/** One node's replica of a state. */
 export interface Replicated<State, A> extends AsyncDisposable {
   /** The address by which the other nodes know this one; `"local"` if it does not listen. */
   readonly address: string;
