@@ -1,0 +1,22 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { LogWalStorage } from "@quorate/paxos/log";
+import { seededRandom } from "@quorate/runtime";
+import { nodeFileSystem } from "@quorate/runtime/node";
+import { expect, it } from "vitest";
+import { releases, storedData } from "./releases.ts";
+
+it.each(releases("restored-paxos-log"))(
+  "a Paxos log of $release opens only with the snapshot that replaced its entries",
+  async (recording) => {
+    const directory = await storedData(recording);
+    const load = () => {
+      const node = { directory, nodeId: "a", voters: ["a", "b", "c"], window: 8, bootstrap: false };
+      const storage = new LogWalStorage(node, nodeFileSystem, seededRandom(1));
+      return storage.load().finally(() => storage.close());
+    };
+    expect(await load()).toMatchObject({ decided: 2, snapshot: { index: 2, term: 2 } });
+    await rm(join(directory, "snapshots"), { recursive: true });
+    await expect(load()).rejects.toThrow("the snapshot at index 2 is missing");
+  },
+);
