@@ -205,8 +205,10 @@ export class Adversary {
           this.#request(id, action, any);
         return;
       default:
-        for (const [id, node] of this.#cluster.nodes)
-          if (node.isLeader) this.#request(id, action, any);
+        for (const [id, node] of this.#cluster.nodes) {
+          // The other nodes must reject the request.
+          if (node.isLeader || (this.#isBusy && id === any)) this.#request(id, action, any);
+        }
     }
   }
 
@@ -215,8 +217,11 @@ export class Adversary {
     if (action === "compacts") words.push(pick(this.#random, [0, 0, 1, 3]));
     if (action === "transfers") words.push(other);
     if (action === "adds-learner") words.push(pick(this.#random, [other, this.#names.at(-1)!]));
-    if (action === "reconfigures") words.push(this.#someWith(other, this.#random.next()).join());
-    if (action === "reconfigures" && this.#chance(0.3)) words.push("force");
+    if (action === "reconfigures") {
+      const voters = this.#someWith(other, this.#random.next());
+      words.push(Array.from({ length: voters.length }, () => this.#takeAny(voters)).join());
+      if (this.#chance(0.3)) words.push("force");
+    }
     this.#run(id, words.join(" "));
   }
 
