@@ -6,7 +6,7 @@
  */
 export { replicate, replicateInMemory } from "./replicate.ts";
 export { ReplicationError } from "@quorate/replication";
-export { connect, deepCopy, defineState } from "@quorate/replication/replicate";
+export { connect, deepCopy, defineState, openBackup } from "@quorate/replication/replicate";
 export type {
   ActionContext,
   ActionEvent,
@@ -15,6 +15,8 @@ export type {
   ReplicatedClient,
   ReplicatedMember,
   ReplicateOptions,
+  StateBackup,
+  StateClient,
   TestCluster,
   TimerContext,
 } from "@quorate/replication/replicate";

@@ -7,7 +7,7 @@
 export { zabConsensus } from "./consensus.ts";
 export { replicate, replicateInMemory } from "./replicate.ts";
 export { ReplicationError } from "@quorate/replication";
-export { connect, deepCopy, defineState } from "@quorate/replication/replicate";
+export { connect, deepCopy, defineState, openBackup } from "@quorate/replication/replicate";
 export type {
   ActionContext,
   ActionEvent,
@@ -16,6 +16,8 @@ export type {
   ReplicatedClient,
   ReplicatedMember,
   ReplicateOptions,
+  StateBackup,
+  StateClient,
   TestCluster,
   TimerContext,
 } from "@quorate/replication/replicate";

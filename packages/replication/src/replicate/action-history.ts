@@ -80,6 +80,11 @@ export class ActionHistory {
   }
 }
 
+/** Whether a listener of these actions, or else of all, gets the event. A gap may hide any action. */
+export function isChosen(event: ActionEvent, actions: ReadonlySet<string> | undefined): boolean {
+  return event.kind === "gap" || (actions?.has(event.action) ?? true);
+}
+
 /** Calls a listener. Its error becomes an uncaught exception, and it still gets the next event. */
 export function deliver<Event>(listener: (event: Event) => void, event: Event): void {
   try {

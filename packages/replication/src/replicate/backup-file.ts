@@ -1,9 +1,40 @@
-import type { File, FileSystem } from "@quorate/runtime";
+import { type File, type FileSystem, systemFileSystem } from "@quorate/runtime";
+import { is } from "@quorate/runtime/options";
 import { SnapshotFile } from "../driver/snapshot/snapshot-file.ts";
-import { ReplicationError } from "../replication-error.ts";
+import { MEMBER_DEPENDENCY_RULES } from "../member/member-options.ts";
+import { ReplicationError, validate } from "../replication-error.ts";
 import type { VersionedState } from "./migration.ts";
 import type { FrozenReplica } from "./replica.ts";
 import { decodeImage, encodeImage } from "./state-image.ts";
+import type { ScheduledCall } from "./timers.ts";
+
+/** The contents of a backup. Changing them does not change the file. */
+export interface StateBackup<State = unknown> {
+  /** The state as it was stored, without a migration. */
+  readonly state: State;
+  readonly version: number;
+  /** The pending timers, in the order in which they would run. */
+  readonly timers: readonly ScheduledCall[];
+}
+
+/**
+ * Verifies a file that `backup()` wrote and reads it into memory. It starts no node and runs no
+ * timer. For an encrypted backup, pass a `fileSystem` that has its key.
+ *
+ * @typeParam D The type of the definition that wrote it, such as `typeof booking`. It is not checked.
+ * @throws {ReplicationError} `corrupt`, `invalid-option`.
+ * @throws {FileSystemError} If the file cannot be read.
+ */
+export async function openBackup<D extends { readonly state: unknown }>(
+  path: string,
+  dependencies?: { readonly fileSystem?: FileSystem | undefined },
+): Promise<StateBackup<D["state"]>> {
+  validate.argument("path", path, is.nonEmptyString);
+  const rules = { fileSystem: MEMBER_DEPENDENCY_RULES.fileSystem };
+  const { fileSystem = systemFileSystem } = validate.options("openBackup", dependencies, rules);
+  const { state, version, timers } = await readBackup(fileSystem, path);
+  return { state, version, timers: timers.toSorted((a, b) => a.atMs - b.atMs) };
+}
 
 /** Writes a backup to an empty file. */
 export function writeBackup(file: File, { version, ...contents }: FrozenReplica): Promise<void> {

@@ -5,9 +5,10 @@
  * @packageDocumentation
  */
 export type { ActionEvent } from "./action-history.ts";
+export { openBackup, type StateBackup } from "./backup-file.ts";
 export type { ClientLimits } from "./client/client-server.ts";
 export { connect, type ConnectDependencies, type ConnectOptions } from "./client/connect.ts";
-export type { ReplicatedClient } from "./client/replicated-client.ts";
+export type { ListenerOptions, ReplicatedClient, StateClient } from "./client/replicated-client.ts";
 export {
   type ActionCalls,
   type ActionContext,

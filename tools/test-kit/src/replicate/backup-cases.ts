@@ -1,6 +1,8 @@
 import type { Consensus } from "@quorate/replication/member";
+import { openBackup } from "@quorate/replication/replicate";
 import { type FileSystem, FileSystemError, replaceFile } from "@quorate/runtime";
 import { expect, test } from "vitest";
+import { booking } from "./booking.ts";
 import { A, B, createLab, D, type Options, second, soupOf } from "./lab.ts";
 
 const PATH = "/shop.backup";
@@ -38,6 +40,24 @@ export function backupCases(consensus: Consensus): void {
     const restored = await start(D, { peers: [] });
     await done(restored.restore(PATH));
     expect(restored.readLocal((state) => state)).toEqual({ soup: 7, text });
+  });
+
+  test("an opened backup has the state, its version and the timers in order", async () => {
+    const { start, done, disks, clock } = createLab<typeof booking.actions>(consensus, booking);
+    const node = await start(A, { peers: [], version: 3 });
+    await done(node.actions.hold("broken", "cy", 1));
+    await clock.advance(200);
+    await done(node.actions.hold("1A", "ada", 9_000));
+    const atMs = await done(node.actions.hold("1B", "bob", 5_000));
+    await done(node.backup(PATH));
+    const fileSystem = disks.get(A)!;
+    expect(await openBackup(PATH, { fileSystem })).toMatchObject({
+      state: node.readLocal((state) => state),
+      version: 3,
+      timers: [{ name: "1B", atMs, action: "expire", args: ["1B"] }, { name: "1A" }],
+    });
+    await replaceFile(fileSystem, PATH, [(await contentsOf(fileSystem)).subarray(0, -1)]);
+    await expect(openBackup(PATH, { fileSystem })).rejects.toMatchObject({ code: "corrupt" });
   });
 
   test("a backup never replaces a file, and one that fails leaves nothing behind", async () => {

@@ -3,9 +3,9 @@ import {
   type ActionCalls,
   connect,
   type Replicated,
-  type ReplicatedClient,
   type ReplicateOptions,
   replicateWith,
+  type StateClient,
 } from "@quorate/replication/replicate";
 import { FileSystemError, pause, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
@@ -18,7 +18,11 @@ export type Node = Replicated<any, any> & {
   actions: Record<"buy" | "run", (...args: any[]) => Promise<any>>;
 };
 
-type Client = ReplicatedClient<{ actions: any }> & { actions: any; queries: any };
+type Functions = Record<string, (...args: any[]) => any>;
+type Client = StateClient<{ actions: Functions; queries: Functions }> & {
+  actions: any;
+  queries: any;
+};
 
 export class SoldOut extends Error {}
 
@@ -51,6 +55,8 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
   const skewsMs = new Map<string, number>();
   /** The extra time that each node's replies take to reach a client. */
   const replyDelaysMs = new Map<string, number>();
+  /** Every reply that a client has received. */
+  const replies: Uint8Array[] = [];
   const errors: Error[] = [];
   let clients = 0;
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
@@ -90,6 +96,7 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
     disks,
     skewsMs,
     replyDelaysMs,
+    replies,
     errors,
     warn,
     warnings: (code: string): unknown[] =>
@@ -107,12 +114,16 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
         transport.request = async (to, ...rest) => {
           const reply = await request(to, ...rest);
           if (replyDelaysMs.has(to)) await pause(clock, replyDelaysMs.get(to)!);
+          replies.push(reply);
           return reply;
         };
         return transport;
       };
       const client = await clock.until(
-        connect({ nodes: addresses, ...options }, { clock, random, createTransport }),
+        connect<{ actions: Functions; queries: Functions }>(
+          { nodes: addresses, ...options },
+          { clock, random, createTransport },
+        ),
       );
       onTestFinished(() => clock.until(client.stop()));
       return client;

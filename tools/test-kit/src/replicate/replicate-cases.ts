@@ -3,6 +3,7 @@ import { replicateInMemoryWith } from "@quorate/replication/replicate";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { backupCases } from "./backup-cases.ts";
 import { clientCases, listenerCases, localReadCases } from "./client-cases.ts";
+import { clientErrorCases, listenerOptionCases, signalCases } from "./client-option-cases.ts";
 import { clockCases } from "./clock-cases.ts";
 import { deploymentCases } from "./deployment-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
@@ -34,12 +35,15 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("clients", () => {
     clientCases(consensus);
+    clientErrorCases(consensus);
+    signalCases(consensus);
   });
   describe("timers", () => {
     timerCases(consensus);
   });
   describe("listeners of each action", () => {
     listenerCases(consensus);
+    listenerOptionCases(consensus);
   });
   describe("local reads", () => {
     localReadCases(consensus);

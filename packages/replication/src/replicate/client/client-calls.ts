@@ -5,6 +5,7 @@ import { ReplicationError } from "../../replication-error.ts";
 import { type CallMetrics, copyCall, requireRoom, takeBatch } from "../pending-calls.ts";
 import type { Call } from "../entry.ts";
 import { decodeValue } from "../state/state-codec.ts";
+import { AbortWatch } from "./abort-watch.ts";
 import type { NodeLink } from "./node-link.ts";
 import { encode, type Problem, type SentResult, unwrap } from "./protocol.ts";
 
@@ -18,6 +19,7 @@ interface Pending {
   readonly timer: Timer;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
+  readonly signal: AbortSignal | undefined;
   mayBeApplied: boolean;
   /** Cancels the requests of a query. */
   requests?: AbortController;
@@ -40,6 +42,7 @@ export class ClientCalls {
   readonly durations: DurationHistogram = new DurationHistogram();
   readonly #parts: Parts;
   readonly #pending = new Set<Pending>();
+  readonly #signals = new AbortWatch<Pending>((pending, reason) => this.#abort(pending, reason));
   #waiting: Pending[] = [];
   #pendingBytes = 0;
   #sequence = 0;
@@ -56,15 +59,15 @@ export class ClientCalls {
     return { calls: this.#calls, failedCalls: this.#failedCalls, pendingCalls: this.#pending.size };
   }
 
-  call(action: string, args: readonly unknown[]): Promise<unknown> {
-    return this.#start(action, args, (pending) => {
+  call(action: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
+    return this.#start(action, args, signal, (pending) => {
       this.#waiting.push(pending);
       if (!this.#isSending) void this.#sendAll();
     });
   }
 
-  query(query: string, args: readonly unknown[]): Promise<unknown> {
-    return this.#start(query, args, (pending) => void this.#sendQuery(pending));
+  query(query: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
+    return this.#start(query, args, signal, (pending) => void this.#sendQuery(pending));
   }
 
   /** Resolves when no call is pending. */
@@ -82,11 +85,13 @@ export class ClientCalls {
   #start(
     name: string,
     args: readonly unknown[],
+    signal: AbortSignal | undefined,
     send: (pending: Pending) => void,
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       const { clock, timeoutMs, link } = this.#parts;
       this.#calls++;
+      signal?.throwIfAborted();
       const { call, bytes } = copyCall(name, args);
       requireRoom(this.#pending.size, this.#pendingBytes, bytes, () => this.#failedCalls++);
       const { node } = link;
@@ -102,9 +107,11 @@ export class ClientCalls {
         timer,
         resolve,
         reject,
+        signal,
         mayBeApplied: false,
       };
       this.#pending.add(pending);
+      if (signal) this.#signals.add(signal, pending);
       this.#pendingBytes += bytes;
       outsideTraces(() => send(pending));
     });
@@ -163,7 +170,8 @@ export class ClientCalls {
   #deliver(pending: Pending, result: Uint8Array): void {
     if (!this.#settle(pending)) return;
     try {
-      pending.resolve(unwrap(decodeValue(result) as SentResult));
+      const kind = pending.requests ? "query" : "action";
+      pending.resolve(unwrap(decodeValue(result) as SentResult, { kind, name: pending.call[0] }));
     } catch (error) {
       pending.reject(error);
     }
@@ -182,10 +190,24 @@ export class ClientCalls {
     );
   }
 
+  #abort(pending: Pending, cause: unknown): void {
+    this.#settle(pending);
+    if (pending.requests) this.#parts.link.queryAborted(pending.startedMs);
+    // Aborted calls no longer count toward the limits, so they must not pile up behind a batch.
+    if (this.#waiting.length > 2 * this.#pending.size) {
+      this.#waiting = this.#waiting.filter((other) => this.#pending.has(other));
+    }
+    const message = "the action may or may not be applied: the call was aborted after it was sent";
+    pending.reject(
+      pending.mayBeApplied ? new ReplicationError("outcome-unknown", message, { cause }) : cause,
+    );
+  }
+
   /** Returns false if the call has already settled. */
   #settle(pending: Pending): boolean {
     if (!this.#pending.delete(pending)) return false;
     pending.timer.cancel();
+    if (pending.signal) this.#signals.delete(pending.signal, pending);
     pending.requests?.abort("the query has ended");
     this.#pendingBytes -= pending.bytes;
     this.durations.record(this.#parts.clock.now() - pending.startedMs);

@@ -1,7 +1,7 @@
 import { messageOf } from "@quorate/runtime/options";
 import { ReplicationError } from "../../replication-error.ts";
 import type { CallResult } from "../run-action.ts";
-import { encodeResult } from "./protocol.ts";
+import { encodeDetailed, encodeResult } from "./protocol.ts";
 
 /** Half of the transport's limit for a message. */
 export const MAX_RESULT_BYTES: number = 8 * 1024 * 1024;
@@ -36,6 +36,14 @@ export class ClientResults {
       bytes += encoded.length;
       return encoded;
     });
+    // The details of errors get only the space that the results leave.
+    for (const [at, { threw, value }] of given.entries()) {
+      const otherBytes = bytes - results[at]!.length;
+      const detailed = threw && encodeDetailed(value, MAX_RESULT_BYTES - otherBytes);
+      if (!detailed) continue;
+      results[at] = detailed;
+      bytes = otherBytes + detailed.length;
+    }
     this.#byCaller.set(caller, { sequence, results, bytes });
     this.#bytes += bytes;
     while (this.#byCaller.size > MAX_STORED_CLIENTS || this.#bytes > MAX_STORED_BYTES) {

@@ -3,7 +3,7 @@ import { describeValue, is, type Rule } from "@quorate/runtime/options";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
-import type { ActionHistory } from "../action-history.ts";
+import { type ActionHistory, isChosen } from "../action-history.ts";
 import type { Program } from "../definition.ts";
 import { encodeEntry } from "../entry.ts";
 import type { Peers } from "../peers.ts";
@@ -15,10 +15,12 @@ import { type ClientResults, MAX_RESULT_BYTES } from "./client-results.ts";
 import {
   ATTEMPT_MS,
   type CallsRequest,
+  type ChangesRequest,
   CLIENT_PREFIX,
   CLIENT_PROTOCOL,
   type Cursor,
   encode,
+  encodeDetailed,
   encodeResult,
   type QueryRequest,
   type Reply,
@@ -112,7 +114,7 @@ export class ClientServer {
     const request = decodeValue(bytes) as Request;
     if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request);
     if (request.kind === "query") return this.#obstacle() ?? this.#query(from, request, signal);
-    if (request.kind === "changes") return this.#obstacle() ?? this.#changes(request.after);
+    if (request.kind === "changes") return this.#obstacle() ?? this.#chosenChanges(request, signal);
     return retry("unavailable", "it does not understand the request");
   }
 
@@ -228,13 +230,34 @@ export class ClientServer {
     }
   }
 
-  async #changes(cursor: Cursor | undefined): Promise<Reply> {
-    const { log, history, readiness, clock } = this.#parts;
+  /** Other actions move the cursor, but do not end the wait. */
+  async #chosenChanges(
+    { after, actions, isImmediate }: ChangesRequest,
+    signal: AbortSignal,
+  ): Promise<Reply> {
+    const { clock } = this.#parts;
+    const deadlineMs = clock.now() + (isImmediate ? 0 : ATTEMPT_MS);
+    const chosen = actions && new Set(actions);
+    for (let cursor = after; ;) {
+      const reply = await this.#changes(cursor, deadlineMs, signal);
+      if (!chosen || reply.kind !== "changes" || reply.events.length === 0) return reply;
+      const events = reply.events.filter((event) => isChosen(event, chosen));
+      if (events.length > 0 || clock.now() >= deadlineMs) return { ...reply, events };
+      cursor = reply.upTo;
+    }
+  }
+
+  async #changes(
+    cursor: Cursor | undefined,
+    deadlineMs: number,
+    signal: AbortSignal,
+  ): Promise<Reply> {
+    const { log, history, readiness } = this.#parts;
     // A cluster that replaces another one reuses its indices.
     const { clusterId } = log.status();
     const after = cursor && cursor.clusterId === clusterId ? cursor.index : -1;
     const hasNews = (): boolean => history.lastIndex > after || readiness.isStopping;
-    await readiness.until(hasNews, clock.now() + ATTEMPT_MS);
+    await readiness.until(hasNews, deadlineMs, signal);
     const obstacle = this.#obstacle();
     if (obstacle) return obstacle;
     const events = history.after(after, MAX_CHANGES_BYTES) ?? [
@@ -254,7 +277,7 @@ function resultOf(query: () => unknown): Uint8Array {
   try {
     value = query();
   } catch (error) {
-    return encodeResult(true, error);
+    return encodeDetailed(error, MAX_RESULT_BYTES) ?? encodeResult(true, error);
   }
   return encodeResult(false, value);
 }

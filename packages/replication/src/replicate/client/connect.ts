@@ -29,14 +29,13 @@ import type { MemberTransport } from "../../member/member-transport.ts";
 import { CALL_METRICS } from "../metric-tables.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
-import { wantsEachAction } from "../action-listeners.ts";
 import { CALLS } from "../pending-calls.ts";
 import { requireOutsideAction } from "../run-action.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { ClientCalls } from "./client-calls.ts";
 import { NodeLink } from "./node-link.ts";
 import { CLIENT_PREFIX } from "./protocol.ts";
-import type { ClientDefinition, ReplicatedClient } from "./replicated-client.ts";
+import type { ClientDefinition, ListenerOptions, StateClient } from "./replicated-client.ts";
 
 /** Options for `connect`. */
 export interface ConnectOptions {
@@ -71,6 +70,12 @@ const DEPENDENCY_RULES: OptionRules<ConnectDependencies> = {
   random: MEMBER_DEPENDENCY_RULES.random,
   createTransport: MEMBER_DEPENDENCY_RULES.createTransport,
 };
+type ChangeOptions = ListenerOptions & { readonly eachAction?: boolean };
+const LISTENER_RULES: OptionRules<ChangeOptions> = {
+  eachAction: is.boolean,
+  actions: is.arrayOf(is.string),
+  onConnection: is.function,
+};
 const DRAIN_MS = 2_000;
 
 /**
@@ -82,7 +87,7 @@ const DRAIN_MS = 2_000;
 export async function connect<D extends ClientDefinition>(
   options: ConnectOptions,
   dependencies?: ConnectDependencies,
-): Promise<ReplicatedClient<D>> {
+): Promise<StateClient<D>> {
   const [checked, injected] = validate.withDependencies(
     "connect",
     options,
@@ -116,7 +121,7 @@ export async function connect<D extends ClientDefinition>(
     clock,
     background,
     random,
-  }) as ReplicatedClient<D>;
+  }) as StateClient<D>;
 }
 
 interface Parts {
@@ -135,7 +140,7 @@ function createClient({
   clock,
   background,
   random,
-}: Parts): ReplicatedClient<ClientDefinition> {
+}: Parts): StateClient<ClientDefinition> {
   const stopping = new AbortController();
   // Each query that waits for a retry adds a listener.
   setMaxListeners(0, stopping.signal);
@@ -159,24 +164,34 @@ function createClient({
     return (stopped ??= keepingAlive(clock, () => cleanup.run()));
   };
   const stoppedError = (): Error => new ReplicationError("stopped", "the client was stopped");
-  return {
+  const callsWith = (signal?: AbortSignal): { actions: object; queries: object } => ({
     actions: functionsBy((action, args) => {
       requireOutsideAction(action);
       if (stopped) return Promise.reject(stoppedError());
-      return CALLS.trace({ action }, () => calls.call(action, args));
+      return CALLS.trace({ action }, () => calls.call(action, args, signal));
     }),
     queries: functionsBy((query, args) =>
-      stopped ? Promise.reject(stoppedError()) : calls.query(query, args),
+      stopped ? Promise.reject(stoppedError()) : calls.query(query, args, signal),
     ),
-    onChange(listener: (event: never) => void, options?: { readonly eachAction: true }) {
-      const isDetailed = wantsEachAction(listener, options);
+  });
+  return {
+    ...callsWith(),
+    withSignal(signal) {
+      if (signal !== undefined) validate.argument("signal", signal, is.abortSignal);
+      return callsWith(signal);
+    },
+    onChange(listener: (event: never) => void, given?: ChangeOptions) {
+      validate.argument("listener", listener, is.function);
+      // A caller such as `map` passes an index as the second argument.
+      const options =
+        typeof given === "object" ? validate.options("onChange", given, LISTENER_RULES) : {};
       if (stopped) throw stoppedError();
       const notify = listener as (event: object) => void;
       const summarize = ({ index, ...event }: ActionEvent): void => {
         if (event.kind === "gap") notify({ index, actions: [] });
         else if (event.hasChanged) notify({ index, actions: [event.action] });
       };
-      return feed.subscribe(isDetailed ? notify : summarize);
+      return feed.subscribe(options.eachAction ? notify : summarize, options);
     },
     metrics: () =>
       describeMetrics(calls.metrics(), (writer, metrics) => {

@@ -20,6 +20,8 @@ export class NodeLink {
   /** Why each node has failed its last attempt. */
   readonly #problems = new Map<string, Problem>();
   #node: string | undefined;
+  /** The start of the first query that was aborted since an attempt last ended. */
+  #unansweredSinceMs: number | undefined;
 
   constructor(members: MemberList, clock: Clock, random: Random, stopping: AbortSignal) {
     this.#members = members;
@@ -46,6 +48,18 @@ export class NodeLink {
     return this.#node;
   }
 
+  get nodeCount(): number {
+    return this.#members.addresses.length;
+  }
+
+  /** Leaves a silent node even if callers abort each query before its request notices the silence. */
+  queryAborted(startedMs: number): void {
+    this.#unansweredSinceMs ??= startedMs;
+    if (this.#clock.now() - this.#unansweredSinceMs < SILENCE_MS) return;
+    this.#unansweredSinceMs = this.#clock.now();
+    this.leave(this.#node);
+  }
+
   /** Moves to the next node, unless the link has already left this one. */
   leave(node: string | undefined): void {
     const all = this.#members.addresses;
@@ -62,8 +76,8 @@ export class NodeLink {
   }
 
   /** Makes one attempt, which waits up to `maxTimeoutMs` for a live node. Never rejects. */
-  send(request: Uint8Array, maxTimeoutMs: number): Promise<Reply> {
-    const options = { maxTimeoutMs: Math.max(SILENCE_MS, maxTimeoutMs) };
+  send(request: Uint8Array, maxTimeoutMs: number, signal?: AbortSignal): Promise<Reply> {
+    const options = { maxTimeoutMs: Math.max(SILENCE_MS, maxTimeoutMs), ...(signal && { signal }) };
     return this.#sendTo(this.#currentNode(), request, options);
   }
 
@@ -125,6 +139,7 @@ export class NodeLink {
 
   /** Leaves a node that cannot serve. Returns a rejection instead if none ever will. */
   #record(node: string, reply: Reply): Reply {
+    this.#unansweredSinceMs = undefined;
     if (reply.kind !== "retry") this.#problems.clear();
     else {
       const { problem } = reply;

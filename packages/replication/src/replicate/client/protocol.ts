@@ -1,11 +1,17 @@
 /** The requests of `connect()` and the replies of a node. Both are encoded like the state. */
-import { types } from "node:util";
-import { messageOf } from "@quorate/runtime/options";
-import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
+import type { ReplicationErrorCode } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
 import type { Call } from "../entry.ts";
 import { encodeState } from "../state/state-codec.ts";
 import { ValueCopier } from "../state/value-copier.ts";
+import {
+  detailError,
+  type ErrorOrigin,
+  isError,
+  reviveError,
+  type SentError,
+  summarizeError,
+} from "./sent-error.ts";
 
 export const CLIENT_PROTOCOL = "quorate.replicate/client";
 /** Starts the `caller` of a client's batches. Those of nodes have no slash. */
@@ -33,11 +39,17 @@ export interface QueryRequest {
   readonly args: readonly unknown[];
 }
 
-export type Request =
-  | CallsRequest
-  | QueryRequest
-  /** Waits for the actions after the cursor. */
-  | { readonly kind: "changes"; readonly after: Cursor | undefined };
+/** Waits for the actions after the cursor. Earlier releases ignore the optional fields. */
+export interface ChangesRequest {
+  readonly kind: "changes";
+  readonly after: Cursor | undefined;
+  /** Other actions are left out. */
+  readonly actions?: readonly string[];
+  /** The node replies without waiting for an action. */
+  readonly isImmediate?: true;
+}
+
+export type Request = CallsRequest | QueryRequest | ChangesRequest;
 
 export type Reply =
   /** One encoded `SentResult` for each call, or for the query. */
@@ -62,12 +74,7 @@ export interface Problem {
 /** How an action or a query ended. */
 export type SentResult =
   | { readonly kind: "returned" | "thrown"; readonly value: unknown }
-  | {
-      readonly kind: "error";
-      readonly name: string;
-      readonly message: string;
-      readonly code: unknown;
-    };
+  | ({ readonly kind: "error" } & SentError);
 
 export function encode(message: Request | Reply | SentResult): Uint8Array {
   return Buffer.concat([...encodeState(message)]);
@@ -75,21 +82,21 @@ export function encode(message: Request | Reply | SentResult): Uint8Array {
 
 /** @throws {ReplicationError} `not-storable`. */
 export function encodeResult(threw: boolean, value: unknown): Uint8Array {
-  if (threw && (types.isNativeError(value) || value instanceof Error)) {
-    const { name, code } = value as { readonly name: unknown; readonly code?: unknown };
-    const sentCode = typeof code === "string" || typeof code === "number" ? code : undefined;
-    return encode({ kind: "error", name: String(name), message: messageOf(value), code: sentCode });
-  }
+  if (threw && isError(value)) return encode({ kind: "error", ...summarizeError(value) });
   const copy = new ValueCopier().copy(value, threw ? "the thrown value" : "the result");
   return encode({ kind: threw ? "thrown" : "returned", value: copy });
 }
 
+/** Encodes an error with its stack and fields. Returns undefined if it is none, or is too large. */
+export function encodeDetailed(thrown: unknown, maxBytes: number): Uint8Array | undefined {
+  if (!isError(thrown)) return undefined;
+  const encoded = encode({ kind: "error", ...detailError(thrown) });
+  return encoded.length <= maxBytes ? encoded : undefined;
+}
+
 /** Returns the value, or throws as the function did. */
-export function unwrap(result: SentResult): unknown {
+export function unwrap(result: SentResult, origin: ErrorOrigin): unknown {
   if (result.kind === "returned") return result.value;
   if (result.kind !== "error") throw result.value;
-  const { name, message, code } = result;
-  if (name === "ReplicationError")
-    throw new ReplicationError(code as ReplicationErrorCode, message);
-  throw Object.assign(new Error(message), { name }, code === undefined ? {} : { code });
+  throw reviveError(result, origin);
 }

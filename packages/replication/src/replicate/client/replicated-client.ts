@@ -10,15 +10,15 @@ export interface ClientDefinition {
   readonly queries?: object | undefined;
 }
 
-/** A process that uses a replicated state without being a member. Returned by `connect`. */
+/** A process that uses a replicated state without being a member. `connect` returns a `StateClient`. */
 export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDisposable {
   /**
    * Runs an action exactly once, even if nodes fail in the meantime. The calls of one client are
    * applied in their order.
    *
    * A call rejects with a copy of what the action threw, which for an error has its `name`,
-   * `message` and `code`, or with a `ReplicationError`. The state is then unchanged, except with
-   * the code `outcome-unknown`.
+   * `message`, `code`, `stack`, `cause` and storable fields, or with a `ReplicationError`. The state
+   * is then unchanged, except with the code `outcome-unknown`.
    */
   readonly actions: ActionCalls<D["actions"]>;
   /** Runs a query on a state that includes every call that has resolved anywhere. */
@@ -45,4 +45,42 @@ export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDispo
    * pending calls or listeners exits even without this.
    */
   stop(): Promise<void>;
+}
+
+/** Options for a client's `onChange`. */
+export interface ListenerOptions<Name = string> {
+  /** The actions to report. Nodes send no others, and gaps are always reported. @default all */
+  readonly actions?: readonly Name[] | undefined;
+  /**
+   * Called with the reason once every node has failed to serve the listener, and again when one
+   * does. The actions that were missed, or a gap, follow the second call.
+   */
+  readonly onConnection?:
+    | ((status: { readonly isConnected: boolean; readonly reason: string | undefined }) => void)
+    | undefined;
+}
+
+/** The result of `connect`: a `ReplicatedClient` with signals and options for listeners. */
+export interface StateClient<D extends ClientDefinition> extends ReplicatedClient<D> {
+  /**
+   * Returns the actions and queries of this client, bound to a signal. When it aborts, a call
+   * rejects with its reason and is never applied. An action that was already sent rejects with
+   * `outcome-unknown` instead, whose `cause` is the reason.
+   */
+  withSignal(signal: AbortSignal | undefined): Pick<ReplicatedClient<D>, "actions" | "queries">;
+  /** Subscribes to each of the chosen actions, in order. The first event is a gap. */
+  onChange<Name extends keyof D["actions"] = keyof D["actions"]>(
+    listener: (event: ActionEvent<Pick<D["actions"], NoInfer<Name>>>) => void,
+    options: ListenerOptions<Name> & { readonly eachAction: true },
+  ): () => void;
+  /** Subscribes to each action, in order. The first event is a gap. */
+  onChange(
+    listener: (event: ActionEvent<D["actions"]>) => void,
+    options: { readonly eachAction: true },
+  ): () => void;
+  /** Same, but reports only the name of each action that changed something, or none for a gap. */
+  onChange(
+    listener: (change: StateChange) => void,
+    options?: ListenerOptions<keyof D["actions"]>,
+  ): () => void;
 }
