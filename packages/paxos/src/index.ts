@@ -11,6 +11,7 @@ export type {
   ActionContext,
   ActionEvent,
   Actions,
+  InMemoryCluster,
   Replicated,
   ReplicatedClient,
   ReplicatedMember,

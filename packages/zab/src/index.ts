@@ -12,6 +12,7 @@ export type {
   ActionContext,
   ActionEvent,
   Actions,
+  InMemoryCluster,
   Replicated,
   ReplicatedClient,
   ReplicatedMember,

@@ -1,11 +1,11 @@
 import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
+  type InMemoryCluster,
   type ReplicatedMember,
   replicateInMemoryWith,
   type ReplicateOptions,
   replicateWith,
-  type TestCluster,
   type TestClusterOptions,
   type TimerContext,
 } from "@quorate/replication/replicate";
@@ -30,8 +30,12 @@ export function replicate<
 }
 
 /** Starts three Zab nodes with an in-memory network and disks, for tests of your actions. */
-export function replicateInMemory<State extends object, A extends Actions<State, TimerContext>>(
-  options: TestClusterOptions<State, A>,
-): Promise<TestCluster<State, A>> {
+export function replicateInMemory<
+  State extends object,
+  A extends Actions<State, TimerContext>,
+  Q extends object = object,
+>(
+  options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
+): Promise<InMemoryCluster<State, A, Q>> {
   return replicateInMemoryWith(zabConsensus, options);
 }

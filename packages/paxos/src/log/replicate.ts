@@ -1,12 +1,12 @@
 import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
+  type InMemoryCluster,
   type TimerContext,
   type ReplicatedMember,
   replicateInMemoryWith,
   type ReplicateOptions,
   replicateWith,
-  type TestCluster,
   type TestClusterOptions,
 } from "@quorate/replication/replicate";
 import type { NetworkAddress } from "@quorate/transport/tcp";
@@ -32,8 +32,12 @@ export function replicate<
 /**
  * Starts three Multi-Paxos nodes with an in-memory network and disks, for tests of your actions.
  */
-export function replicateInMemory<State extends object, A extends Actions<State, TimerContext>>(
-  options: TestClusterOptions<State, A>,
-): Promise<TestCluster<State, A>> {
+export function replicateInMemory<
+  State extends object,
+  A extends Actions<State, TimerContext>,
+  Q extends object = object,
+>(
+  options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
+): Promise<InMemoryCluster<State, A, Q>> {
   return replicateInMemoryWith(paxosConsensus, options);
 }

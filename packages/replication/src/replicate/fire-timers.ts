@@ -57,14 +57,14 @@ export class TimerFiring {
     let limit = MAX_TIMERS_PER_ROUND;
     while (limit > 0 && readiness.isReady) {
       const due = log.machine.timers.due(peers.timeMs, limit);
-      await Promise.all(due.map((timer) => this.#fire(timer)));
+      await Promise.all(due.map((timer) => this.fire(timer)));
       // A timer that schedules an earlier one makes replicas skip the rest of the round.
       limit = Math.min(MAX_TIMERS_PER_ROUND, 2 * due.filter(hasRun).length);
     }
     this.#isFiring = false;
   }
 
-  async #fire(timer: ScheduledCall): Promise<void> {
+  async fire(timer: ScheduledCall): Promise<void> {
     const { name, action } = timer;
     const result = await this.#parts.calls.fire(timer);
     if (!result?.threw || !this.#mayWarnOf(timer)) return;

@@ -27,6 +27,7 @@ export type {
 } from "./replicated.ts";
 export { deepCopy } from "./state/value-copier.ts";
 export {
+  type InMemoryCluster,
   replicateInMemoryWith,
   type TestCluster,
   type TestClusterOptions,

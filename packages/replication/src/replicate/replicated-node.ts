@@ -42,7 +42,7 @@ import { requireOutsideAction, runQuery } from "./run-action.ts";
 import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
-import { describeMemberWithoutTimers, describeOrphan } from "./timers.ts";
+import { describeMemberWithoutTimers, describeOrphan, type ScheduledCall } from "./timers.ts";
 import { Upkeep } from "./upkeep.ts";
 import { MEMBER_METRICS } from "../member/metric-tables.ts";
 import { REPLICATE_METRICS } from "./metric-tables.ts";
@@ -67,6 +67,7 @@ interface Running {
   readonly sender: StateSender;
   readonly sync: StateSync;
   readonly upkeep: Upkeep;
+  readonly firing: TimerFiring;
   readonly server: ClientServer | undefined;
 }
 
@@ -188,7 +189,7 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
         history: this.#actionListeners.history,
         catchUp: (readMs) => this.#read(() => {}, { timeoutMs: readMs }),
       });
-    this.#running = { member, calls, peers, sender, sync, upkeep, server };
+    this.#running = { member, calls, peers, sender, sync, upkeep, server, firing: timers };
     member.onError((error) => this.#failed(error));
     upkeep.run().catch((cause: unknown) => {
       const code = cause instanceof FileSystemError ? "storage-failed" : "invariant-broken";
@@ -391,6 +392,11 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
     if (readiness.isCaughtUp && (await this.#running.sync.imposeOwnState(deadlineMs))) return;
     const message = `the state may or may not have been replaced: ${readiness.describe()}`;
     throw new ReplicationError("outcome-unknown", message);
+  }
+
+  /** Proposes a due timer without waiting for the background loop. Only a test cluster calls it. */
+  fireTimer(timer: ScheduledCall): Promise<void> {
+    return this.#running.firing.fire(timer);
   }
 
   reloadTls(tls: TlsOptions): void {

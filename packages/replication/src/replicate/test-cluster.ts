@@ -4,22 +4,27 @@ import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createMemoryNetwork } from "@quorate/transport";
 import type { Consensus } from "../member/consensus.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
+import { advanceTime, type TestMember } from "./advance-time.ts";
+import { connect } from "./client/connect.ts";
+import type { StateClient } from "./client/replicated-client.ts";
 import {
   type Actions,
   type TimerContext,
   type Definition,
   DEFINITION_RULES,
+  synchronousFunctionsOf,
 } from "./definition.ts";
 import { Replica } from "./replica.ts";
 import { replicateWith } from "./replicate.ts";
-import type { Replicated } from "./replicated.ts";
+import type { Replicated, ReplicatedMember } from "./replicated.ts";
 import { encodeState } from "./state/state-codec.ts";
+import { TestClock } from "./test-clock.ts";
 
 /** Three nodes in one process, with an in-memory network and in-memory disks. */
 export interface TestCluster<State, A> extends AsyncDisposable {
   /** `restart` replaces an element of this array. */
   readonly nodes: readonly [Replicated<State, A>, Replicated<State, A>, Replicated<State, A>];
-  /** Disconnects the node at this position from the other two. */
+  /** Disconnects the node at this position from the other two, and from the client. */
   isolate(position: number): void;
   /** Reconnects all nodes. */
   heal(): void;
@@ -31,6 +36,31 @@ export interface TestCluster<State, A> extends AsyncDisposable {
    * @throws {ReplicationError} `out-of-sync` if the replicas differ, or did so earlier.
    */
   stop(): Promise<void>;
+}
+
+/** The result of `replicateInMemory`: a `TestCluster` with queries, a client and a clock. */
+export interface InMemoryCluster<
+  State,
+  A extends object,
+  Q extends object = object,
+> extends TestCluster<State, A> {
+  readonly nodes: readonly [
+    ReplicatedMember<State, A, Q>,
+    ReplicatedMember<State, A, Q>,
+    ReplicatedMember<State, A, Q>,
+  ];
+  /** A client like that of `connect`. It stops with the cluster. */
+  readonly client: StateClient<{ actions: A; queries: Q }>;
+  restart(position: number): Promise<ReplicatedMember<State, A, Q>>;
+  /**
+   * Moves `this.now` forward, and resolves once every connected node has run the timers that are
+   * due by then, including those that they schedule. Each sees its own time as `this.now`.
+   * Real time continues to pass between calls, and `Date` is not changed.
+   *
+   * @throws {ReplicationError} `stopped`; `unavailable` if the time cannot move for `timeoutMs`,
+   * as without a majority. The timers up to that point have run.
+   */
+  advance(durationMs: number): Promise<void>;
 }
 
 export interface TestClusterOptions<
@@ -46,6 +76,8 @@ const RULES: OptionRules<TestClusterOptions<object, Actions<object>>> = {
   timeoutMs: is.anything,
 };
 const ADDRESSES = ["node-0:1", "node-1:1", "node-2:1"];
+const CLIENT = "client";
+const DURATION = is.integer({ min: 0 });
 const POSITION = is.integer({ min: 0, max: ADDRESSES.length - 1 });
 const FAST_ELECTIONS = { heartbeatMs: 20, electionTimeoutMs: 150 };
 /** Maximum wait for a node to catch up before the replicas are compared. */
@@ -60,23 +92,37 @@ const CATCH_UP_MS = 500;
 export async function replicateInMemoryWith<
   State extends object,
   A extends Actions<State, TimerContext>,
->(consensus: Consensus, options: TestClusterOptions<State, A>): Promise<TestCluster<State, A>> {
+  Q extends object = object,
+>(
+  consensus: Consensus,
+  options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
+): Promise<InMemoryCluster<State, A, Q>> {
   const definition = validate.options("replicateInMemory", options, RULES);
-  const network = createMemoryNetwork();
+  const { timeoutMs = 10_000 } = definition;
+  const queries = synchronousFunctionsOf(definition.queries) as Q;
+  const clock = new TestClock();
+  const network = createMemoryNetwork({}, { clock });
+  const isolated = new Set<number>();
   const disks = ADDRESSES.map(() => new MemoryFileSystem());
-  const nodes: Replicated<State, A>[] = [];
+  const nodes: ReplicatedMember<State, A, Q>[] = [];
   const replicas = new Map<number, Replica>();
+  let client: InMemoryCluster<State, A, Q>["client"] | undefined;
+  let advancing: Promise<unknown> = Promise.resolve();
   let divergence: ReplicationError | undefined;
-  const start = async (position: number): Promise<Replicated<State, A>> => {
+  const start = async (position: number): Promise<ReplicatedMember<State, A, Q>> => {
     const place = { directory: "/data", listen: ADDRESSES[position], peers: ADDRESSES };
     const createNode: Consensus["createNode"] = (settings, dependencies) => {
       if (dependencies.machine instanceof Replica) replicas.set(position, dependencies.machine);
       return consensus.createNode(settings, dependencies);
     };
-    nodes[position] = await replicateWith(
+    nodes[position] = await replicateWith<State, A, Q>(
       { ...consensus, createNode },
-      { ...definition, ...place, log: FAST_ELECTIONS },
-      { fileSystem: disks[position], createTransport: (address) => network.transport(address) },
+      { ...definition, ...place, queries, serveClients: true, log: FAST_ELECTIONS },
+      {
+        clock,
+        fileSystem: disks[position],
+        createTransport: (address) => network.transport(address),
+      },
     );
     nodes[position].onError((error) => {
       if (error.code === "out-of-sync") divergence ??= error;
@@ -84,9 +130,23 @@ export async function replicateInMemoryWith<
     });
     return nodes[position];
   };
+  const heal = (): void => {
+    isolated.clear();
+    network.heal();
+  };
+  const members = (): TestMember[] => {
+    if (replicas.size === 0) throw new ReplicationError("stopped", "the cluster has stopped");
+    return [...replicas]
+      .filter(([position]) => !isolated.has(position))
+      .map(([position, replica]) => ({
+        node: nodes[position] as unknown as TestMember["node"],
+        replica,
+      }));
+  };
   const stop = async (): Promise<void> => {
     const serving = nodes.filter((node) => node.status().isReady);
-    network.heal();
+    heal();
+    await client?.stop();
     await Promise.allSettled(serving.map((node) => node.ready({ timeoutMs: CATCH_UP_MS })));
     await Promise.all(nodes.map((node) => node.stop()));
     const error = divergence ?? findDifference(replicas.values());
@@ -97,18 +157,36 @@ export async function replicateInMemoryWith<
   try {
     for (const position of ADDRESSES.keys()) await start(position);
     await Promise.all(nodes.map((node) => node.ready({ timeoutMs: 30_000 })));
+    client = await connect<{ actions: A; queries: Q }>(
+      { nodes: ADDRESSES, timeoutMs },
+      { createTransport: () => network.transport(CLIENT) },
+    );
   } catch (error) {
     await stop();
     throw error;
   }
   return {
-    nodes: nodes as [Replicated<State, A>, Replicated<State, A>, Replicated<State, A>],
+    nodes: nodes as [
+      ReplicatedMember<State, A, Q>,
+      ReplicatedMember<State, A, Q>,
+      ReplicatedMember<State, A, Q>,
+    ],
+    client,
+    async advance(durationMs) {
+      validate.argument("durationMs", durationMs, DURATION);
+      const parts = { clock, members, timeoutMs, retryMs: FAST_ELECTIONS.heartbeatMs };
+      const advanced = advancing.then(() => advanceTime(parts, durationMs));
+      advancing = Promise.allSettled([advanced]);
+      await advanced;
+    },
     isolate(position) {
       validate.argument("position", position, POSITION);
-      const isolated = ADDRESSES[position]!;
-      for (const other of ADDRESSES) if (other !== isolated) network.partition(isolated, other);
+      isolated.add(position);
+      const address = ADDRESSES[position]!;
+      for (const other of [...ADDRESSES, CLIENT])
+        if (other !== address) network.partition(address, other);
     },
-    heal: () => network.heal(),
+    heal,
     async restart(position) {
       validate.argument("position", position, POSITION);
       await nodes[position]!.stop();

@@ -6,6 +6,7 @@ import { clientCases, listenerCases, localReadCases } from "./client-cases.ts";
 import { clientErrorCases, listenerOptionCases, signalCases } from "./client-option-cases.ts";
 import { clockCases } from "./clock-cases.ts";
 import { deploymentCases } from "./deployment-cases.ts";
+import { inMemoryCases } from "./in-memory-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
 import { restartCases } from "./restart-cases.ts";
 import { timerCases } from "./timer-cases.ts";
@@ -47,6 +48,9 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("local reads", () => {
     localReadCases(consensus);
+  });
+  describe("test time", () => {
+    inMemoryCases(consensus);
   });
   describe("lifecycle", () => {
     lifecycleCases(consensus);

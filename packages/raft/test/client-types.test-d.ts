@@ -1,0 +1,52 @@
+import { expectTypeOf } from "vitest";
+import {
+  connect,
+  defineState,
+  openBackup,
+  type ReplicatedClient,
+  replicateInMemory,
+  type TestCluster,
+} from "../src/index.ts";
+
+const shop = defineState({
+  state: { soup: 10, name: "" },
+  actions: {
+    buy: (state, count: number) => (state.soup -= count),
+    rename: (state, name: string) => (state.name = name),
+  },
+  queries: { has: (state, count: number) => state.soup >= count },
+});
+const client = await connect<typeof shop>({ nodes: "127.0.0.1:7001" });
+
+const bound = client.withSignal(AbortSignal.abort());
+expectTypeOf(bound.actions).toEqualTypeOf(client.actions);
+expectTypeOf(bound.queries.has(1)).toEqualTypeOf<Promise<boolean>>();
+
+client.onChange(
+  (event) => event.kind !== "gap" && expectTypeOf(event.args).toEqualTypeOf<[count: number]>(),
+  { eachAction: true, actions: ["buy"] },
+);
+client.onChange(
+  (event) => event.kind !== "gap" && expectTypeOf(event.action).toEqualTypeOf<"buy" | "rename">(),
+  { eachAction: true, onConnection: ({ isConnected }) => expectTypeOf(isConnected).toBeBoolean() },
+);
+client.onChange((change) => expectTypeOf(change.actions).toEqualTypeOf<readonly string[]>(), {
+  actions: ["buy"],
+});
+// @ts-expect-error: only the declared actions can be chosen.
+client.onChange(() => {}, { eachAction: true, actions: ["sell"] });
+
+expectTypeOf((await openBackup<typeof shop>("backup")).state).toEqualTypeOf(shop.state);
+expectTypeOf((await openBackup("backup")).state).toBeUnknown();
+
+const cluster = await replicateInMemory(shop);
+expectTypeOf(cluster).toExtend<TestCluster<typeof shop.state, typeof shop.actions>>();
+expectTypeOf(cluster.client).toExtend<typeof client>();
+expectTypeOf(cluster.client).toExtend<ReplicatedClient<typeof shop>>();
+expectTypeOf((await cluster.restart(0)).queries).toEqualTypeOf(client.queries);
+const inline = await replicateInMemory({
+  state: { soup: 1 },
+  actions: {},
+  queries: { soup: (state) => state.soup },
+});
+expectTypeOf(inline.client.queries.soup()).toEqualTypeOf<Promise<number>>();
