@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "@quorate/servers";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bundleBoth, startProcess } from "./two-releases.ts";
 
 const NAMES = ["n1", "n2", "n3"];
@@ -176,5 +176,57 @@ describe.each(["raft", "paxos"])(
         await expectState([client, ...nodes], ["tea"]);
       },
     );
+  },
+);
+
+test(
+  "nodes and clients of 8824a718 work through failed timers and a version without migrate",
+  { timeout: 240_000 },
+  async () => {
+    const SOON = { timeout: 30_000, interval: 100 };
+    const scratch = await bundleBoth("upgrade-timers.mjs", "8824a718");
+    onTestFinished(() => rmSync(scratch, { recursive: true, force: true }));
+    const peers = await Promise.all(NAMES.map(async () => `127.0.0.1:${await freePort()}`));
+    const launch = (release, options) =>
+      startProcess(join(scratch, `${release}.mjs`), { algorithm: "raft", ...options });
+    const nodes = [];
+    const expectStatus = (at, status) =>
+      expect.poll(() => nodes[at].call("inspect"), SOON).toMatchObject({ problems: [], ...status });
+    const start = async (at, release, options) => {
+      if (nodes[at]) {
+        await expectStatus(at, { isAlive: true });
+        await nodes[at].call("stop");
+        await nodes[at].stop();
+      }
+      const place = { peers, listen: peers[at], directory: join(scratch, NAMES[at]) };
+      nodes[at] = await launch(release, {
+        ...place,
+        serveClients: true,
+        hasReminders: true,
+        ...options,
+      });
+      await expectStatus(at, { isCaughtUp: true });
+    };
+    await Promise.all(NAMES.map((_, at) => start(at, "old", { hasBug: true })));
+    const client = await launch("old", { nodes: peers });
+    await start(0, "new", { hasBug: true });
+    await client.call("act", [
+      ["remind", "tea", 0],
+      ["remind", "egg", 0],
+    ]);
+    await expectStatus(0, { failedTimers: 2 });
+    // The old nodes receive the state, and store the other failed timer without running it.
+    expect(await nodes[0].call("timers", ["discard", "egg"])).toBe(true);
+    await start(2, "old", { hasBug: true });
+
+    const fixed = { version: 2, keepsState: true };
+    for (const at of [0, 1]) await start(at, "new", fixed);
+    await expectStatus(2, { version: 2 });
+    expect(await client.call("act", [["add"]])).toEqual([{ value: 1 }]);
+    await start(2, "new", fixed);
+    expect(await nodes[2].call("timers", ["rerun", "tea"])).toBe(true);
+    for (const reader of [client, ...nodes])
+      await expect.poll(() => reader.call("read"), SOON).toEqual({ calls: 1, rung: ["tea"] });
+    for (const at of nodes.keys()) await expectStatus(at, { failedTimers: 0 });
   },
 );

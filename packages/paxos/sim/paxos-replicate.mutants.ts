@@ -29,6 +29,18 @@ const mutants: MutantsOfTarget = {
       original: "if (this.#isOnlyVoter) this.#prune();",
       planted: "this.#prune();",
     },
+    {
+      bug: "replicate() confirms the results of edited code beyond the first difference",
+      file: "packages/replication/src/replicate/replica.ts",
+      original: "(first ? calls.indexOf(first) : calls.length)",
+      planted: "calls.length",
+    },
+    {
+      bug: "replicate() keeps a failed timer after its rerun",
+      file: "packages/replication/src/replicate/timer-control.ts",
+      original: "  return timers.failed.discard(name);",
+      planted: "  return count > 0;",
+    },
   ],
 };
 

@@ -20,6 +20,9 @@ export type {
   StateClient,
   TestCluster,
   TimerContext,
+  TimerControl,
+  TimerInfo,
+  TimerSetup,
 } from "@quorate/replication/replicate";
 export { PaxosError, type PaxosErrorCode } from "./paxos-error.ts";
 export { AcceptCount } from "./core/accept-count.ts";

@@ -85,6 +85,18 @@ const mutants: MutantsOfTarget = {
       original: "? later : earlier;",
       planted: "? later : later;",
     },
+    {
+      bug: "replicate() relies on the source text to notice an edit",
+      file: "packages/replication/src/replicate/checkpoints.ts",
+      original: "(isRecent && !peers.isAlone)",
+      planted: "(isRecent && false)",
+    },
+    {
+      bug: "replicate() keeps no record of a failed timer",
+      file: "packages/replication/src/replicate/run-call.ts",
+      original: "if (timer && result.isRolledBack) {",
+      planted: "if (timer && false) {",
+    },
   ],
 };
 

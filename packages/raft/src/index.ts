@@ -20,6 +20,9 @@ export type {
   StateClient,
   TestCluster,
   TimerContext,
+  TimerControl,
+  TimerInfo,
+  TimerSetup,
 } from "@quorate/replication/replicate";
 export { raftConsensus } from "./consensus.ts";
 export { createRaftNode } from "./driver/create-raft-node.ts";

@@ -21,6 +21,9 @@ export type {
   StateClient,
   TestCluster,
   TimerContext,
+  TimerControl,
+  TimerInfo,
+  TimerSetup,
 } from "@quorate/replication/replicate";
 export type { Message as ZabMessage } from "./core/message.ts";
 export { ZabCore } from "./core/zab-core.ts";

@@ -3,17 +3,25 @@
 import * as paxos from "@quorate/paxos";
 import * as raft from "@quorate/raft";
 
-const { algorithm, nodes, hasReminders, ...options } = JSON.parse(process.argv[2]);
+const { algorithm, nodes, hasReminders, hasBug, keepsState, ...options } = JSON.parse(
+  process.argv[2],
+);
 const { connect, replicate } = { raft, paxos }[algorithm];
 const problems = [];
-process.on("warning", ({ message }) => problems.push(message));
+process.on(
+  "warning",
+  ({ code, message }) => (hasBug && code === "QUORATE_TIMER_FAILED") || problems.push(message),
+);
 
 const actions = { add: (state) => ++state.calls };
 const reminders = {
   remind(_state, name, delayMs) {
     this.schedule(name, this.now + delayMs, "ring", name);
   },
-  ring: (state, name) => void state.rung.push(name),
+  ring(state, name) {
+    if (hasBug) throw new Error(`planned in process ${process.pid}`);
+    state.rung.push(name);
+  },
 };
 const handle = nodes
   ? await connect({ nodes })
@@ -24,7 +32,7 @@ const handle = nodes
       log: { catchUpBytes: 1 },
       state: { calls: 0, rung: [] },
       actions: { ...actions, ...(hasReminders && reminders) },
-      migrate: (state) => state,
+      migrate: keepsState ? undefined : (state) => state,
     });
 
 const commands = {
@@ -40,6 +48,7 @@ const commands = {
     ),
   read: () => (nodes ? handle.queries.all() : handle.read((state) => state)),
   inspect: () => ({ ...handle.metrics(), ...handle.status(), ...handle.health(), problems }),
+  timers: ([method, argument]) => handle.timers[method](argument),
   stop: () => handle.stop(),
 };
 process.on("message", ({ name, argument }) => {

@@ -6,15 +6,15 @@ import { ReplicationError, validate } from "../replication-error.ts";
 import type { VersionedState } from "./migration.ts";
 import type { FrozenReplica } from "./replica.ts";
 import { decodeImage, encodeImage } from "./state-image.ts";
-import type { ScheduledCall } from "./timers.ts";
+import { listTimers, type TimerInfo } from "./timer-control.ts";
 
 /** The contents of a backup. Changing them does not change the file. */
 export interface StateBackup<State = unknown> {
   /** The state as it was stored, without a migration. */
   readonly state: State;
   readonly version: number;
-  /** The pending timers, in the order in which they would run. */
-  readonly timers: readonly ScheduledCall[];
+  /** The pending timers, in the order in which they would run, and then the failed ones. */
+  readonly timers: readonly TimerInfo[];
 }
 
 /**
@@ -33,7 +33,7 @@ export async function openBackup<D extends { readonly state: unknown }>(
   const rules = { fileSystem: MEMBER_DEPENDENCY_RULES.fileSystem };
   const { fileSystem = systemFileSystem } = validate.options("openBackup", dependencies, rules);
   const { state, version, timers } = await readBackup(fileSystem, path);
-  return { state, version, timers: timers.toSorted((a, b) => a.atMs - b.atMs) };
+  return { state, version, timers: listTimers(timers.toSorted((a, b) => a.atMs - b.atMs)) };
 }
 
 /** Writes a backup to an empty file. */

@@ -4,7 +4,8 @@ import { type OperationDetails, outsideTraces, type WritePhases } from "@quorate
 import { WriteTiming } from "../driver/write/write-timing.ts";
 import type { ReplicatedLog } from "../replicated-log.ts";
 import { ReplicationError } from "../replication-error.ts";
-import { type Call, encodeEntry } from "./entry.ts";
+import type { Checkpoints } from "./checkpoints.ts";
+import { type Call, encodeEntry, isTimerCall } from "./entry.ts";
 import { type CallMetrics, CALLS, copyCall, requireRoom, takeBatch } from "./pending-calls.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
@@ -33,6 +34,7 @@ interface Parts {
   readonly replica: Replica;
   readonly readiness: Readiness;
   readonly peers: Peers;
+  readonly checkpoints: Checkpoints;
   readonly sender: StateSender;
   readonly clock: Clock;
 }
@@ -57,6 +59,8 @@ export class CallQueue {
   #waiting: PendingCall[] = [];
   #inFlight: readonly PendingCall[] = [];
   #sequence = 0;
+  /** The sequence number of a batch whose results are waiting for a checkpoint. */
+  #held: number | undefined;
   #calls = 0;
   #failedCalls = 0;
   #pendingCalls = 0;
@@ -155,7 +159,25 @@ export class CallQueue {
     if (this.#parts.readiness.isStopped) return;
     if (sequence !== this.#sequence) return;
     endPhase(this.#inFlight, "applyMs");
-    this.#deliver(this.#inFlight, results);
+    const { checkpoints } = this.#parts;
+    const batch = this.#inFlight;
+    if (!checkpoints.isConfirming || batch.every(({ call }) => isTimerCall(call))) {
+      return this.#deliver(batch, results);
+    }
+    this.#held = sequence;
+    checkpoints.verify((isTrue) => {
+      if (this.#held === sequence) this.#held = undefined;
+      if (isTrue) return this.#deliver(batch, results);
+      const error = new ReplicationError(
+        "outcome-unknown",
+        "the action has run, but the cluster did not confirm this node's result; if an action was edited, increase version",
+      );
+      for (const pending of batch) if (!pending.isSettled) this.#fail(pending, error);
+    });
+  }
+
+  get #isHeld(): boolean {
+    return this.#held === this.#sequence;
   }
 
   #deliver(batch: readonly PendingCall[], results: readonly CallResult[]): void {
@@ -280,8 +302,12 @@ export class CallQueue {
   async #retryUntilSettled(entry: Uint8Array): Promise<void> {
     const { readiness, clock } = this.#parts;
     for (let oldest = this.#oldestInFlight(); oldest; oldest = this.#oldestInFlight()) {
+      if (this.#isHeld) {
+        await readiness.until(() => !this.#isHeld, oldest.deadlineMs);
+        continue;
+      }
       await pause(clock, Math.min(RETRY_MS, oldest.deadlineMs - clock.now()));
-      if (this.#oldestInFlight() === oldest && readiness.isReady) {
+      if (this.#oldestInFlight() === oldest && readiness.isReady && !this.#isHeld) {
         await this.#propose(entry, oldest.deadlineMs);
       }
     }
@@ -293,7 +319,7 @@ export class CallQueue {
   #oldestInFlight(): PendingCall | undefined {
     const { caller, replica, readiness, clock } = this.#parts;
     // A snapshot covered the batch, or the replica applied it while it was out of sync.
-    const isLost = replica.lastSequenceOf(caller) >= this.#sequence;
+    const isLost = !this.#isHeld && replica.lastSequenceOf(caller) >= this.#sequence;
     let error: ReplicationError | undefined;
     for (const pending of this.#inFlight) {
       if (pending.isSettled) continue;
@@ -306,7 +332,7 @@ export class CallQueue {
 
   #errorInFlight(isLost: boolean): ReplicationError {
     const { version, replica, readiness } = this.#parts;
-    if (isLost && readiness.isStopped) return this.#outcomeUnknown();
+    if (this.#isHeld || (isLost && readiness.isStopped)) return this.#outcomeUnknown();
     if (isLost) {
       const message =
         "the action has run, but this node was catching up and does not have its result";

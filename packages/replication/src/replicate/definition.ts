@@ -4,6 +4,7 @@ import { requireThat } from "../driver/node-options.ts";
 import { validate } from "../replication-error.ts";
 import { ValueCopier } from "./state/value-copier.ts";
 import { isObject, kindOf } from "./state/value-kind.ts";
+import type { TimerSetup } from "./timer-control.ts";
 
 /** The value of `this` in an action. Every replica gets the same values from it. */
 export interface ActionContext {
@@ -70,7 +71,7 @@ export interface Definition<State extends object, A extends Actions<State, Timer
   /** The reads that nodes and clients can make by name. */
   readonly queries?: Queries<NoInfer<State>> | object | undefined;
   /**
-   * The version of the state's shape. Increase it when the stored state needs `migrate`.
+   * The version of the state's shape and of the actions' rules. Increase it when either changes.
    *
    * @default 1
    */
@@ -78,9 +79,15 @@ export interface Definition<State extends object, A extends Actions<State, Timer
   /**
    * Converts a state of an earlier version and returns the result. Once a majority of the voters
    * have the new `version`, it runs on one node, and all replicas receive the result. Nodes that
-   * are upgraded before then run it as a trial, so it should have no side effects.
+   * are upgraded before then run it as a trial, so it should have no side effects. Without it,
+   * a new version keeps the state as it is.
    */
   readonly migrate?: ((state: any, fromVersion: number) => NoInfer<State>) | undefined;
+  /**
+   * Schedules the timers of a new state, for which `fromVersion` is 0, and changes them for each new
+   * `version`, after `migrate`. It cannot change the state, and also runs as a trial.
+   */
+  setUpTimers?(this: void, timers: TimerSetup, state: NoInfer<State>, fromVersion: number): void;
 }
 
 /**
@@ -106,6 +113,9 @@ export interface Program {
   readonly queries: ReadonlyMap<string, Queries<object>[string]>;
   readonly version: number;
   readonly migrate: ((state: object, fromVersion: number) => unknown) | undefined;
+  readonly setUpTimers:
+    | ((timers: TimerSetup, state: object, fromVersion: number) => unknown)
+    | undefined;
 }
 
 export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> = {
@@ -114,19 +124,21 @@ export const DEFINITION_RULES: OptionRules<Definition<object, Actions<object>>> 
   queries: is.anything,
   version: critical(is.integer({ min: 1 })),
   migrate: critical(is.function, ["migration", "migrations"]),
+  setUpTimers: is.function,
 };
 
 /** @throws {ReplicationError} `invalid-option`, `not-storable`. */
 export function toProgram<State extends object>(
   definition: Definition<State, Actions<State, TimerContext>>,
 ): Program {
-  const { state, actions, queries = {}, version = 1, migrate } = definition;
+  const { state, actions, queries = {}, version = 1, migrate, setUpTimers } = definition;
   return {
     actions: functionsByName("actions", actions) as Program["actions"],
     queries: functionsByName("queries", queries) as Program["queries"],
     state: copyState(state, "state"),
     version,
     migrate,
+    setUpTimers: setUpTimers as Program["setUpTimers"],
   };
 }
 

@@ -10,6 +10,8 @@ export interface Divergence {
   readonly action: string;
   /** The log index of the call. */
   readonly index: number;
+  /** Whether the call was made by code of another version. */
+  readonly isForeign?: boolean;
 }
 
 const NONDETERMINISTIC =
@@ -21,7 +23,7 @@ export function describeDivergence({ kind, action, index }: Divergence, program:
   const suspect = NONDETERMINISTIC.exec(String(program.actions.get(action)))?.[0];
   const cause = suspect
     ? `It calls ${suspect}`
-    : "Either its code has changed, or it uses the time, random numbers or variables outside the state";
+    : "If its code, or a constant or function that it uses, was edited, increase version. Otherwise it uses the time, random numbers or variables outside the state";
   return (
     `${call} changed the state differently on this node than when it first ran. ${cause}; ` +
     "use this.now, this.random() and this.randomUUID(), or pass such values as arguments"

@@ -7,6 +7,10 @@ import { decodeValue, encodeState } from "./state/state-codec.ts";
  */
 export type Call = readonly [action: string, args: unknown[], timer?: string];
 
+export function isTimerCall(call: Call): boolean {
+  return call[2] !== undefined;
+}
+
 /** Calls that were made on one node or client, in their order. */
 export interface Batch {
   readonly kind: "batch";
@@ -34,6 +38,9 @@ export interface Checkpoint {
   readonly effects?: readonly (number | undefined)[];
 }
 
+/** Announces that members may run different code. It covers no call, so earlier releases skip it. */
+export const CODE_NOTICE: Checkpoint = { kind: "checkpoint", from: -1, digests: [] };
+
 /** The effects of a transfer in addition to replacing the state. */
 export interface InstallEffects {
   readonly version: number;
@@ -45,6 +52,11 @@ export interface InstallEffects {
   readonly changedBy?: readonly string[];
   /** Sets the time in the log back. Earlier releases ignore it. */
   readonly timeMs?: number;
+  /**
+   * Replicas keep their state, and also their timers unless the transfer has parts. An earlier
+   * release would stop at such an entry.
+   */
+  readonly keepsState?: boolean;
 }
 
 /** Replaces the state with the parts of a transfer. */
@@ -60,8 +72,14 @@ export interface Install extends InstallEffects {
 export type TransferEntry =
   /**
    * Suspends batches. Ignored unless the transfer in progress, if any, is the one in `replaces`.
+   * `pauseMs` is the time for which a migration may block the sender before its first part.
    */
-  | { readonly kind: "begin"; readonly id: string; readonly replaces: string | undefined }
+  | {
+      readonly kind: "begin";
+      readonly id: string;
+      readonly replaces: string | undefined;
+      readonly pauseMs?: number;
+    }
   /** The next bytes of frame number `frame`. `part` counts all parts of the transfer. */
   | {
       readonly kind: "part";

@@ -69,7 +69,7 @@ export class TimerFiring {
     const result = await this.#parts.calls.fire(timer);
     if (!result?.threw || !this.#mayWarnOf(timer)) return;
     const subject = `the action ${describeValue(action)} of the timer ${describeValue(name)}`;
-    const message = `${subject} threw, and is not repeated: ${messageOf(result.value)}`;
+    const message = `${subject} threw, and is not repeated until you call timers.rerun(): ${messageOf(result.value)}`;
     emitFailure("QUORATE_TIMER_FAILED", message, { action, timer: name, err: result.value });
   }
 

@@ -25,6 +25,7 @@ export type {
   ReplicatedStatus,
   StateChange,
 } from "./replicated.ts";
+export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
 export { deepCopy } from "./state/value-copier.ts";
 export {
   type InMemoryCluster,

@@ -21,5 +21,8 @@ export const REPLICATE_METRICS: MetricTable<
   divergences: ["counter", "Times that this replica went out of sync."],
   clockSkewMs: ["gauge", "How far this node's clock is ahead of the other members."],
   timers: ["gauge", "Pending timers."],
+  failedTimers: ["gauge", "Timers whose action threw."],
+  droppedTimers: ["gauge", "Failed timers that were dropped at the limit."],
+  isConfirming: ["gauge", "Whether results wait for a checkpoint."],
   clients: ["gauge", "Clients that this node serves."],
 };

@@ -1,7 +1,9 @@
-import { messageOf } from "@quorate/runtime/options";
+import { describeValue, messageOf } from "@quorate/runtime/options";
 import { ReplicationError } from "../replication-error.ts";
 import { copyState, type Program } from "./definition.ts";
 import { requireSynchronous } from "./run-action.ts";
+import { kindOf } from "./state/value-kind.ts";
+import { setUpTimers } from "./timer-control.ts";
 import { describeOrphan, type ScheduledCall } from "./timers.ts";
 
 export interface VersionedState {
@@ -17,19 +19,46 @@ export interface VersionedState {
  */
 export function migrate(
   program: Program,
-  { state, version, timers }: VersionedState,
+  { state, version, timers: stored }: VersionedState,
+  nowMs: number,
 ): VersionedState {
-  if (version === program.version) return { state, version, timers };
+  if (version === program.version) return { state, version, timers: stored };
   try {
     if (version > program.version) throw new Error("the state is newer than this node's code");
-    if (!program.migrate) throw new Error("the migrate option is missing");
-    const orphan = timers.find(({ action }) => !program.actions.has(action));
+    const result = convert(program, state, version);
+    const timers = setUpTimers(program, result, stored, version, nowMs);
+    const orphan = timers.find(({ action, failure }) => !failure && !program.actions.has(action));
     if (orphan) throw new Error(describeOrphan(orphan));
-    const migrated = program.migrate(copyState(state, "the state"), version);
-    const result = copyState(requireSynchronous(migrated, "migrate"), "the result of migrate");
     return { state: result, version: program.version, timers };
   } catch (cause) {
     const message = `cannot migrate the state from version ${version} to ${program.version}`;
     throw new ReplicationError("version-mismatch", `${message}: ${messageOf(cause)}`, { cause });
   }
+}
+
+function convert(program: Program, state: object, version: number): object {
+  if (program.migrate) {
+    const migrated = program.migrate(copyState(state, "the state"), version);
+    return copyState(requireSynchronous(migrated, "migrate"), "the result of migrate");
+  }
+  const missing =
+    kindOf(state) === kindOf(program.state) ? missingKeys(program, state) : "the type";
+  if (!missing) return state;
+  throw new Error(
+    `the migrate option is missing, and the stored state does not have ${missing} of the state option`,
+  );
+}
+
+/** Lists the properties of the `state` option that `state` does not have. Empty if there are none. */
+export function missingKeys(program: Program, state: object): string {
+  const keys = Array.isArray(state) ? [] : Object.keys(program.state);
+  return keys
+    .filter((key) => !Object.hasOwn(state, key))
+    .map(describeValue)
+    .join(", ");
+}
+
+export function initialState(program: Program, nowMs: number): VersionedState {
+  const { state, version } = program;
+  return { state, version, timers: setUpTimers(program, state, [], 0, nowMs) };
 }

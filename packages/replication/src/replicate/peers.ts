@@ -5,12 +5,15 @@ import { agreedTime, MAX_LOG_LEAD_MS, MAX_SKEW_MS } from "./agreed-time.ts";
 import type { Program } from "./definition.ts";
 import type { Replica } from "./replica.ts";
 import { TestClock } from "./test-clock.ts";
+import { mix } from "./state/digest.ts";
+import { TIMER_COMMANDS } from "./timer-control.ts";
 
 interface Parts {
   readonly program: Program;
   readonly log: ReconfigurableNode<Replica>;
   readonly transport: Transport;
   readonly clock: Clock;
+  readonly isServing: () => boolean;
 }
 
 /** A node's code and wall clock. Earlier releases report only the version. */
@@ -20,6 +23,11 @@ interface Profile {
   readonly timeMs?: number;
   /** Whether its release of Quorate has timers. */
   readonly hasTimers?: boolean;
+  /** A hash of the actions' source text. A release that reports it also supports `keepsState`. */
+  readonly source?: number;
+  readonly isServing?: boolean;
+  /** The longest time that the pending migration has taken on this node. */
+  readonly migrationMs?: number;
 }
 
 interface Peer {
@@ -49,6 +57,11 @@ export class Peers {
   readonly #missingActions = new Map<string, readonly string[]>();
   /** Also retained while they are silent. */
   readonly #withoutTimers = new Set<string>();
+  /** The last profile of each member, also retained. */
+  readonly #profiles = new Map<string, Profile>();
+  readonly #source: number;
+  readonly #actions: readonly string[];
+  #ownMigrationMs = 0;
   #hasResponse = false;
   #nextPollMs = 0;
   /** The value of `#ownOffsetMs` at the last poll. */
@@ -56,6 +69,9 @@ export class Peers {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    const { actions } = parts.program;
+    this.#actions = [...actions.keys(), ...TIMER_COMMANDS.keys()];
+    this.#source = [...actions].flat().reduce<number>(mix, 0);
     this.stop = parts.transport.onRequest(PROTOCOL, (from, request) => {
       if (request.length === 0) return Buffer.from(String(parts.program.version));
       this.#record(from, decodeProfile(request));
@@ -66,6 +82,42 @@ export class Peers {
   /** Whether another member has responded, or this node needs none. */
   get areKnown(): boolean {
     return this.#hasResponse || this.#isOnlyVoter;
+  }
+
+  get isAlone(): boolean {
+    return this.#others.length === 0;
+  }
+
+  get isAnyServing(): boolean {
+    return [...this.#peers.keys()].some((node) => this.#profiles.get(node)?.isServing);
+  }
+
+  /** Whether a member has the same version, and actions whose source text differs or is unknown. */
+  get hasOtherSource(): boolean {
+    for (const { version, source } of this.#profiles.values()) {
+      if (version === this.#parts.program.version && source !== this.#source) return true;
+    }
+    return false;
+  }
+
+  /** Whether every member is known to support `keepsState`. */
+  get canAllKeepState(): boolean {
+    return this.#others.every((node) => this.#profiles.get(node)?.source !== undefined);
+  }
+
+  /** The time to allow for the pending migration: twice its longest run on any member. */
+  get migrationPauseMs(): number {
+    const othersMs = [...this.#profiles.values()].map(({ migrationMs = 0 }) => migrationMs);
+    return 2 * Math.max(this.#pendingMigrationMs, ...othersMs);
+  }
+
+  get #pendingMigrationMs(): number {
+    const { log, program } = this.#parts;
+    return log.machine.version < program.version ? this.#ownMigrationMs : 0;
+  }
+
+  migrationTook(durationMs: number): void {
+    this.#ownMigrationMs = Math.max(this.#ownMigrationMs, durationMs);
   }
 
   get isMajorityUpgraded(): boolean {
@@ -180,10 +232,9 @@ export class Peers {
     const { program, clock } = this.#parts;
     const present = new Set(profile.actions);
     const isComparable = profile.version === program.version && profile.actions !== undefined;
-    const missingActions = isComparable
-      ? [...program.actions.keys()].filter((name) => !present.has(name))
-      : [];
+    const missingActions = isComparable ? this.#actions.filter((name) => !present.has(name)) : [];
     this.#missingActions.set(node, missingActions);
+    this.#profiles.set(node, profile);
     if (profile.hasTimers) this.#withoutTimers.delete(node);
     else this.#withoutTimers.add(node);
     this.#peers.set(node, { version: profile.version, offset, lastContactMs: clock.now() });
@@ -194,6 +245,7 @@ export class Peers {
     for (const node of this.#missingActions.keys()) {
       if (members.includes(node)) continue;
       this.#missingActions.delete(node);
+      this.#profiles.delete(node);
       this.#withoutTimers.delete(node);
     }
     for (const [node, { lastContactMs }] of this.#peers) {
@@ -231,12 +283,14 @@ export class Peers {
 
   #encodeProfile(): Uint8Array {
     const { program, clock } = this.#parts;
-    const actions = [...program.actions.keys()];
     const profile: Profile = {
       version: program.version,
-      actions,
+      actions: this.#actions,
       timeMs: clock.wallTime(),
       hasTimers: true,
+      source: this.#source,
+      isServing: this.#parts.isServing(),
+      migrationMs: this.#pendingMigrationMs,
     };
     return Buffer.from(JSON.stringify(profile));
   }

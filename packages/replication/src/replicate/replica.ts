@@ -20,8 +20,10 @@ import {
   type Batch,
   type Call,
   type Checkpoint,
+  CODE_NOTICE,
   decodeEntry,
   type Install,
+  isTimerCall,
   type TransferEntry,
 } from "./entry.ts";
 import { copyCall } from "./pending-calls.ts";
@@ -32,6 +34,7 @@ import { isSameEffect } from "./state/effect.ts";
 import { encodeState, StateDecoder } from "./state/state-codec.ts";
 import { UNCHANGED } from "./state/transaction.ts";
 import { FrozenState } from "./state/frozen-state.ts";
+import { TIMER_COMMANDS } from "./timer-control.ts";
 import { type ScheduledCall, Timers } from "./timers.ts";
 
 /** A transfer in progress. Batches are skipped until it is installed or aborted. */
@@ -39,6 +42,8 @@ export interface Transfer {
   readonly id: string;
   /** Whether it has been installed, and only holds batches back for a migration. */
   readonly isHeld: boolean;
+  /** Same as in the `begin` entry. */
+  readonly pauseMs?: number;
   parts: number;
   /** The parts received so far, by frame. */
   readonly frames: Uint8Array[][];
@@ -56,6 +61,11 @@ interface Progress {
   verified: number;
   transfer: Transfer | undefined;
   isRestored?: boolean;
+  /**
+   * The sum of `sequences`, as long as only timers have run. An earlier release would pass a flag
+   * on without clearing it.
+   */
+  timerSequences?: number;
 }
 
 /** The relation of this replica's state to that of the others. */
@@ -105,6 +115,8 @@ export interface ReplicaObserver {
   /** Called with the actions that changed the state, or with none if the state was replaced. */
   changed(index: number, actions: readonly string[]): void;
   diverged(divergence: Divergence): void;
+  /** Called for a `CODE_NOTICE`, and for a snapshot, which may cover one. */
+  codeMayDiffer(): void;
   /** Called when a transfer has replaced the state, or without an ID when a snapshot has. */
   replaced(transferId?: string): void;
   /** Called if the cluster's first state differs from this node's `state` option. */
@@ -124,6 +136,8 @@ export class Replica implements StateMachine {
   readonly concurrentSnapshots = true;
   /** Size of the last snapshot that this replica wrote. */
   snapshotBytes = 0;
+  /** The log index of the last snapshot that this replica restored. */
+  restoredIndex = 0;
   readonly #program: Program;
   readonly #observer: ReplicaObserver;
   #state: object = {};
@@ -146,6 +160,8 @@ export class Replica implements StateMachine {
   /** Unverified foreign calls whose action threw here, or does not exist. */
   readonly #failedCalls = new WeakSet<object>();
   #lostCall: { readonly action: string; readonly index: number } | undefined;
+  /** In the order of `calls`, the value of `verified` that each waits for. */
+  readonly #waiting: { readonly calls: number; readonly done: (isTrue: boolean) => void }[] = [];
 
   constructor(program: Program, observer: ReplicaObserver) {
     this.#program = program;
@@ -220,9 +236,31 @@ export class Replica implements StateMachine {
     return this.version > 0 && !this.divergence && !this.#hasForeignCalls;
   }
 
-  /** Whether a call has been applied or a backup restored. */
+  /** Whether a call other than a timer's has been applied, or a backup restored. */
   get isUsed(): boolean {
-    return this.#progress.sequences.size > 0 || this.#progress.isRestored === true;
+    const { sequences, timerSequences, isRestored = false } = this.#progress;
+    if (isRestored || sequences.size === 0) return isRestored;
+    return timerSequences === undefined || timerSequences !== sumOf(sequences);
+  }
+
+  /** The log index of the first call that has run and is unverified, or Infinity. */
+  get unverifiedIndex(): number {
+    return this.#verification.calls[0]?.index ?? Infinity;
+  }
+
+  /**
+   * Calls `done` with true once checkpoints have confirmed every call that has run so far, or with
+   * false once they no longer can. It runs during `apply`, and must not throw.
+   */
+  whenVerified(done: (isTrue: boolean) => void): void {
+    const { length } = this.#verification.calls;
+    if (this.divergence || length === 0) done(!this.divergence);
+    else this.#waiting.push({ calls: this.#progress.verified + length, done });
+  }
+
+  #endWaits(isTrue: boolean, upToCalls: number = Infinity): void {
+    const count = this.#waiting.findLastIndex(({ calls }) => calls <= upToCalls) + 1;
+    for (const { done } of this.#waiting.splice(0, count)) done(isTrue);
   }
 
   get unverifiedCalls(): number {
@@ -234,8 +272,10 @@ export class Replica implements StateMachine {
     return this.#progress.sequences.get(caller) ?? 0;
   }
 
-  checkpoint(): Checkpoint {
-    const calls = this.#verification.calls.slice(0, MAX_CHECKPOINT_CALLS);
+  checkpoint(upToIndex: number = Infinity): Checkpoint {
+    const calls = this.#verification.calls
+      .slice(0, MAX_CHECKPOINT_CALLS)
+      .filter(({ index }) => index <= upToIndex);
     const digests = calls.map((call) => call.digest);
     const effects = calls.map((call) => call.effect);
     return { kind: "checkpoint", from: this.#progress.verified, digests, effects };
@@ -331,6 +371,9 @@ export class Replica implements StateMachine {
     this.#deferred = [];
     this.#lostCall = undefined;
     this.#setVerification(verification);
+    this.restoredIndex = progress.index;
+    this.#endWaits(false);
+    this.#observer.codeMayDiffer();
     this.#observer.replaced();
     this.#observer.changed(progress.index, []);
     this.#observer.advanced();
@@ -341,11 +384,14 @@ export class Replica implements StateMachine {
     const { caller, sequence, version } = batch;
     if (progress.transfer || version !== progress.version) return;
     if (sequence <= this.lastSequenceOf(caller)) return;
+    const isUnused = !this.isUsed && batch.calls.length > 0 && batch.calls.every(isTimerCall);
     progress.sequences.delete(caller);
     progress.sequences.set(caller, sequence);
     if (progress.sequences.size > MAX_CALLERS) {
       progress.sequences.delete(progress.sequences.keys().next().value!);
     }
+    if (isUnused) progress.timerSequences = sumOf(progress.sequences);
+    else if (progress.timerSequences) delete progress.timerSequences;
     progress.timeMs = Math.max(progress.timeMs, batch.timeMs);
 
     const accepted = { batch, index, timeMs: progress.timeMs };
@@ -376,7 +422,8 @@ export class Replica implements StateMachine {
     const changedBy: string[] = [];
     const results = batch.calls.map((given, position) => {
       const [name, , timer] = given;
-      const isKnown = this.#program.actions.has(name);
+      const isAction = this.#program.actions.has(name);
+      const isKnown = isAction || TIMER_COMMANDS.has(name);
       if (!isKnown) this.#diverge({ kind: "unknown-action", action: name, index });
       const args = ran && (timer === undefined ? given[1] : timerOf(scope, given)?.args);
       // The action may change its arguments.
@@ -388,7 +435,7 @@ export class Replica implements StateMachine {
       if (isForeign && (result.threw || !isKnown)) this.#failedCalls.add(call);
       const hasChanged = digest !== UNCHANGED;
       if (hasChanged) changedBy.push(name);
-      if (ran && copy && !result.isRolledBack) {
+      if (ran && copy && isAction && !result.isRolledBack) {
         ran.actions.push({
           kind: "action",
           index,
@@ -412,6 +459,7 @@ export class Replica implements StateMachine {
   };
 
   #verify({ from, digests, effects }: Checkpoint): void {
+    if (from === CODE_NOTICE.from) this.#observer.codeMayDiffer();
     if (from !== this.#progress.verified) return;
     this.runDeferred(digests.length);
     this.#progress.verified += digests.length;
@@ -421,9 +469,15 @@ export class Replica implements StateMachine {
       (call, at) => call.digest !== digests[at] && !isSameEffect(call.effect, effects?.[at]),
     );
     const [first] = wrong;
+    this.#endWaits(true, from + (first ? calls.indexOf(first) : calls.length));
     if (!first) return;
     this.#lostCall ??= wrong.find((call) => this.#failedCalls.has(call));
-    this.#diverge({ kind: "different-result", action: first.action, index: first.index });
+    this.#diverge({
+      kind: "different-result",
+      action: first.action,
+      index: first.index,
+      isForeign: first.isForeign,
+    });
   }
 
   #setVerification(verification: Verification): void {
@@ -434,6 +488,7 @@ export class Replica implements StateMachine {
   #diverge(divergence: Divergence): void {
     if (this.divergence) return;
     this.#verification.divergence = divergence;
+    this.#endWaits(false);
     this.#observer.diverged(divergence);
   }
 
@@ -442,7 +497,14 @@ export class Replica implements StateMachine {
     const { transfer } = progress;
     if (entry.kind === "begin") {
       if (entry.replaces !== transfer?.id) return;
-      progress.transfer = { id: entry.id, isHeld: false, parts: 0, frames: [] };
+      const { id, pauseMs } = entry;
+      progress.transfer = {
+        id,
+        isHeld: false,
+        parts: 0,
+        frames: [],
+        ...(pauseMs !== undefined && { pauseMs }),
+      };
     } else if (entry.id !== transfer?.id) {
       return;
     } else if (entry.kind === "abort") {
@@ -452,10 +514,20 @@ export class Replica implements StateMachine {
       transfer.parts++;
       (transfer.frames[entry.frame] ??= []).push(entry.bytes);
     } else if (!transfer.isHeld && entry.parts === transfer.parts) {
-      this.#install(transfer, entry);
+      if (entry.keepsState) this.#renumber(transfer, entry);
+      else this.#install(transfer, entry);
       const held = { id: entry.id, isHeld: true, parts: 0, frames: [] };
       progress.transfer = entry.hold ? held : undefined;
     }
+  }
+
+  /** Every call has been verified. A replica that is out of sync remains so. */
+  #renumber({ frames }: Transfer, { id, version, timersFrom }: Install): void {
+    if (timersFrom !== undefined)
+      this.#timers = new Timers(this.#program, decodeFrames(frames) as ScheduledCall[]);
+    this.#progress.version = version;
+    this.#observer.replaced(id);
+    this.#observer.changed(this.index, []);
   }
 
   #install(
@@ -467,11 +539,13 @@ export class Replica implements StateMachine {
     this.#timers = new Timers(this.#program, timers as ScheduledCall[]);
     if (this.version === 0 && version === this.#program.version) {
       const own = Buffer.concat([...encodeState(this.#program.state)]);
-      if (!own.equals(Buffer.concat(frames.flat()))) this.#observer.initialStateIgnored();
+      if (!own.equals(Buffer.concat(frames.slice(0, timersFrom).flat())))
+        this.#observer.initialStateIgnored();
     }
     if (isRestored) this.#progress.isRestored = true;
     if (timeMs !== undefined) this.#progress.timeMs = timeMs;
     this.#progress.version = version;
+    this.#endWaits(false);
     // The extra 1 invalidates any checkpoint that was computed from the replaced state.
     this.#progress.verified += this.unverifiedCalls + 1;
     this.#deferred = [];
@@ -480,6 +554,10 @@ export class Replica implements StateMachine {
     this.#observer.replaced(id);
     this.#observer.changed(this.index, changedBy);
   }
+}
+
+function sumOf(sequences: Progress["sequences"]): number {
+  return [...sequences.values()].reduce((sum, sequence) => sum + sequence, 0);
 }
 
 function decodeFrames(frames: Transfer["frames"]): object {

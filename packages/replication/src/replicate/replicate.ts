@@ -47,6 +47,14 @@ export interface ReplicateOptions<
    * @default false
    */
   readonly readLocalBeforeReady?: boolean | undefined;
+  /**
+   * When results wait for a second commit, which makes them true even if nodes run different code.
+   * `"after-restarts"` means for ten minutes after any member has restarted, and while the source
+   * text of the members' actions differs.
+   *
+   * @default "after-restarts"
+   */
+  readonly confirmResults?: "after-restarts" | "always" | undefined;
 }
 
 const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddress>> = {
@@ -55,6 +63,7 @@ const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddres
   timeoutMs: is.number({ min: 1, max: 2 ** 31 - 1 }),
   serveClients: is.either(is.boolean, CLIENT_LIMITS_RULE),
   readLocalBeforeReady: is.boolean,
+  confirmResults: is.oneOf("after-restarts", "always"),
 };
 const MIN_COMMAND_BYTES = 2 * PART_BYTES;
 
@@ -80,16 +89,24 @@ export async function replicateWith<
     dependencies,
     MEMBER_DEPENDENCY_RULES,
   );
-  const { state, actions, queries, version, migrate, ...nodeOptions } = checked;
+  const { state, actions, queries, version, migrate, setUpTimers, ...nodeOptions } = checked;
   const {
     timeoutMs = 10_000,
     serveClients = false,
     readLocalBeforeReady = false,
+    confirmResults = "after-restarts",
     ...memberOptions
   } = nodeOptions;
   // Without clients, `queries` may be a property of the application's own, of any shape.
   const served = serveClients ? queries : synchronousFunctionsOf(queries);
-  const program = toProgram({ state, actions, queries: served, version, migrate });
+  const program = toProgram({
+    state,
+    actions,
+    queries: served,
+    version,
+    migrate,
+    ...(setUpTimers && { setUpTimers }),
+  });
   const clientLimits = serveClients === true ? {} : serveClients || undefined;
   const { maxCommandBytes = MIN_COMMAND_BYTES } = memberOptions.log ?? {};
   requireThat(
@@ -107,6 +124,7 @@ export async function replicateWith<
     timeoutMs,
     clientLimits,
     readLocalBeforeReady,
+    alwaysConfirms: confirmResults === "always",
     clock,
     random,
     fileSystem,

@@ -9,7 +9,7 @@ import {
   pause,
   type Random,
 } from "@quorate/runtime";
-import { describeValue, is } from "@quorate/runtime/options";
+import { is } from "@quorate/runtime/options";
 import { describeMetrics } from "@quorate/runtime/metrics";
 import type { NetworkAddress, TlsOptions } from "@quorate/transport/tcp";
 import { WAIT_RULES } from "../call-arguments.ts";
@@ -21,13 +21,14 @@ import type { ActionEvent } from "./action-history.ts";
 import { ActionListeners, wantsEachAction } from "./action-listeners.ts";
 import { readBackup, writeBackup } from "./backup-file.ts";
 import { CallQueue } from "./call-queue.ts";
+import { Checkpoints } from "./checkpoints.ts";
 import { ClientResults } from "./client/client-results.ts";
 import { type ClientLimits, ClientServer } from "./client/client-server.ts";
 import { CLIENT_PREFIX } from "./client/protocol.ts";
 import type { ActionCalls, Program } from "./definition.ts";
 import { describeDivergence, type Divergence } from "./divergence.ts";
 import { TimerFiring } from "./fire-timers.ts";
-import { migrate } from "./migration.ts";
+import { initialState, migrate, missingKeys } from "./migration.ts";
 import { Peers } from "./peers.ts";
 import { copyCall } from "./pending-calls.ts";
 import { Readiness } from "./readiness.ts";
@@ -38,11 +39,12 @@ import type {
   ReplicatedStatus,
   StateChange,
 } from "./replicated.ts";
-import { requireOutsideAction, runQuery } from "./run-action.ts";
+import { type CallResult, requireOutsideAction, runQuery } from "./run-action.ts";
 import { StateSender } from "./state-sender.ts";
 import { StateSync } from "./state-sync.ts";
 import { type StopRecord, StopRecordFile } from "./stop-record.ts";
 import { describeMemberWithoutTimers, describeOrphan, type ScheduledCall } from "./timers.ts";
+import { createTimerControl, type TimerControl } from "./timer-control.ts";
 import { Upkeep } from "./upkeep.ts";
 import { MEMBER_METRICS } from "../member/metric-tables.ts";
 import { REPLICATE_METRICS } from "./metric-tables.ts";
@@ -54,6 +56,7 @@ interface Settings {
   /** Undefined if the node serves no clients. */
   readonly clientLimits: ClientLimits | undefined;
   readonly readLocalBeforeReady: boolean;
+  readonly alwaysConfirms: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly fileSystem: FileSystem;
@@ -63,6 +66,7 @@ interface Settings {
 interface Running {
   readonly member: Member<Replica>;
   readonly calls: CallQueue;
+  readonly checkpoints: Checkpoints;
   readonly peers: Peers;
   readonly sender: StateSender;
   readonly sync: StateSync;
@@ -79,6 +83,13 @@ const DRAIN_MS = 2_000;
 export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q> {
   readonly actions: ActionCalls<A>;
   readonly queries: ActionCalls<Q>;
+  readonly timers: TimerControl = createTimerControl(
+    () => this.#readConfirmed(() => this.#replica.timers.all()),
+    (command, args) => {
+      requireOutsideAction(command);
+      return this.#running.calls.call(command, args);
+    },
+  );
   readonly #settings: Settings;
   readonly #caller: string;
   readonly #replica: Replica;
@@ -101,6 +112,7 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
   constructor(settings: Settings) {
     const { program, clock, random, clientLimits } = settings;
     this.#settings = settings;
+    initialState(program, clock.wallTime()); // Throws if `setUpTimers` does.
     this.#caller = randomName(random);
     this.#stopFile = new StopRecordFile(settings.fileSystem, settings.directory);
     this.#replica = new Replica(program, {
@@ -110,17 +122,18 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
         caller === this.#caller || (clientLimits !== undefined && caller.startsWith(CLIENT_PREFIX)),
       applied: ({ caller, sequence }, results) => {
         if (caller === this.#caller) this.#running.calls.applied(sequence, results);
-        else this.#clientResults.set(caller, sequence, results);
+        else this.#storeResults(caller, sequence, results);
       },
       wantsActions: () => clientLimits !== undefined || this.#actionListeners.size > 0,
       ran: (batch) => this.#actionListeners.applied(batch),
       changed: (index, actions) => this.#changed(index, actions),
       diverged: (divergence) => this.#diverged(divergence),
       // The log replays entries before `start` has finished.
+      codeMayDiffer: () => this.#running?.checkpoints.noticed(),
       replaced: (transferId) => {
         this.#actionListeners.replaced();
         this.#running?.sender.replaced(transferId);
-        this.#running?.sync.tryMigration();
+        this.#running?.sync.replaced();
       },
       initialStateIgnored: warnAboutInitialState,
       advanced: () => this.#readiness.notify(),
@@ -159,12 +172,22 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
       clock,
       clientLimits: limits,
       readLocalBeforeReady,
+      alwaysConfirms,
     } = this.#settings;
     const member = await startMember(this.#replica);
     if (readLocalBeforeReady) await this.#openStopFile(member);
     const { log, transport } = member;
-    const peers = new Peers({ program, log, transport, clock });
-    const shared = { log, peers, clock, caller: this.#caller, readiness: this.#readiness };
+    const readiness = this.#readiness;
+    const peers = new Peers({
+      program,
+      log,
+      transport,
+      clock,
+      isServing: () => readiness.isReadable,
+    });
+    const base = { log, peers, clock, caller: this.#caller, readiness, maxDelayMs: timeoutMs / 2 };
+    const checkpoints = new Checkpoints({ ...base, alwaysConfirms });
+    const shared = { ...base, checkpoints };
     const sender = new StateSender(shared);
     const calls = new CallQueue({
       ...shared,
@@ -175,7 +198,10 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
     });
     const stopFile = this.#stopFile;
     const sync = new StateSync({ ...shared, program, transport, sender, stopFile });
-    const beforeServing = (): Promise<void> => stopFile.open(program.version);
+    const beforeServing = (): Promise<void> => {
+      this.#warnAboutReplay();
+      return stopFile.open(program.version);
+    };
     const timers = new TimerFiring({ ...shared, calls });
     const upkeep = new Upkeep({ ...shared, sync, timers, beforeServing });
     const server =
@@ -189,7 +215,17 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
         history: this.#actionListeners.history,
         catchUp: (readMs) => this.#read(() => {}, { timeoutMs: readMs }),
       });
-    this.#running = { member, calls, peers, sender, sync, upkeep, server, firing: timers };
+    this.#running = {
+      member,
+      calls,
+      checkpoints,
+      peers,
+      sender,
+      sync,
+      upkeep,
+      server,
+      firing: timers,
+    };
     member.onError((error) => this.#failed(error));
     upkeep.run().catch((cause: unknown) => {
       const code = cause instanceof FileSystemError ? "storage-failed" : "invariant-broken";
@@ -217,7 +253,32 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
 
   async read<Result>(query: (state: State) => Result, options?: WaitOptions): Promise<Result> {
     validate.argument("query", query, is.function);
-    return this.#read(() => this.readLocal(query), validate.options("read", options, WAIT_RULES));
+    return this.#readConfirmed(
+      () => this.readLocal(query),
+      validate.options("read", options, WAIT_RULES),
+    );
+  }
+
+  /** Same as `#read`, but repeats `use` if the state that it saw turns out to be out of sync. */
+  async #readConfirmed<Result>(use: () => Result, options: WaitOptions = {}): Promise<Result> {
+    const { clock, timeoutMs } = this.#settings;
+    const deadlineMs = clock.now() + (options.timeoutMs ?? timeoutMs);
+    const attempt = (): [Promise<boolean>, { result: Result } | { error: unknown }] => [
+      this.#running.checkpoints.confirm(deadlineMs, options.signal),
+      outcomeOf(use),
+    ];
+    do {
+      const [confirmation, outcome] = await this.#read(attempt, {
+        ...options,
+        timeoutMs: deadlineMs - clock.now(),
+      });
+      if (await confirmation) {
+        if ("error" in outcome) throw outcome.error;
+        return outcome.result;
+      }
+      options.signal?.throwIfAborted();
+    } while (clock.now() < deadlineMs);
+    throw this.#readiness.unavailable("cannot read the state");
   }
 
   /** Calls `use` at a moment when the state is readable and has every acknowledged call. */
@@ -232,14 +293,8 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
     readiness.requireRunning();
     const deadlineMs = clock.now() + timeoutMs;
     // The query's own errors are returned, so that they are not mistaken for the log's.
-    const attempt = (): { result: Result } | { error: unknown } | undefined => {
-      if (!readiness.isReadable) return undefined;
-      try {
-        return { result: use() };
-      } catch (error) {
-        return { error };
-      }
-    };
+    const attempt = (): { result: Result } | { error: unknown } | undefined =>
+      readiness.isReadable ? outcomeOf(use) : undefined;
     do {
       await readiness.until(() => readiness.isReadable || givesUp(), deadlineMs, signal);
       signal?.throwIfAborted();
@@ -327,6 +382,9 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
       divergences: this.#divergences,
       clockSkewMs: peers.clockSkewMs,
       timers: this.#replica.timers.size,
+      failedTimers: this.#replica.timers.failed.size,
+      droppedTimers: this.#replica.timers.failed.dropped,
+      isConfirming: Number(this.#running.checkpoints.isConfirming),
       clients: server?.clients ?? 0,
     };
     return describeMetrics(metrics, (writer) => {
@@ -346,11 +404,12 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
   }
 
   #explainTimers(): string[] {
-    const { orphan, size } = this.#replica.timers;
+    const { orphan, size, failed } = this.#replica.timers;
     const earlier = size > 0 && this.#running.peers.memberWithoutTimers;
     return [
       ...(orphan ? [describeOrphan(orphan)] : []),
       ...(earlier ? [describeMemberWithoutTimers(earlier)] : []),
+      ...failed.explain(),
     ];
   }
 
@@ -379,7 +438,7 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
     validate.argument("path", path, is.nonEmptyString);
     this.#readiness.requireRunning();
     const { program, fileSystem, clock, timeoutMs } = this.#settings;
-    const backup = migrate(program, await readBackup(fileSystem, path));
+    const backup = migrate(program, await readBackup(fileSystem, path), this.#running.peers.timeMs);
     await this.#running.sync.restore(backup, clock.now() + timeoutMs);
   }
 
@@ -450,12 +509,40 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
     this.stop().catch(() => {}); // The failure that caused this has been reported.
   }
 
+  /** A client that retries may get these from any node, even from one that has only replayed them. */
+  #storeResults(caller: string, sequence: number, results: readonly CallResult[]): void {
+    const store = (isTrue: boolean): void => {
+      const isLatest = this.#replica.lastSequenceOf(caller) === sequence;
+      if (isTrue && isLatest) this.#clientResults.set(caller, sequence, results);
+    };
+    if (this.#readiness.isCaughtUp && !this.#running.checkpoints.isConfirming) store(true);
+    else this.#replica.whenVerified(store);
+  }
+
+  /** Reports calls of this node's own version that it has replayed with another effect. */
+  #warnAboutReplay(): void {
+    const { program } = this.#settings;
+    const { divergence, version } = this.#replica;
+    if (
+      divergence?.kind !== "different-result" ||
+      divergence.isForeign ||
+      version !== program.version
+    )
+      return;
+    emitWarning(
+      "QUORATE_OUT_OF_SYNC",
+      `${this.address} is out of sync: ${describeDivergence(divergence, program)}`,
+    );
+  }
+
   #diverged(divergence: Divergence): void {
     this.#clientResults.clear();
     const { program } = this.#settings;
     // Old calls and calls of an older version are expected to replay differently after a deployment.
     if (!this.#readiness.isCaughtUp || this.#replica.version !== program.version) return;
     this.#divergences++;
+    this.#running.checkpoints.diverged();
+    this.#running.sync.diverged();
     if (this.#errorListeners.size === 0 && this.#warnedActions.has(divergence.action)) return;
     this.#warnedActions.add(divergence.action);
     const message = `${this.address} is out of sync: ${describeDivergence(divergence, program)}`;
@@ -485,13 +572,11 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
 
   /** Adding a property to the `state` option does not add it to a state that already exists. */
   #warnAboutMissingKeys(): void {
-    const { state } = this.#replica;
-    const keys = Array.isArray(state) ? [] : Object.keys(this.#settings.program.state);
-    const missing = keys.filter((key) => !Object.hasOwn(state, key));
-    if (missing.length === 0) return;
+    const missing = missingKeys(this.#settings.program, this.#replica.state);
+    if (!missing) return;
     emitWarning(
       "QUORATE_STATE_SHAPE",
-      `the stored state is missing ${missing.map(describeValue).join(", ")} of the state option, ` +
+      `the stored state is missing ${missing} of the state option, ` +
         "which applies only to a new cluster; to add properties, increase version and pass migrate",
     );
   }
@@ -504,6 +589,14 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
       else if (!readiness.isStopped) this.#whenReadable(callback);
     };
     void readiness.until(() => readiness.isReadable, Infinity).then(() => queueMicrotask(run));
+  }
+}
+
+function outcomeOf<Result>(use: () => Result): { result: Result } | { error: unknown } {
+  try {
+    return { result: use() };
+  } catch (error) {
+    return { error };
   }
 }
 

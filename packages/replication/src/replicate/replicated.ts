@@ -5,11 +5,13 @@ import type { ReplicationError } from "../replication-error.ts";
 import type { ActionEvent } from "./action-history.ts";
 import type { ActionCalls } from "./definition.ts";
 import type { CallMetrics } from "./pending-calls.ts";
+import type { TimerControl } from "./timer-control.ts";
 
 /** The node that `replicate` returns. */
 export interface ReplicatedMember<State, A, Q = object> extends Replicated<State, A> {
   /** Runs a named query of the definition, with the guarantees and errors of `read`. */
   readonly queries: ActionCalls<Q>;
+  readonly timers: TimerControl;
 }
 
 /** One node's replica of a state. */
@@ -79,7 +81,7 @@ export interface Replicated<State, A> extends AsyncDisposable {
    */
   health(): MemberHealth;
   metrics(): ReplicatedMetrics;
-  /** Describes each problem that keeps this node from serving, and a wrong clock. */
+  /** Describes each problem that keeps this node from serving, a wrong clock, and failed timers. */
   explain(): string[];
   /** Removes this node from the cluster, then stops it. */
   leave(options?: WaitOptions): Promise<void>;
@@ -144,6 +146,12 @@ export interface ReplicatedMetrics extends MemberMetrics, CallMetrics {
   readonly clockSkewMs: number;
   /** Pending timers. */
   readonly timers?: number;
+  /** Timers whose action threw, and that have been neither rerun nor discarded. */
+  readonly failedTimers?: number;
+  /** Failed timers that were dropped at the limit, before those that remain. */
+  readonly droppedTimers?: number;
+  /** 1 while results wait for a checkpoint, and otherwise 0. */
+  readonly isConfirming?: number;
   /** The clients of `connect` that this node serves. */
   readonly clients?: number;
 }

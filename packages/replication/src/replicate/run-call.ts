@@ -7,6 +7,7 @@ import { mix } from "./state/digest.ts";
 import { NO_EFFECT, withTimerHash } from "./state/effect.ts";
 import { UNCHANGED } from "./state/transaction.ts";
 import { ValueCopier } from "./state/value-copier.ts";
+import { DISCARD, TIMER_COMMANDS } from "./timer-control.ts";
 import {
   describeMemberWithoutTimers,
   type ScheduledCall,
@@ -46,20 +47,29 @@ export function timerOf(
   return isDue && timers.isNext(timer, ignored) ? timer : undefined;
 }
 
-/** Runs call number `position` of a batch. A timer is used up even if its action throws. */
+/** Runs call number `position` of a batch. A timer whose action throws becomes a failed timer. */
 export function runCall(scope: BatchScope, call: Call, position: number): CallResult {
   const timer = timerOf(scope, call);
   if (call[2] !== undefined && !timer) return SKIPPED;
   if (timer) scope.timers.set(timer.name, undefined);
   // The action may change its arguments while a snapshot is still reading the timer.
-  const args = timer ? new ValueCopier().copy(timer.args, "the arguments") : call[1];
+  const copier = timer && new ValueCopier();
+  const args = timer ? copier!.copy(timer.args, "the arguments") : call[1];
   const action = scope.program.actions.get(call[0]);
   const { context, finish } = createContext(scope, position, timer !== undefined);
-  const run = (view: object): unknown => action?.call(context, view, ...args);
-  const result = runAction(scope.state, run, scope.wantsResults, scope.onTouch);
+  const run = (view: object): unknown =>
+    action
+      ? action.call(context, view, ...args)
+      : TIMER_COMMANDS.get(call[0])?.(context, scope.timers, args[0] as string);
+  const result = runAction(scope.state, run, scope.wantsResults || !!timer, scope.onTouch);
+  if (timer && result.isRolledBack) {
+    scope.timers.failed.add(timer, copier!.bytes, scope.timeMs, result.value);
+  }
   const changes = finish();
   const scheduled = result.isRolledBack ? 0 : (changes?.commit() ?? 0);
-  const hash = timer ? mix(scheduled, timer.name) : scheduled;
+  // A discard always counts as a change, because replicas may have different failed timers.
+  const removed = call[0] === DISCARD ? args[0] : timer?.name;
+  const hash = removed === undefined ? scheduled : mix(scheduled, removed);
   if (hash === 0) return result;
   return {
     ...result,

@@ -7,8 +7,9 @@ import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { parseObject } from "../parse-object.ts";
 import { ReplicationError } from "../replication-error.ts";
+import type { Checkpoints } from "./checkpoints.ts";
 import type { Program } from "./definition.ts";
-import { migrate, type VersionedState } from "./migration.ts";
+import { initialState, migrate, type VersionedState } from "./migration.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
 import type { Replica } from "./replica.ts";
@@ -30,6 +31,9 @@ interface Parts {
   readonly peers: Peers;
   readonly sender: StateSender;
   readonly stopFile: StopRecordFile;
+  readonly checkpoints: Checkpoints;
+  /** The longest delay that leaves a waiting call enough time to finish. */
+  readonly maxDelayMs: number;
 }
 
 /**
@@ -53,6 +57,10 @@ export class StateSync {
   readonly #replica: Replica;
   #nextPollMs = 0;
   #nextRepairMs = 0;
+  #lastCopyMs = -Infinity;
+  #divergences = 0;
+  /** Whether this replica was still untrusted after it had suspended calls for a new version. */
+  #needsSource = false;
 
   constructor(parts: Parts) {
     const { transport, log } = parts;
@@ -70,7 +78,7 @@ export class StateSync {
     await sender.abortIfAbandoned();
     if (sender.isSending || replica.transfer?.isHeld === false) return;
     if (replica.version === 0) {
-      const initial = { state: program.state, version: program.version, timers: [] };
+      const initial = initialState(program, peers.timeMs);
       return void (await sender.send(() => (replica.version === 0 ? initial : undefined)));
     }
     if (readiness.isReadable || readiness.hasMigrationFailed) return;
@@ -78,19 +86,66 @@ export class StateSync {
     this.#nextPollMs = clock.now() + POLL_INTERVAL_MS;
     const isOlder = replica.version < program.version;
     if (isOlder && !peers.isMajorityUpgraded) {
-      this.tryMigration();
+      this.#tryMigration();
       if (readiness.needsTrialMigration) await this.#requestRepair(false);
-    } else if (!replica.isTrusted) await this.#requestRepair(isOlder);
-    else if (isOlder) await sender.send(() => this.#migrated());
+    } else if (isOlder && (replica.isTrusted || this.#mayAvoidCopy)) {
+      await sender.send(() => this.#nextVersion(), peers.migrationPauseMs);
+    } else if (!replica.isTrusted && !this.#isBackingOff) await this.#requestRepair(isOlder);
+  }
+
+  diverged(): void {
+    this.#divergences++;
+  }
+
+  /** Call this whenever the state is replaced. */
+  replaced(): void {
+    this.#lastCopyMs = this.#parts.clock.now();
+    this.#tryMigration();
+  }
+
+  /** A copy does not cure different code, so each further one waits twice as long. */
+  get #isBackingOff(): boolean {
+    const { checkpoints, clock, maxDelayMs } = this.#parts;
+    if (this.#divergences < 2 || !checkpoints.mayCodeDiffer) return false;
+    return (
+      clock.now() - this.#lastCopyMs <
+      Math.min(maxDelayMs, POLL_INTERVAL_MS * 2 ** this.#divergences)
+    );
+  }
+
+  get #mayAvoidCopy(): boolean {
+    return !this.#parts.program.migrate && !this.#replica.divergence && !this.#needsSource;
+  }
+
+  #nextVersion(): StateToSend | undefined {
+    const { program, peers } = this.#parts;
+    const { isTrusted, unverifiedCalls } = this.#replica;
+    this.#needsSource = !isTrusted;
+    const migrated = this.#migrated();
+    const keepsState = !program.migrate && peers.canAllKeepState && unverifiedCalls === 0;
+    return migrated && keepsState ? { ...migrated, keepsState } : migrated;
   }
 
   /**
    * Runs the migration and discards its result, so that the first upgraded node finds a failure.
-   * Call it whenever the state is replaced: under load, it is trusted only until the next batch.
+   * Under load, a state that was replaced is trusted only until the next batch.
    */
-  tryMigration(): void {
+  #tryMigration(): void {
     const { readiness } = this.#parts;
-    if (readiness.needsTrialMigration && this.#migrated()) readiness.trialMigrationPassed();
+    if (!readiness.needsTrialMigration) return;
+    if (this.#fitsUnchanged() || this.#migrated()) readiness.trialMigrationPassed();
+  }
+
+  /** Without `migrate`, a trial needs a trusted state only to confirm a failure. */
+  #fitsUnchanged(): boolean {
+    const { program, peers } = this.#parts;
+    if (program.migrate) return false;
+    try {
+      migrate(program, this.#own(false), peers.timeMs);
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   /**
@@ -162,13 +217,17 @@ export class StateSync {
 
   /** @param discardedIndex The log index up to which deferred calls are left out. */
   #migrated(discardedIndex: number = 0): StateToSend | undefined {
-    const { program, readiness } = this.#parts;
+    const { program, readiness, peers, clock } = this.#parts;
     const { state, version, timers } = this.#replica;
     if (!this.#replica.isTrustedWithout(discardedIndex) || version >= program.version) {
       return undefined;
     }
     try {
-      return migrate(program, { state, version, timers: timers.all() });
+      const startedMs = clock.now();
+      const stored = timers.all();
+      const migrated = migrate(program, { state, version, timers: stored }, peers.timeMs);
+      peers.migrationTook(clock.now() - startedMs);
+      return { ...migrated, keepsTimers: migrated.timers === stored };
     } catch (error) {
       emitFailure("QUORATE_MIGRATION_FAILED", (error as ReplicationError).message, { err: error });
       readiness.migrationFailed(error as ReplicationError);
@@ -177,12 +236,13 @@ export class StateSync {
   }
 
   async #requestRepair(hold: boolean): Promise<void> {
-    const { log, readiness, sender } = this.#parts;
+    const { log, readiness, sender, peers } = this.#parts;
     const { index } = this.#replica;
     const survey = await this.#findSource(hold);
     const migrators = survey ? membersWithAllServedCalls(survey) : [];
     readiness.searchedForSource(survey && migrators.length === 0 ? { index, survey } : undefined);
-    if (migrators.includes(log.status().nodeId)) await sender.send(() => this.#migrated(index));
+    if (migrators.includes(log.status().nodeId))
+      await sender.send(() => this.#migrated(index), peers.migrationPauseMs);
   }
 
   /** Asks the members for their state. Resolves to undefined if one of them will send it. */

@@ -4,6 +4,7 @@ import { describeValue, is } from "@quorate/runtime/options";
 import { requireThat } from "../driver/node-options.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import type { Program } from "./definition.ts";
+import { FailedTimers, type TimerFailure } from "./failed-timers.ts";
 import { mix } from "./state/digest.ts";
 import { ValueCopier } from "./state/value-copier.ts";
 
@@ -13,6 +14,8 @@ export interface ScheduledCall {
   readonly atMs: number;
   readonly action: string;
   readonly args: readonly unknown[];
+  /** Present in the stored form of a failed timer, whose `name` and `atMs` are placeholders. */
+  readonly failure?: TimerFailure;
 }
 
 /** Every replica must have the same limit, so it cannot be an option. */
@@ -30,8 +33,9 @@ interface Queued {
 const isBefore = (a: Queued, b: Queued): boolean =>
   (a.timer.atMs - b.timer.atMs || a.order - b.order) < 0;
 
-/** The pending timers of a replica. */
+/** The pending and the failed timers of a replica. */
 export class Timers {
+  readonly failed: FailedTimers;
   readonly #actions: Program["actions"];
   /** In the order in which they were scheduled. */
   readonly #byName = new Map<string, ScheduledCall>();
@@ -42,7 +46,8 @@ export class Timers {
 
   constructor({ actions }: Pick<Program, "actions">, timers: readonly ScheduledCall[] = []) {
     this.#actions = actions;
-    for (const timer of timers) this.set(timer.name, timer);
+    this.failed = new FailedTimers(timers);
+    for (const timer of timers) if (!timer.failure) this.set(timer.name, timer);
   }
 
   get size(): number {
@@ -63,8 +68,9 @@ export class Timers {
     return this.#byName.get(name);
   }
 
+  /** Returns the pending and the failed timers, in their stored form. */
   all(): ScheduledCall[] {
-    return [...this.#byName.values()];
+    return [...this.#byName.values(), ...this.failed.stored()];
   }
 
   /** Adds, replaces or, with `undefined`, removes a timer. */

@@ -1,7 +1,7 @@
 import { type Clock, emitWarning } from "@quorate/runtime";
 import type { ReconfigurableNode } from "../driver/reconfigurable-log.ts";
 import { ReplicationError } from "../replication-error.ts";
-import { encodeEntry } from "./entry.ts";
+import type { Checkpoints } from "./checkpoints.ts";
 import type { TimerFiring } from "./fire-timers.ts";
 import type { Peers } from "./peers.ts";
 import type { Readiness } from "./readiness.ts";
@@ -13,6 +13,7 @@ interface Parts {
   readonly log: ReconfigurableNode<Replica>;
   readonly readiness: Readiness;
   readonly peers: Peers;
+  readonly checkpoints: Checkpoints;
   readonly sync: StateSync;
   readonly timers: TimerFiring;
   /** Called once the log has caught up. The node serves when it has resolved. */
@@ -22,10 +23,6 @@ interface Parts {
 
 /** Interval of the loop, and so of the leader's checkpoints. */
 const STEP_MS = 50;
-/**
- * A follower writes a checkpoint after this long without one, as when the leader is out of sync.
- */
-const FOLLOWER_CHECKPOINT_MS = 500;
 const LOG_TIMEOUT_MS = 1_000;
 const CLOCK_WARNING_INTERVAL_MS = 3_600_000;
 
@@ -40,7 +37,6 @@ const CLOCK_WARNING_INTERVAL_MS = 3_600_000;
 export class Upkeep {
   readonly #parts: Parts;
   readonly #replica: Replica;
-  #unverifiedSinceMs: number | undefined;
   #lastEntry = { index: 0, atMs: 0 };
   readonly #budget = new SnapshotBudget();
   #hasSnapshotFailed = false;
@@ -86,11 +82,11 @@ export class Upkeep {
   }
 
   async #catchUp(): Promise<void> {
-    const { log, peers, readiness, beforeServing } = this.#parts;
+    const { log, peers, readiness, checkpoints, beforeServing } = this.#parts;
     await peers.poll();
     if (!peers.areKnown) return;
     await log.read(() => {}, { timeoutMs: LOG_TIMEOUT_MS });
-    if (readiness.isStopped) return;
+    if (!(await checkpoints.announce()) || readiness.isStopped) return;
     await beforeServing();
     readiness.caughtUp();
   }
@@ -100,7 +96,7 @@ export class Upkeep {
     this.#warnAboutClocks();
     await this.#parts.sync.step();
     this.#parts.timers.step();
-    if (this.#isCheckpointDue()) await this.#checkpoint();
+    await this.#parts.checkpoints.step();
     if (!this.#isSnapshotDue() || this.#isSnapshotting) return;
     // Calls continue during a snapshot, so their checkpoints must too.
     this.#isSnapshotting = true;
@@ -114,23 +110,6 @@ export class Upkeep {
       emitWarning("QUORATE_CLOCK_SKEW", problem);
       this.#nextClockWarningMs = clock.now() + CLOCK_WARNING_INTERVAL_MS;
     }
-  }
-
-  #isCheckpointDue(): boolean {
-    const { log, clock } = this.#parts;
-    if (this.#replica.unverifiedCalls === 0 || !this.#replica.isTrusted) {
-      this.#unverifiedSinceMs = undefined;
-      return false;
-    }
-    this.#unverifiedSinceMs ??= clock.now();
-    const isOverdue = clock.now() - this.#unverifiedSinceMs >= FOLLOWER_CHECKPOINT_MS;
-    return isOverdue || log.status().role === "leader";
-  }
-
-  async #checkpoint(): Promise<void> {
-    const entry = encodeEntry(this.#replica.checkpoint());
-    await this.#parts.log.propose(entry, { forward: true, timeoutMs: LOG_TIMEOUT_MS });
-    this.#unverifiedSinceMs = undefined;
   }
 
   #isSnapshotDue(): boolean {

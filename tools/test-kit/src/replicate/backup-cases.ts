@@ -54,7 +54,11 @@ export function backupCases(consensus: Consensus): void {
     expect(await openBackup(PATH, { fileSystem })).toMatchObject({
       state: node.readLocal((state) => state),
       version: 3,
-      timers: [{ name: "1B", atMs, action: "expire", args: ["1B"] }, { name: "1A" }],
+      timers: [
+        { name: "1B", atMs, action: "expire", args: ["1B"] },
+        { name: "1A" },
+        { name: "broken", failure: { error: "RangeError: planned" } },
+      ],
     });
     await replaceFile(fileSystem, PATH, [(await contentsOf(fileSystem)).subarray(0, -1)]);
     await expect(openBackup(PATH, { fileSystem })).rejects.toMatchObject({ code: "corrupt" });

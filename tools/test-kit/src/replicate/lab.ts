@@ -2,7 +2,7 @@ import type { Consensus } from "@quorate/replication/member";
 import {
   type ActionCalls,
   connect,
-  type Replicated,
+  type ReplicatedMember,
   type ReplicateOptions,
   replicateWith,
   type StateClient,
@@ -14,7 +14,7 @@ import { onTestFinished, vi } from "vitest";
 import { withWallTime } from "./with-wall-time.ts";
 
 export type Options = Partial<ReplicateOptions<any, any>>;
-export type Node = Replicated<any, any> & {
+export type Node = ReplicatedMember<any, any> & {
   actions: Record<"buy" | "run", (...args: any[]) => Promise<any>>;
 };
 
@@ -57,6 +57,8 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
   const replyDelaysMs = new Map<string, number>();
   /** Every reply that a client has received. */
   const replies: Uint8Array[] = [];
+  /** The time for which each node has been blocked, which only its own monotonic clock shows. */
+  const blockedMs = new Map<string, number>();
   const errors: Error[] = [];
   let clients = 0;
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
@@ -75,7 +77,10 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
       actions: { buy },
     };
     const dependencies = {
-      clock: withWallTime(clock, () => clock.now() + (skewsMs.get(listen) ?? 0)),
+      clock: {
+        ...withWallTime(clock, () => clock.now() + (skewsMs.get(listen) ?? 0)),
+        now: () => clock.now() + (blockedMs.get(listen) ?? 0),
+      },
       random,
       fileSystem: disks.get(listen),
     };
@@ -95,6 +100,7 @@ export function createLab<A = object>(consensus: Consensus, defaults: Options = 
     clock,
     disks,
     skewsMs,
+    blockedMs,
     replyDelaysMs,
     replies,
     errors,

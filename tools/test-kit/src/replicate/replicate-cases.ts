@@ -7,6 +7,7 @@ import { clientErrorCases, listenerOptionCases, signalCases } from "./client-opt
 import { clockCases } from "./clock-cases.ts";
 import { deploymentCases } from "./deployment-cases.ts";
 import { inMemoryCases } from "./in-memory-cases.ts";
+import { editCases, newVersionCases } from "./edit-cases.ts";
 import { A, B, buy, C, createLab, D, type Node, PEERS, second, SoldOut, soupOf } from "./lab.ts";
 import { restartCases } from "./restart-cases.ts";
 import { timerCases } from "./timer-cases.ts";
@@ -18,9 +19,11 @@ export function replicateCases(consensus: Consensus): void {
   });
   describe("replicas that differ", () => {
     divergenceCases(consensus);
+    editCases(consensus);
   });
   describe("versions", () => {
     versionCases(consensus);
+    newVersionCases(consensus);
   });
   describe("rolling deployments", () => {
     deploymentCases(consensus);

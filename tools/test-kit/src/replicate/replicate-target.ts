@@ -1,12 +1,17 @@
 /**
  * Simulates `replicate()`. Every node appends unique IDs to a list and reads it. Depending on the
  * seed, one action is nondeterministic, one clock is wrong, nodes restore and take backups, and a
- * deployment adds an action or a version with a migration. A new version is rolled out, or started
- * after all nodes have stopped.
+ * deployment adds an action, edits one, or has a new version with or without a migration. That
+ * version is rolled out, or started after all nodes have stopped. Some calls set a timer that fails.
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import { type ActionContext, type Replicated, replicateWith } from "@quorate/replication/replicate";
+import {
+  type Replicated,
+  type ReplicatedMember,
+  type TimerContext,
+  replicateWith,
+} from "@quorate/replication/replicate";
 import { type Clock, pause, pick } from "@quorate/runtime";
 import {
   type NodeEnvironment,
@@ -39,11 +44,20 @@ function initialState(version: number, origin = ""): State {
   return { ids: [], versions: [], stamp: 0, noise: "", migrations: version - 1, origin };
 }
 
-function actionsOn(node: string, version: number, hasNewAction: boolean) {
+const hasTimer = (id: number): boolean => id % 16 === 0;
+
+function actionsOn(
+  node: string,
+  version: number,
+  hasNewAction: boolean,
+  refuses: (id: number) => boolean,
+) {
   const isEdited = node.charCodeAt(node.length - 1) % 2 === 0;
-  function append(this: ActionContext, state: State, id: number) {
+  function append(this: TimerContext, state: State, id: number) {
     // Some nodes run edited code with the same effect, which reads the state in another order.
     if (isEdited && !state.ids) throw new Error("unreachable");
+    if (refuses(id)) throw new RangeError("refused");
+    if (hasTimer(id)) this.schedule(`${id}`, 0, "fail");
     state.stamp = this.now + this.random();
     state.versions.push(version);
     return { position: state.ids.push(id) - 1, timeMs: this.now };
@@ -55,6 +69,9 @@ function actionsOn(node: string, version: number, hasNewAction: boolean) {
       state.ids.push(id);
       throw new RangeError("planned");
     },
+    fail(): never {
+      throw new RangeError(`planned on ${node}`);
+    },
     makeNoise(state: State, id: number): void {
       state.noise = `${node}/${id}`;
     },
@@ -62,10 +79,12 @@ function actionsOn(node: string, version: number, hasNewAction: boolean) {
 }
 
 interface Instance {
-  readonly node: Replicated<State, ReturnType<typeof actionsOn>>;
+  readonly node: ReplicatedMember<State, ReturnType<typeof actionsOn>>;
   readonly version: number;
   /** Whether the node runs the code of the deployment. */
   readonly isDeployed: boolean;
+  /** Whether a call was acknowledged before the node started. */
+  readonly followsCalls: boolean;
   readonly hasRunMigration: () => boolean;
   /** The members that have reported their code to this node. */
   readonly knownPeers: ReadonlySet<string>;
@@ -95,7 +114,14 @@ class ReplicateRun implements SwarmRun<Instance> {
   readonly #context: SwarmContext<Instance>;
   readonly #consensus: Consensus;
   readonly #noiseRate: number;
-  readonly #deployment: "none" | "action" | "version";
+  readonly #deployment: "none" | "action" | "edit" | "version";
+  readonly #migrates: boolean;
+  readonly #alwaysConfirms: boolean;
+  /**
+   * Edited code refuses some IDs above this. By default, only the results that follow the restart
+   * of the first node are confirmed.
+   */
+  #editedFromId: number;
   /** If set, all other clocks are right. Otherwise any clock may jump. */
   readonly #wrongClock: string | undefined;
   readonly #usesBackups: boolean;
@@ -125,15 +151,30 @@ class ReplicateRun implements SwarmRun<Instance> {
     this.#consensus = consensus;
     const { random, swarm } = context;
     const deployment = pick(random, ["none", "action", "version"] as const);
-    this.#stopsAll = deployment !== "action" && random.fork("stops-all").next() < 0.4;
-    this.#deployment = this.#stopsAll ? "version" : deployment;
-    const noiseRate = this.#deployment === "action" ? 0 : pick(random, [0, 0, 0.01, 0.05]);
+    const code = random.fork("code");
+    const isEdit = code.next() < 0.25;
+    this.#migrates = code.next() < 0.7;
+    this.#alwaysConfirms = isEdit && code.next() < 0.4;
+    this.#editedFromId = this.#alwaysConfirms ? 0 : Infinity;
+    this.#stopsAll = !isEdit && deployment !== "action" && random.fork("stops-all").next() < 0.4;
+    this.#deployment = this.#stopsAll ? "version" : isEdit ? "edit" : deployment;
+    const noiseRate =
+      isEdit || this.#deployment === "action" ? 0 : pick(random, [0, 0, 0.01, 0.05]);
     this.#noiseRate = this.#stopsAll ? 0 : noiseRate;
     this.#wrongClock =
       random.next() < 0.6 && swarm.names.length > 1 ? pick(random, swarm.names) : undefined;
     this.#usesBackups = random.next() < 0.5;
     // A log that takes a snapshot within the calls that a stop has left behind needs a repair.
     this.#snapshotAfterBytes = pick(random, this.#stopsAll ? [50_000] : [2_000, 50_000]);
+  }
+
+  get #mayDiverge(): boolean {
+    return this.#noiseRate > 0 || (this.#deployment === "edit" && this.#isDeployed);
+  }
+
+  /** A manual repair accepts that edited code has refused calls in its replay. */
+  get #hasAcceptedEdit(): boolean {
+    return this.#deployment === "edit" && this.#wasRepaired;
   }
 
   get #version(): number {
@@ -148,7 +189,10 @@ class ReplicateRun implements SwarmRun<Instance> {
     const transport = notingPeers(withAddresses(environment.transport), knownPeers);
     const version = this.#version;
     const isDeployed = this.#isDeployed;
-    let hasRunMigration = false;
+    const isEdited = isDeployed && this.#deployment === "edit";
+    const refuses = (id: number): boolean => isEdited && id > this.#editedFromId && id % 5 === 0;
+    const followsCalls = this.#acknowledged.size > 0;
+    let hasRunMigration = !this.#migrates;
     if (!isDeployed) this.#stoppedCleanly.delete(name);
     const node = await replicateWith(
       this.#consensus,
@@ -159,12 +203,15 @@ class ReplicateRun implements SwarmRun<Instance> {
         log: { snapshotAfterBytes: this.#snapshotAfterBytes, catchUpEntries: 10 },
         timeoutMs: 4_000,
         state: initialState(version),
-        actions: actionsOn(name, version, isDeployed),
+        actions: actionsOn(name, version, isDeployed && !isEdited, refuses),
+        confirmResults: this.#alwaysConfirms ? "always" : undefined,
         version,
-        migrate: (state: State) => {
-          hasRunMigration = true;
-          return { ...state, migrations: state.migrations + 1 };
-        },
+        migrate: !this.#migrates
+          ? undefined
+          : (state: State) => {
+              hasRunMigration = true;
+              return { ...state, migrations: state.migrations + 1 };
+            },
       },
       { clock, random, fileSystem, createTransport: () => transport },
     );
@@ -173,10 +220,11 @@ class ReplicateRun implements SwarmRun<Instance> {
       version,
       isDeployed,
       knownPeers,
+      followsCalls,
       hasRunMigration: () => hasRunMigration,
     };
     node.onError((error) => {
-      if (error.code === "out-of-sync" && this.#noiseRate > 0) this.#context.cover("divergences");
+      if (error.code === "out-of-sync" && this.#mayDiverge) this.#context.cover("divergences");
       else this.#context.world.fail(error);
     });
     this.#use(instance, environment).catch((error: unknown) => this.#context.world.fail(error));
@@ -277,7 +325,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       .filter(({ advice }) => advice.includes("call repair() on"));
     if (stuck.length === 0) return;
     const { node, advice } = pick(random, stuck);
-    if (this.#noiseRate === 0 && this.#version === 1) throw new Error("a repair is needed");
+    if (!this.#mayDiverge && this.#version === 1) throw new Error("a repair is needed");
     if (this.#haveAllStoppedCleanly) {
       if (advice.includes("Start the code")) {
         throw new Error(`all nodes were stopped with stop(), but a repair is needed: ${advice}`);
@@ -303,6 +351,8 @@ class ReplicateRun implements SwarmRun<Instance> {
       const { version, isReady } = instance!.node.status();
       if (version > 0) this.#initialized.add(name);
       if (isReady) this.#haveServed.add(instance!);
+      if (isReady && instance!.isDeployed && instance!.followsCalls)
+        this.#editedFromId = Math.min(this.#editedFromId, this.#lastId);
     }
     if (this.#version === 1) return;
     for (const { name, instance } of this.#context.running()) {
@@ -341,6 +391,12 @@ class ReplicateRun implements SwarmRun<Instance> {
     const [first] = nodesInReach(this.#context, core, this.leader());
     const { ids, versions, migrations, origin } = first!.instance!.node.readLocal((state) => state);
     if (new Set(ids).size !== ids.length) throw new Error("a call was applied twice");
+    const { timers, failedTimers } = first!.instance!.node.metrics();
+    if (timers! + failedTimers! !== ids.filter(hasTimer).length)
+      throw new Error("a timer has vanished or was duplicated");
+    this.#context.cover("failed timers", failedTimers);
+    if (this.#hasAcceptedEdit) return;
+    if (this.#deployment === "edit" && this.#isDeployed) this.#context.cover("edited actions");
     const rejected = ids.find((id) => this.#rejected.has(id));
     if (rejected) throw new Error(`call ${rejected} was rejected and applied`);
     for (const [id, { position, version }] of this.#acknowledged) {
@@ -353,6 +409,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       if (isRestored !== (path === origin))
         throw new Error(`restoring ${path} had a wrong outcome`);
     }
+    if (!this.#migrates) return this.#context.cover("versions without migrate", this.#version - 1);
     if (migrations !== this.#version - 1) throw new Error(`${migrations} migrations have run`);
     this.#context.cover("migrations", migrations);
   }
@@ -397,6 +454,7 @@ class ReplicateRun implements SwarmRun<Instance> {
         else if (choice < 0.2) await node.actions.appendThenThrow(id);
         else if (choice < 0.4) await this.#read(node);
         else if (choice < 0.42 && this.#usesBackups) await this.#backup(instance, environment);
+        else if (choice < 0.44) await this.#rerunTimer(instance);
         else await this.#append(instance, id, choice > 0.8);
         this.#context.operations++;
       } catch (error) {
@@ -412,7 +470,11 @@ class ReplicateRun implements SwarmRun<Instance> {
     const { node, version, isDeployed, knownPeers } = instance;
     const { swarm, world } = this.#context;
     // A member that this node has never reached may go out of sync.
-    const isNew = prefersNewAction && isDeployed && knownPeers.size === swarm.names.length - 1;
+    const isNew =
+      prefersNewAction &&
+      isDeployed &&
+      this.#deployment !== "edit" &&
+      knownPeers.size === swarm.names.length - 1;
     const { position, timeMs } = await node.actions[isNew ? "newAppend" : "append"](id);
     this.#acknowledged.set(id, { position, version });
     this.#acknowledgedLength = Math.max(this.#acknowledgedLength, position + 1);
@@ -420,6 +482,11 @@ class ReplicateRun implements SwarmRun<Instance> {
     if (this.#wrongClock !== undefined && timeMs > world.clock.now() + MAX_TIME_ERROR_MS) {
       throw new Error("one wrong clock has moved this.now into the future");
     }
+  }
+
+  async #rerunTimer({ node }: Instance): Promise<void> {
+    const [timer] = await node.timers.list({ failed: true });
+    if (timer && (await node.timers.rerun(timer.name))) this.#context.cover("reruns");
   }
 
   /** Races with the restores and the calls of the other nodes. */
@@ -445,7 +512,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     await using copy = await this.#startAlone(environment, version);
     await copy.restore(path);
     const length = copy.readLocal((state) => state.ids.length);
-    if (length < expected)
+    if (length < expected && !this.#hasAcceptedEdit)
       throw new Error(`a backup has ${length} of ${expected} acknowledged IDs`);
     this.#context.cover("backups");
   }
@@ -466,7 +533,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   async #read(node: Instance["node"]): Promise<void> {
     const expected = this.#acknowledgedLength;
     const length = await node.read((state) => state.ids.length);
-    if (length < expected) throw new Error(`a read saw ${length} of ${expected} acknowledged IDs`);
+    if (length < expected && !this.#hasAcceptedEdit)
+      throw new Error(`a read saw ${length} of ${expected} acknowledged IDs`);
   }
 }
 
@@ -480,6 +548,10 @@ export function replicateTarget(name: string, consensus: Consensus): SimulationT
       "manual repairs",
       "stops of all nodes",
       "new actions",
+      "edited actions",
+      "versions without migrate",
+      "failed timers",
+      "reruns",
       "backups",
       "restores",
     ],

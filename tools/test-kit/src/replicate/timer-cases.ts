@@ -78,13 +78,100 @@ export function timerCases(consensus: Consensus): void {
     expect([a.readLocal(expiredSeats), a.metrics().timers]).toEqual([["kept"], 1]);
   });
 
-  test("a timer whose action throws is used up and reported, and the others run", async () => {
+  test("a timer whose action throws is not repeated but reported, and the others run", async () => {
     const { startAll, done, clock, warnings } = createBooking();
     const [a] = await startAll();
     await done(Promise.all(["broken", "sound"].map((seat) => a.actions.hold(seat, "ada"))));
     await clock.advance(3 * HOLD_MS);
     expect([a.readLocal(expiredSeats), a.metrics().timers]).toEqual([["sound"], 0]);
     expect(warnings("QUORATE_TIMER_FAILED")).toEqual([expect.stringContaining('"broken" threw')]);
+  });
+
+  test("failed timers survive a restart, a migration and a backup, until they are rerun", async () => {
+    const { startAll, start, done, clock, errors, disks } = createBooking();
+    const [a] = await startAll();
+    for (const forMs of [0, 0, 1e9]) {
+      await done(a.actions.hold("broken", "ada", forMs));
+      await clock.advance(200);
+    }
+    const expire = (state: any, seat: string): number => state.expired.push([seat]);
+    const fixed = { version: 2, actions: { expire }, migrate: (state: any) => state };
+    const [node] = await startAll(fixed);
+    const failed = { name: "broken", args: ["broken"], failure: { error: "RangeError: planned" } };
+    expect(await done(node.timers.list({ failed: true }))).toMatchObject([failed, failed]);
+    expect(node.explain()).toEqual([expect.stringMatching(/2 timers .*planned.*"broken"/)]);
+    await done(node.backup("/backup"));
+    const twice = [node.timers.rerun("broken"), node.timers.rerun("broken")];
+    expect(await done(Promise.all(twice))).toEqual([true, false]);
+    await clock.advance(500);
+    expect(node.readLocal(expiredSeats)).toEqual(["broken", "broken"]);
+    expect(await done(node.timers.cancel("broken"))).toBe(true);
+    expect([await done(node.timers.list()), node.explain(), errors]).toEqual([[], [], []]);
+
+    disks.set(D, disks.get(A)!);
+    const restored = await start(D, { ...fixed, peers: [D], directory: "/restored" });
+    await done(restored.restore("/backup"));
+    expect(restored.metrics()).toMatchObject({ timers: 1, failedTimers: 2 });
+    expect(await done(restored.timers.discard("broken"))).toBe(true);
+    expect(restored.metrics()).toMatchObject({ timers: 1, failedTimers: 0 });
+  });
+
+  test("beyond the limit, the oldest failed timers are dropped and counted", async () => {
+    const { start, done, clock } = createLab(consensus, {
+      peers: [],
+      actions: {
+        run() {
+          throw Object.create(null);
+        },
+      },
+      setUpTimers(timers) {
+        for (let at = 0; at < 10_002; at++) timers.schedule(`${at}`, 0, "run");
+      },
+    });
+    const node = await start(A);
+    await done(node.ready());
+    await clock.advance(500);
+    expect(node.metrics()).toMatchObject({ failedTimers: 10_000, droppedTimers: 2 });
+    expect(await done(node.timers.list({ prefix: "0" }))).toEqual([]);
+  });
+
+  test("the timers of a new state run, and only a call prevents a restore", async () => {
+    const { start, done, clock, warn } = createBooking();
+    for (const directory of ["/used", "/new"]) {
+      const node = await start(D, {
+        peers: [D],
+        directory,
+        setUpTimers: (timers) => timers.schedule("first", timers.now, "expire", directory),
+      });
+      await done(node.ready());
+      await clock.advance(200);
+      expect(node.readLocal(expiredSeats)).toEqual([directory]);
+      if (directory === "/used")
+        await done(node.actions.buy("1A").then(() => node.backup("/backup")));
+      const outcome = await done(node.restore("/backup").catch((error) => error.code));
+      expect(outcome).toBe(directory === "/used" ? "not-empty" : undefined);
+    }
+    expect(warn).not.toHaveBeenCalled();
+  });
+
+  test.each([
+    ["with", renamed.migrate],
+    ["without", undefined],
+  ])("a version %s migrate can rewrite and cancel timers", async (_, migrate) => {
+    const { startAll, done } = createBooking();
+    const [a] = await startAll();
+    for (const seat of ["kept", "cancelled"]) await done(a.actions.hold(seat, "ada", 1e9));
+    const nodes = await startAll({
+      ...renamed,
+      migrate,
+      setUpTimers(timers) {
+        for (const { name, atMs, args } of timers.list())
+          timers.schedule(name, atMs, "release", ...args);
+        timers.cancel("cancelled");
+      },
+    });
+    for (const node of nodes)
+      expect(await done(node.timers.list())).toMatchObject([{ action: "release", args: ["kept"] }]);
   });
 
   test.each([

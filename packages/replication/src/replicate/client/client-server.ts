@@ -4,6 +4,7 @@ import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
 import { type ActionHistory, isChosen } from "../action-history.ts";
+import type { Checkpoints } from "../checkpoints.ts";
 import type { Program } from "../definition.ts";
 import { encodeEntry } from "../entry.ts";
 import type { Peers } from "../peers.ts";
@@ -60,6 +61,7 @@ interface Parts {
   readonly transport: Transport;
   readonly readiness: Readiness;
   readonly peers: Peers;
+  readonly checkpoints: Checkpoints;
   readonly results: ClientResults;
   readonly history: ActionHistory;
   readonly clock: Clock;
@@ -167,6 +169,7 @@ export class ClientServer {
     const isApplied = (): boolean =>
       outcome.kind === "committed" && log.machine.index >= outcome.index;
     if (outcome.kind === "committed") await readiness.until(isApplied, deadlineMs);
+    if (isApplied()) await this.#parts.checkpoints.confirm(deadlineMs);
     // Replicas skip a batch during a transfer and after a migration.
     const isSkipped = isApplied() && log.machine.lastSequenceOf(caller) < sequence;
     const mayBeApplied = outcome.kind !== "rejected" && !isSkipped;
@@ -206,23 +209,26 @@ export class ClientServer {
     { query: name, args }: QueryRequest,
     signal: AbortSignal,
   ): Promise<Reply> {
-    const { program, log, readiness, catchUp } = this.#parts;
+    const { program, log, readiness, catchUp, checkpoints, clock } = this.#parts;
     const query = program.queries.get(name);
     if (!query) {
       const message = `the definition has no query ${describeValue(name)}`;
       const problem = { code: "unavailable", message } as const;
       return { kind: "retry", problem, mayBeApplied: false, isPermanent: true };
     }
+    let confirmation: Promise<boolean> | undefined;
     const run = (): Reply => {
       if (!readiness.isReadable) throw readiness.unavailable("cannot read the state");
       const result = resultOf(() => runQuery(log.machine.state, (view) => query(view, ...args)));
+      confirmation = checkpoints.confirm(clock.now() + ATTEMPT_MS, signal);
       if (result.length <= MAX_RESULT_BYTES) return { kind: "results", results: [result] };
       const message = `the result takes ${result.length} bytes, and the limit is ${MAX_RESULT_BYTES}`;
       return { kind: "rejected", problem: { code: "too-large", message } };
     };
     try {
       await catchUp(ATTEMPT_MS);
-      return await this.#turns.run(from, signal, run);
+      const reply = await this.#turns.run(from, signal, run);
+      return (await confirmation) ? reply : retry("unavailable", readiness.describe());
     } catch (error) {
       if (!(error instanceof ReplicationError)) throw error;
       if (error.code !== "not-storable") return retry("unavailable", error.message);

@@ -1,0 +1,161 @@
+import type { Clock } from "@quorate/runtime";
+import { outsideTraces } from "@quorate/runtime/tracing";
+import type { ReplicatedLog } from "../replicated-log.ts";
+import { type Checkpoint, CODE_NOTICE, encodeEntry } from "./entry.ts";
+import type { Peers } from "./peers.ts";
+import type { Readiness } from "./readiness.ts";
+import type { Replica } from "./replica.ts";
+
+interface Parts {
+  readonly log: ReplicatedLog<Replica>;
+  readonly readiness: Readiness;
+  readonly peers: Peers;
+  readonly clock: Clock;
+  readonly alwaysConfirms: boolean;
+  /** The longest delay that leaves a waiting call enough time to finish. */
+  readonly maxDelayMs: number;
+}
+
+/** A follower writes a checkpoint after this long without one, as when the leader is out of sync. */
+const FOLLOWER_CHECKPOINT_MS = 500;
+/** Time in which a healthy member of any release writes a checkpoint. */
+export const CHECKPOINT_WAIT_MS: number = 2 * FOLLOWER_CHECKPOINT_MS;
+/** Members may run different code for this long after a `CODE_NOTICE`. */
+const DEPLOYMENT_STEP_MS = 600_000;
+
+/** Writes this node's checkpoints, and decides whether its results wait for one. */
+export class Checkpoints {
+  readonly #parts: Parts;
+  readonly #replica: Replica;
+  readonly #hasRestarted: boolean;
+  #noticeAtMs = -Infinity;
+  #owesNotice = false;
+  #unverifiedSinceMs: number | undefined;
+  /** The number of waits for which this node writes checkpoints without delay. */
+  #waits = 0;
+  #isWriting = false;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#replica = parts.log.machine;
+    this.#hasRestarted = parts.log.status().lastIndex > 0;
+  }
+
+  get mayCodeDiffer(): boolean {
+    const { clock, peers } = this.#parts;
+    const isRecent = clock.now() - this.#noticeAtMs < DEPLOYMENT_STEP_MS;
+    return peers.hasOtherSource || (isRecent && !peers.isAlone);
+  }
+
+  get isConfirming(): boolean {
+    return this.#parts.alwaysConfirms || this.mayCodeDiffer;
+  }
+
+  /** Same as `ReplicaObserver.codeMayDiffer`. */
+  noticed(): void {
+    this.#noticeAtMs = this.#parts.clock.now();
+    if (this.#parts.readiness.isCaughtUp) this.verify(() => {});
+  }
+
+  /** A divergence at any time after a restart suggests that the deployment is not over. */
+  diverged(): void {
+    this.#owesNotice = this.#noticeAtMs > -Infinity;
+  }
+
+  /**
+   * Announces a restart, and resolves to whether the node may now serve and write checkpoints.
+   * Results of the calls before the notice may have left unconfirmed, so the members that ran those
+   * calls get the first turn to write their checkpoint.
+   */
+  async announce(): Promise<boolean> {
+    const { peers, readiness, clock, maxDelayMs } = this.#parts;
+    const replica = this.#replica;
+    if (peers.isAlone || !(this.#hasRestarted || replica.isUsed)) return true;
+    if (!(await this.#commit(CODE_NOTICE))) return false;
+    const { index } = replica;
+    // The hashes in a snapshot are those of the code that ran the calls.
+    while (replica.isTrusted && replica.unverifiedIndex <= replica.restoredIndex) {
+      if (!(await this.#commit(replica.checkpoint(replica.restoredIndex)))) return false;
+    }
+    const waitMs = Math.max(CHECKPOINT_WAIT_MS, peers.isAnyServing ? maxDelayMs : 0);
+    await readiness.until(
+      () => !replica.isTrusted || replica.unverifiedIndex > index,
+      clock.now() + waitMs,
+    );
+    return true;
+  }
+
+  /** Same as `Replica.whenVerified`, and writes the checkpoints that it takes. */
+  verify(done: (isTrue: boolean) => void): void {
+    this.#waits++;
+    this.#replica.whenVerified((isTrue) => {
+      this.#waits--;
+      done(isTrue);
+    });
+    if (this.#waits > 0) this.#startWriting();
+  }
+
+  /** Resolves to whether a result that was computed from the current state may be returned. */
+  async confirm(deadlineMs: number, signal?: AbortSignal): Promise<boolean> {
+    if (!this.isConfirming) return true;
+    let outcome: boolean | undefined;
+    this.verify((isTrue) => (outcome = isTrue));
+    await this.#parts.readiness.until(() => outcome !== undefined, deadlineMs, signal);
+    return outcome === true;
+  }
+
+  /** Call this periodically once the node has caught up. */
+  async step(): Promise<void> {
+    const { log, clock } = this.#parts;
+    if (this.#owesNotice) this.#owesNotice = !(await this.#commit(CODE_NOTICE));
+    if (!this.#canWrite) {
+      this.#unverifiedSinceMs = undefined;
+      return;
+    }
+    this.#unverifiedSinceMs ??= clock.now();
+    const isOverdue = clock.now() - this.#unverifiedSinceMs >= FOLLOWER_CHECKPOINT_MS;
+    const isAwaited = this.#waits > 0 || this.#replica.transfer !== undefined;
+    if (isOverdue || isAwaited || log.status().role === "leader") this.#startWriting();
+  }
+
+  get #canWrite(): boolean {
+    return (
+      this.#replica.unverifiedCalls > 0 &&
+      this.#replica.isTrusted &&
+      !this.#parts.readiness.isStopped
+    );
+  }
+
+  #startWriting(): void {
+    if (this.#isWriting) return;
+    this.#isWriting = true;
+    outsideTraces(() => this.#write()).catch((error: unknown) =>
+      this.#parts.readiness.stop(error as Error),
+    );
+  }
+
+  /** After a failure, the next `step` retries. */
+  async #write(): Promise<void> {
+    // The replica may be in the middle of `apply`.
+    await Promise.resolve();
+    while (this.#canWrite && (await this.#commit(this.#replica.checkpoint()))) {
+      if (this.#waits === 0) break;
+    }
+    this.#unverifiedSinceMs = undefined;
+    this.#isWriting = false;
+  }
+
+  /** Resolves to whether the local replica has applied the entry. */
+  async #commit(entry: Checkpoint): Promise<boolean> {
+    const { log, readiness, clock } = this.#parts;
+    // A checkpoint that commits after its timeout still counts, but a notice would be repeated.
+    const outcome = await log.propose(encodeEntry(entry), {
+      forward: true,
+      ...(entry !== CODE_NOTICE && { timeoutMs: CHECKPOINT_WAIT_MS }),
+    });
+    if (outcome.kind !== "committed") return false;
+    const isApplied = (): boolean => this.#replica.index >= outcome.index;
+    await readiness.until(isApplied, clock.now() + this.#parts.maxDelayMs + CHECKPOINT_WAIT_MS);
+    return isApplied();
+  }
+}

@@ -1,0 +1,129 @@
+/** Access to timers from outside an action: by an operator, for a new state and in a migration. */
+import { is, type OptionRules } from "@quorate/runtime/options";
+import { validate } from "../replication-error.ts";
+import type { Program, TimerContext } from "./definition.ts";
+import { requireSynchronous, runQuery } from "./run-action.ts";
+import { deepCopy } from "./state/value-copier.ts";
+import { type ScheduledCall, TimerChanges, Timers } from "./timers.ts";
+
+/** A copy of a pending or a failed timer. Times are in milliseconds since 1970. */
+export interface TimerInfo {
+  readonly name: string;
+  readonly atMs: number;
+  readonly action: string;
+  readonly args: readonly unknown[];
+  /** Present if the action threw. `error` is the thrown value as a string of limited length. */
+  readonly failure?: { readonly atMs: number; readonly error: string };
+}
+
+interface TimerFilter {
+  /** Selects the names that start with this. */
+  readonly prefix?: string | undefined;
+  /** Selects only the failed timers, or only the pending ones. */
+  readonly failed?: boolean | undefined;
+}
+
+/** An operator's access to the timers. `list` is a read, and the other methods are calls. */
+export interface TimerControl {
+  /** Returns the pending timers in the order of scheduling, and then the failed ones. */
+  list(filter?: TimerFilter): Promise<TimerInfo[]>;
+  /**
+   * Makes the failed timers of this name pending again, and returns whether there were any. If the
+   * name is in use, they get a suffix such as `#2`.
+   */
+  rerun(name: string): Promise<boolean>;
+  /** Cancels a timer, and returns whether it was pending. */
+  cancel(name: string): Promise<boolean>;
+  /** Deletes the failed timers of this name, and returns whether there were any. */
+  discard(name: string): Promise<boolean>;
+}
+
+/** The first argument of `setUpTimers`. */
+export interface TimerSetup extends Pick<TimerContext, "now" | "schedule" | "cancel"> {
+  /** Returns the timers as they were before this function was called. */
+  list(filter?: TimerFilter): TimerInfo[];
+  /** Deletes the failed timers of this name, and returns whether there were any. */
+  discard(name: string): boolean;
+}
+
+type Command = (context: TimerContext, timers: Timers, name: string) => boolean;
+
+const FILTER_RULES: OptionRules<TimerFilter> = { prefix: is.string, failed: is.boolean };
+/** Stored in the log, in place of the name of an action. */
+const [RERUN, CANCEL] = ["quorate:rerunTimer", "quorate:cancelTimer"];
+export const DISCARD = "quorate:discardTimer";
+
+export const TIMER_COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
+  [RERUN, rerun],
+  [CANCEL, (context, _timers, name) => context.cancel(name)],
+  [DISCARD, (_context, timers, name) => timers.failed.discard(name)],
+]);
+
+function rerun(context: TimerContext, timers: Timers, name: string): boolean {
+  let count = 0;
+  for (const { action, args, failure } of timers.failed.named(name)) {
+    let free: string;
+    do free = ++count === 1 ? name : `${name}#${count}`;
+    while (timers.get(free));
+    context.schedule(free, failure.atMs, action, ...args);
+  }
+  return timers.failed.discard(name);
+}
+
+export function createTimerControl(
+  read: () => Promise<readonly ScheduledCall[]>,
+  call: (command: string, args: unknown[]) => Promise<unknown>,
+): TimerControl {
+  const sender =
+    (command: string) =>
+    async (name: string): Promise<boolean> => {
+      validate.argument("the name of a timer", name, is.nonEmptyString);
+      return (await call(command, [name])) as boolean;
+    };
+  return {
+    list: async (filter) => listTimers(await read(), filter),
+    rerun: sender(RERUN),
+    cancel: sender(CANCEL),
+    discard: sender(DISCARD),
+  };
+}
+
+export function listTimers(stored: readonly ScheduledCall[], filter?: TimerFilter): TimerInfo[] {
+  const { prefix = "", failed } = validate.options("timers.list", filter, FILTER_RULES);
+  return stored.flatMap((timer) => {
+    const { action, args, failure } = timer;
+    const { name, atMs } = failure ?? timer;
+    if (!name.startsWith(prefix) || failed === (failure === undefined)) return [];
+    const info = { name, atMs, action, args: deepCopy(args) };
+    return failure
+      ? { ...info, failure: { atMs: failure.failedAtMs, error: failure.error } }
+      : info;
+  });
+}
+
+/** Runs the program's `setUpTimers`. Returns `stored` itself if that changes nothing. */
+export function setUpTimers(
+  program: Program,
+  state: object,
+  stored: readonly ScheduledCall[],
+  fromVersion: number,
+  now: number,
+): readonly ScheduledCall[] {
+  const setUp = program.setUpTimers;
+  if (!setUp) return stored;
+  const timers = new Timers(program, stored);
+  const changes = new TimerChanges(timers, program);
+  const setup: TimerSetup = {
+    now,
+    list: (filter) => listTimers(stored, filter),
+    schedule: (name, at, action, ...args) => changes.schedule(name, at, action, args),
+    cancel: (name) => changes.cancel(name),
+    discard: (name) => timers.failed.discard(name),
+  };
+  runQuery(
+    state,
+    (view) => void requireSynchronous(setUp(setup, view, fromVersion), "setUpTimers"),
+  );
+  const hasChanged = changes.commit() !== 0 || timers.size + timers.failed.size !== stored.length;
+  return hasChanged ? timers.all() : stored;
+}
