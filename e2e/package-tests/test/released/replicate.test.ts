@@ -100,6 +100,29 @@ describe.each(releases("replicate-timers"))("the timers that $release stored", (
   });
 });
 
+describe.each(releases("failed-timers"))("the failed timers that $release stored", (recording) => {
+  it.each([
+    ["node", ["kept"], ["rerun", "kept"]],
+    ["backup", ["kept", "rerun", "discarded"], ["kept"]],
+  ])("%s: each has its error, and can be rerun", async (source, names, rung) => {
+    const stored = await storedData(recording);
+    await using node = await raft.replicate({
+      directory: join(stored, source),
+      version: 2,
+      state: { rung: [] },
+      actions: { ring: (state, name) => state.rung.push(name) },
+    });
+    if (source === "backup") await node.restore(join(stored, "state.backup"));
+    const failure = { error: "RangeError: planned" };
+    expect(await node.timers.list({ failed: true })).toMatchObject(
+      names.map((name) => ({ name, failure })),
+    );
+    await node.timers.rerun("kept");
+    await expect.poll(() => node.metrics().timers, { timeout: 60_000 }).toBe(0);
+    expect(await node.read((state) => state.rung)).toEqual(rung);
+  });
+});
+
 it("stored effects accept swapped statements, and reject an edit with another effect", async () => {
   const recording = releases("replicate").find(({ release }) => release === "39d18c26");
   const replay = async (suffix) => {
