@@ -1,8 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { LogWalStorage } from "@quorate/paxos/log";
-import { seededRandom } from "@quorate/runtime";
-import { nodeFileSystem } from "@quorate/runtime/node";
+import { seededRandom, systemFileSystem } from "@quorate/runtime";
 import { expect, it } from "vitest";
 import { releases, storedData } from "./releases.ts";
 
@@ -12,7 +11,7 @@ it.each(releases("restored-paxos-log"))(
     const directory = await storedData(recording);
     const load = () => {
       const node = { directory, nodeId: "a", voters: ["a", "b", "c"], window: 8, bootstrap: false };
-      const storage = new LogWalStorage(node, nodeFileSystem, seededRandom(1));
+      const storage = new LogWalStorage(node, systemFileSystem, seededRandom(1));
       return storage.load().finally(() => storage.close());
     };
     expect(await load()).toMatchObject({ decided: 2, snapshot: { index: 2, term: 2 } });

@@ -3,12 +3,11 @@
 import { Write } from "@quorate/paxos";
 import { LogWalStorage } from "@quorate/paxos/log";
 import { createEntry } from "@quorate/replication/driver";
-import { seededRandom } from "@quorate/runtime";
-import { nodeFileSystem } from "@quorate/runtime/node";
+import { seededRandom, systemFileSystem } from "@quorate/runtime";
 
 const node = { nodeId: "a", voters: ["a", "b", "c"], window: 8, bootstrap: true };
 const options = { ...node, directory: process.argv[2], segmentBytes: 16_384 };
-const storage = new LogWalStorage(options, nodeFileSystem, seededRandom(1));
+const storage = new LogWalStorage(options, systemFileSystem, seededRandom(1));
 await storage.load();
 const ballot = { round: 1, node: "a", incarnation: 1 };
 const entries = [1, 2].map((byte) => createEntry(1, "command", Uint8Array.of(byte)));
