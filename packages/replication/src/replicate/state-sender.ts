@@ -162,8 +162,8 @@ export class StateSender {
 
   /** Repeats an attempt until it succeeds, or the transfer has ended or stalled. */
   async #repeat(id: string, attempt: () => Promise<boolean>): Promise<boolean> {
-    const { readiness, clock } = this.#parts;
-    const deadlineMs = clock.now() + STALLED_TRANSFER_MS + (this.#replica.transfer?.pauseMs ?? 0);
+    const { readiness, peers, clock } = this.#parts;
+    const deadlineMs = clock.now() + STALLED_TRANSFER_MS + peers.migrationPauseMs;
     while (this.#isOpen(id) && !readiness.isStopped && clock.now() < deadlineMs) {
       if (await attempt()) return true;
       await readiness.until(() => !this.#isOpen(id), clock.now() + RETRY_MS);

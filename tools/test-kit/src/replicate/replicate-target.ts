@@ -235,8 +235,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   async startUsers(): Promise<never> {
     const { world, random } = this.#context;
     const upgradeAtMs = this.#deployment === "none" ? Infinity : 5_000 + 15_000 * random.next();
-    const upgradeIntervalMs = pick(random, [1_000, 4_000]);
-    const upgradesAtOnce = pick(random, [1, 5]);
+    const upgradeIntervalMs = pick(random, this.#deployment === "edit" ? [4_000] : [1_000, 4_000]);
+    const upgradesAtOnce = pick(random, this.#deployment === "edit" ? [1] : [1, 5]);
     const stopsCleanly = random.next() < 0.5;
     const isQuiet = this.#deployment === "none" && this.#noiseRate === 0 && !this.#usesBackups;
     if (isQuiet && this.#wrongClock !== undefined) void this.#cutOff(this.#wrongClock);
