@@ -64,6 +64,12 @@ const mutants: MutantsOfTarget = {
     },
     {
       bug: "commit beyond the verified entry, by a heartbeat",
+      file: `${CORE}/leader.ts`,
+      original: "Math.min(this.#server.commitIndex, progress.matchIndex)",
+      planted: "this.#server.commitIndex",
+    },
+    {
+      bug: "a follower commits beyond the index in a heartbeat",
       file: "packages/raft/src/core/follower.ts",
       original: "this.#commitAcknowledged(from, commitIndex);",
       planted: "this.#server.commitTo(Math.min(commitIndex + 1, this.#server.log.lastIndex));",

@@ -1,5 +1,5 @@
 import type { Witness } from "@quorate/test-kit/explorer";
-import type { LogPosition, Members, RaftCore, Write } from "../src/index.ts";
+import type { LogPosition, Members, Message, RaftCore, Write } from "../src/index.ts";
 import type { RaftFact } from "./raft-proof.ts";
 
 interface Standing {
@@ -35,12 +35,15 @@ export class RaftWitness implements Witness {
     this.#report({ kind: "hard-state", by, term, votedFor, last });
   }
 
-  after(core: RaftCore, { write }: ReturnType<RaftCore["ready"]>): void {
+  after(core: RaftCore, { write, messages }: ReturnType<RaftCore["ready"]>): void {
     const { id: by, term, log, commitIndex } = core.server;
     const { isLeader, last, members } = this.#earlier!;
     this.#earlier = undefined;
-    if (!isLeader && core.role === "leader")
-      this.#report({ kind: "elected", by, term, last, members });
+    // A winner that finds itself removed steps down in the same step, after its first append.
+    const hasLed =
+      core.role === "leader" || messages.some(({ message }) => message.type === "append-request");
+    if (!isLeader && hasLed) this.#report({ kind: "elected", by, term, last, members });
+    for (const { to, message } of messages) requireMatch(core, to, message);
     if (write) this.#reportEntries(write);
     if (commitIndex === this.#commitIndex) return;
     this.#commitIndex = commitIndex;
@@ -69,4 +72,16 @@ export class RaftWitness implements Witness {
       this.#report({ kind: "appended", by, at, previousTerm, bytes: record.join() });
     }
   }
+}
+
+/** A follower of an earlier release commits the index in these messages without checking its log. */
+function requireMatch({ server, leadership }: RaftCore, to: string, message: Message): void {
+  if (message.type !== "heartbeat" && message.type !== "quiesce") return;
+  const index = message.type === "quiesce" ? message.index : message.commitIndex;
+  const matchIndex = leadership?.followerSet.progressOf(to)?.matchIndex;
+  // The leader may have discarded the match later in the same step.
+  if (!matchIndex || index <= matchIndex) return;
+  throw new Error(
+    `${server.id} tells ${to} to commit ${index}, but they match up to ${matchIndex}`,
+  );
 }
