@@ -10,6 +10,7 @@ export const exploredRaft: ExploredAlgorithm<RaftFact> = {
   createDisk: (id, setup) => new RaftDisk(id, setup),
   createMembership: (setup) => new JointMembership(setup),
   createWitness: (_id, report) => new RaftWitness(report),
+  matchIndexOf: (core: RaftCore, node) => core.leadership?.followerSet.progressOf(node)?.matchIndex,
   createProof: () => new RaftProof(),
   // The term of a pre-vote is only a question, unless the reply is a denial.
   termOf: (message: Message) =>

@@ -94,6 +94,8 @@ export interface ExploredAlgorithm<Fact = unknown> {
   createMembership(setup: Setup): Membership;
   createWitness(id: string, report: (fact: Fact) => void): Witness;
   createProof(setup: Setup): Proof<Fact>;
+  /** A leader's match index for a node, if only acknowledgements can raise it. */
+  matchIndexOf?(core: ExploredCore, node: string): number | undefined;
   /** The term that a message reveals to its receiver, or 0 if it reveals none. */
   termOf(message: ExploredMessage): number;
   meaningOf(message: ExploredMessage): Meaning | undefined;

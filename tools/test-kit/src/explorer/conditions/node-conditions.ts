@@ -22,6 +22,8 @@ export class NodeConditions {
   readonly #reads: ReadConditions;
   /** A successor may be removed while its transfer waits. */
   readonly #knownVoters = new Set<string>();
+  /** The highest index that each node has acknowledged to this leader in its term. */
+  readonly #acknowledgedBy = new Map<string, number>();
   #ledTerm = 0;
   /** The last index that the core has delivered since its start, as an entry or in a snapshot. */
   #deliveredIndex = 0;
@@ -54,6 +56,11 @@ export class NodeConditions {
 
   receiving(from: string, message: ExploredMessage): void {
     this.#reads.receiving(from, message);
+    const { algorithm } = this.#history;
+    const meaning = algorithm.meaningOf(message);
+    if (typeof meaning !== "object" || !this.#node.isLeader) return;
+    const index = algorithm.termOf(message) === this.#node.term ? meaning.acknowledges : 0;
+    this.#acknowledgedBy.set(from, Math.max(index, this.#acknowledgedBy.get(from) ?? 0));
   }
 
   /** Returns the check of the read's result. */
@@ -103,6 +110,10 @@ export class NodeConditions {
     if (this.#node.isLeader && this.#ledTerm !== term) this.#elected();
     for (const { to, message } of ready.messages) this.#sent(to, message);
     this.#reads.checkVote();
+    for (const [node, index] of this.#acknowledgedBy) {
+      if ((history.algorithm.matchIndexOf?.(core, node) ?? 0) <= index) continue;
+      throw new Error(`${id} counts entries that ${node} has not acknowledged in term ${term}`);
+    }
     if (disk.pending.length === 0 && !disk.mirrors(core)) {
       throw new Error(`${id} has changed its persistent state without writing it`);
     }
@@ -155,6 +166,7 @@ export class NodeConditions {
     if (!this.isElectable) throw new Error(`${id} is elected, but is not a voter`);
     leaders.set(term, id);
     this.#ledTerm = term;
+    this.#acknowledgedBy.clear();
     this.#history.latestTerm = Math.max(latestTerm, term);
     cover("elections");
     if (transferred.has(term - 1)) cover("leaders elected by a transfer");
