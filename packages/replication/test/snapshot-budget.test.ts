@@ -30,7 +30,7 @@ test("with any size and rhythm, snapshots write 40 kB a second, plus a bounded c
   fc.assert(
     fc.property(sizes, rhythms, (bytes, pausesMs) => {
       const { nowMs, written } = run(bytes, pausesMs);
-      expect(written).toBeLessThanOrEqual(40 * nowMs + 256 * 1024 + 10 * bytes);
+      expect(written).toBeLessThanOrEqual(40 * nowMs + 10 * bytes);
     }),
   );
 });

@@ -5,8 +5,6 @@ const IDLE_ON_CREDIT_MS = 1_500;
 /** The interval between snapshots, as a multiple of the last one's duration. */
 const REST_FACTOR = 50;
 const BYTES_PER_MS = 40;
-/** The unused budget that a quiet period can save up. */
-const BURST_BYTES = 256 * 1024;
 
 /**
  * Limits the time and the bytes that idle snapshots take, whatever the rhythm of the calls.
@@ -30,6 +28,6 @@ export class SnapshotBudget {
   spend(bytes: number, startedMs: number, nowMs: number): void {
     this.#restedMs = nowMs + REST_FACTOR * (nowMs - startedMs);
     this.#costMs = bytes / BYTES_PER_MS;
-    this.#paidMs = Math.max(this.#paidMs, nowMs - BURST_BYTES / BYTES_PER_MS) + this.#costMs;
+    this.#paidMs = Math.max(this.#paidMs, nowMs) + this.#costMs;
   }
 }
