@@ -3,6 +3,7 @@ import {
   connect,
   defineState,
   openBackup,
+  type Replicated,
   type ReplicatedClient,
   replicateInMemory,
   type TestCluster,
@@ -50,3 +51,10 @@ const inline = await replicateInMemory({
   queries: { soup: (state) => state.soup },
 });
 expectTypeOf(inline.client.queries.soup()).toEqualTypeOf<Promise<number>>();
+
+// Each result can be cast to a program's own extension of its base type.
+type Labeled<Base> = Base & { label: string };
+type Shop = typeof shop;
+expectTypeOf(cluster.nodes[0] as Labeled<Replicated<Shop["state"], Shop["actions"]>>).toBeObject();
+expectTypeOf(cluster as Labeled<TestCluster<Shop["state"], Shop["actions"]>>).toBeObject();
+expectTypeOf(client as Labeled<ReplicatedClient<Shop>>).toBeObject();

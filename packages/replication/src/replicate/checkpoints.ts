@@ -104,6 +104,18 @@ export class Checkpoints {
     return outcome === true;
   }
 
+  /** Same as `confirm`, for as long as this node has a leader, however busy it is. */
+  async confirmWhileConnected(signal: AbortSignal): Promise<boolean> {
+    if (!this.isConfirming) return true;
+    const { log, readiness, clock } = this.#parts;
+    let outcome: boolean | undefined;
+    this.verify((isTrue) => (outcome = isTrue));
+    const isDecided = (): boolean => outcome !== undefined || signal.aborted || readiness.isStopped;
+    do await readiness.until(isDecided, clock.now() + CHECKPOINT_WAIT_MS, signal);
+    while (!isDecided() && log.status().leader !== undefined);
+    return outcome === true;
+  }
+
   /** Call this periodically once the node has caught up. */
   async step(): Promise<void> {
     const { log, clock } = this.#parts;

@@ -20,7 +20,7 @@ const NONDETERMINISTIC =
 export function describeDivergence({ kind, action, index }: Divergence, program: Program): string {
   const call = `the action ${JSON.stringify(action)} at log index ${index}`;
   if (kind === "unknown-action") return `this node's code does not have ${call}`;
-  const suspect = NONDETERMINISTIC.exec(String(program.actions.get(action)))?.[0];
+  const suspect = nondeterministicCallIn(action, program);
   const cause = suspect
     ? `It calls ${suspect}`
     : "If its code, or a constant or function that it uses, was edited, increase version. Otherwise it uses the time, random numbers or variables outside the state";
@@ -28,4 +28,9 @@ export function describeDivergence({ kind, action, index }: Divergence, program:
     `${call} changed the state differently on this node than when it first ran. ${cause}; ` +
     "use this.now, this.random() and this.randomUUID(), or pass such values as arguments"
   );
+}
+
+/** Finds a call such as `Date.now` in the action's own source text. */
+export function nondeterministicCallIn(action: string, program: Program): string | undefined {
+  return NONDETERMINISTIC.exec(String(program.actions.get(action)))?.[0];
 }

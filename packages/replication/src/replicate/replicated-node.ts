@@ -26,7 +26,7 @@ import { ClientResults } from "./client/client-results.ts";
 import { type ClientLimits, ClientServer } from "./client/client-server.ts";
 import { CLIENT_PREFIX } from "./client/protocol.ts";
 import type { ActionCalls, Program } from "./definition.ts";
-import { describeDivergence, type Divergence } from "./divergence.ts";
+import { describeDivergence, type Divergence, nondeterministicCallIn } from "./divergence.ts";
 import { TimerFiring } from "./fire-timers.ts";
 import { initialState, migrate, missingKeys } from "./migration.ts";
 import { Peers } from "./peers.ts";
@@ -541,8 +541,11 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
     // Old calls and calls of an older version are expected to replay differently after a deployment.
     if (!this.#readiness.isCaughtUp || this.#replica.version !== program.version) return;
     this.#divergences++;
-    this.#running.checkpoints.diverged();
-    this.#running.sync.diverged();
+    // Such an action diverges with identical code too, so it is no sign of a deployment.
+    if (!nondeterministicCallIn(divergence.action, program)) {
+      this.#running.checkpoints.diverged();
+      this.#running.sync.diverged();
+    }
     if (this.#errorListeners.size === 0 && this.#warnedActions.has(divergence.action)) return;
     this.#warnedActions.add(divergence.action);
     const message = `${this.address} is out of sync: ${describeDivergence(divergence, program)}`;

@@ -123,6 +123,10 @@ export interface Replicated<State, A> extends AsyncDisposable {
    * the directory. The node remains a member.
    */
   stop(): Promise<void>;
+  /** See `ReplicatedMember`. Declared here so that one can be cast to a subtype of this type. */
+  readonly queries?: unknown;
+  /** See `ReplicatedMember`. Declared here so that one can be cast to a subtype of this type. */
+  readonly timers?: unknown;
 }
 
 /** Everything that changed the state since the previous notification. */

@@ -36,6 +36,10 @@ export interface TestCluster<State, A> extends AsyncDisposable {
    * @throws {ReplicationError} `out-of-sync` if the replicas differ, or did so earlier.
    */
   stop(): Promise<void>;
+  /** See `InMemoryCluster`. Declared here so that one can be cast to a subtype of this type. */
+  readonly client?: unknown;
+  /** See `InMemoryCluster`. Declared here so that one can be cast to a subtype of this type. */
+  readonly advance?: unknown;
 }
 
 /** The result of `replicateInMemory`: a `TestCluster` with queries, a client and a clock. */

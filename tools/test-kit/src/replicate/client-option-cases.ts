@@ -31,7 +31,8 @@ export function clientErrorCases(consensus: Consensus): void {
     expect([errors[0].action, errors[1].query]).toEqual(["run", "run"]);
     for (const error of errors) {
       expect(error.stack).toMatch(/^TypeError: low\n +at lowBid .+"run"/s);
-      expect({ ...error }).toEqual({ name: "TypeError", minimum: 5n, state: { soup: 10 } });
+      expect(error).toMatchObject({ minimum: 5n, state: { soup: 10 } });
+      expect(JSON.stringify(error)).toBe('{"name":"TypeError"}');
       expect(error.cause.errors[0].stack).toMatch(/^RangeError: inner\n +at lowBid/);
     }
   });
@@ -58,10 +59,9 @@ export function clientErrorCases(consensus: Consensus): void {
       });
     });
     for (const error of errors) {
-      expect(Object.entries(error)).toEqual([
-        ["name", "Error"],
-        ["action", 7],
-      ]);
+      const keys = Object.getOwnPropertyNames(error).filter((key) => key !== "query");
+      expect(keys.toSorted()).toEqual(["action", "cause", "message", "name", "stack"]);
+      expect(error.action).toBe(7);
       expect(Object.getPrototypeOf(error)).toBe(Error.prototype);
       expect([error.message.length, error.cause.message]).toEqual([100_000, "deep"]);
       expect(error.stack).toContain("at awkward");

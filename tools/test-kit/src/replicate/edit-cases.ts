@@ -57,6 +57,54 @@ export function editCases(consensus: Consensus): void {
     },
   );
 
+  test("an action that calls Math.random neither delays repairs nor prolongs confirming", async () => {
+    const run = (state: any): void => void (state.soup = Math.random());
+    const { startAll, start, done, clock, blockedMs } = createLab(consensus, { actions: { run } });
+    const [a, b] = await startAll();
+    const nodes = [a, b, await start(C)];
+    await done(nodes[2]!.ready());
+    await clock.advance(100);
+    for (const address of PEERS) blockedMs.set(address, 300_000);
+    for (let call = 0; call < 6; call++) {
+      await done(Promise.allSettled([a.actions.run()]));
+      await done(Promise.all(nodes.map((node) => node.ready({ timeoutMs: 2_000 }))));
+    }
+    for (const address of PEERS) blockedMs.set(address, 600_000);
+    expect(nodes.map((node) => node.metrics().isConfirming)).toEqual([0, 0, 0]);
+  });
+
+  test.each([
+    ["once if its confirmation is slow", false],
+    ["again if its node is cut off before the confirmation", true],
+  ])("a client's query runs %s", async (_, isCutOff) => {
+    const createNode: Consensus["createNode"] = (options, dependencies) => {
+      const node = consensus.createNode(options, dependencies);
+      const propose = node.propose.bind(node);
+      node.propose = async (command, ...rest) => {
+        if (Buffer.from(command).includes("checkpoint")) await pause(lab.clock, 6_000);
+        return propose(command, ...rest);
+      };
+      return node;
+    };
+    const lab = createLab(
+      { ...consensus, createNode },
+      { serveClients: true, confirmResults: "always" },
+    );
+    const runs: string[] = [];
+    const start = (address: string) =>
+      lab.start(address, { queries: { run: () => runs.push(address) } });
+    const nodes = [await start(A), await start(B), await start(C)];
+    await lab.done(Promise.all(nodes.map((node) => node.ready())));
+    const client = await lab.connect();
+    const call = Promise.allSettled([nodes[0]!.actions.buy(1)]);
+    await lab.clock.advance(100);
+    const query = client.queries.run();
+    await lab.clock.advance(100);
+    if (isCutOff) lab.isolate(runs[0]!);
+    await lab.done(Promise.all([call, query]));
+    expect(runs.length > 1).toBe(isCutOff);
+  });
+
   test("confirmResults detects an edit after a crash that directly follows a result", async () => {
     const lab = createLab(consensus, { peers: [], confirmResults: "always" });
     await lab.done((await lab.start(A, auction(2))).actions.run(3));

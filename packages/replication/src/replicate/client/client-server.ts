@@ -209,7 +209,7 @@ export class ClientServer {
     { query: name, args }: QueryRequest,
     signal: AbortSignal,
   ): Promise<Reply> {
-    const { program, log, readiness, catchUp, checkpoints, clock } = this.#parts;
+    const { program, log, readiness, catchUp, checkpoints } = this.#parts;
     const query = program.queries.get(name);
     if (!query) {
       const message = `the definition has no query ${describeValue(name)}`;
@@ -220,7 +220,7 @@ export class ClientServer {
     const run = (): Reply => {
       if (!readiness.isReadable) throw readiness.unavailable("cannot read the state");
       const result = resultOf(() => runQuery(log.machine.state, (view) => query(view, ...args)));
-      confirmation = checkpoints.confirm(clock.now() + ATTEMPT_MS, signal);
+      confirmation = checkpoints.confirmWhileConnected(signal);
       if (result.length <= MAX_RESULT_BYTES) return { kind: "results", results: [result] };
       const message = `the result takes ${result.length} bytes, and the limit is ${MAX_RESULT_BYTES}`;
       return { kind: "rejected", problem: { code: "too-large", message } };

@@ -45,6 +45,8 @@ export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDispo
    * pending calls or listeners exits even without this.
    */
   stop(): Promise<void>;
+  /** See `StateClient`. Declared here so that one can be cast to a subtype of this type. */
+  readonly withSignal?: unknown;
 }
 
 /** Options for a client's `onChange`. */

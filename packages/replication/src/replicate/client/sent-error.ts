@@ -19,7 +19,7 @@ type FieldValue =
   | { readonly value: unknown }
   | { readonly error: SentError }
   | { readonly errors: readonly SentError[] };
-type SentField = FieldValue & { readonly key: string; readonly enumerable: boolean };
+type SentField = FieldValue & { readonly key: string };
 
 /** The function that threw. */
 export interface ErrorOrigin {
@@ -74,8 +74,7 @@ export function detailError(root: Error): SentError {
     const fields = keys.flatMap((key) => {
       const property = Object.getOwnPropertyDescriptor(error, key);
       if (!property || !("value" in property)) return [];
-      const label = { key, enumerable: property.enumerable === true };
-      return attempt(() => ({ ...take(label), ...valueOf(property.value, path) })) ?? [];
+      return attempt(() => ({ ...take({ key }), ...valueOf(property.value, path) })) ?? [];
     });
     return { ...(stack && { stack }), fields };
   };
@@ -86,7 +85,7 @@ export function detailError(root: Error): SentError {
 export function reviveError(sent: SentError, { kind, name }: ErrorOrigin): Error {
   const error = revive(sent);
   error.stack = `${error.stack}\n    at ${kind} ${JSON.stringify(name)} (replicated state)`;
-  if (!Object.hasOwn(error, kind)) define(error, kind, name, false);
+  if (!Object.hasOwn(error, kind)) define(error, kind, name);
   return error;
 }
 
@@ -96,7 +95,7 @@ function revive({ name, message, code, isPlain, stack, fields = [] }: SentError)
       ? new ReplicationError(code as ReplicationErrorCode, message)
       : Object.assign(new Error(message), { name }, code === undefined ? {} : { code });
   error.stack = stack ?? `${name}: ${message}`;
-  for (const field of fields) define(error, field.key, reviveField(field), field.enumerable);
+  for (const field of fields) define(error, field.key, reviveField(field));
   return error;
 }
 
@@ -105,8 +104,9 @@ function reviveField(field: FieldValue): unknown {
   return "errors" in field ? field.errors.map(revive) : field.value;
 }
 
-function define(error: Error, key: string, value: unknown, enumerable: boolean): void {
-  Object.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
+/** The field is not enumerable, because programs pass errors on to their users as JSON. */
+function define(error: Error, key: string, value: unknown): void {
+  Object.defineProperty(error, key, { value, writable: true, configurable: true });
 }
 
 /** A field must not hide what every error has, such as `toString` and `__proto__`. */
