@@ -9,10 +9,14 @@ it.each(releases("restored-paxos-log"))(
   "a Paxos log of $release opens only with the snapshot that replaced its entries",
   async (recording) => {
     const directory = await storedData(recording);
-    const load = () => {
+    const load = async () => {
       const node = { directory, nodeId: "a", voters: ["a", "b", "c"], window: 8, bootstrap: false };
       const storage = new LogWalStorage(node, systemFileSystem, seededRandom(1));
-      return storage.load().finally(() => storage.close());
+      try {
+        return await storage.load();
+      } finally {
+        await storage.close();
+      }
     };
     expect(await load()).toMatchObject({ decided: 2, snapshot: { index: 2, term: 2 } });
     await rm(join(directory, "snapshots"), { recursive: true });
