@@ -1,9 +1,9 @@
 import type { MemberDependencies } from "@quorate/replication/member";
 import {
   type Actions,
-  type InMemoryCluster,
+  type TestCluster,
   type TimerContext,
-  type ReplicatedMember,
+  type Replicated,
   replicateInMemoryWith,
   type ReplicateOptions,
   replicateWith,
@@ -25,7 +25,7 @@ export function replicate<
 >(
   options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-): Promise<ReplicatedMember<State, A, Q>> {
+): Promise<Replicated<State, A, Q>> {
   return replicateWith(raftConsensus, options, dependencies);
 }
 
@@ -36,6 +36,6 @@ export function replicateInMemory<
   Q extends object = object,
 >(
   options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
-): Promise<InMemoryCluster<State, A, Q>> {
+): Promise<TestCluster<State, A, Q>> {
   return replicateInMemoryWith(raftConsensus, options);
 }

@@ -7,18 +7,21 @@
 export { zabConsensus } from "./consensus.ts";
 export { replicate, replicateInMemory } from "./replicate.ts";
 export { ReplicationError } from "@quorate/replication";
-export { connect, deepCopy, defineState, openBackup } from "@quorate/replication/replicate";
+export {
+  connect,
+  deepCopy,
+  defineState,
+  openBackup,
+  withSignal,
+} from "@quorate/replication/replicate";
 export type {
   ActionContext,
   ActionEvent,
   Actions,
-  InMemoryCluster,
   Replicated,
   ReplicatedClient,
-  ReplicatedMember,
   ReplicateOptions,
   StateBackup,
-  StateClient,
   TestCluster,
   TimerContext,
   TimerControl,

@@ -164,7 +164,8 @@ export class ClusterWatch {
 
   /** Whether this node's cluster was recovered, and the view shows another recovery with a leader. */
   #isRival(view: ClusterView): boolean {
-    const [own, other] = [eraOf(this.#log.status().term), eraOf(view.term)];
+    const own = eraOf(this.#log.status().term);
+    const other = eraOf(view.term);
     if (own === 0 || other === 0 || own === other || view.leader === undefined) return false;
     return !describeMismatch({ ...this.cluster, clusterId: undefined }, view.leader, view);
   }

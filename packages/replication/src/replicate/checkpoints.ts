@@ -34,6 +34,7 @@ export class Checkpoints {
   /** The number of waits for which this node writes checkpoints without delay. */
   #waits = 0;
   #isWriting = false;
+  #isClosed = false;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -130,8 +131,15 @@ export class Checkpoints {
     if (isOverdue || isAwaited || log.status().role === "leader") this.#startWriting();
   }
 
+  /** Writes no further checkpoint, and waits for the one in flight. */
+  close(deadlineMs: number): Promise<void> {
+    this.#isClosed = true;
+    return this.#parts.readiness.until(() => !this.#isWriting, deadlineMs);
+  }
+
   get #canWrite(): boolean {
     return (
+      !this.#isClosed &&
       this.#replica.unverifiedCalls > 0 &&
       this.#replica.isTrusted &&
       !this.#parts.readiness.isStopped
@@ -155,6 +163,7 @@ export class Checkpoints {
     }
     this.#unverifiedSinceMs = undefined;
     this.#isWriting = false;
+    if (this.#isClosed) this.#parts.readiness.notify();
   }
 
   /** Resolves to whether the local replica has applied the entry. */

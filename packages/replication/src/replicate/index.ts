@@ -7,8 +7,13 @@
 export type { ActionEvent } from "./action-history.ts";
 export { openBackup, type StateBackup } from "./backup-file.ts";
 export type { ClientLimits } from "./client/client-server.ts";
-export { connect, type ConnectDependencies, type ConnectOptions } from "./client/connect.ts";
-export type { ListenerOptions, ReplicatedClient, StateClient } from "./client/replicated-client.ts";
+export {
+  connect,
+  type ConnectDependencies,
+  type ConnectOptions,
+  withSignal,
+} from "./client/connect.ts";
+export type { ListenerOptions, ReplicatedClient } from "./client/replicated-client.ts";
 export {
   type ActionCalls,
   type ActionContext,
@@ -18,17 +23,10 @@ export {
   type TimerContext,
 } from "./definition.ts";
 export { type ReplicateOptions, replicateWith } from "./replicate.ts";
-export type {
-  Replicated,
-  ReplicatedMember,
-  ReplicatedMetrics,
-  ReplicatedStatus,
-  StateChange,
-} from "./replicated.ts";
+export type { Replicated, ReplicatedMetrics, ReplicatedStatus, StateChange } from "./replicated.ts";
 export type { TimerControl, TimerInfo, TimerSetup } from "./timer-control.ts";
 export { deepCopy } from "./state/value-copier.ts";
 export {
-  type InMemoryCluster,
   replicateInMemoryWith,
   type TestCluster,
   type TestClusterOptions,

@@ -21,7 +21,7 @@ import {
   type TimerContext,
   toProgram,
 } from "./definition.ts";
-import type { ReplicatedMember } from "./replicated.ts";
+import type { Replicated } from "./replicated.ts";
 import { ReplicatedNode } from "./replicated-node.ts";
 import { PART_BYTES } from "./state-sender.ts";
 
@@ -81,7 +81,7 @@ export async function replicateWith<
   consensus: Consensus,
   options: ReplicateOptions<State, A, NetworkAddress> & { readonly queries?: Q | undefined },
   dependencies?: MemberDependencies,
-): Promise<ReplicatedMember<State, A, Q>> {
+): Promise<Replicated<State, A, Q>> {
   const [checked, injected] = validate.withDependencies(
     "replicate",
     options,

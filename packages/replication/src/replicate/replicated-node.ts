@@ -28,13 +28,15 @@ import { CLIENT_PREFIX } from "./client/protocol.ts";
 import type { ActionCalls, Program } from "./definition.ts";
 import { describeDivergence, type Divergence, nondeterministicCallIn } from "./divergence.ts";
 import { TimerFiring } from "./fire-timers.ts";
+import { Handover } from "./handover.ts";
 import { initialState, migrate, missingKeys } from "./migration.ts";
 import { Peers } from "./peers.ts";
 import { copyCall } from "./pending-calls.ts";
 import { Readiness } from "./readiness.ts";
 import { Replica } from "./replica.ts";
 import type {
-  ReplicatedMember,
+  QueryCalls,
+  Replicated,
   ReplicatedMetrics,
   ReplicatedStatus,
   StateChange,
@@ -70,6 +72,7 @@ interface Running {
   readonly peers: Peers;
   readonly sender: StateSender;
   readonly sync: StateSync;
+  readonly handover: Handover;
   readonly upkeep: Upkeep;
   readonly firing: TimerFiring;
   readonly server: ClientServer | undefined;
@@ -80,9 +83,9 @@ type StartMember = (machine: Replica) => Promise<Member<Replica>>;
 const DRAIN_MS = 2_000;
 
 /** Implements `Replicated` on a member whose state machine is a `Replica`. */
-export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q> {
+export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
   readonly actions: ActionCalls<A>;
-  readonly queries: ActionCalls<Q>;
+  readonly queries: QueryCalls<Q>;
   readonly timers: TimerControl = createTimerControl(
     () => this.#readConfirmed(() => this.#replica.timers.all()),
     (command, args) => {
@@ -162,7 +165,7 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
         return this.read((state) => query(state as object, ...args));
       },
     ]);
-    this.queries = Object.freeze(Object.fromEntries(readers)) as ActionCalls<Q>;
+    this.queries = Object.freeze(Object.fromEntries(readers)) as QueryCalls<Q>;
   }
 
   async start(startMember: StartMember): Promise<this> {
@@ -222,6 +225,7 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
       peers,
       sender,
       sync,
+      handover: new Handover({ ...shared, transport, sender, sync }),
       upkeep,
       server,
       firing: timers,
@@ -472,15 +476,17 @@ export class ReplicatedNode<State, A, Q> implements ReplicatedMember<State, A, Q
   }
 
   async #stop(): Promise<void> {
-    const { member, calls, peers, sync, upkeep, server } = this.#running;
+    const { member, calls, peers, sync, handover, upkeep, server } = this.#running;
     this.#readiness.beginStop();
     await this.#drain();
+    await handover.run();
     const record = this.#stopRecord();
     this.#readiness.stop();
     await upkeep.snapshot();
     if (record) await this.#stopFile.write(record);
     server?.stop();
     sync.stop();
+    handover.stop();
     peers.stop();
     await member.stop();
     await calls.drained;

@@ -7,15 +7,11 @@ import type { ActionCalls } from "./definition.ts";
 import type { CallMetrics } from "./pending-calls.ts";
 import type { TimerControl } from "./timer-control.ts";
 
-/** The node that `replicate` returns. */
-export interface ReplicatedMember<State, A, Q = object> extends Replicated<State, A> {
-  /** Runs a named query of the definition, with the guarantees and errors of `read`. */
-  readonly queries: ActionCalls<Q>;
-  readonly timers: TimerControl;
-}
+/** Untyped if `Q` is `any`, so that a type that omits `Q` is assignable to one that has it. */
+export type QueryCalls<Q> = 0 extends 1 & Q ? any : ActionCalls<Q>;
 
-/** One node's replica of a state. */
-export interface Replicated<State, A> extends AsyncDisposable {
+/** One node's replica of a state. `A` and `Q` are the types of its actions and queries. */
+export interface Replicated<State, A, Q = any> extends AsyncDisposable {
   /** The address by which the other nodes know this one; `"local"` if it does not listen. */
   readonly address: string;
   /**
@@ -27,6 +23,10 @@ export interface Replicated<State, A> extends AsyncDisposable {
    * unchanged, except with the code `outcome-unknown`: the action may have run, or may still run.
    */
   readonly actions: ActionCalls<A>;
+  /** Runs a named query of the definition, with the guarantees and errors of `read`. */
+  readonly queries: QueryCalls<Q>;
+  /** Lists, reruns and cancels timers. */
+  readonly timers: TimerControl;
   /**
    * Runs `query` on a state that includes every call that has resolved on any node, and returns a
    * copy of its result. Changes that the query makes are discarded.
@@ -120,13 +120,10 @@ export interface Replicated<State, A> extends AsyncDisposable {
   reloadTls(tls: TlsOptions): void;
   /**
    * Lets pending calls finish for up to two seconds, takes a snapshot, and releases the port and
-   * the directory. The node remains a member.
+   * the directory. The node remains a member. If it is sending its state, or the other replicas
+   * are all out of sync, it first spends up to six more seconds on that copy.
    */
   stop(): Promise<void>;
-  /** See `ReplicatedMember`. Declared here so that one can be cast to a subtype of this type. */
-  readonly queries?: unknown;
-  /** See `ReplicatedMember`. Declared here so that one can be cast to a subtype of this type. */
-  readonly timers?: unknown;
 }
 
 /** Everything that changed the state since the previous notification. */

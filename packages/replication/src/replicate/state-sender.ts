@@ -39,7 +39,7 @@ export const PART_BYTES: number = 256 * 1024;
 const APPLY_TIMEOUT_MS = 5_000;
 const MAX_ABORT_ATTEMPTS = 3;
 /** A transfer that adds no part for this long is aborted. */
-const STALLED_TRANSFER_MS = 10_000;
+export const STALLED_TRANSFER_MS = 10_000;
 const KEEP_ALIVE_MS = STALLED_TRANSFER_MS / 4;
 const RETRY_MS = 50;
 
@@ -49,6 +49,7 @@ export class StateSender {
   readonly #replica: Replica;
   #sending: Sending | undefined;
   #transfers = 0;
+  #isClosed = false;
   #lastProgress = { step: "", sinceMs: 0 };
   #lastBegin = { id: "", atMs: 0 };
 
@@ -68,7 +69,7 @@ export class StateSender {
    * @param pauseMs For a migration, the time for which `choose` may block this process.
    */
   async send(choose: () => StateToSend | undefined, pauseMs?: number): Promise<TransferOutcome> {
-    if (this.#sending || this.#parts.readiness.isStopped) return "not-installed";
+    if (this.#sending || this.#isClosed || this.#parts.readiness.isStopped) return "not-installed";
     const id = `${this.#parts.caller}/${++this.#transfers}`;
     const sending: Sending = { id, isInstalled: false, hasSkippedEntries: false };
     this.#sending = sending;
@@ -98,6 +99,16 @@ export class StateSender {
       this.#sending = undefined;
       this.#parts.readiness.notify();
     }
+  }
+
+  /** Begins no further transfer, and aborts this node's own if it is unfinished at the deadline. */
+  async close(deadlineMs: number): Promise<void> {
+    const { caller, readiness } = this.#parts;
+    this.#isClosed = true;
+    await readiness.until(() => !this.isSending, deadlineMs);
+    const { transfer } = this.#replica;
+    const id = this.#sending?.id ?? (transfer?.isHeld ? undefined : transfer?.id);
+    if (id?.startsWith(`${caller}/`)) await this.#commit({ kind: "abort", id });
   }
 
   /** Same as `ReplicaObserver.replaced`. */

@@ -41,8 +41,8 @@ interface Parts {
  * `ReplicaReport` as JSON.
  */
 const REPAIR_PROTOCOL = "quorate.replicate/repair";
-const SOURCE = { untrusted: 0, trusted: 1, starting: 2 };
-const REQUEST_TIMEOUT_MS = 1_000;
+const SOURCE = { untrusted: 0, trusted: 1, unavailable: 2 };
+export const REQUEST_TIMEOUT_MS = 1_000;
 /** Interval between rounds of requests to the other members. */
 const POLL_INTERVAL_MS = 200;
 /**
@@ -59,6 +59,7 @@ export class StateSync {
   #nextRepairMs = 0;
   #lastCopyMs = -Infinity;
   #divergences = 0;
+  #wasAskedForRepair = false;
   /** Whether this replica was still untrusted after it had suspended calls for a new version. */
   #needsSource = false;
 
@@ -91,6 +92,15 @@ export class StateSync {
     } else if (isOlder && (replica.isTrusted || this.#mayAvoidCopy)) {
       await sender.send(() => this.#nextVersion(), peers.migrationPauseMs);
     } else if (!replica.isTrusted && !this.#isBackingOff) await this.#requestRepair(isOlder);
+  }
+
+  get wasAskedForRepair(): boolean {
+    return this.#wasAskedForRepair;
+  }
+
+  /** Installs this replica's state on all replicas, if it is trusted. */
+  async sendTrustedState(hold: boolean): Promise<void> {
+    await this.#parts.sender.send(() => (this.#replica.isTrusted ? this.#own(hold) : undefined));
   }
 
   diverged(): void {
@@ -281,16 +291,15 @@ export class StateSync {
   #serve(hold: boolean): number {
     const { clock, readiness, sender } = this.#parts;
     const replica = this.#replica;
-    if (!readiness.isCaughtUp) return SOURCE.starting;
+    this.#wasAskedForRepair = true;
+    if (!readiness.isCaughtUp || readiness.isStopping) return SOURCE.unavailable;
     if (!replica.isTrusted) return SOURCE.untrusted;
     const startedMs = clock.now();
     if (!sender.isSending && !replica.transfer && startedMs >= this.#nextRepairMs) {
-      sender
-        .send(() => (replica.isTrusted ? this.#own(hold) : undefined))
-        .then(
-          () => (this.#nextRepairMs = clock.now() + REST_FACTOR * (clock.now() - startedMs)),
-          (error: unknown) => readiness.stop(error as Error),
-        );
+      this.sendTrustedState(hold).then(
+        () => (this.#nextRepairMs = clock.now() + REST_FACTOR * (clock.now() - startedMs)),
+        (error: unknown) => readiness.stop(error as Error),
+      );
     }
     return SOURCE.trusted;
   }

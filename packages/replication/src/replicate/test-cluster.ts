@@ -6,7 +6,7 @@ import type { Consensus } from "../member/consensus.ts";
 import { ReplicationError, validate } from "../replication-error.ts";
 import { advanceTime, type TestMember } from "./advance-time.ts";
 import { connect } from "./client/connect.ts";
-import type { StateClient } from "./client/replicated-client.ts";
+import type { ReplicatedClient } from "./client/replicated-client.ts";
 import {
   type Actions,
   type TimerContext,
@@ -16,46 +16,33 @@ import {
 } from "./definition.ts";
 import { Replica } from "./replica.ts";
 import { replicateWith } from "./replicate.ts";
-import type { Replicated, ReplicatedMember } from "./replicated.ts";
+import type { QueryCalls, Replicated } from "./replicated.ts";
+import type { ReplicatedNode } from "./replicated-node.ts";
 import { encodeState } from "./state/state-codec.ts";
 import { TestClock } from "./test-clock.ts";
 
 /** Three nodes in one process, with an in-memory network and in-memory disks. */
-export interface TestCluster<State, A> extends AsyncDisposable {
+export interface TestCluster<State, A, Q = any> extends AsyncDisposable {
   /** `restart` replaces an element of this array. */
-  readonly nodes: readonly [Replicated<State, A>, Replicated<State, A>, Replicated<State, A>];
+  readonly nodes: readonly [
+    Replicated<State, A, Q>,
+    Replicated<State, A, Q>,
+    Replicated<State, A, Q>,
+  ];
   /** Disconnects the node at this position from the other two, and from the client. */
   isolate(position: number): void;
   /** Reconnects all nodes. */
   heal(): void;
   /** Stops the node at this position, if it runs, and starts it again from its disk. */
-  restart(position: number): Promise<Replicated<State, A>>;
+  restart(position: number): Promise<Replicated<State, A, Q>>;
   /**
    * Compares the replicas, and stops all nodes.
    *
    * @throws {ReplicationError} `out-of-sync` if the replicas differ, or did so earlier.
    */
   stop(): Promise<void>;
-  /** See `InMemoryCluster`. Declared here so that one can be cast to a subtype of this type. */
-  readonly client?: unknown;
-  /** See `InMemoryCluster`. Declared here so that one can be cast to a subtype of this type. */
-  readonly advance?: unknown;
-}
-
-/** The result of `replicateInMemory`: a `TestCluster` with queries, a client and a clock. */
-export interface InMemoryCluster<
-  State,
-  A extends object,
-  Q extends object = object,
-> extends TestCluster<State, A> {
-  readonly nodes: readonly [
-    ReplicatedMember<State, A, Q>,
-    ReplicatedMember<State, A, Q>,
-    ReplicatedMember<State, A, Q>,
-  ];
   /** A client like that of `connect`. It stops with the cluster. */
-  readonly client: StateClient<{ actions: A; queries: Q }>;
-  restart(position: number): Promise<ReplicatedMember<State, A, Q>>;
+  readonly client: ReplicatedClient<{ actions: A & object }> & { readonly queries: QueryCalls<Q> };
   /**
    * Moves `this.now` forward, and resolves once every connected node has run the timers that are
    * due by then, including those that they schedule. Each sees its own time as `this.now`.
@@ -100,7 +87,7 @@ export async function replicateInMemoryWith<
 >(
   consensus: Consensus,
   options: TestClusterOptions<State, A> & { readonly queries?: Q | undefined },
-): Promise<InMemoryCluster<State, A, Q>> {
+): Promise<TestCluster<State, A, Q>> {
   const definition = validate.options("replicateInMemory", options, RULES);
   const { timeoutMs = 10_000 } = definition;
   const queries = synchronousFunctionsOf(definition.queries) as Q;
@@ -108,12 +95,12 @@ export async function replicateInMemoryWith<
   const network = createMemoryNetwork({}, { clock });
   const isolated = new Set<number>();
   const disks = ADDRESSES.map(() => new MemoryFileSystem());
-  const nodes: ReplicatedMember<State, A, Q>[] = [];
+  const nodes: Replicated<State, A, Q>[] = [];
   const replicas = new Map<number, Replica>();
-  let client: InMemoryCluster<State, A, Q>["client"] | undefined;
+  let client: ReplicatedClient<{ actions: A & object }> | undefined;
   let advancing: Promise<unknown> = Promise.resolve();
   let divergence: ReplicationError | undefined;
-  const start = async (position: number): Promise<ReplicatedMember<State, A, Q>> => {
+  const start = async (position: number): Promise<Replicated<State, A, Q>> => {
     const place = { directory: "/data", listen: ADDRESSES[position], peers: ADDRESSES };
     const createNode: Consensus["createNode"] = (settings, dependencies) => {
       if (dependencies.machine instanceof Replica) replicas.set(position, dependencies.machine);
@@ -143,7 +130,7 @@ export async function replicateInMemoryWith<
     return [...replicas]
       .filter(([position]) => !isolated.has(position))
       .map(([position, replica]) => ({
-        node: nodes[position] as unknown as TestMember["node"],
+        node: nodes[position] as ReplicatedNode<State, A, Q>,
         replica,
       }));
   };
@@ -161,7 +148,7 @@ export async function replicateInMemoryWith<
   try {
     for (const position of ADDRESSES.keys()) await start(position);
     await Promise.all(nodes.map((node) => node.ready({ timeoutMs: 30_000 })));
-    client = await connect<{ actions: A; queries: Q }>(
+    client = await connect<{ actions: A & object }>(
       { nodes: ADDRESSES, timeoutMs },
       { createTransport: () => network.transport(CLIENT) },
     );
@@ -170,12 +157,8 @@ export async function replicateInMemoryWith<
     throw error;
   }
   return {
-    nodes: nodes as [
-      ReplicatedMember<State, A, Q>,
-      ReplicatedMember<State, A, Q>,
-      ReplicatedMember<State, A, Q>,
-    ],
-    client,
+    nodes: nodes as [Replicated<State, A, Q>, Replicated<State, A, Q>, Replicated<State, A, Q>],
+    client: client as TestCluster<State, A, Q>["client"],
     async advance(durationMs) {
       validate.argument("durationMs", durationMs, DURATION);
       const parts = { clock, members, timeoutMs, retryMs: FAST_ELECTIONS.heartbeatMs };

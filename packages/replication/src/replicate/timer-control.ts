@@ -50,7 +50,8 @@ type Command = (context: TimerContext, timers: Timers, name: string) => boolean;
 
 const FILTER_RULES: OptionRules<TimerFilter> = { prefix: is.string, failed: is.boolean };
 /** Stored in the log, in place of the name of an action. */
-const [RERUN, CANCEL] = ["quorate:rerunTimer", "quorate:cancelTimer"];
+const RERUN = "quorate:rerunTimer";
+const CANCEL = "quorate:cancelTimer";
 export const DISCARD = "quorate:discardTimer";
 
 export const TIMER_COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([

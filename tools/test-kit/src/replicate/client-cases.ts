@@ -134,7 +134,9 @@ export function clientCases(consensus: Consensus): void {
     const { start, connect, done } = createLab(consensus, { peers: [A] });
     await start(A);
     const first = await connect([A]);
-    await expect(done(first.actions.buy(1))).rejects.toThrow("serveClients: true");
+    await expect(done(first.actions.buy(1))).rejects.toThrow(
+      "starting, stopping, or running without serveClients: true",
+    );
     await start(A, { serveClients: { maxClients: 1 } });
     expect(await done(first.actions.buy(1))).toBe(9);
     const other = await connect([A]);

@@ -1,6 +1,7 @@
 import { getEventListeners } from "node:events";
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
+import { withSignal } from "@quorate/replication/replicate";
 import { expect, test } from "vitest";
 import { A, buy, createLab, PEERS, soupOf } from "./lab.ts";
 
@@ -109,7 +110,7 @@ export function signalCases(consensus: Consensus): void {
       const ahead = client.actions.run();
       await clock.advance(1);
       if (afterMs === -2) controller.abort("gone");
-      const call = outcomeOf(client.withSignal(controller.signal).actions["buy"]!(10));
+      const call = outcomeOf(withSignal(client, controller.signal).actions["buy"]!(10));
       const neighbor = client.actions.buy(1);
       if (afterMs >= 0) await clock.advance(afterMs);
       controller.abort("gone");
@@ -124,7 +125,7 @@ export function signalCases(consensus: Consensus): void {
     const { startAll, connect, done } = createLab(consensus, SHOP);
     await startAll();
     const { signal } = new AbortController();
-    const { actions, queries } = (await connect()).withSignal(signal);
+    const { actions, queries } = withSignal(await connect(), signal);
     const calls = Array.from({ length: 20 }, () => [actions["buy"]!(1), queries["soup"]!()]);
     expect(getEventListeners(signal, "abort")).toHaveLength(1);
     await done(Promise.allSettled(calls.flat()));
@@ -141,7 +142,7 @@ export function signalCases(consensus: Consensus): void {
     for (let count = 0; count < 8; count++) {
       const controller = new AbortController();
       clock.setTimer(500, () => controller.abort("late"));
-      outcomes.add(await done(outcomeOf(client.withSignal(controller.signal).queries["soup"]!())));
+      outcomes.add(await done(outcomeOf(withSignal(client, controller.signal).queries["soup"]!())));
     }
     expect([...outcomes]).toEqual(["late", 10]);
   });

@@ -12,6 +12,10 @@ function auction(step: number): Options {
   return { state: { bids: [] }, actions: { run }, queries: { bidsOf }, serveClients: true };
 }
 
+function charging(fee: number): Options {
+  return { actions: { run: (state: any) => (state.soup += fee) } };
+}
+
 const bidsOf = (state: { bids: number[] }): number[] => state.bids;
 
 export function editCases(consensus: Consensus): void {
@@ -54,6 +58,84 @@ export function editCases(consensus: Consensus): void {
       const reports = lab.errors.filter(({ message }) => message.includes("increase version"));
       expect(reports.length > 0).toBe(step !== 2);
       expect(reports.length).toBeLessThan(20);
+    },
+  );
+
+  /** Restarts two nodes with another `fee`. Each part of a transfer takes `parts.delayMs`. */
+  async function deployToTwo(keepsLeader: boolean, fee: number) {
+    const parts = { count: 0, delayMs: 0 };
+    const createNode: Consensus["createNode"] = (options, dependencies) => {
+      const node = consensus.createNode(options, dependencies);
+      const propose = node.propose.bind(node);
+      node.propose = async (command, ...rest) => {
+        if (Buffer.from(command).includes("frame")) {
+          parts.count++;
+          await pause(lab.clock, parts.delayMs);
+        }
+        return propose(command, ...rest);
+      };
+      return node;
+    };
+    const lab = createLab({ ...consensus, createNode }, charging(1));
+    const nodes = await lab.startAll();
+    const last = nodes.find((node) => node.status().isLeader === keepsLeader)!;
+    const others = [];
+    for (const address of PEERS.filter((peer) => peer !== last.address)) {
+      others.push(await lab.start(address, charging(fee)));
+      await lab.done(others.at(-1)!.ready());
+    }
+    return { ...lab, parts, last, others };
+  }
+
+  test.each([
+    [true, 1, 0],
+    [true, 4, 0],
+    [true, 4, 300],
+    [false, 4, 0],
+  ])(
+    "the only replica in sync hands its state over (leader: %s, %i calls, stop after %i ms)",
+    async (isLeader, calls, ms) => {
+      const { last, others, done, clock } = await deployToTwo(isLeader, 2);
+      for (let call = 0; call < calls; call++) {
+        await done(Promise.all(others.map((node) => node.ready())));
+        await done(Promise.allSettled([last.actions.run()]));
+      }
+      const soup = await done(last.read(soupOf));
+      await clock.advance(ms);
+      await done(last.stop());
+      for (const node of others) expect(await done(node.read(soupOf))).toBe(soup);
+    },
+  );
+
+  test("a stop copies nothing and waits for no silent member if another is in sync", async () => {
+    const { last, others, done, clock, parts, isolate } = await deployToTwo(false, 1);
+    const stopped = [last, ...others].filter((node) => !node.status().isLeader);
+    await done(last.actions.run());
+    isolate(stopped[1]!.address);
+    parts.count = 0;
+    const startMs = clock.now();
+    await done(stopped[0]!.stop());
+    expect(parts.count).toBe(0);
+    expect(clock.now() - startMs).toBeLessThan(50);
+  });
+
+  test.each([
+    [true, 3_000],
+    [false, 3_000],
+    [true, 60_000],
+    [false, 60_000],
+  ])(
+    "a stopping sender leaves no transfer open (leader: %s, %i ms per part)",
+    async (isLeader, ms) => {
+      const { last, others, done, clock, parts } = await deployToTwo(isLeader, 1);
+      parts.delayMs = ms;
+      void Promise.allSettled([last.repair()]);
+      await clock.advance(300);
+      expect(others[0]!.explain().join()).toContain("suspended");
+      const startMs = clock.now();
+      await done(last.stop());
+      await done(others[0]!.actions.run());
+      expect(clock.now() - startMs).toBeLessThan(Math.min(ms, 7_000) + 1_500);
     },
   );
 

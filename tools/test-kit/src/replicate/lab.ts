@@ -2,10 +2,10 @@ import type { Consensus } from "@quorate/replication/member";
 import {
   type ActionCalls,
   connect,
-  type ReplicatedMember,
+  type Replicated,
   type ReplicateOptions,
   replicateWith,
-  type StateClient,
+  type ReplicatedClient,
 } from "@quorate/replication/replicate";
 import { FileSystemError, pause, seededRandom } from "@quorate/runtime";
 import { MemoryFileSystem, VirtualClock } from "@quorate/runtime/testing";
@@ -14,12 +14,12 @@ import { onTestFinished, vi } from "vitest";
 import { withWallTime } from "./with-wall-time.ts";
 
 export type Options = Partial<ReplicateOptions<any, any>>;
-export type Node = ReplicatedMember<any, any> & {
+export type Node = Replicated<any, any> & {
   actions: Record<"buy" | "run", (...args: any[]) => Promise<any>>;
 };
 
 type Functions = Record<string, (...args: any[]) => any>;
-type Client = StateClient<{ actions: Functions; queries: Functions }> & {
+type Client = ReplicatedClient<{ actions: Functions; queries: Functions }> & {
   actions: any;
   queries: any;
 };

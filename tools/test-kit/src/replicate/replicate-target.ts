@@ -6,12 +6,7 @@
  */
 import { ReplicationError } from "@quorate/replication";
 import type { Consensus } from "@quorate/replication/member";
-import {
-  type Replicated,
-  type ReplicatedMember,
-  type TimerContext,
-  replicateWith,
-} from "@quorate/replication/replicate";
+import { type Replicated, type TimerContext, replicateWith } from "@quorate/replication/replicate";
 import { type Clock, pause, pick } from "@quorate/runtime";
 import {
   type NodeEnvironment,
@@ -79,7 +74,7 @@ function actionsOn(
 }
 
 interface Instance {
-  readonly node: ReplicatedMember<State, ReturnType<typeof actionsOn>>;
+  readonly node: Replicated<State, ReturnType<typeof actionsOn>>;
   readonly version: number;
   /** Whether the node runs the code of the deployment. */
   readonly isDeployed: boolean;

@@ -35,7 +35,7 @@ import { ChangeFeed } from "./change-feed.ts";
 import { ClientCalls } from "./client-calls.ts";
 import { NodeLink } from "./node-link.ts";
 import { CLIENT_PREFIX } from "./protocol.ts";
-import type { ClientDefinition, ListenerOptions, StateClient } from "./replicated-client.ts";
+import type { ClientDefinition, ListenerOptions, ReplicatedClient } from "./replicated-client.ts";
 
 /** Options for `connect`. */
 export interface ConnectOptions {
@@ -77,6 +77,8 @@ const LISTENER_RULES: OptionRules<ChangeOptions> = {
   onConnection: is.function,
 };
 const DRAIN_MS = 2_000;
+/** The key is a client's `actions`, so that a shallow copy of the client works too. */
+const BINDERS = new WeakMap<object, (signal?: AbortSignal) => object>();
 
 /**
  * Connects to nodes of `replicate()`, and resolves once one responds. Calls need `serveClients`.
@@ -87,7 +89,7 @@ const DRAIN_MS = 2_000;
 export async function connect<D extends ClientDefinition>(
   options: ConnectOptions,
   dependencies?: ConnectDependencies,
-): Promise<StateClient<D>> {
+): Promise<ReplicatedClient<D>> {
   const [checked, injected] = validate.withDependencies(
     "connect",
     options,
@@ -121,7 +123,24 @@ export async function connect<D extends ClientDefinition>(
     clock,
     background,
     random,
-  }) as StateClient<D>;
+  }) as ReplicatedClient<D>;
+}
+
+/**
+ * Returns the actions and queries of a client, bound to a signal. When it aborts, a call rejects
+ * with its reason and is never applied. An action that was already sent rejects with
+ * `outcome-unknown` instead, whose `cause` is the reason.
+ *
+ * @throws {ReplicationError} `invalid-option` if the client is not from `connect` or a test cluster.
+ */
+export function withSignal<Client extends { readonly actions: object; readonly queries: object }>(
+  client: Client,
+  signal: AbortSignal | undefined,
+): Pick<Client, "actions" | "queries"> {
+  if (signal !== undefined) validate.argument("signal", signal, is.abortSignal);
+  const bind = BINDERS.get(client?.actions);
+  requireThat(bind !== undefined, "client must come from connect() or replicateInMemory()");
+  return bind?.(signal) as Client;
 }
 
 interface Parts {
@@ -140,7 +159,7 @@ function createClient({
   clock,
   background,
   random,
-}: Parts): StateClient<ClientDefinition> {
+}: Parts): ReplicatedClient<ClientDefinition> {
   const stopping = new AbortController();
   // Each query that waits for a retry adds a listener.
   setMaxListeners(0, stopping.signal);
@@ -174,12 +193,10 @@ function createClient({
       stopped ? Promise.reject(stoppedError()) : calls.query(query, args, signal),
     ),
   });
+  const unbound = callsWith();
+  BINDERS.set(unbound.actions, callsWith);
   return {
-    ...callsWith(),
-    withSignal(signal) {
-      if (signal !== undefined) validate.argument("signal", signal, is.abortSignal);
-      return callsWith(signal);
-    },
+    ...unbound,
     onChange(listener: (event: never) => void, given?: ChangeOptions) {
       validate.argument("listener", listener, is.function);
       // A caller such as `map` passes an index as the second argument.

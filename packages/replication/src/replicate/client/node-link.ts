@@ -159,7 +159,9 @@ function replyFor(error: unknown): Reply {
   if (code === "too-large")
     return { kind: "rejected", problem: { code, message: messageOf(error) } };
   const message =
-    code === "no-handler" ? "it was not started with serveClients: true" : messageOf(error);
+    code === "no-handler"
+      ? "it is not serving clients: it is starting, stopping, or running without serveClients: true"
+      : messageOf(error);
   return {
     kind: "retry",
     problem: { code: "unavailable", message },

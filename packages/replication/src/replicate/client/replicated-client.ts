@@ -10,7 +10,7 @@ export interface ClientDefinition {
   readonly queries?: object | undefined;
 }
 
-/** A process that uses a replicated state without being a member. `connect` returns a `StateClient`. */
+/** A process that uses a replicated state without being a member. */
 export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDisposable {
   /**
    * Runs an action exactly once, even if nodes fail in the meantime. The calls of one client are
@@ -23,17 +23,23 @@ export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDispo
   readonly actions: ActionCalls<D["actions"]>;
   /** Runs a query on a state that includes every call that has resolved anywhere. */
   readonly queries: ActionCalls<NonNullable<D["queries"]>>;
+  // The shared type parameters let a fake omit the options, or the types of its parameters.
+  /* oxlint-disable typescript/no-unnecessary-type-parameters */
   /**
    * Subscribes to each applied action, in order and through failovers. The first event is a gap.
    * A query that follows a gap may already include the next actions. The process stays alive until
    * you unsubscribe.
    */
-  onChange(
-    listener: (event: ActionEvent<D["actions"]>) => void,
-    options: { readonly eachAction: true },
+  onChange<Name extends keyof D["actions"] = keyof D["actions"], Erased = unknown>(
+    listener: (event: ActionEvent<Pick<D["actions"], NoInfer<Name>>> & NoInfer<Erased>) => void,
+    options: ListenerOptions<Name> & { readonly eachAction: true },
   ): () => void;
   /** Same, but reports only the name of each action that changed something, or none for a gap. */
-  onChange(listener: (change: StateChange) => void): () => void;
+  onChange<Name extends keyof D["actions"] = keyof D["actions"], Erased = unknown>(
+    listener: (change: StateChange) => void,
+    options?: ListenerOptions<Name> & NoInfer<Erased>,
+  ): () => void;
+  /* oxlint-enable typescript/no-unnecessary-type-parameters */
   /** Counts both actions and queries. */
   metrics(): CallMetrics;
   /** Describes each node that the client cannot reach or that cannot serve it. */
@@ -45,8 +51,6 @@ export interface ReplicatedClient<D extends ClientDefinition> extends AsyncDispo
    * pending calls or listeners exits even without this.
    */
   stop(): Promise<void>;
-  /** See `StateClient`. Declared here so that one can be cast to a subtype of this type. */
-  readonly withSignal?: unknown;
 }
 
 /** Options for a client's `onChange`. */
@@ -60,29 +64,4 @@ export interface ListenerOptions<Name = string> {
   readonly onConnection?:
     | ((status: { readonly isConnected: boolean; readonly reason: string | undefined }) => void)
     | undefined;
-}
-
-/** The result of `connect`: a `ReplicatedClient` with signals and options for listeners. */
-export interface StateClient<D extends ClientDefinition> extends ReplicatedClient<D> {
-  /**
-   * Returns the actions and queries of this client, bound to a signal. When it aborts, a call
-   * rejects with its reason and is never applied. An action that was already sent rejects with
-   * `outcome-unknown` instead, whose `cause` is the reason.
-   */
-  withSignal(signal: AbortSignal | undefined): Pick<ReplicatedClient<D>, "actions" | "queries">;
-  /** Subscribes to each of the chosen actions, in order. The first event is a gap. */
-  onChange<Name extends keyof D["actions"] = keyof D["actions"]>(
-    listener: (event: ActionEvent<Pick<D["actions"], NoInfer<Name>>>) => void,
-    options: ListenerOptions<Name> & { readonly eachAction: true },
-  ): () => void;
-  /** Subscribes to each action, in order. The first event is a gap. */
-  onChange(
-    listener: (event: ActionEvent<D["actions"]>) => void,
-    options: { readonly eachAction: true },
-  ): () => void;
-  /** Same, but reports only the name of each action that changed something, or none for a gap. */
-  onChange(
-    listener: (change: StateChange) => void,
-    options?: ListenerOptions<keyof D["actions"]>,
-  ): () => void;
 }
