@@ -58,7 +58,7 @@ export const SEED_TABLE: Readonly<Record<string, number>> = {
   zab: 10,
   "zab-changes": 6,
   "zab-lifecycle": 6,
-  "zab-replicate": 2,
+  "zab-replicate": 6,
   "zab-disk-loss": 5,
   "zab-identity": 4,
   "keeper-zab": 4,

@@ -19,6 +19,7 @@ const LETTERS = `
     tick() { if (this.server.id === "n1") this.#messages = [..."abc"].map((type) => ({ to: "n2", message: { type } })); }
     receive(from, { type }) { this.#write = { text: (this.#text += type), persisted() {} }; }
     persisted() {}
+    takeChangesEnded() { return []; }
     ready() {
       const ready = { messages: this.#messages, write: this.#write, committed: [], snapshotsToSend: [] };
       this.#messages = []; this.#write = undefined;
@@ -30,7 +31,7 @@ const LETTERS = `
     for (const bounds of [{}, { duplicates: 1 }, { deviations: 0 }, { deviations: 1 }]) {
       const stored = new Set();
       const { failed } = enumerate({
-        createDisk: (id) => ({ text: "", start() { return new Core(id, this.text); }, complete({ text }) { this.text = text; } }),
+        createDisk: (id) => ({ text: "", pending: [], start() { return new Core(id, this.text); }, storeWrite() { this.text = this.pending[0].text; return this.pending.splice(0, 1); } }),
         createWitness: (id, report) => ({ before() {}, after() {}, stored: ({ text }) => report(text) }),
         createProof: () => ({ add: (text) => stored.add(text) }),
         termOf: () => 0,

@@ -264,7 +264,7 @@ class LifecycleRun implements SwarmRun<Pod> {
     const survivor = pick(random, survivors);
     disaster.survivor = survivor.name;
     this.#peersGrow = true;
-    if (random.next() < 0.25) await this.#recoverBoth(survivors, lost);
+    if (random.next() < 0.5) await this.#recoverBoth(survivors, lost);
     const isWaiting = !hasSecondCluster && lost.every(({ instance }) => instance?.isInformed);
     this.#emptyVolumes(
       this.#scheduled.filter((node) => {
