@@ -5,6 +5,12 @@ const mutants: MutantsOfTarget = {
   maxSeeds: 400,
   mutants: [
     {
+      bug: "empty voters elect a survivor of a cluster that had no ID",
+      file: "packages/replication/src/identity/cluster-gate.ts",
+      original: "if (this.#id === undefined && this.#isOutsideNewCluster(from)) return;",
+      planted: "",
+    },
+    {
       bug: "an empty majority creates a cluster while a peer is unreachable",
       file: "packages/replication/src/member/first-start.ts",
       original: "unseen.length === 0 ||",

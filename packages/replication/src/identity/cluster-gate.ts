@@ -192,6 +192,7 @@ export class ClusterGate {
   }
 
   #receivePlain(from: string, message: Uint8Array): void {
+    if (this.#id === undefined && this.#isOutsideNewCluster(from)) return;
     if (this.#id === undefined || this.#switching.has(from)) return this.#accept(from, message);
     this.#peers.delete(from);
     this.greet(from, false);
@@ -256,6 +257,16 @@ export class ClusterGate {
   get #followsAnyLeader(): boolean {
     const { lastIndex, mayVote } = this.#parts.view();
     return lastIndex === 0 && !(mayVote && this.#parts.record?.isBootstrapping);
+  }
+
+  /**
+   * Whether this voter started empty, and may be creating a cluster that `peer` is not part of. That
+   * peer can be a survivor of an earlier cluster, and no ID distinguishes the two yet.
+   */
+  #isOutsideNewCluster(peer: string): boolean {
+    if (!this.#parts.record?.isBootstrapping || this.hasAccepted(peer)) return false;
+    const { mayVote, members } = this.#parts.view();
+    return mayVote && !members.includes(peer);
   }
 
   /** Whether `peer` is a voter that this node knows, and not another node with the same name. */
