@@ -246,6 +246,7 @@ class LifecycleRun implements SwarmRun<Pod> {
     const lost = this.#scheduled.slice(0, INITIAL_SIZE);
     const survivors = this.#scheduled.slice(INITIAL_SIZE);
     const { clusterId } = survivors[0]!.instance!.member!.log.status();
+    const applied = survivors.map(({ instance }) => instance!.member!.log.machine.length);
     const disaster: Disaster = { clusterId, held: new Set() };
     this.#disaster = disaster;
     const course = clusterId === undefined ? "cut-off" : pick(random, DISASTER_COURSES);
@@ -263,6 +264,8 @@ class LifecycleRun implements SwarmRun<Pod> {
     // Nodes that are waiting for a survivor need no help. The others get new volumes and `peers`.
     const survivor = pick(random, survivors);
     disaster.survivor = survivor.name;
+    // A recovery commits the rest of its log, where a later leader may have had other commands.
+    this.#history.length = applied[survivors.indexOf(survivor)]!;
     this.#peersGrow = true;
     if (random.next() < 0.5) await this.#recoverBoth(survivors, lost);
     const isWaiting = !hasSecondCluster && lost.every(({ instance }) => instance?.isInformed);
