@@ -1,6 +1,21 @@
 import type { MutantsOfTarget } from "@quorate/sim";
 
 const MEMBER = "packages/replication/src/member";
+/** A node checks the era of an offer, and also enters it on receipt. One patch spans both guards. */
+const BETWEEN_ERA_GUARDS = `
+    const skipsConfiguration = acceptor.hasConfigurationIn(acceptor.decided, last.index);
+    // An unused node requests no pre-vote, so it takes the round from the snapshot.
+    if (skipsConfiguration && !isUnused && !acceptor.hasStoredRound(term)) return false;
+    return last.index > acceptor.decided && acceptor.knowsConfigurationsUpTo(last.index);
+  }
+
+  snapshotDeclined(from: string): void {
+    if (from === this.#member.leader) this.#member.sendAccepted(from);
+  }
+
+  snapshotReceived(from: string, term: number, last: LogPosition): void {
+    const { acceptor, leader, isUnused } = this.#member;
+    `;
 
 const mutants: MutantsOfTarget = {
   target: "paxos-lifecycle",
@@ -49,8 +64,8 @@ const mutants: MutantsOfTarget = {
     {
       bug: "an empty node takes a recovered cluster's snapshot before it has entered that era",
       file: "packages/paxos/src/log/core/log-core.ts",
-      original: "if (isOfLaterEra(term, acceptor.promised.round)) return false;",
-      planted: "",
+      original: `if (isOfLaterEra(term, acceptor.promised.round)) return false;${BETWEEN_ERA_GUARDS}if (isUnused)`,
+      planted: `${BETWEEN_ERA_GUARDS}if (isUnused && !isOfLaterEra(term, 0))`,
     },
   ],
 };
