@@ -20,6 +20,7 @@ import { createMemoryNetwork, type Transport } from "@quorate/transport";
 import { skipPreallocation } from "../skip-preallocation.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
 import { nodesInReach } from "./nodes-in-reach.ts";
+import { SurveyWatch } from "./survey-watch.ts";
 import { withWallTime } from "./with-wall-time.ts";
 
 interface State {
@@ -83,14 +84,20 @@ interface Instance {
   readonly hasRunMigration: () => boolean;
   /** The members that have reported their code to this node. */
   readonly knownPeers: ReadonlySet<string>;
+  readonly survey: SurveyWatch;
 }
 
-function notingPeers(transport: Transport, knownPeers: Set<string>): Transport {
+function notingPeers(
+  transport: Transport,
+  knownPeers: Set<string>,
+  survey: SurveyWatch,
+): Transport {
   return {
     ...transport,
     async request(to, protocol, ...rest) {
       const response = await transport.request(to, protocol, ...rest);
       if (protocol === "quorate.replicate/version") knownPeers.add(to);
+      survey.responded(to, protocol, response);
       return response;
     },
   };
@@ -122,6 +129,8 @@ class ReplicateRun implements SwarmRun<Instance> {
   readonly #usesBackups: boolean;
   /** Whether the operator stops all nodes before starting the new version. */
   readonly #stopsAll: boolean;
+  /** Whether the operator waits for all members before a repair, even if one has crashed. */
+  readonly #isPatient: boolean;
   /** The nodes whose last run of the first version has served, and ended with `stop()`. */
   readonly #stoppedCleanly = new Set<string>();
   /** Whether each restore with a known outcome succeeded, by path. */
@@ -152,6 +161,7 @@ class ReplicateRun implements SwarmRun<Instance> {
     this.#alwaysConfirms = isEdit && code.next() < 0.4;
     this.#editedFromId = this.#alwaysConfirms ? 0 : Infinity;
     this.#stopsAll = !isEdit && deployment !== "action" && random.fork("stops-all").next() < 0.4;
+    this.#isPatient = this.#stopsAll && code.next() < 0.7;
     this.#deployment = this.#stopsAll ? "version" : isEdit ? "edit" : deployment;
     const noiseRate =
       isEdit || this.#deployment === "action" ? 0 : pick(random, [0, 0, 0.01, 0.05]);
@@ -181,7 +191,8 @@ class ReplicateRun implements SwarmRun<Instance> {
     skipPreallocation(fileSystem);
     const clock = this.#clockOf(environment);
     const knownPeers = new Set<string>();
-    const transport = notingPeers(withAddresses(environment.transport), knownPeers);
+    const survey = new SurveyWatch();
+    const transport = notingPeers(withAddresses(environment.transport), knownPeers, survey);
     const version = this.#version;
     const isDeployed = this.#isDeployed;
     const isEdited = isDeployed && this.#deployment === "edit";
@@ -215,6 +226,7 @@ class ReplicateRun implements SwarmRun<Instance> {
       version,
       isDeployed,
       knownPeers,
+      survey,
       followsCalls,
       hasRunMigration: () => hasRunMigration,
     };
@@ -321,10 +333,11 @@ class ReplicateRun implements SwarmRun<Instance> {
     if (stuck.length === 0) return;
     const { node, advice } = pick(random, stuck);
     if (!this.#mayDiverge && this.#version === 1) throw new Error("a repair is needed");
-    if (this.#haveAllStoppedCleanly) {
-      if (advice.includes("Start the code")) {
+    if (advice.includes("Start the code")) {
+      if (this.#haveAllStoppedCleanly) {
         throw new Error(`all nodes were stopped with stop(), but a repair is needed: ${advice}`);
       }
+    } else if (this.#haveAllStoppedCleanly || this.#isPatient) {
       // The node waits for a member, which returns unless it is outside the core.
       if (!core || mode === "safety") return;
     }
@@ -351,7 +364,12 @@ class ReplicateRun implements SwarmRun<Instance> {
     }
     if (this.#version === 1) return;
     for (const { name, instance } of this.#context.running()) {
-      const { node, version, hasRunMigration } = instance!;
+      const { node, version, hasRunMigration, survey } = instance!;
+      const mustWait =
+        this.#stopsAll && !this.#wasRepaired && survey.needsOperator(this.#context.nodes.length);
+      if (mustWait && node.status().version === this.#version) {
+        throw new Error(`${name} has migrated without calls that a crashed node may have served`);
+      }
       if (!hasRunMigration() && node.status().version < version && node.health().isCaughtUp) {
         throw new Error(`${name} lets the deployment continue without having tried its migration`);
       }
