@@ -21,7 +21,7 @@ import {
   type SwarmRun,
   swarmTarget,
 } from "@quorate/simulation";
-import type { Transport } from "@quorate/transport";
+import { type Transport, TransportError } from "@quorate/transport";
 import { skipPreallocation } from "../skip-preallocation.ts";
 import { addressOf, withAddresses } from "./address-transport.ts";
 import { NodeWatch } from "./node-watch.ts";
@@ -91,6 +91,11 @@ class LifecycleRun implements SwarmRun<Pod> {
   #isDisasterDue: boolean;
   /** Whether greetings are lost until the disaster, which keeps the cluster from getting an ID. */
   readonly #withholdsId: boolean;
+  /**
+   * Whether the initial voters' storage IDs are also kept from the later members. These then know
+   * only each other, and cannot tell that the nodes of a second cluster were wiped.
+   */
+  readonly #withholdsStorageIds: boolean;
   /** Time for which a recovered node's announcements of its era to each peer are lost. */
   readonly #eraDelayMs: number;
   /** With a short log, nodes that join receive a snapshot. */
@@ -118,6 +123,8 @@ class LifecycleRun implements SwarmRun<Pod> {
     this.#announcesEra = announcesEra;
     this.#isDisasterDue = context.random.next() < 0.7;
     this.#withholdsId = this.#isDisasterDue && context.random.next() < 0.3;
+    this.#withholdsStorageIds =
+      this.#withholdsId && context.random.fork("known voter").next() < 0.5;
     this.#peersGrow = context.random.next() < (this.#isDisasterDue ? 0.1 : 0.6);
     this.#eraDelayMs = pick(context.random, [0, 500, 1_000]);
     this.#log = pick(context.random, [
@@ -144,6 +151,7 @@ class LifecycleRun implements SwarmRun<Pod> {
         this.#size = context.nodes.length;
         context.cover("scale-ups");
       } else if (choice < 0.7 && this.#isDisasterDue && this.#isHealthy) {
+        if (this.#withholdsStorageIds && !this.#haveLaterMembersMet) continue;
         this.#isDisasterDue = false;
         await this.#loseInitialVoters();
       } else if (choice < 0.7 && this.#isHealthy) {
@@ -214,6 +222,14 @@ class LifecycleRun implements SwarmRun<Pod> {
   get #isHealthy(): boolean {
     return this.#scheduled.every(
       ({ state, instance }) => state === "running" && instance!.member?.health().isCaughtUp,
+    );
+  }
+
+  /** A member that knows neither a cluster ID nor a peer's storage ID accepts any removal. */
+  get #haveLaterMembersMet(): boolean {
+    const later = this.#scheduled.slice(INITIAL_SIZE);
+    return later.every(({ instance }) =>
+      later.every(({ name }) => instance!.member!.log.storageIdOf?.(addressOf(name))),
     );
   }
 
@@ -365,7 +381,18 @@ class LifecycleRun implements SwarmRun<Pod> {
       ...transport,
       send: (to, protocol, frame, ...rest) =>
         isLost(to, protocol, frame) || transport.send(to, protocol, frame, ...rest),
+      request: (to, protocol, ...rest) =>
+        protocol.endsWith("/birth") && this.#isStorageIdLost(transport.nodeId, to)
+          ? Promise.reject(new TransportError("unreachable", "the storage ID is withheld"))
+          : transport.request(to, protocol, ...rest),
     };
+  }
+
+  #isStorageIdLost(from: string, to: string): boolean {
+    const { core, swarm } = this.#context;
+    if (core || !this.#isDisasterDue || !this.#withholdsStorageIds) return false;
+    const initial = swarm.names.slice(0, INITIAL_SIZE).map(addressOf);
+    return initial.includes(from) && !initial.includes(to);
   }
 
   #mayStart(name: string): boolean {
