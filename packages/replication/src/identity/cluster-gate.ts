@@ -265,7 +265,9 @@ export class ClusterGate {
    */
   #isOutsideNewCluster(peer: string): boolean {
     if (!this.#parts.record?.isBootstrapping || this.hasAccepted(peer)) return false;
-    const { mayVote, members } = this.#parts.view();
+    const { mayVote, members, lastIndex, leader } = this.#parts.view();
+    // A node that has lost its leader may have missed the addition of the next one.
+    if (lastIndex > 0 && leader === undefined) return false;
     return mayVote && !members.includes(peer);
   }
 
