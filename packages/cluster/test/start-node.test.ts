@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createKvClient, type KvClient } from "@quorate/kv";
 import { createLeaderlessClient } from "@quorate/leaderless-store";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../src/supervisor/free-ports.ts";
 import { connectCoordination } from "../src/nodes/coordination.ts";
 import { ConnectedNodes, type ConnectedProcesses } from "../src/nodes/connected-nodes.ts";
@@ -140,3 +140,29 @@ describe("three nodes with two stores", () => {
     await expect(startNode(options("n1"))).rejects.toMatchObject({ code: "already-running" });
   });
 });
+
+it.each(["multi-raft", "raft", "paxos"])(
+  "a node of %s refuses any other replication",
+  async (own) => {
+    const directory = await mkdtemp(join(tmpdir(), "quorate-node-"));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const options = {
+      nodeId: "n1",
+      clusterId: "c",
+      directory,
+      nodes: {},
+      voters: ["n1"],
+      shards: ["a"],
+    };
+    const run = async (replication, bootstrap = false) => {
+      await using node = await startNode({ ...options, replication, bootstrap });
+      await node.untilLeaderKnown("a");
+      return node.damages;
+    };
+    await run(own, true);
+    for (const other of ["multi-raft", "raft", "paxos"].filter((name) => name !== own)) {
+      await expect(run(other)).rejects.toThrow(new RegExp(`was created with .*${own}.*unchanged`));
+    }
+    expect(await run(own)).toEqual([]);
+  },
+);

@@ -11,7 +11,7 @@ import { messageOf, Validator } from "@quorate/runtime/options";
  * - `stopped`: the node was stopped, or has not been started. If it failed, `cause` has the reason.
  * - `corrupt`: a log entry, a snapshot, a backup or a message could not be decoded. If it is the
  *   node's own data, stop the node, keep the data and report the error.
- * - `wrong-directory`: the data belongs to another node or another cluster, or the cluster was
+ * - `wrong-directory`: the data belongs to another node, algorithm or cluster, or the cluster was
  *   recovered without this node. Give each node its own directory, and an empty one after a
  *   recovery. Raft and Paxos also throw it if the directory was created with other `voters`.
  * - `data-lost`: the node was a member before, but its directory no longer has that data. It must

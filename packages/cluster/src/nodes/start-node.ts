@@ -208,6 +208,7 @@ async function openNode<C>(
   const fileSystem = usesSystemPaths(disk) ? await openNodeFiles(directory, keys, transport) : disk;
   const joinedParts = await readJoinedParts(disk, directory);
   const present = await disk.list(directory);
+  requireLayout(options, present);
   const all = lossOf(options);
   const absent = all.filter(({ folder }) => !present.includes(folder));
   const isEmptied = options.hasRun && absent.length === all.length;
@@ -249,6 +250,20 @@ async function openNode<C>(
     stop: () => cleanup.run(),
     [Symbol.asyncDispose]: () => cleanup.run(),
   };
+}
+
+/** With another layout, the nodes would not find their logs, and would start empty stores. */
+function requireLayout<C>(options: NodeOptions<C>, present: readonly string[]): void {
+  const { directory, replication = "multi-raft" } = options;
+  const isShared = replication === "multi-raft";
+  const other = folderOf(COORDINATION, isShared ? "raft" : "multi-raft");
+  if (present.includes(folderOf(COORDINATION, replication)) || !present.includes(other)) return;
+  if (shardsOfNode(options).includes(other)) return;
+  const created = isShared ? '"raft" or "paxos"' : '"multi-raft"';
+  throw new ClusterError(
+    "invalid-option",
+    `${directory} was created with replication ${created}, not "${replication}". Its data is unchanged. Restore that option`,
+  );
 }
 
 function haltedNode(

@@ -9,6 +9,7 @@ import {
   storedEntry,
   validate,
 } from "@quorate/replication/driver";
+import { diagnoseLog } from "@quorate/replication/internal";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import { openWal, type Wal, WalError } from "@quorate/wal";
@@ -90,7 +91,8 @@ export class WalStorage implements RaftStorage {
     try {
       return await this.#load();
     } catch (error) {
-      throw inOurTerms(error);
+      const { directory } = this.#options;
+      throw inOurTerms(await diagnoseLog(error, "raft", this.#log, directory, this.#fileSystem));
     }
   }
 

@@ -11,8 +11,14 @@ const REFUSALS: readonly ReplicationErrorCode[] = ["damaged", "data-lost", "wron
 const ADVICE = "To start this node without its data and add it to its cluster again, empty";
 const KEEP_PARTS =
   "Keep the old files until you have checked the cluster's data, because they may be its only copy";
-/** The errors that already have the advice. */
+/** The errors that already have the advice, or must not get it. */
 const ADVISED = new WeakSet<Error>();
+
+/** Marks an error for which emptying the directory is the wrong remedy. */
+export function withoutDirectoryAdvice(error: ReplicationError): ReplicationError {
+  ADVISED.add(error);
+  return error;
+}
 
 /** Names the place where a durable machine stores its state. */
 export function describeStateOf({ durable }: StateMachine): string {

@@ -1,5 +1,6 @@
 import { ReplicationError } from "@quorate/replication";
 import { entryOf, isOfLaterEra, type LogPosition } from "@quorate/replication/driver";
+import { diagnoseLog } from "@quorate/replication/internal";
 import { openWal, type Wal, type WalDependencies, WalError, type WalOptions } from "@quorate/wal";
 import { type Ballot, higherBallot, NO_BALLOT } from "../../core/ballot.ts";
 import { SlotLog } from "../core/slot-log.ts";
@@ -59,7 +60,9 @@ export async function openLog(
     const replay = new LogReplay(snapshot);
     for await (const { index, record } of wal.read(wal.firstIndex)) replay.add(index, record);
     return { wal, found: replay.finish() };
-  } catch (error) {
+  } catch (thrown) {
+    const directory = options.directory.replace(/\/log$/, "");
+    const error = await diagnoseLog(thrown, "paxos", wal, directory, dependencies.fileSystem);
     await wal?.close();
     if (!(error instanceof WalError) || error.code !== "damaged") throw error;
     throw new ReplicationError("damaged", error.message, { cause: error });

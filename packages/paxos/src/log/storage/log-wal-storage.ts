@@ -12,6 +12,7 @@ import {
   storedEntry,
   validate,
 } from "@quorate/replication/driver";
+import { diagnoseLog } from "@quorate/replication/internal";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import { type openWal, type Wal, WalError } from "@quorate/wal";
@@ -103,7 +104,9 @@ export class LogWalStorage implements PaxosLogStorage {
     const { state, log, decided, promised, restoredUpTo } = found;
     if (state) this.#checkOwner(state);
     else if (snapshot.index > 0) {
-      throw new ReplicationError("damaged", `${directory} has a snapshot, but its log is missing`);
+      const message = `${directory} has a snapshot, but its log is missing`;
+      const error = new ReplicationError("damaged", message);
+      throw await diagnoseLog(error, "paxos", wal, directory, this.#fileSystem);
     }
     if (promised.round > 0)
       await requireOwnSnapshot(this.snapshots, state?.births?.[CLUSTER_ID_KEY]);
