@@ -1,5 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, it } from "vitest";
+import { healthLine } from "../src/gateway/commands/health-line.ts";
 import { type ShownStatus, statusTables } from "../src/gateway/commands/status-tables.ts";
 import type { ServiceStatus } from "../src/gateway/services.ts";
 
@@ -41,6 +42,39 @@ function cells(status: ShownStatus, counted?: string): string[][] {
   return lines.map((line) => line.split(/ *│ */).slice(1, -1));
 }
 
+describe("the first line of the status", () => {
+  const shard = { name: "a", ...LOG, leader: "n1" };
+  const [n1, n2, n3] = ["n1", "n2", "n3"].map(node);
+  const healthy = { nodes: [n1, n2, n3], shards: [shard], services: [service("s1", "healthy")] };
+  const line = (changes, alerts = []) =>
+    stripVTControlCharacters(healthLine({ ...healthy, ...changes }, alerts));
+  // From the worst problem to the mildest.
+  const problems = [
+    [/^Unhealthy: n2 and n3 are down.* start/, { nodes: [n1, DOWN, { ...DOWN, id: "n3" }] }],
+    [/^Unhealthy: n2 is down/, { nodes: [n1, DOWN] }],
+    [/^Unhealthy: no node leads a\./, { shards: [{ ...shard, leader: undefined }] }],
+    [/^Unhealthy: no instance of/, { services: [service("s1", "unhealthy")] }],
+    [/^Unhealthy: a is full.* compact/, { shards: [{ ...shard, size: { isFull: true } }] }],
+    [/^Degraded: .*"nodes repair n2"/, { nodes: [n1, { ...DOWN, damages: [{}] }, n3] }],
+    [/^Degraded: .*n4 joins.* Repeat/, { change: { what: "n4 joins", failure: "timeout" } }],
+    [/^Degraded: n2 is down.*"nodes replace n2"/, { nodes: [n1, DOWN, n3] }],
+    [/^Degraded: n3 is slow/, { nodes: [n1, n2, { ...n3, isSlow: true }] }],
+    [/^Degraded: .*s2 /, { services: [service("s1", "healthy"), service("s2", "unhealthy")] }],
+    [/^Degraded: mailer is out/, { backgroundProcesses: [{ id: "mailer", state: "down" }] }],
+  ];
+
+  it("says healthy only without a problem and without an alert", () => {
+    expect(line({})).toMatch(/^Healthy: /);
+    expect(line({}, [{ rule: "disk", text: "n1 is full" }])).toMatch(/^Degraded: n1 is full/);
+  });
+
+  it.each(problems)("matches %s, whichever milder problem there also is", (expected, problem) => {
+    for (const [, milder] of problems.slice(problems.findIndex(([each]) => each === expected))) {
+      expect(line({ ...milder, ...problem })).toMatch(expected);
+    }
+  });
+});
+
 describe("the status tables", () => {
   it("show each shard's leader and count, and the ratio of the fullest shard to the mean", () => {
     const services = [service("s14", "unhealthy")];
@@ -78,7 +112,7 @@ describe("the status tables", () => {
     expect(shown.filter(([first]) => first === "shard")).toEqual([
       ["shard", "leader", "term", "committed"],
     ]);
-    expect(shown.filter(([first]) => first === "service")).toEqual([]);
+    expect(shown.filter(([first]) => first === "service" || first === "all")).toEqual([]);
   });
 
   it("show no zeros for a shard that no node has reported", () => {

@@ -5,6 +5,7 @@ import { ClusterError } from "../../cluster-error.ts";
 import type { FileFormat } from "../../nodes/machines/cluster-file.ts";
 import type { ChangedMembers } from "../../nodes/member-changes.ts";
 import type { NodeRepair } from "../../nodes/repair-node.ts";
+import type { Alert } from "../core/alert-rules.ts";
 import {
   askGateway,
   type GatewayCall,
@@ -12,6 +13,7 @@ import {
   type GatewayOptions,
 } from "./ask-gateway.ts";
 import { addBackups } from "./backup-commands.ts";
+import { healthLine } from "./health-line.ts";
 import {
   configTable,
   lockTable,
@@ -45,10 +47,11 @@ export function addGatewayCommands<Status extends ShownStatus>(
   { format, counted, tables }: ClusterCommands<Status>,
 ): void {
   gatewayCommand(program, "status")
-    .description("Show the shards, nodes, services and background processes of a running cluster.")
+    .description("Show whether the cluster is healthy, and list its stores and processes.")
     .option("--json", "print the full status as one JSON object")
     .action(async ({ json, ...gateway }: Options) => {
       const status = await askGateway<Status>(gateway, format, "/status", "shards");
+      if (!json) print(healthLine(printable(status), printable(await alertsOf(gateway, format))));
       show(json, status, (shown) => statusTables(shown, counted, tables?.(shown)));
     });
   addConfig(program, format);
@@ -62,6 +65,14 @@ export function addGatewayCommands<Status extends ShownStatus>(
       const response = await askGateway<Locks>(gateway, format, "/locks", "locks");
       show(json, response, ({ locks }) => lockTable(locks));
     });
+}
+
+/** An application's own gateway may serve a status, but no alerts. */
+function alertsOf(gateway: GatewayOptions, format: FileFormat<string>): Promise<readonly Alert[]> {
+  return askGateway<{ readonly alerts: Alert[] }>(gateway, format, "/alerts", "alerts").then(
+    ({ alerts }) => alerts,
+    () => [],
+  );
 }
 
 /** Adds `config`, for the settings that all nodes share in a Paxos register. */

@@ -89,9 +89,14 @@ function shardTable(shards: readonly ShownShard[], counted: string | undefined):
       counts.map((count) => (sum === 0 ? 0 : count / sum)),
     );
   }
-  const table = tableOf(head, [...rows, all]);
-  const legend = pc.dim("×: ratio of the fullest shard to the mean");
-  return table.includes("×") ? `${table}\n${legend}` : table;
+  if (counted === undefined && shards.some(({ state }) => state)) {
+    const keys = shards.map(({ state }) => (state ? grouped(state.keys) : "?"));
+    addColumn("keys", keys, "");
+  }
+  const hasTotals = all.slice(1).some((cell) => cell !== "");
+  const legends = ["committed: log entries, including the empty ones that the algorithm adds"];
+  if (hasTotals) legends.push("×: ratio of the fullest shard to the mean");
+  return [tableOf(head, hasTotals ? [...rows, all] : rows), ...legends.map(pc.dim)].join("\n");
 }
 
 /** Lists the fullest shards, because a cluster can have many. */

@@ -35,7 +35,7 @@ export function show<T>(json: boolean | undefined, value: T, format: (value: T) 
  * @internal
  */
 export function tableOf(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const table = new Table({ head: [...head], style: { head: [], border: [] } });
+  const table = new Table({ head: [...head], style: { head: [], border: [], compact: true } });
   table.push(...rows.map((row) => [...row]));
   return table.toString();
 }
