@@ -1,7 +1,9 @@
 /** Blocks its event loop in the way that its first argument names. */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
+import { asRequest, spareDuring, spareOutsideRequests } from "../src/supervisor/spared-work.ts";
 import { startWatchdog } from "../src/supervisor/watchdog.ts";
 
 const [how] = process.argv.slice(2);
@@ -11,11 +13,33 @@ function spin() {
   for (;;);
 }
 
+/** The test closes the input once it has seen a line. */
+function waitForWarning() {
+  execFileSync(process.execPath, ["-e", "process.stdin.resume()"], { stdio: "inherit" });
+}
+
+const HANDLERS = {
+  "handles a request": async () => spin(),
+  "handles a request in a callback": () => new Promise(() => setImmediate(spin)),
+  "handles a request in a native call": () => nextTurn().then(waitForWarning),
+  "handles a request in endless promises": async () => {
+    for (;;) await Promise.resolve();
+  },
+  "has responded, in a callback": async () => void setImmediate(waitForWarning),
+  "has responded, in a promise": async () => void nextTurn().then(waitForWarning),
+};
+
 startWatchdog({ id: "w1", maxBlockedMs: LIMIT_MS, kills: how !== "warns", warn: console.log });
 if (how === "spins") spin();
-if (how === "warns") {
-  // The test closes the input once it has seen the warning.
-  execFileSync(process.execPath, ["-e", "process.stdin.resume()"], { stdio: "inherit" });
+if (how === "warns") waitForWarning();
+if (how === "loads a snapshot") await spareDuring(async () => waitForWarning());
+if (how === "has loaded a snapshot") await spareDuring(nextTurn).then(spin);
+if (how in HANDLERS) {
+  spareOutsideRequests();
+  const unrelated = async () => {
+    for (let turn = 0; turn < 5; turn++) await nextTurn();
+  };
+  await Promise.all([unrelated, HANDLERS[how], unrelated].map(asRequest));
 }
 if (how === "sleeps") {
   const resume = `setTimeout(() => process.kill(${process.pid}, "SIGCONT"), ${2 * LIMIT_MS})`;

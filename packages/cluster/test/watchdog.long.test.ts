@@ -32,8 +32,23 @@ describe("the watchdog", { timeout: 60_000 }, () => {
     expect(await run("spins", IN_CONTAINER)).toMatchObject({ end: 137, log: [{ msg }] });
   });
 
-  it("can warn instead, even in a native call", async () => {
-    expect(await run("warns")).toMatchObject({ end: 0, log: [{ level: "warn" }] });
+  it.concurrent.each([
+    "warns",
+    "loads a snapshot",
+    "has responded, in a callback",
+    "has responded, in a promise",
+  ])("spares a process in a native call, with a warning, if it %s", async (how) => {
+    expect(await run(how)).toMatchObject({ end: 0, log: [{ level: "warn" }] });
+  });
+
+  it.concurrent.each([
+    "has loaded a snapshot",
+    "handles a request",
+    "handles a request in a callback",
+    "handles a request in a native call",
+    "handles a request in endless promises",
+  ])("kills a blocked process that %s", async (how) => {
+    expect(await run(how)).toMatchObject({ end: "SIGKILL", log: [{ level: "error" }] });
   });
 
   it.each(["ends", "sleeps", "debugged"])("neither kills nor keeps alive: %s", async (how) => {

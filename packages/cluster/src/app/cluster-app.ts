@@ -120,9 +120,14 @@ export class ClusterApp<
     }
     type Arguments = NodeStart & { readonly application: string; readonly settings: Settings };
     const { application: _, settings, ...start } = JSON.parse(json) as Arguments;
-    const { runNode } = await import("../nodes/start-node.ts");
+    const { startNodeWatchdog } = await import("../supervisor/watchdog.ts");
+    const { superviseNode } = await import("../nodes/start-node.ts");
     const { configure, createTransport } = await this.#plan.loadNode();
-    return runNode({ createTransport, ...configure(start, settings) });
+    return superviseNode({ createTransport, ...configure(start, settings) }, () =>
+      startNodeWatchdog(start.nodeId, this.#plan.declaration.maxNodeBlockedMs, (message) =>
+        process.stderr.write(`${message}\n`),
+      ),
+    );
   }
 
   /** Returns a service or background process as a `Part`, for `runPart` and `startPart`. @internal */

@@ -80,6 +80,7 @@ const ROUTE = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) \/\S*$/;
 const ADMIN_SEGMENTS =
   "alerts backup config dashboard events files healthz keys locks metrics nodes processes status stores";
 
+const BLOCKED_MS = is.either(is.integer({ min: 1_000, max: 2 ** 31 - 1 }), is.oneOf(Infinity));
 const DECLARATION: OptionRules<AnyDeclaration> = {
   name: required(NAME),
   program: required({
@@ -93,6 +94,7 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
   services: critical(is.object()),
   processes: critical(is.object()),
   requestTimeoutMs: is.integer({ min: 1, max: 3_600_000 }),
+  maxNodeBlockedMs: BLOCKED_MS,
   locks: is.either(is.object(), is.oneOf(false)),
   settings: is.options<SettingsDeclaration<object>>({
     schemas: is.object(),
@@ -108,7 +110,7 @@ const INSTANCES: OptionRules<InstanceOptions> = {
   id: is.function,
   table: NAME,
   description: is.string,
-  maxBlockedMs: is.either(is.integer({ min: 1_000, max: 2 ** 31 - 1 }), is.oneOf(Infinity)),
+  maxBlockedMs: BLOCKED_MS,
 };
 const SERVICE: Rule = is.options<ServiceDeclaration>({
   ...INSTANCES,

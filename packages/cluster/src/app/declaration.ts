@@ -58,6 +58,13 @@ export interface ClusterDeclaration<
    */
   readonly requestTimeoutMs?: number;
   /**
+   * A node whose event loop is blocked for this long is killed, and so restarted. At least 1,000 ms,
+   * or `Infinity`. The time in which it starts or loads a store's snapshot does not count.
+   *
+   * @default a node is never killed, and logs a warning after 30 s
+   */
+  readonly maxNodeBlockedMs?: number;
+  /**
    * Called in each process after a graceful stop, for example to flush traces. It may take 2 s.
    * Processes end with `process.exit`, so Node.js emits no `beforeExit` event.
    */
@@ -103,8 +110,9 @@ export interface InstanceOptions {
   readonly description?: string;
   /**
    * An instance whose event loop is blocked for this long is killed, and so restarted. At least
-   * 1,000 ms, or `Infinity`. The time in `start` does not count. Without this option, a background
-   * process with `start` is never killed, and only logs a warning after 30 s.
+   * 1,000 ms, or `Infinity`. The time in `start` does not count. Without this option, a service is
+   * killed only if a request blocks it before its handler has returned, and a background process
+   * with `start` is never killed. They log a warning instead.
    *
    * @default 30_000, or for a service twice `requestTimeoutMs` if that is more
    */

@@ -5,6 +5,7 @@ import { describeValue, messageOf } from "@quorate/runtime/options";
 import type { ApiRoute, ApiRoutes } from "../gateway/http/api.ts";
 import type { ServiceAddress } from "../gateway/http/fetch-service.ts";
 import { type JoinedCluster, type Part, pauseDuringRestore } from "../nodes/parts.ts";
+import { spareOutsideRequests } from "../supervisor/spared-work.ts";
 import {
   handleUncaught,
   hooksOf,
@@ -131,9 +132,10 @@ async function startService(
   context: ProcessContext,
   cleanup: CleanupStack,
 ): Promise<SupervisedProgram> {
-  const { fetch, routes = {}, start, registeredAs = name } = plan.kind(name).service!;
+  const { fetch, routes = {}, start, registeredAs = name, maxBlockedMs } = plan.kind(name).service!;
   const { requestTimeoutMs: timeoutMs } = plan;
   const started = await start?.(context);
+  if (maxBlockedMs === undefined) spareOutsideRequests();
   cleanup.add(() => started?.stop?.());
   if (fetch) {
     const { serveFetch } = await import("../gateway/http/fetch-service.ts");

@@ -11,7 +11,7 @@ import {
 } from "../nodes/machines/index.ts";
 import { startPart } from "../nodes/parts.ts";
 import type { SupervisedProgram, Supervisor } from "../supervisor/supervised-program.ts";
-import { startWatchdog } from "../supervisor/watchdog.ts";
+import { startNodeWatchdog, startWatchdog } from "../supervisor/watchdog.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
 import { declaredPart } from "./declared-part.ts";
 
@@ -58,6 +58,7 @@ async function startNode(
     node: configure,
     laterShards: laterShardsOf(plan),
     createTransport,
+    onUp: () => startNodeWatchdog(own.id, plan.declaration.maxNodeBlockedMs, own.log.warn),
     fail,
     // On Windows, a real signal would end the process without calling its listeners.
     leave: () => void process.emit("SIGTERM", "SIGTERM"),

@@ -4,6 +4,7 @@ import { createPaxosLog, LogWalStorage } from "@quorate/paxos/log";
 import { createRaftNode, type RaftHost, WalStorage } from "@quorate/raft";
 import type { FileSystem } from "@quorate/runtime";
 import type { Transport } from "@quorate/transport";
+import { spareDuring } from "../supervisor/spared-work.ts";
 import type { AddedStore } from "./cluster-directory.ts";
 import { COORDINATION } from "./coordination.ts";
 import { environmentOf } from "./environment.ts";
@@ -102,7 +103,7 @@ class ShardMachine extends KvStateMachine {
 
   override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     await this.#turn();
-    await super.restore(chunks);
+    await spareDuring(() => super.restore(chunks));
   }
 }
 

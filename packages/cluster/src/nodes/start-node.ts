@@ -146,6 +146,11 @@ export interface StartedNode extends AsyncDisposable {
 
 /** Runs a node in this process, usually a supervised one, until it is stopped. Never resolves. */
 export async function runNode<C>(options: NodeOptions<C>): Promise<void> {
+  await superviseNode(options, () => {});
+}
+
+/** Same as `runNode`, and calls `onUp` once the node serves. */
+export async function superviseNode<C>(options: NodeOptions<C>, onUp: () => void): Promise<void> {
   leaveRoomForBuffers();
   await runSupervised(async (supervisor) => {
     const node = await startNode(options);
@@ -160,6 +165,7 @@ export async function runNode<C>(options: NodeOptions<C>): Promise<void> {
       void halt(lossOf(options).map((damage) => ({ ...damage, reason: UNEXPECTED_DATA })));
     });
     node.onLeads((leads) => supervisor.report({ leads } satisfies LeadsReport));
+    onUp();
     return { onMessage: nodes.told, stop: () => node.stop() };
   });
 }

@@ -1,6 +1,7 @@
 /** Ends a process whose event loop stays blocked, so that whatever runs it starts it again. */
 import { Worker } from "node:worker_threads";
 import { messageOf } from "@quorate/runtime/options";
+import { spared } from "./spared-work.ts";
 import { isSupervised } from "./supervised-program.ts";
 
 /** The default limit. It is far above a garbage collection, and above a gateway's patience. */
@@ -14,8 +15,10 @@ export interface WatchdogOptions {
   /** The name of the process in the log. */
   readonly id: string;
   readonly maxBlockedMs: number;
-  /** With `false`, each blockage is only logged. */
+  /** With `false`, each blockage is only logged, as is one by work that is `spared`. */
   readonly kills: boolean;
+  /** Ends the warning about a blockage that does not kill. */
+  readonly advice?: string;
   readonly warn: (message: string) => void;
 }
 
@@ -27,7 +30,9 @@ export interface WatchdogOptions {
 const PROGRAM = String.raw`
 const { writeSync } = process.getBuiltinModule("node:fs");
 const { workerData } = process.getBuiltinModule("node:worker_threads");
-const { id, missed, maxBlockedMs, kills, isJson } = workerData;
+const { id, missed, spared, maxBlockedMs, mayKill, advice, isJson } = workerData;
+// The indexes in "missed": all ticks of this blockage, and those that count toward a kill.
+const [ALL, FATAL] = [0, 1];
 
 function connect() {
   try {
@@ -53,12 +58,12 @@ async function inspect(session) {
   return { place: frames.map((frame) => frame.trim()).join(", ") };
 }
 
-function log(place) {
+function log(place, kills) {
   const msg =
     (kills ? "exiting: " : "") +
     "the event loop has been blocked for " + maxBlockedMs / 1000 + " s" +
     (place ? " (" + place + ")" : "") +
-    (kills ? "" : "; to restart the process in this case, declare maxBlockedMs");
+    (kills ? "" : "; " + advice);
   const entry = { level: kills ? "error" : "warn", time: new Date().toISOString(), process: id, msg };
   try {
     // The console of a thread writes through the main thread.
@@ -66,13 +71,13 @@ function log(place) {
   } catch {}
 }
 
-async function onBlocked() {
+async function onBlocked(kills) {
   const session = connect();
   const timeout = new Promise((resolve) => setTimeout(resolve, ${INSPECT_TIMEOUT_MS}, {}));
   const { isPaused, place } = session ? await Promise.race([inspect(session), timeout]) : {};
-  if (isPaused) Atomics.store(missed, 0, 0);
-  if (Atomics.load(missed, 0) > ${TICKS}) {
-    log(place);
+  if (isPaused) missed.fill(0);
+  if (Atomics.load(missed, kills ? FATAL : ALL) > ${TICKS}) {
+    log(place, kills);
     if (kills) {
       process.kill(process.pid, "SIGKILL");
       // The first process of a container ignores its own signals. 137 is the code of SIGKILL.
@@ -83,14 +88,32 @@ async function onBlocked() {
 }
 
 setInterval(() => {
-  if (Atomics.add(missed, 0, 1) === ${TICKS}) onBlocked();
+  const isFatal = mayKill && Atomics.load(spared, 0) === 0;
+  const kills = isFatal && Atomics.add(missed, FATAL, 1) === ${TICKS};
+  const warns = Atomics.add(missed, ALL, 1) === ${TICKS} && !isFatal;
+  if (kills || warns) onBlocked(kills);
 }, maxBlockedMs / ${TICKS});
 `;
 
+function adviceFor(option: string): string {
+  return `to restart the process in this case, declare ${option}`;
+}
+
+/** Watches a node that has started. Without a limit, it only warns. */
+export function startNodeWatchdog(
+  id: string,
+  limitMs: number | undefined,
+  warn: WatchdogOptions["warn"],
+): () => Promise<unknown> {
+  const kills = limitMs !== undefined;
+  const advice = kills ? "the node is loading a snapshot" : adviceFor("maxNodeBlockedMs");
+  return startWatchdog({ id, maxBlockedMs: limitMs ?? MAX_BLOCKED_MS, kills, advice, warn });
+}
+
 /** Starts a thread that watches this one, and does not keep the process alive. Returns its stop. */
 export function startWatchdog(options: WatchdogOptions): () => Promise<unknown> {
-  const { id, maxBlockedMs, kills, warn } = options;
-  const missed = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  const { id, maxBlockedMs, kills: mayKill, warn, advice = adviceFor("maxBlockedMs") } = options;
+  const missed = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
   const onError = (error: unknown): void =>
     warn(`a blocked event loop will not be detected: ${messageOf(error)}`);
   if (maxBlockedMs === Infinity) return async () => {};
@@ -100,10 +123,10 @@ export function startWatchdog(options: WatchdogOptions): () => Promise<unknown> 
       eval: true,
       execArgv: [],
       env: {},
-      workerData: { id, missed, maxBlockedMs, kills, isJson: !isSupervised() },
+      workerData: { id, missed, spared, maxBlockedMs, mayKill, advice, isJson: !isSupervised() },
     });
     thread.on("error", onError).unref();
-    const beat = setInterval(() => Atomics.store(missed, 0, 0), maxBlockedMs / TICKS).unref();
+    const beat = setInterval(() => missed.fill(0), maxBlockedMs / TICKS).unref();
     return () => thread.terminate().finally(() => clearInterval(beat));
   } catch (error) {
     onError(error);

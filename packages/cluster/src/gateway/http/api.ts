@@ -5,6 +5,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import { isUtf8 } from "node:buffer";
 import { validateHeaderName, validateHeaderValue } from "node:http";
 import { ClusterError, validate } from "../../cluster-error.ts";
+import { asRequest } from "../../supervisor/spared-work.ts";
 import {
   type ApiResponse,
   plainHeaders,
@@ -90,7 +91,11 @@ export class Api {
   }
 
   /** Validates a request and calls its handler. Never rejects: errors become problem documents. */
-  async handle(name: string, request: ApiRequest): Promise<ApiResponse> {
+  handle(name: string, request: ApiRequest): Promise<ApiResponse> {
+    return asRequest(() => this.#handle(name, request));
+  }
+
+  async #handle(name: string, request: ApiRequest): Promise<ApiResponse> {
     const compiled = this.#routes.get(name);
     if (!compiled) return problem(404, `route not found: ${name}`);
     const { method, url, route, validators } = compiled;

@@ -7,6 +7,7 @@ import { type Clock, systemClock, type Timer } from "@quorate/runtime";
 import { describeKind, messageOf } from "@quorate/runtime/options";
 import { createRequest, sendResponse } from "@remix-run/node-fetch-server";
 import type { TlsFiles } from "../../nodes/machines/certificates.ts";
+import { asRequest } from "../../supervisor/spared-work.ts";
 import { READY_PATH, SERVED_BY, WORKED_MS } from "./service-protocol.ts";
 import { trackConnections } from "./connections.ts";
 import { type ApiResponse, errorResponse, pathForLog, problem, timedOut } from "./answers.ts";
@@ -84,7 +85,7 @@ async function respond(
   // The time of an upload is the client's, not the handler's.
   if (request.body) incoming.once("end", startTimer);
   else startTimer();
-  const response = await call(handle, request);
+  const response = await asRequest(() => call(handle, request));
   incoming.off("end", startTimer);
   timer?.cancel();
   if (!response || outgoing.headersSent) return void response?.body?.cancel().catch(() => {});

@@ -32,6 +32,8 @@ export interface MachineNodeOptions<S = unknown, C = unknown> {
   readonly laterShards?: (settings: S) => readonly string[];
   /** Creates the node's transport. @default createTcpTransport */
   readonly createTransport?: CreateTransport | undefined;
+  /** Called when the node starts to serve. It returns a function to call when the node stops. */
+  readonly onUp?: () => () => unknown;
   /** Called when the node fails. It should exit the process, so that it is restarted. */
   readonly fail: (error: Error) => void;
   /**
@@ -52,6 +54,7 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
   readonly #options: MachineNodeOptions<S, C>;
   #state: ReturnType<ServedProcess["report"]> = { isUp: false, reason: "the node is starting" };
   #entered: { readonly entry: Entry; readonly members: MemberList } | undefined;
+  #onDown: (() => unknown) | undefined;
   #stop: () => Promise<unknown> = async () => {};
 
   constructor(own: OwnProcess, options: MachineNodeOptions<S, C>) {
@@ -178,11 +181,13 @@ export class MachineNode<S = unknown, C = unknown> implements AsyncDisposable {
     this.#stop = async () => {
       await Promise.all([members.stop(), coordination.stop()]);
       await node.stop();
+      this.#onDown?.();
     };
     if (node.damages.length > 0) return this.#halt(node.damages);
     node.onFailure(this.#options.fail);
     this.#state = { isUp: true };
     node.onLeads((group) => this.#recordElection(group));
+    this.#onDown = this.#options.onUp?.();
     log.info("the node is up");
     await members.until(({ nodeIds }) => nodeIds.includes(id));
     await entry.hasEntered();
