@@ -78,7 +78,7 @@ const RULES: OptionRules<FileCheckpointsOptions> = {
  * @throws {StreamError} `invalid-option`
  */
 export function fileCheckpoints(
-  options: FileCheckpointsOptions,
+  options: FileCheckpointsOptions & Partial<Record<"dir", string | undefined>>,
   dependencies?: Pick<FileCheckpointsOptions, "fileSystem">,
 ): CheckpointStore {
   const given = validate.options("fileCheckpoints", options, RULES);

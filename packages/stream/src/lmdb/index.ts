@@ -38,7 +38,9 @@ checkPeerVersion("lmdb", import.meta.url);
  *
  * @throws {StreamError} `invalid-option`
  */
-export function lmdbState(options: LmdbStateOptions): StateBackend {
+export function lmdbState(
+  options: LmdbStateOptions & Partial<Record<"folder", string | undefined>>,
+): StateBackend {
   return lmdbBackend(options, moduleUrl(import.meta.url));
 }
 

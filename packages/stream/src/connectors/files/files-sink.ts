@@ -93,7 +93,8 @@ export interface FilesSinkDependencies {
  * @throws {StreamError} `invalid-option`
  */
 export function filesSink<T>(
-  options: FilesSinkOptions<T, string | Uint8Array | PromiseLike<string | Uint8Array>>,
+  options: FilesSinkOptions<T, string | Uint8Array | PromiseLike<string | Uint8Array>> &
+    Partial<Record<"folder", string | undefined>>,
   {
     fileSystem = systemFileSystem,
     random = systemRandom,
