@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { packAllInOne } from "../src/all-in-one.ts";
 import { examplesIn, withAllInOneNames } from "../src/code-blocks.ts";
+import { checkDocumentedSize } from "../src/install-size.ts";
 import { InstalledApp } from "../src/installed-app.ts";
 import { publicPackages, ROOT } from "@quorate/packaging/workspace";
 
@@ -61,7 +62,12 @@ describe("the tarball of `pnpm pack:all`", () => {
     tarball = await packAllInOne(directory);
   }, TIMEOUT_MS);
 
-  // toolchains.rehearsal.test.ts installs it with npm.
+  it("has the documented size when npm installs it", { timeout: TIMEOUT_MS }, async () => {
+    const app = await InstalledApp.create(join(directory, "npm"));
+    await app.npmInstall(tarball);
+    expect(() => checkDocumentedSize("All-in-one", app.folder)).not.toThrow();
+  });
+
   it.each([
     ["pnpm", ["pnpm", "add"], {}],
     ["Yarn", ["npx", "-y", "@yarnpkg/cli-dist@4", "add"], { YARN_NODE_LINKER: "node-modules" }],

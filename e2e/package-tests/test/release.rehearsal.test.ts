@@ -2,14 +2,17 @@ import { readdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { publicPackages, withDependencies } from "@quorate/packaging/workspace";
+import { publicPackages, ROOT, withDependencies } from "@quorate/packaging/workspace";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { examplesIn } from "../src/code-blocks.ts";
+import { run } from "../src/command.ts";
+import { checkDocumentedSize } from "../src/install-size.ts";
 import { InstalledApp } from "../src/installed-app.ts";
 import { startRegistry } from "../src/loopback-registry.ts";
 import { WorkspaceCopy } from "../src/workspace-copy.ts";
 
 const TIMEOUT_MS = 1_200_000;
+const INSTALLING = readFileSync(join(ROOT, "docs/installing.md"), "utf8");
 
 let directory;
 let workspace;
@@ -73,11 +76,27 @@ describe("`pnpm pack:one`", { timeout: TIMEOUT_MS }, () => {
 
     const ours = [name, ...siblings].map((each) => `@quorate/${each}`);
     expect(installedIn(app)).toEqual([...ours, ...thirdParty].toSorted());
+    const label = `\`${name}\``;
+    if (INSTALLING.includes(`\n| ${label} `)) checkDocumentedSize(label, app.folder);
     const readme = readFileSync(
       join(app.folder, "node_modules/@quorate", name, "README.md"),
       "utf8",
     );
     await expectExampleToRun(app, examplesIn(readme)[0]);
+  });
+
+  it("Bun installs Raft as docs/installing.md describes, and runs its example", async () => {
+    const [, args, fields] = /^### With Bun\n.*?`bun (.+?)`.*?```json\n(.*?)```/ms.exec(INSTALLING);
+    const app = await InstalledApp.create(join(directory, "bun"), JSON.parse(fields));
+    await workspace.run("pnpm", ["pack:one", "raft", "--out", join(app.folder, "vendor")]);
+    await app.install("bash", "-c", `npx -y bun@1 ${args}`);
+
+    const readme = readFileSync(join(app.folder, "node_modules/@quorate/raft/README.md"), "utf8");
+    await app.saveExample(examplesIn(readme)[0]);
+    const options = { cwd: app.folder, timeoutMs: TIMEOUT_MS };
+    const ran = await run("npx", ["-y", "bun@1", "example.mjs"], options);
+    expect(ran.exitCode, ran.report).toBe(0);
+    expect(ran.stdout).not.toBe("");
   });
 
   it("writes to the directory of --out", async () => {
