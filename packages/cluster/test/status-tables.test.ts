@@ -49,7 +49,7 @@ describe("the first line of the status", () => {
   const line = (changes, alerts = []) =>
     stripVTControlCharacters(healthLine({ ...healthy, ...changes }, alerts));
   // From the worst problem to the mildest.
-  const problems = [
+  const problems: [RegExp, object][] = [
     [/^Unhealthy: n2 and n3 are down.* start/, { nodes: [n1, DOWN, { ...DOWN, id: "n3" }] }],
     [/^Unhealthy: n2 is down/, { nodes: [n1, DOWN] }],
     [/^Unhealthy: no node leads a\./, { shards: [{ ...shard, leader: undefined }] }],
