@@ -1,14 +1,14 @@
 import type { ClusterApp } from "@quorate/cluster/app";
 import { makeCertificates } from "@quorate/cluster/machines";
 import { connectKv, type ConnectKvOptions, type KvNodeOptions, startKvNode } from "@quorate/kv";
-import { kvInput, kvSplits } from "@quorate/kv/mapreduce";
+import { kvInput, type KvInputOptions, kvSplits } from "@quorate/kv/mapreduce";
 import { KvTables } from "@quorate/kv/stream";
 import type { Endpoint, LoadBalancer } from "@quorate/load-balancer";
 import { startWorker } from "@quorate/mapreduce/cluster";
-import { serveKafka } from "@quorate/message-queue/kafka";
-import { replicate } from "@quorate/raft";
+import { type KafkaOptions, serveKafka } from "@quorate/message-queue/kafka";
+import { replicate, type ReplicateOptions } from "@quorate/raft";
 import { startCluster } from "@quorate/reference-cluster";
-import { startMember } from "@quorate/replication/member";
+import { type MemberOptions, startMember } from "@quorate/replication/member";
 import type { ReplicatedMetrics } from "@quorate/replication/replicate";
 import { fileCheckpoints } from "@quorate/stream";
 import { filesSink, filesSource } from "@quorate/stream/files";
@@ -93,3 +93,23 @@ void ({
   update: (endpoints: readonly Endpoint[]) =>
     balancer.update(endpoints.filter(({ id }) => id !== "a")),
 } satisfies LoadBalancer);
+
+// A named type checks the addresses that are assigned to it.
+void ({ directory, listen: path } satisfies KvNodeOptions);
+// @ts-expect-error: a port alone is not an address.
+void ({ directory, listen: 7_000 } satisfies KvNodeOptions);
+void ({ directory, peers: [path] } satisfies MemberOptions);
+// @ts-expect-error: a port alone is not an address.
+void ({ directory, peers: [7_000] } satisfies MemberOptions);
+void ({ directory, state: {}, actions: {}, join: path } satisfies ReplicateOptions<{}, {}>);
+// @ts-expect-error: a port alone is not an address.
+void ({ directory, state: {}, actions: {}, join: 7_000 } satisfies ReplicateOptions<{}, {}>);
+void ({ nodes: path } satisfies ConnectKvOptions);
+// @ts-expect-error: a port alone is not an address.
+void ({ nodes: 7_000 } satisfies ConnectKvOptions);
+void ({ ...input, nodes: { a: path } } satisfies KvInputOptions);
+// @ts-expect-error: a port alone is not an address.
+void ({ ...input, nodes: { a: 7_000 } } satisfies KvInputOptions);
+void ({ advertise: path } satisfies KafkaOptions);
+// @ts-expect-error: a port alone is not an address.
+void ({ advertise: 7_000 } satisfies KafkaOptions);

@@ -26,36 +26,36 @@ import { ReplicatedNode } from "./replicated-node.ts";
 import { PART_BYTES } from "./state-sender.ts";
 
 /** The definition of the state, and where this node stores it and finds its cluster. */
-export interface ReplicateOptions<
+export type ReplicateOptions<
   State extends object,
   A extends Actions<State, TimerContext>,
   Address extends NetworkAddress = any,
->
-  extends Definition<State, A>, MemberOptions<Address> {
-  /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
-  readonly timeoutMs?: number | undefined;
-  /**
-   * Whether the node serves the clients of `connect`, or its limits for them. Set it on all nodes.
-   *
-   * @default false
-   */
-  readonly serveClients?: boolean | ClientLimits | undefined;
-  /**
-   * Whether `readLocal` serves the state on this node's disk before the node has reached a majority.
-   * That state has only committed calls, but may lack some that this node has acknowledged.
-   *
-   * @default false
-   */
-  readonly readLocalBeforeReady?: boolean | undefined;
-  /**
-   * When results wait for a second commit, which makes them true even if nodes run different code.
-   * `"after-restarts"` means for ten minutes after any member has restarted, and while the source
-   * text of the members' actions differs.
-   *
-   * @default "after-restarts"
-   */
-  readonly confirmResults?: "after-restarts" | "always" | undefined;
-}
+> = Definition<State, A> &
+  MemberOptions<Address> & {
+    /** Time after which a call or a read times out, in milliseconds. @default 10_000 */
+    readonly timeoutMs?: number | undefined;
+    /**
+     * Whether the node serves the clients of `connect`, or its limits for them. Set it on all nodes.
+     *
+     * @default false
+     */
+    readonly serveClients?: boolean | ClientLimits | undefined;
+    /**
+     * Whether `readLocal` serves the state on this node's disk before the node has reached a majority.
+     * That state has only committed calls, but may lack some that this node has acknowledged.
+     *
+     * @default false
+     */
+    readonly readLocalBeforeReady?: boolean | undefined;
+    /**
+     * When results wait for a second commit, which makes them true even if nodes run different code.
+     * `"after-restarts"` means for ten minutes after any member has restarted, and while the source
+     * text of the members' actions differs.
+     *
+     * @default "after-restarts"
+     */
+    readonly confirmResults?: "after-restarts" | "always" | undefined;
+  };
 
 const RULES: OptionRules<ReplicateOptions<object, Actions<object>, NetworkAddress>> = {
   ...MEMBER_OPTION_RULES,
