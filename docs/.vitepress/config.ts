@@ -129,6 +129,7 @@ export default defineConfig({
           { text: "Steps 1 to 4: bookings", link: "/build-your-own-cluster" },
           { text: "Steps 5 to 7: background jobs", link: "/build-your-own-cluster-jobs" },
           { text: "Step 8: one declaration", link: "/build-your-own-cluster-machines" },
+          { text: "Daily development", link: "/daily-development" },
         ],
       },
       {

@@ -10,6 +10,7 @@ import type { Part, PartStart } from "../nodes/parts.ts";
 import type { AppGateway } from "./gateway-context.ts";
 import { ClusterPlan, invalid } from "./cluster-plan.ts";
 import type { AnyDeclaration, StartOptions } from "./declaration.ts";
+import type { Development } from "./development-child.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 import { runBeforeExit, setBeforeExit } from "../supervisor/before-exit.ts";
 
@@ -118,7 +119,12 @@ export class ClusterApp<
     setBeforeExit(this.#plan.declaration.beforeExit);
     if (name !== "node") {
       const { runPart } = await import("../nodes/parts.ts");
-      return runPart(this.part(name), JSON.parse(json) as PartStart<Settings>);
+      const start = JSON.parse(json) as PartStart<Settings> & { development?: Development };
+      if (start.development) {
+        const { prepareForDevelopment } = await import("./development-child.ts");
+        await prepareForDevelopment(this.#plan, start.development);
+      }
+      return runPart(this.part(name), start);
     }
     type Arguments = NodeStart & { readonly application: string; readonly settings: Settings };
     const { application: _, settings, ...start } = JSON.parse(json) as Arguments;

@@ -13,6 +13,7 @@ import { stderrPrinter } from "../supervisor/process-output.ts";
 import { EXIT_INTERRUPTED, stopSignal } from "../supervisor/stop-signal.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
 import type { StartOptions } from "./declaration.ts";
+import { clearDeleted, untilDeleted } from "./deleted-cluster.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 import { addOperatorCommands } from "./operator-commands.ts";
 
@@ -37,6 +38,9 @@ interface UpFlags {
   readonly restore?: string;
   readonly at?: number;
   readonly rateLimit?: number;
+  readonly watch?: true;
+  readonly inspect?: string;
+  readonly inspectPort?: number;
   readonly demo?: true;
 }
 
@@ -60,6 +64,9 @@ export async function runCommandLine(app: App, argv: readonly string[]): Promise
     .option("--restore <place>", "restore a backup from a directory, or s3://BUCKET/PREFIX")
     .option("--at <time>", "with --restore: use the last backup made by then", timeOf)
     .option("--rate-limit <requests>", "maximum requests per second and client", wholeNumber(1))
+    .option("--watch", "restart the services and background processes when their code is saved")
+    .option("--inspect <name>", "debug a service or background process, as its only instance")
+    .option("--inspect-port <number>", "the debugger's port (default: 9229)", wholeNumber(0))
     .option("--demo", "add dashboard buttons that kill, pause and cut off processes")
     .action((flags: UpFlags) => up(app, flags));
   addClusterCommands(program, { format: app.format });
@@ -88,10 +95,7 @@ async function up(app: App, { data, nodes, rateLimit, demo, ...flags }: UpFlags)
     process.stdout.write(`${app.name} is up at ${cluster.url}/ (data: ${cluster.dataDirectory})\n`);
     const { adminPath } = app.format;
     if (adminPath) process.stdout.write(`dashboard: ${cluster.url}${adminPath}/\n`);
-    const unsubscribes = reportExits(cluster);
-    await signal.received;
-    for (const unsubscribe of unsubscribes) unsubscribe();
-    await cluster.stop();
+    await runUntil(signal.received, cluster, flags.watch ?? false);
   } catch (error) {
     // Ctrl-C also reaches the children, and kills those that are still loading.
     if (!signal.isReceived || isUp) throw error;
@@ -101,8 +105,32 @@ async function up(app: App, { data, nodes, rateLimit, demo, ...flags }: UpFlags)
   }
 }
 
-function reportExits({ nodes, instances }: RunningCluster): (() => void)[] {
-  return [...nodes.processes.processes, ...Object.values(instances).flat()].map((each) =>
+/** @throws {ClusterError} `wrong-folder` if the cluster was deleted. It has then stopped too. */
+async function runUntil(
+  stopped: Promise<void>,
+  cluster: RunningCluster,
+  isWatched: boolean,
+): Promise<void> {
+  const { dataDirectory } = cluster;
+  const nodes = (): readonly SupervisedProcess[] => cluster.nodes.processes.processes;
+  const instances = Object.values(cluster.instances).flat();
+  // The reloader reports the exits of the instances that it watches.
+  const unsubscribes = reportExits(isWatched ? nodes() : [...nodes(), ...instances]);
+  const isDeleted = await untilDeleted(dataDirectory, nodes(), stopped);
+  for (const unsubscribe of unsubscribes) unsubscribe();
+  if (!isDeleted) return cluster.stop();
+  // The nodes must not acknowledge further writes, or be repaired, while the gateway drains.
+  await Promise.all(nodes().map((node) => node.takeDown()));
+  await cluster.stop();
+  throw await clearDeleted(
+    dataDirectory,
+    nodes().map(({ id }) => id),
+    instances.map(({ id }) => id),
+  );
+}
+
+function reportExits(processes: readonly SupervisedProcess[]): (() => void)[] {
+  return processes.map((each) =>
     each.onEvent((event) => {
       if (event.kind === "reported") return;
       const text = event.kind === "up" ? "is up again" : `is down: ${event.reason}`;

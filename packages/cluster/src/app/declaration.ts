@@ -337,6 +337,15 @@ export interface StartOptions {
    * @default true
    */
   readonly requireProcesses?: boolean | undefined;
+  /** Restarts the services and background processes when a module of theirs is saved. @default false */
+  readonly watch?: boolean | undefined;
+  /**
+   * The service or background process to debug, by its name or the ID of an instance. Only that
+   * instance runs, so that it gets all the work, and it has no watchdog.
+   */
+  readonly inspect?: string | undefined;
+  /** With `inspect`, the debugger's port on 127.0.0.1. With 0, any free port. @default 9_229 */
+  readonly inspectPort?: number | undefined;
   /** Aborting it before `start` resolves stops all processes, and rejects with its reason. */
   readonly signal?: AbortSignal | undefined;
 }

@@ -35,6 +35,7 @@ import {
   validate,
 } from "./cluster-plan.ts";
 import type { StartOptions } from "./declaration.ts";
+import type { Development } from "./development-child.ts";
 import type { AppGateway } from "./gateway-context.ts";
 
 /** A cluster that runs on this machine. */
@@ -64,6 +65,7 @@ interface RestoreFlag {
 }
 
 const DEFAULT_PORT = 8_080;
+const DEFAULT_INSPECT_PORT = 9_229;
 const DEFAULT_NODES = 3;
 const SLOW_START_MS = 60_000;
 /** How long a start without `requireProcesses` waits for them, once the gateway serves. */
@@ -81,6 +83,9 @@ const START_OPTIONS: OptionRules<StartOptions> = {
   rateLimit: critical(is.options(RATE_LIMIT_RULES)),
   isDemo: is.boolean,
   requireProcesses: is.boolean,
+  watch: is.boolean,
+  inspect: is.nonEmptyString,
+  inspectPort: is.integer({ min: 0, max: 65_535 }),
   signal: is.abortSignal,
 };
 
@@ -94,6 +99,8 @@ export async function startLocalCluster(
     throw invalid("--at selects a backup to restore, so it needs --restore");
   }
   const ids = instanceIds(plan, options);
+  const inspected = await findInspected(ids, options);
+  if (inspected) ids.set(inspected.name, [inspected.id]);
   checkPackageFile(plan.program, (message) => new ClusterError("node-failed", message));
   const cleanup = new CleanupStack();
   try {
@@ -106,7 +113,7 @@ export async function startLocalCluster(
     const { stores } = plan.declaration;
     if (typeof stores !== "function") backup?.requireStores(stores);
     const directory = await openDataDirectory(plan, { ...options, directory: path }, backup);
-    return await startProcesses(plan, options, { directory, ids, backup }, cleanup);
+    return await startProcesses(plan, options, { directory, ids, backup, inspected }, cleanup);
   } catch (error) {
     await cleanup.run();
     throw error;
@@ -171,7 +178,32 @@ function instanceIds(plan: ClusterPlan, { instances = {} }: StartOptions): Map<s
   return ids;
 }
 
+interface Inspected {
+  readonly name: string;
+  readonly id: string;
+  readonly port: number;
+}
+
+async function findInspected(
+  ids: Prepared["ids"],
+  { inspect, inspectPort: port = DEFAULT_INSPECT_PORT }: StartOptions,
+): Promise<Inspected | undefined> {
+  if (inspect === undefined) return undefined;
+  const all = [...ids].flatMap(([name, own]) => own.map((id) => ({ name, id, port })));
+  const found = all.find(({ name, id }) => name === inspect || id === inspect);
+  if (!found) {
+    const known = [...new Set(all.map(({ name }) => name))].join(", ");
+    throw invalid(`--inspect needs a service or background process (${known}), not ${inspect}`);
+  }
+  await requireFree(port).catch((cause: unknown) => {
+    const message = `the debugger's port ${port} is in use: choose another with --inspect-port`;
+    throw new ClusterError("address-in-use", message, { cause });
+  });
+  return found;
+}
+
 interface Prepared {
+  readonly inspected: Inspected | undefined;
   readonly directory: ClusterDirectory;
   readonly ids: ReadonlyMap<string, readonly string[]>;
   readonly backup: Restore | undefined;
@@ -185,9 +217,10 @@ async function startProcesses(
     isDemo = false,
     rateLimit,
     requireProcesses = true,
+    watch = false,
     signal,
   }: StartOptions,
-  { directory, ids, backup }: Prepared,
+  { directory, ids, backup, inspected }: Prepared,
   cleanup: CleanupStack,
 ): Promise<LocalCluster> {
   const { path: dataDirectory, settings } = directory;
@@ -204,11 +237,17 @@ async function startProcesses(
   for (const warning of [undeclared, plan.describeQuotaChange(settings)]) {
     if (warning) stderrPrinter().print("supervisor", warning);
   }
-  const instances = createInstances(plan, nodes, ids);
+  const instances = createInstances(plan, nodes, ids, (id) => {
+    const inspectPort = id === inspected?.id ? inspected.port : undefined;
+    return watch || inspected ? { isWatched: watch, inspectPort } : undefined;
+  });
   const all = Object.values(instances).flat();
   const background = Object.entries(instances).filter(([name]) => plan.kind(name).process);
   const others = background.flatMap(([, each]) => each);
   const services = all.filter((each) => !others.includes(each));
+  const watched = { nodes: nodes.processes.processes, services, others };
+  const reloader =
+    watch && new (await import("./reloader.ts")).Reloader(plan, dataDirectory, watched);
   const gateway = await createAppGateway(plan, {
     nodes,
     settings,
@@ -242,6 +281,7 @@ async function startProcesses(
   await gateway.start();
   if (requireProcesses) await waitForStart(othersStarted, others, signal);
   else await waitBriefly(othersStarted, others, signal);
+  if (reloader) cleanup.add(reloader.start());
 
   const stop = (): Promise<void> => cleanup.run();
   const process = (id: string): SupervisedProcess => {
@@ -302,11 +342,12 @@ function createInstances(
   plan: ClusterPlan,
   nodes: ClusterNodes,
   ids: Prepared["ids"],
+  developmentOf: (id: string) => Development | undefined,
 ): Record<string, SupervisedProcess[]> {
   return Object.fromEntries(
     [...ids].map(([name, own]) => [
       name,
-      own.map((id, index) => createInstance(plan, nodes, name, id, index)),
+      own.map((id, index) => createInstance(plan, nodes, name, id, index, developmentOf(id))),
     ]),
   );
 }
@@ -317,6 +358,7 @@ function createInstance(
   name: string,
   id: string,
   index: number,
+  development?: Development,
 ): SupervisedProcess {
   const { service } = plan.kind(name);
   const start = {
@@ -325,6 +367,7 @@ function createInstance(
     folder: join(nodes.processes.folder.path, id),
     isCalled: service !== undefined && !service.fetch,
     priority: service?.priority?.(index + 1),
+    development,
   };
   return nodes.part(name, start);
 }

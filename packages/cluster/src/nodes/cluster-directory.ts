@@ -70,7 +70,7 @@ interface Manifest {
   readonly hasStarted?: boolean;
 }
 
-const MANIFEST = "cluster.json";
+export const MANIFEST = "cluster.json";
 const DRAFT = `${MANIFEST}.new`;
 /** Entries that do not make a directory occupied: file systems and tools create them. */
 const IGNORED = [DRAFT, "lost+found", ".snapshot", ".zfs", ".DS_Store", ".gitignore", ".gitkeep"];

@@ -2,6 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { pause, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
+import { inheritedEnvironment } from "./env-files.ts";
 import { readLines } from "./process-output.ts";
 import { EXIT_REASON_PREFIX, SUPERVISED_VARIABLE } from "./supervised-program.ts";
 
@@ -36,7 +37,7 @@ export interface Child {
 /** Forks a program with an IPC channel, and reads its output line by line. */
 export function forkChild({ program, args, nodeFlags, env, onOutput }: ChildOptions): Child {
   // `node --watch` sets this variable to make a process report its imports over IPC.
-  const { WATCH_REPORT_DEPENDENCIES: _, ...inherited } = process.env;
+  const { WATCH_REPORT_DEPENDENCIES: _, ...inherited } = inheritedEnvironment(nodeFlags);
   const child = fork(program, args, {
     execArgv: [...nodeFlags],
     env: { ...inherited, ...env, [SUPERVISED_VARIABLE]: "1" },

@@ -5,7 +5,7 @@ import { validate } from "../cluster-error.ts";
 /** Restart delays. `healthy` applies to a process that worked until it exited. */
 const DELAY_MS = { healthy: 100, first: 1_000, max: 8_000 };
 /** A process that was up for this long counts as healthy, which resets the backoff. */
-const HEALTHY_AFTER_MS = 10_000;
+export const HEALTHY_AFTER_MS = 10_000;
 /** A slow start, such as one on a hanging disk, blocks other starts for at most this long. */
 const MAX_TURN_MS = 5_000;
 

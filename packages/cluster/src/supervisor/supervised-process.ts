@@ -62,12 +62,19 @@ export type ProcessEvent =
   /** `silent` means that a process on another machine does not respond. It may still be running. */
   | { readonly kind: "ended" | "halted" | "silent"; readonly reason: string };
 
+interface Observer {
+  /** Called with each IPC message, including those in which Node.js reports a loaded module. */
+  readonly onMessage: (message: object) => void;
+  /** Decides whether a line on stderr is printed. */
+  readonly showsError?: (line: string) => boolean;
+}
+
 /** A child process that is restarted whenever it exits. */
 export class SupervisedProcess implements AsyncDisposable {
   readonly id: string;
   readonly #options: ProcessOptions;
   readonly #clock: Clock;
-  readonly #backoff = new RestartBackoff();
+  #backoff = new RestartBackoff();
   readonly #listeners = new Listeners<[event: ProcessEvent]>();
   #child: Child | undefined;
   #exitReason: string | undefined;
@@ -82,6 +89,8 @@ export class SupervisedProcess implements AsyncDisposable {
   #exited: Promise<void> | undefined;
   #restartTimer: Timer | undefined;
   #isStopping = false;
+  #isReloading = false;
+  #observer: Observer | undefined;
 
   /** @throws {ClusterError} `invalid-option`. */
   constructor(options: ProcessOptions, { clock = systemClock }: { readonly clock?: Clock } = {}) {
@@ -162,6 +171,29 @@ export class SupervisedProcess implements AsyncDisposable {
     this.#isHeldDown = false;
     this.#restarts++;
     if (!(await this.#launch())) throw this.#startFailure();
+  }
+
+  /** Makes the process report its modules as under `node --watch`, from its next start. @internal */
+  observe(observer: Observer): void {
+    this.#observer = observer;
+  }
+
+  /** True from `reload` until the next process is forked. @internal */
+  get isReloading(): boolean {
+    return this.#isReloading;
+  }
+
+  /** Replaces the process without a delay, which does not count as a restart. @internal */
+  reload(stopTimeoutMs: number): void {
+    if (this.#isReloading || this.#isHeldDown) return;
+    this.#isReloading = true;
+    // A process that is still loading cannot handle a request to stop.
+    if (!this.#isUp) this.kill();
+    void this.#end(stopTimeoutMs).then(() => {
+      this.#isReloading = false;
+      this.#backoff = new RestartBackoff();
+      return this.#isHeldDown || this.#launch();
+    });
   }
 
   /** Sends SIGKILL, which simulates a crash. The process is restarted. */
@@ -257,11 +289,15 @@ export class SupervisedProcess implements AsyncDisposable {
   /** Stops the process permanently. It is killed if it takes more than 5 s to exit. */
   async stop(): Promise<void> {
     this.#isStopping = true;
+    await this.#end(STOP_TIMEOUT_MS);
+  }
+
+  async #end(timeoutMs: number): Promise<void> {
     this.#restartTimer?.cancel();
     const child = this.#child?.process;
     if (!child) return;
     if (this.#isPaused) this.resume();
-    const timeout = this.#clock.setTimer(STOP_TIMEOUT_MS, () => child.kill("SIGKILL"));
+    const timeout = this.#clock.setTimer(timeoutMs, () => child.kill("SIGKILL"));
     // Closing the IPC channel is the request to stop.
     if (child.connected) child.disconnect();
     await this.#exited;
@@ -289,8 +325,11 @@ export class SupervisedProcess implements AsyncDisposable {
       program,
       args: typeof args === "function" ? args({ wasHalted: this.#wasHalted }) : args,
       nodeFlags,
-      env,
-      onOutput,
+      env: this.#observer ? { ...env, WATCH_REPORT_DEPENDENCIES: "1" } : env,
+      onOutput: (line, stream) => {
+        if (stream === "stdout" || this.#observer?.showsError?.(line) !== false)
+          onOutput(line, stream);
+      },
     });
     this.#child = child;
     this.#isPaused = false;
@@ -317,6 +356,7 @@ export class SupervisedProcess implements AsyncDisposable {
       this.#listeners.emit({ kind: "up", pid });
     }
     if (!isObject(message)) return;
+    this.#observer?.onMessage(message);
     if ("report" in message) {
       this.#lastReport = { atMs, report: message.report };
       this.#listeners.emit({ kind: "reported", report: message.report });
@@ -331,7 +371,7 @@ export class SupervisedProcess implements AsyncDisposable {
     this.#lastReport = undefined;
     const delayMs = this.#backoff.ended(this.#clock.now(), wasKilled);
     const hasHalted = this.#halted !== undefined;
-    if (!this.#isStopping && !this.#isHeldDown && !hasHalted) {
+    if (!this.#isStopping && !this.#isReloading && !this.#isHeldDown && !hasHalted) {
       this.#restartTimer = this.#clock.setTimer(delayMs, () => {
         this.#restarts++;
         void this.#launch();

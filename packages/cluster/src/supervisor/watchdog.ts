@@ -95,6 +95,13 @@ setInterval(() => {
 }, maxBlockedMs / ${TICKS});
 `;
 
+let isDisabled = false;
+
+/** Starts no watchdog in this process. While a debugger steps, it does not always report a pause. */
+export function disableWatchdog(): void {
+  isDisabled = true;
+}
+
 function adviceFor(option: string): string {
   return `to restart the process in this case, declare ${option}`;
 }
@@ -116,7 +123,7 @@ export function startWatchdog(options: WatchdogOptions): () => Promise<unknown> 
   const missed = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
   const onError = (error: unknown): void =>
     warn(`a blocked event loop will not be detected: ${messageOf(error)}`);
-  if (maxBlockedMs === Infinity) return async () => {};
+  if (isDisabled || maxBlockedMs === Infinity) return async () => {};
   try {
     // Without flags and NODE_OPTIONS, the thread loads none of the application's loaders or agents.
     const thread = new Worker(PROGRAM, {

@@ -1,0 +1,159 @@
+/** `up --watch`: restarts the services and background processes when a module of theirs is saved. */
+import { realpathSync } from "node:fs";
+import { Session } from "node:inspector";
+import { relative, sep } from "node:path";
+import { fileURLToPath } from "node:url";
+import { systemClock } from "@quorate/runtime";
+import { envFilesOf } from "../supervisor/env-files.ts";
+import { stderrPrinter } from "../supervisor/process-output.ts";
+import { HEALTHY_AFTER_MS } from "../supervisor/restarts.ts";
+import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
+import { STOP_TIMEOUT_MS } from "../supervisor/supervised-program.ts";
+import type { ClusterPlan } from "./cluster-plan.ts";
+import { changedOptions, type Outline, outlineOf } from "./outline.ts";
+import { SavedFiles } from "./saved-files.ts";
+
+const POLL_INTERVAL_MS = 150;
+/** An open stream or a breakpoint must not delay a reload. A background process gets the usual time. */
+const SERVICE_STOP_MS = 1_000;
+/** Further lines are printed each time that they occur. */
+const MAX_REMEMBERED_LINES = 1_000;
+
+interface ChildMessage {
+  readonly "watch:import"?: readonly unknown[];
+  readonly "watch:require"?: readonly unknown[];
+  readonly outline?: Outline;
+}
+
+type Processes = Readonly<Record<"nodes" | "services" | "others", readonly SupervisedProcess[]>>;
+
+/** Create it before the processes start, because they report each module as they load it. */
+export class Reloader {
+  readonly #plan: ClusterPlan;
+  readonly #outline: Outline;
+  readonly #dataDirectory: string;
+  readonly #processes: Processes;
+  readonly #files = new SavedFiles();
+  /** The files of instances. Only nodes or the gateway have loaded the others. */
+  readonly #reloadable = new Set(envFilesOf(process.execArgv));
+  /** The lines printed since the last save, each with the process that wrote it first. */
+  readonly #shown = new Map<string, number | undefined>();
+  /** The instances that have not been up since the last save, or since they failed. */
+  readonly #pending = new Set<SupervisedProcess>();
+  #isRunning = false;
+
+  constructor(plan: ClusterPlan, dataDirectory: string, processes: Processes) {
+    this.#plan = plan;
+    this.#outline = outlineOf(plan);
+    this.#dataDirectory = realpathSync(dataDirectory);
+    this.#processes = processes;
+    for (const file of this.#reloadable) this.#files.add(file);
+    for (const node of processes.nodes) {
+      node.observe({ onMessage: (message) => this.#watch(modulesIn(message)) });
+    }
+    for (const each of [...processes.services, ...processes.others]) this.#observe(each);
+  }
+
+  /** Starts to react to saves, including those since the processes started. Returns its stop. */
+  start(): () => void {
+    if (this.#plan.declaration.gateway) this.#watch(ownModules());
+    this.#isRunning = true;
+    const timer = setInterval(() => this.#onSaved(this.#files.poll()), POLL_INTERVAL_MS);
+    return () => {
+      this.#isRunning = false;
+      clearInterval(timer);
+    };
+  }
+
+  #observe(instance: SupervisedProcess): void {
+    // A background process is up before its `run` has imported anything.
+    const loadingMs = this.#processes.others.includes(instance) ? HEALTHY_AFTER_MS : 0;
+    let loadedAtMs = 0;
+    instance.observe({
+      onMessage: (message: ChildMessage) => {
+        for (const path of this.#watch(modulesIn(message))) this.#reloadable.add(path);
+        const changed = changedOptions(this.#outline, message.outline ?? this.#outline);
+        if (changed.length > 0) this.#printOnce(needsRestart(changed.join(", ")));
+      },
+      // All instances fail to load with the same error, and do so again at each attempt.
+      showsError: (line) =>
+        (instance.isUp && systemClock.now() >= loadedAtMs) || this.#isNew(line, instance.pid),
+    });
+    instance.onEvent((event) => {
+      if (event.kind === "up") loadedAtMs = systemClock.now() + loadingMs;
+      if (!this.#isRunning || instance.isReloading || event.kind === "reported") return;
+      if (event.kind !== "up") {
+        this.#pending.add(instance);
+        if (this.#isNew(`down: ${event.reason}`)) print(`${instance.id} is down: ${event.reason}`);
+      } else if (this.#pending.delete(instance) && this.#pending.size === 0) {
+        this.#printOnce("reloaded");
+      }
+    });
+  }
+
+  /** Watches the application's own files among `modules`, and returns their paths. */
+  #watch(modules: readonly string[]): string[] {
+    const paths = modules
+      .filter((name) => !/^(node|data|https?):|[\\/]node_modules[\\/]/.test(name))
+      .map((name) => (name.startsWith("file:") ? fileURLToPath(name) : name))
+      .filter((path) => !path.startsWith(this.#dataDirectory + sep));
+    for (const path of paths) this.#files.add(path);
+    return paths;
+  }
+
+  #onSaved(paths: readonly string[]): void {
+    const fixed = paths.filter((path) => !this.#reloadable.has(path));
+    if (fixed.length > 0) print(needsRestart(listPaths(fixed)));
+    const saved = paths.filter((path) => this.#reloadable.has(path));
+    if (saved.length === 0) return;
+    const { node, gateway } = this.#plan.declaration;
+    // These hooks may call any module that the instances have loaded too.
+    const reminder = node || gateway ? " (the nodes and the gateway keep their code)" : "";
+    print(`${listPaths(saved)} changed: reloading${reminder}`);
+    this.#shown.clear();
+    const { services, others } = this.#processes;
+    for (const each of [...services, ...others]) {
+      this.#pending.add(each);
+      each.reload(services.includes(each) ? SERVICE_STOP_MS : STOP_TIMEOUT_MS);
+    }
+  }
+
+  /** A process may repeat its own lines, as a stack trace does. */
+  #isNew(line: string, pid?: number): boolean {
+    if (this.#shown.has(line)) return pid !== undefined && this.#shown.get(line) === pid;
+    if (this.#shown.size < MAX_REMEMBERED_LINES) this.#shown.set(line, pid);
+    return true;
+  }
+
+  #printOnce(line: string): void {
+    if (this.#isNew(line)) print(line);
+  }
+}
+
+function modulesIn(message: ChildMessage): readonly string[] {
+  const names = message["watch:import"] ?? message["watch:require"] ?? [];
+  return names.filter((name) => typeof name === "string");
+}
+
+/** Returns the URLs of the modules that this process, the gateway, has loaded. */
+function ownModules(): string[] {
+  const urls: string[] = [];
+  const session = new Session();
+  session.connect();
+  session.on("Debugger.scriptParsed", ({ params }) => urls.push(params.url));
+  session.post("Debugger.enable");
+  session.disconnect();
+  return urls.filter((url) => url.startsWith("file:"));
+}
+
+function needsRestart(subject: string): string {
+  return `${subject} changed, which affects the nodes or the gateway: restart up to apply it`;
+}
+
+function listPaths(paths: readonly string[]): string {
+  return paths.map((path) => relative(".", path)).join(", ");
+}
+
+function print(line: string): void {
+  stderrPrinter().print("supervisor", line);
+}
