@@ -133,9 +133,14 @@ const SERVICE: Rule = is.options<ServiceDeclaration>({
 });
 const PROCESS: Rule = is.options<ProcessDeclaration>({
   ...INSTANCES,
+  listens: is.boolean,
   start: required({ ...is.function, expected: "a function, unless the process has run" }),
 });
-const RUN_PROCESS: Rule = is.options<RunDeclaration>({ ...INSTANCES, run: required(is.function) });
+const RUN_PROCESS: Rule = is.options<RunDeclaration>({
+  ...INSTANCES,
+  listens: is.boolean,
+  run: required(is.function),
+});
 const ROUTE_OBJECT: Rule = {
   ...is.options<{ schemas?: object; handle: unknown; isRepeatable?: boolean }>({
     // A misspelled key would turn validation off.
@@ -167,9 +172,9 @@ export class ClusterPlan {
     this.program = isPath ? program : fileURLToPath(program);
     this.kinds = kindsOf(declaration);
     this.requestTimeoutMs = declaration.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
-    const tables = this.kinds.map(({ table, service }): [string, ReachedBy] => [
+    const tables = this.kinds.map(({ table, service, process }): [string, ReachedBy] => [
       table,
-      service ? "peers" : "nobody",
+      service || process.listens ? "peers" : "nobody",
     ]);
     const serviceTables = this.kinds.filter(({ service }) => service).map(({ table }) => table);
     this.format = {

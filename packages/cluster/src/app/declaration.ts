@@ -48,7 +48,7 @@ export interface ClusterDeclaration<
   readonly quotaBytes?: number;
   /** Stateless HTTP services by name. The gateway balances requests over their instances. */
   readonly services?: Readonly<Record<string, ServiceDeclaration<Store, Settings>>>;
-  /** Background processes by name. They receive no requests. */
+  /** Background processes by name. They receive no HTTP requests. */
   readonly processes?: Readonly<Record<string, Process>>;
   /**
    * Time in which a handler must begin its response, in ms. The client then gets 504. It is also
@@ -228,6 +228,13 @@ export interface ProcessDeclaration<
   Settings extends object = object,
 > extends InstanceOptions {
   /**
+   * Whether other processes of the cluster can connect to `context.nodes.transport`. Its entries in
+   * `cluster.toml` then need a port.
+   *
+   * @default false
+   */
+  readonly listens?: boolean;
+  /**
    * Starts the work and returns without waiting for it. It is called again after a restore. Stop
    * the work when `context.signal` aborts, or return an object with `stop`.
    */
@@ -241,6 +248,8 @@ export interface RunDeclaration<
   Store extends string = string,
   Settings extends object = object,
 > extends InstanceOptions {
+  /** Same as in `ProcessDeclaration`. @default false */
+  readonly listens?: boolean;
   /**
    * Does the work until `context.signal` aborts, and then returns or throws an `AbortError`. If it
    * throws or returns earlier, the process exits and is restarted. It is called again after a

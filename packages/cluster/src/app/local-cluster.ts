@@ -360,12 +360,12 @@ function createInstance(
   index: number,
   development?: Development,
 ): SupervisedProcess {
-  const { service } = plan.kind(name);
+  const { service, process } = plan.kind(name);
   const start = {
     application: plan.declaration.name,
     id,
     folder: join(nodes.processes.folder.path, id),
-    isCalled: service !== undefined && !service.fetch,
+    isCalled: service ? !service.fetch : process.listens === true,
     priority: service?.priority?.(index + 1),
     development,
   };

@@ -31,8 +31,9 @@ export async function runOnMachine(
   await runOwn(own, (fail) => {
     if (name === "node") return startNode(plan, own, fail);
     if (name === "gateway") return startGateway(plan, own);
-    if (!plan.kind(name).service?.fetch) {
-      return startPart(declaredPart(plan, name), own, fail, laterShardsOf(plan));
+    const { service } = plan.kind(name);
+    if (!service?.fetch) {
+      return startPart(declaredPart(plan, name), own, fail, laterShardsOf(plan), !service);
     }
     // The service's port serves HTTP, so its transport must not listen there.
     const part = declaredPart(plan, name, { ...listenAt(own), tls: own.tls });

@@ -97,18 +97,20 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
  * Starts a part from a cluster file, for `runOwn`. Waits until the cluster has been created.
  *
  * @param laterShards returns the stores to add to a cluster that was created with these settings
+ * @param isHelper whether gateways list the part as a background process
  */
 export async function startPart<S>(
   part: Part<S>,
   own: OwnProcess,
   fail: Supervisor["fail"],
   laterShards?: (settings: S) => readonly string[],
+  isHelper: boolean = own.reachedBy === "nobody",
 ): Promise<SupervisedProgram> {
   // Loaded on demand, because the processes of a local cluster need none of these.
   const { joinNodes } = await import("./machines/joined-nodes.ts");
   const { HELPERS } = await import("./machines/remote-cluster.ts");
   const { createRegistry } = await import("@quorate/registry");
-  const { id, place, file, log, reachedBy } = own;
+  const { id, place, file, log } = own;
   const { host } = place;
   const joined = await joinNodes(own, laterShards);
   const { nodes, coordination, founding } = joined;
@@ -126,10 +128,9 @@ export async function startPart<S>(
     warn: (error) => log.warn("continuing after an error", { error }),
   });
   const instance = { service: HELPERS, id, host, port: NO_PORT };
-  const registration =
-    reachedBy === "nobody"
-      ? await createRegistry(coordination).register(instance, { ttlSeconds: TTL_SECONDS })
-      : undefined;
+  const registration = isHelper
+    ? await createRegistry(coordination).register(instance, { ttlSeconds: TTL_SECONDS })
+    : undefined;
   return {
     ...hooksOf(program),
     stop: async () => {
