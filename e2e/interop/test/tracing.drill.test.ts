@@ -47,10 +47,10 @@ function createProject() {
   };
   const imports = 'import { sdk } from "./telemetry.ts";\nimport * as route from "./route.js";\n';
   edit("cluster.ts", "import ", `${imports}route.addRoute(api);\nimport `);
-  edit("cluster.ts", "stores: SHARDS", "stores: () => ({ shards: SHARDS, queue: true })");
+  edit("cluster.ts", "stores: STORES", "stores: () => ({ shards: STORES, queue: true })");
   edit("cluster.ts", "  services:", "  beforeExit: () => sdk.shutdown(),\n  services:");
   edit("cluster.ts", "processes: {", "processes: { welcomer: { run: route.welcomeGuests },");
-  edit("replicas.ts", "shards: SHARDS,", "shards: SHARDS, queue: true,");
+  edit("replicas.ts", "shards: STORES,", "shards: STORES, queue: true,");
   return project;
 }
 

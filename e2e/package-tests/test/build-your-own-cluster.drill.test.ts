@@ -65,6 +65,7 @@ function withRestore(markdown) {
     book("ritz/101/bob", "taken"),
     book("ritz/102/cy", "booked"),
     counts({ plaza: 1, ritz: 2 }),
+    repeated("call https://10.0.0.2:7302/report | grep cy", "cy 1"),
   ].join("");
 }
 

@@ -1,17 +1,15 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { ROOT } from "@quorate/packaging/workspace";
 import { freePort, hasProgram } from "@quorate/servers";
-import { transformSync } from "esbuild";
 import { expect, it, onTestFinished } from "vitest";
-import { withScopedNames } from "../src/code-blocks.ts";
 import { run } from "../src/command.ts";
+import { compileRecipe } from "./recipe-project.ts";
 
-const RECIPE = join(ROOT, "packages/reference-cluster/recipe");
 const GUIDE = readFileSync(join(ROOT, "docs/reference/cluster-operate.md"), "utf8");
 const [, RULES] = /```yaml\n(groups:[^]*?)```/.exec(GUIDE);
 const WAIT = { timeout: 120_000, interval: 500 };
@@ -34,14 +32,7 @@ function start(program, args, cwd) {
 
 /** Resolves to the gateway's URL. */
 async function startRecipe(data) {
-  // Inside this package, so that the recipe's imports resolve.
-  const project = temporaryDirectory(join(import.meta.dirname, "../node_modules/.recipe-"));
-  for (const name of readdirSync(RECIPE).filter((each) => each.endsWith(".ts"))) {
-    const source = withScopedNames(readFileSync(join(RECIPE, name), "utf8"));
-    // Node.js runs no TypeScript inside node_modules.
-    const { code } = transformSync(source.replaceAll('.ts"', '.mjs"'), { loader: "ts" });
-    writeFileSync(join(project, name.replace(/ts$/, "mjs")), code);
-  }
+  const { project } = compileRecipe();
   const up = ["app.mjs", "up", "--port", "0", "--data", data];
   const { stdout } = start(process.execPath, up, project);
   for await (const line of createInterface(stdout)) {

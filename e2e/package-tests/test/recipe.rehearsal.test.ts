@@ -36,7 +36,7 @@ async function initFrom(name, tarballs) {
 async function install(project) {
   const flags = ["--no-audit", "--no-fund", "--prefer-offline", "--loglevel=http"];
   expect(await succeed(project, "npm", "install", ...flags)).not.toMatch(QUORATE_REQUEST);
-  expect(existsSync(join(project, ".gitignore"))).toBe(true);
+  for (const name of [".gitignore", ".env"]) expect(existsSync(join(project, name))).toBe(true);
   await succeed(project, "npm", "run", "typecheck");
 }
 
@@ -58,7 +58,7 @@ describe("the project of quorate init", { timeout: TIMEOUT_MS }, () => {
     await succeed(project, "npm", "run", "typecheck");
     await succeed(project, "npm", "run", "hotels", "--", "restart", "bookings", "--port", port);
     const response = await fetch(`${origin}/book/ritz/101`);
-    expect(await response.json()).toEqual({ hotel: "ritz", room: "101", guest: "ada" });
+    expect(await response.json()).toEqual({ hotel: "ritz", room: "101", guest: "ada", id: "1" });
   });
 
   it("from the tarballs of single packages passes its test", async () => {

@@ -1,11 +1,10 @@
-// Starts the real cluster in a temporary directory, and kills its leaders while guests are booking.
+// Starts the real cluster, and kills its leaders while guests book and cancel.
 import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isDeepStrictEqual } from "node:util";
 import type { ClusterStatus } from "quorate/cluster/nodes";
 import { hotels } from "./cluster.ts";
 import { shardOf } from "./routing.ts";
@@ -13,7 +12,7 @@ import { shardOf } from "./routing.ts";
 const HOTELS = ["plaza", "ritz"]; // One on Paxos, one on Raft.
 const ROOMS = Array.from({ length: 20 }, (_, index) => String(101 + index));
 
-await test("no acknowledged booking is lost with its leader", { timeout: 180_000 }, async (t) => {
+await test("no acknowledged change is lost with its leader", { timeout: 180_000 }, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), "hotels-"));
   const cluster = await hotels.start({ directory, port: 0 });
   t.after(() => cluster.stop().then(() => rm(directory, { recursive: true })));
@@ -21,10 +20,10 @@ await test("no acknowledged booking is lost with its leader", { timeout: 180_000
   const call = (path: string, method = "GET") => fetch(cluster.url + path, { method });
   const pause = () => sleep(100, undefined, { signal: t.signal });
 
-  /** Repeats a booking until its outcome is known, as a client should. */
-  async function book(hotel: string, room: string, guest: string) {
+  /** Repeats a request until its outcome is known, as a client should. */
+  async function request(method: string, path: string) {
     for (; ; await pause()) {
-      const response = await call(`/book/${hotel}/${room}/${guest}`, "PUT");
+      const response = await call(path, method);
       const body = await response.text();
       if (response.status < 500) return JSON.parse(body).result;
     }
@@ -40,21 +39,28 @@ await test("no acknowledged booking is lost with its leader", { timeout: 180_000
     }
   }
 
-  async function eventually(path: string, expected: unknown) {
-    while (!isDeepStrictEqual(await (await call(path)).json(), expected)) await pause();
+  async function eventually(path: string, expected: string) {
+    while ((await (await call(path)).text()) !== expected) await pause();
   }
 
-  async function bookAll(hotel: string, rooms: string[], guest: string, expected: string) {
-    for (const room of rooms) assert.equal(await book(hotel, room, guest), expected);
+  async function rebookAll(hotel: string) {
+    for (const room of ROOMS) {
+      const path = `/book/${hotel}/${room}`;
+      assert.equal(await request("PUT", `${path}/cy`), "taken"); // Unless Ada's booking was lost.
+      assert.equal(await request("DELETE", `${path}/ada`), "cancelled");
+      assert.equal(await request("PUT", `${path}/bob`), "booked");
+    }
   }
 
   for (const hotel of HOTELS) {
-    await bookAll(hotel, ROOMS.slice(0, 10), "ada", "booked");
-    const killed = killLeader(shardOf(hotel));
-    await Promise.all([killed, bookAll(hotel, ROOMS.slice(10), "ada", "booked")]);
-    await bookAll(hotel, ROOMS, "bob", "taken"); // If a booking were lost, Bob would get the room.
-    await eventually(`/taken/${hotel}`, ROOMS);
+    for (const room of ROOMS) {
+      assert.equal(await request("PUT", `/book/${hotel}/${room}/ada`), "booked");
+    }
+    await Promise.all([killLeader(shardOf(hotel)), rebookAll(hotel)]);
+    // One more room, so that the final counts differ from all earlier ones.
+    assert.equal(await request("PUT", `/book/${hotel}/suite/cy`), "booked");
+    await eventually(`/taken/${hotel}`, JSON.stringify([...ROOMS, "suite"]));
   }
-  const counts = HOTELS.map((hotel) => ({ hotel, rooms: ROOMS.length }));
-  await eventually("/counts", counts);
+  await eventually("/counts", JSON.stringify(HOTELS.map((hotel) => ({ hotel, rooms: 21 }))));
+  await eventually("/report", "bob 40\ncy 2\n");
 });

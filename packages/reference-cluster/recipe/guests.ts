@@ -5,9 +5,11 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { scan, utf8, withPrefix } from "quorate/kv";
 import { defineJob, jsonLines, runJob, textFiles, uint, utf8 as text } from "quorate/mapreduce";
-import type { Stores } from "./routing.ts";
+import { SHARDS, type Stores } from "./routing.ts";
 
-const REPORT_INTERVAL_MS = 5_000;
+const MIN_PAUSE_MS = 5_000;
+/** A job reads every booking, so the pause after it is this many times its duration. */
+const PAUSE_FACTOR = 10;
 
 interface Reporter {
   stores: Stores;
@@ -30,8 +32,9 @@ const bookingsByGuest = (file: string) =>
   });
 
 async function* bookingLines(stores: Stores) {
-  for (const kv of Object.values(stores)) {
-    for await (const { value } of scan(kv, withPrefix("booking/"))) yield `${utf8(value)}\n`;
+  for (const shard of SHARDS) {
+    for await (const { value } of scan(stores[shard], withPrefix("booking/")))
+      yield `${utf8(value)}\n`;
   }
 }
 
@@ -40,13 +43,16 @@ export async function reportGuests({ stores, directory }: Reporter) {
   const file = join(directory, "bookings.jsonl");
   await mkdir(directory, { recursive: true });
   await writeFile(file, bookingLines(stores));
-  return runJob(bookingsByGuest(file), { output: join(directory, "report"), overwrite: true });
+  const output = join(directory, "report");
+  return runJob(bookingsByGuest(file), { output, partitions: 1, overwrite: true });
 }
 
 /** Renews the report until `signal` aborts. A job that fails leaves the previous report. */
 export async function reportRepeatedly(reporter: Reporter, signal: AbortSignal) {
   while (!signal.aborted) {
+    const startMs = performance.now();
     await reportGuests(reporter).catch((error) => console.error("no report:", String(error)));
-    await sleep(REPORT_INTERVAL_MS, undefined, { signal }).catch(() => {}); // Rejects on abort.
+    const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - startMs));
+    await sleep(pauseMs, undefined, { signal }).catch(() => {}); // Rejects on abort.
   }
 }

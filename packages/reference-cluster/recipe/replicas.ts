@@ -1,16 +1,14 @@
-// A node: one replica of each shard, and of the store that holds the cluster's locks.
+// A node: one replica of each store, and of the one that holds the cluster's locks.
 import type { ConfigureNode } from "quorate/cluster/app";
 import { paxosLog } from "./paxos.ts";
 import { raftLog } from "./raft.ts";
-import { SHARDS } from "./routing.ts";
-import { serveTakenRooms } from "./taken-rooms.ts";
+import { STORES } from "./stores.ts";
 
 export const configure: ConfigureNode<object> = (start) => ({
   ...start,
-  shards: SHARDS,
+  shards: STORES,
   replication: "raft", // Gives each log its own directory. By default, they share one.
   createLog(replica) {
-    serveTakenRooms(replica.transport, replica.name, replica.machine);
     // Both logs have the same interface, so no other file knows which one a shard uses. One
     // algorithm is enough for your application. Choose before the first start: it owns the data.
     return replica.name === "b" ? paxosLog(replica) : raftLog(replica);

@@ -2,7 +2,7 @@
 import { createRing } from "quorate/consistent-hashing";
 import type { KvClient } from "quorate/kv";
 
-/** Choose the shards before you store real data: the ring moves no bookings to a new one. */
+/** Fixed once there is data, because the ring moves no bookings. Other stores go in stores.ts. */
 export const SHARDS = ["a", "b"] as const;
 
 export type Shard = (typeof SHARDS)[number];

@@ -10,6 +10,8 @@ import { vendorQuorate } from "./vendor.ts";
 const OWN_DIRECTORY = fileURLToPath(new URL("..", moduleUrl(import.meta.url)));
 const RECIPE = join(OWN_DIRECTORY, "recipe");
 const VENDOR = "vendor";
+/** Stored without their dot: npm leaves .gitignore out of a package, and git often ignores .env. */
+const DOTFILES = ["gitignore", "env"];
 
 /**
  * Copies the recipe and the running copy of Quorate into `directory`, which is created if missing.
@@ -26,8 +28,7 @@ export async function initProject(directory: string): Promise<void> {
     if (name === "package.json") text = withTarballs(text, tarballs);
     // Packages that were installed one by one have scoped names.
     else if (!tarballs.has("quorate")) text = text.replaceAll('from "quorate/', 'from "@quorate/');
-    // npm leaves a file named .gitignore out of a package.
-    await writeFile(join(directory, name === "gitignore" ? ".gitignore" : name), text);
+    await writeFile(join(directory, DOTFILES.includes(name) ? `.${name}` : name), text);
   }
 }
 
