@@ -33,7 +33,7 @@ const sequences = (items, length) =>
 it("any order of repeated bookings and cancellations gives one event and mail per change", async () => {
   const recipe = await inMemory();
   const calls = ["ada/1", "ada/2", "bob/1"].flatMap((who) => [`book/${who}`, `cancel/${who}`]);
-  const changes = [];
+  const changes: string[] = [];
   const check = async (sequence, room) => {
     const closed = new Set();
     let holder;
@@ -58,7 +58,12 @@ it("any order of repeated bookings and cancellations gives one event and mail pe
       expect(result, sequence.join(" ")).toBe(expected);
     }
   };
-  await Promise.all(sequences(calls, 4).map(check));
+  // In batches, because a client limits its writes in flight.
+  for (const [batch, first] of calls.entries()) {
+    await Promise.all(
+      sequences(calls, 3).map((rest, at) => check([first, ...rest], `${batch}-${at}`)),
+    );
+  }
 
   const names = (list) =>
     list.map(({ room, guest, id, type }) => `${room}/${guest}/${id}/${type}`).toSorted();
@@ -137,7 +142,7 @@ describe("a changed recipe", () => {
     for (const [{ load }, guest, status] of [
       [original, "ada", 200],
       [compileRecipe({ edit }), "bob", 409],
-    ]) {
+    ] as const) {
       await using cluster = await (await load("cluster")).hotels.start(options);
       const body = '{"email":"ada@example.com"}';
       const request = { method: "PUT", headers: { "content-type": "application/json" }, body };
