@@ -71,7 +71,8 @@ export interface NodeOptions {
   readonly catchUpEntries?: number;
   /**
    * Maximum size of the `catchUpEntries`. Four times as much is retained while a responsive
-   * follower or a joining node is catching up, so that it can continue from its snapshot.
+   * follower or a joining node is catching up, so that it can continue from its snapshot. Without
+   * this option, that allowance is at least the size of the snapshot.
    *
    * @default `snapshotAfterBytes`
    */

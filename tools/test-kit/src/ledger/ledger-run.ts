@@ -59,7 +59,7 @@ export interface LedgerSettings {
   readonly heartbeatMs: number;
   readonly snapshotAfterBytes: number;
   readonly catchUpEntries: number;
-  readonly catchUpBytes: number;
+  readonly catchUpBytes?: number;
   readonly maxSnapshotBytesPerSecond?: number;
   readonly maxUncommittedBytes: number;
   readonly maxInflightBytes: number;
@@ -155,7 +155,10 @@ export class LedgerRun<L extends ConsensusNode<WatchedLedger>> implements SwarmR
       snapshotAfterBytes: this.#snapshotAfterBytes,
       // With large commands, only `catchUpBytes` bounds the log.
       catchUpEntries: this.#hasLargeCommands ? 10_000 : 20,
-      catchUpBytes: CATCH_UP_BYTES,
+      // On a slow link, the ledger outgrows any fixed allowance for the writes during a transfer.
+      ...(!(this.#hasLargeCommands && this.#hasLimitedBandwidth) && {
+        catchUpBytes: CATCH_UP_BYTES,
+      }),
       ...(this.#isThrottled && { maxSnapshotBytesPerSecond: SNAPSHOT_BYTES_PER_SECOND }),
       maxUncommittedBytes: MAX_BYTES_IN_FLIGHT,
       maxInflightBytes: MAX_BYTES_IN_FLIGHT,

@@ -111,12 +111,17 @@ function forwardingCases(consensus: Consensus): void {
 
 function joinCases(consensus: Consensus): void {
   /** The log can be retained for 100 seconds of writes, and is compacted every five. */
-  async function busy(stateKb: number, copiedKbPerSecond: number, writesPerSecond: number) {
+  async function busy(
+    stateKb: number,
+    copiedKbPerSecond: number,
+    writesPerSecond: number,
+    isLimited = true,
+  ) {
     const log = {
       heartbeatMs: 250,
       snapshotAfterBytes: 5_000 * writesPerSecond,
       snapshotAfterPercent: 0,
-      catchUpBytes: 25_000 * writesPerSecond,
+      ...(isLimited && { catchUpBytes: 25_000 * writesPerSecond }),
       catchUpEntries: 1,
       maxSnapshotBytesPerSecond: 1_000 * copiedKbPerSecond,
     };
@@ -141,6 +146,16 @@ function joinCases(consensus: Consensus): void {
     for (let at = 0; at < count; at++) start(`new-${at}:1`, JOIN);
     await write(120, () => voters().length === 3 + count);
     expect([voters().length - 3, leader.metrics().snapshotsSent]).toEqual([count, count]);
+  });
+
+  test.each([
+    [512, 16, 2],
+    [1_024, 16, 4],
+  ])("by default, one snapshot suffices: %i kB at %i kB/s, %i writes/s", async (...load) => {
+    const { start, write, leader, voters } = await busy(...load, false);
+    start(D, JOIN);
+    await write(120, () => voters().includes(D));
+    expect([voters().length, leader.metrics().snapshotsSent]).toEqual([4, 1]);
   });
 
   test("a wiped voter, a learner and a joiner that restarts get their roles with one snapshot each", async () => {

@@ -256,7 +256,9 @@ export class SnapshotKeeper {
   /** Compacts the core's log. A newcomer has the same allowance as a lagging follower. */
   #compact(position: LogPosition): LogPosition {
     const { snapshotAfterBytes, catchUpEntries, catchUpBytes = snapshotAfterBytes } = this.#policy;
-    const lagging = LAGGING_FACTOR * catchUpBytes;
+    // Writes that are slower than a transfer add less than the snapshot's size in its course.
+    const isFixed = this.#policy.catchUpBytes !== undefined || this.#storage.isLowOnSpace?.();
+    const lagging = Math.max(LAGGING_FACTOR * catchUpBytes, isFixed ? 0 : this.#sender.lastBytes);
     const neededEntries = position.index - (this.#newcomers?.neededAfter() ?? Infinity);
     const wantedBytes = neededEntries > 0 ? lagging : catchUpBytes;
     const idle = this.#storage.isLowOnSpace?.() ? 0 : wantedBytes;

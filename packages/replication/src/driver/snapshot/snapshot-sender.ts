@@ -36,6 +36,8 @@ interface SenderParts {
  * steps down and is elected again. Failed transfers back off exponentially.
  */
 export class SnapshotSender {
+  /** The size of the snapshot whose transfer began last. */
+  lastBytes = 0;
   readonly #parts: SenderParts;
   /** Followers with a transfer or a backoff in progress. */
   readonly #busy = new Set<string>();
@@ -102,6 +104,7 @@ export class SnapshotSender {
     this.#machineFailure = undefined;
     this.#unfinished.set(to, snapshot);
     const { position } = snapshot;
+    this.lastBytes = snapshot.file.summary.bodyBytes;
     engine.input((core) => core.snapshotBegun?.(to, position.index));
     // Opening takes time. An offer in a later term would claim to be from that term's leader.
     if (engine.core.server.term !== term)
