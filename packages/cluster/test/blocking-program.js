@@ -29,6 +29,16 @@ const HANDLERS = {
   "has responded, in a promise": async () => void nextTurn().then(waitForWarning),
 };
 
+async function serveFrozenStream() {
+  const { serveFetch } = await import("../src/gateway/http/fetch-service.ts");
+  spareOutsideRequests();
+  const handle = () => new Response(new ReadableStream({ pull: spin }, { highWaterMark: 0 }));
+  const service = { id: "w1", handle, timeoutMs: LIMIT_MS, warn: console.log };
+  const { port } = await serveFetch(service, { host: "127.0.0.1", port: 0 });
+  void fetch(`http://127.0.0.1:${port}`);
+}
+
+if (how === "streams a response") await serveFrozenStream();
 startWatchdog({ id: "w1", maxBlockedMs: LIMIT_MS, kills: how !== "warns", warn: console.log });
 if (how === "spins") spin();
 if (how === "warns") waitForWarning();

@@ -138,7 +138,7 @@ it(
     skip(typeof WebSocket === "undefined", "needs Node.js 22");
     const [port] = await freePorts(1);
     const flags = ["--inspect=api", `--inspect-port=${port}`];
-    const { data, save, count, logs, get, serves, closed } = await develop(
+    const { data, save, count, logs, get, serves } = await develop(
       ["--env-file-if-exists=.env"],
       flags,
     );
@@ -172,12 +172,10 @@ it(
     expect(count("is down") + count("Waiting for the debugger")).toBe(0);
     expect(count(`listening on ws://127.0.0.1:${port}`)).toBe(3);
 
+    // The cluster keeps running, because the node still has its data.
+    rmSync(join(data, "cluster.json"));
     await get("freeze");
     await logs("n1 is up again");
-
-    rmSync(join(data, "cluster.json"));
-    await closed;
-    expect(count("put the file back")).toBe(1);
     expect(readdirSync(join(data, "n1"))).toContain("raft");
   },
 );

@@ -44,6 +44,7 @@ describe("the watchdog", { timeout: 60_000 }, () => {
   it.concurrent.each([
     "has loaded a snapshot",
     "handles a request",
+    "streams a response",
     "handles a request in a callback",
     "handles a request in a native call",
     "handles a request in endless promises",

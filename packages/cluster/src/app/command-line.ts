@@ -116,7 +116,7 @@ async function runUntil(
   const instances = Object.values(cluster.instances).flat();
   // The reloader reports the exits of the instances that it watches.
   const unsubscribes = reportExits(isWatched ? nodes() : [...nodes(), ...instances]);
-  const isDeleted = await untilDeleted(dataDirectory, nodes(), stopped);
+  const isDeleted = await untilDeleted(dataDirectory, nodes, stopped);
   for (const unsubscribe of unsubscribes) unsubscribe();
   if (!isDeleted) return cluster.stop();
   // The nodes must not acknowledge further writes, or be repaired, while the gateway drains.
@@ -124,8 +124,7 @@ async function runUntil(
   await cluster.stop();
   throw await clearDeleted(
     dataDirectory,
-    nodes().map(({ id }) => id),
-    instances.map(({ id }) => id),
+    [...nodes(), ...instances].map(({ id }) => id),
   );
 }
 

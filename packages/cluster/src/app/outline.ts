@@ -16,7 +16,7 @@ export function outlineOf({ declaration, kinds }: ClusterPlan): Outline {
     node,
     gateway,
   };
-  for (const { name, instances, id, service } of kinds) {
+  for (const { name, instances, id, service, process } of kinds) {
     const {
       fetch,
       routes = {},
@@ -33,7 +33,13 @@ export function outlineOf({ declaration, kinds }: ClusterPlan): Outline {
         : [key, route.isRepeatable, route.schemas?.headers],
     );
     const routing = [!fetch, forwarded, path, proxy, isPublic, protectLastInstance, registeredAs];
-    parts[`${service ? "services" : "processes"}.${name}`] = [instances, id, priority, routing];
+    parts[`${service ? "services" : "processes"}.${name}`] = [
+      instances,
+      id,
+      priority,
+      routing,
+      process?.listens,
+    ];
   }
   return Object.fromEntries(Object.entries(parts).map(([name, part]) => [name, serialize(part)]));
 }

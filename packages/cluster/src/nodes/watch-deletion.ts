@@ -1,7 +1,7 @@
 import { access } from "node:fs/promises";
 import { ClusterError } from "../cluster-error.ts";
 
-const CHECK_INTERVAL_MS = 1_000;
+export const CHECK_INTERVAL_MS = 1_000;
 
 /**
  * Calls `listener` if one of the directories disappears. Its open files would still accept writes,

@@ -1,5 +1,5 @@
 /** Lets each child read `--env-file` again. An inherited value would take precedence over the file. */
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { parseEnv } from "node:util";
 
@@ -13,30 +13,37 @@ export function envFilesOf(flags: readonly string[]): string[] {
 
 const ownFiles = envFilesOf(process.execArgv);
 /** Read at startup, before the files change. */
-const loaded = ownFiles.length > 0 ? readLoaded() : {};
+const firstTexts = ownFiles.map((file) => readRegularFile(file) ?? "");
 
-function readLoaded(): NodeJS.Dict<string> {
-  const values: NodeJS.Dict<string> = {};
-  for (const file of ownFiles) Object.assign(values, parseEnv(readOrEmpty(file)));
-  // Only Linux can distinguish a real variable that has the same value as in the file.
-  for (const real of readOrEmpty("/proc/self/environ").split("\0"))
-    delete values[real.split("=")[0]!];
-  return values;
-}
-
-function readOrEmpty(path: string): string {
+/** A second read of a pipe could block forever. */
+function readRegularFile(path: string): string | undefined {
   try {
-    return readFileSync(path, "utf8");
+    return statSync(path).isFile() ? readFileSync(path, "utf8") : undefined;
   } catch {
-    return "";
+    return undefined;
   }
 }
 
-/** Returns this process's environment, without what a child with these flags loads from files. */
+function parseAll(texts: readonly string[]): NodeJS.Dict<string> {
+  return Object.assign({}, ...texts.map((text) => parseEnv(text)));
+}
+
+/**
+ * Returns this process's environment, with the current values of the variables that came from files.
+ * A child would load some of them too late, such as `NODE_EXTRA_CA_CERTS` and `LD_LIBRARY_PATH`.
+ */
 export function inheritedEnvironment(nodeFlags: readonly string[]): NodeJS.ProcessEnv {
   const files = envFilesOf(nodeFlags);
-  if (!ownFiles.every((file) => files.includes(file))) return process.env;
+  if (ownFiles.length === 0 || !ownFiles.every((file) => files.includes(file))) return process.env;
+  const loaded = parseAll(firstTexts);
+  // Only Linux can distinguish a real variable that has the same value as in the file.
+  for (const real of readRegularFile("/proc/self/environ")?.split("\0") ?? [])
+    delete loaded[real.split("=")[0]!];
+  const current = parseAll(ownFiles.map((file, at) => readRegularFile(file) ?? firstTexts[at]!));
   return Object.fromEntries(
-    Object.entries(process.env).filter(([name, value]) => loaded[name] !== value),
+    Object.entries(process.env).map(([name, value]) => [
+      name,
+      loaded[name] === value ? current[name] : value,
+    ]),
   );
 }

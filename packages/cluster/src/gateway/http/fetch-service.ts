@@ -91,7 +91,8 @@ async function respond(
   if (!response || outgoing.headersSent) return void response?.body?.cancel().catch(() => {});
   outgoing.setHeader(WORKED_MS, clock.now() - startMs);
   try {
-    const sent = sendResponse(outgoing, withTrueEncoding(response));
+    // Reading a streamed body runs the application's code too.
+    const sent = asRequest(() => sendResponse(outgoing, withTrueEncoding(response)));
     // The head otherwise waits for the first chunk, which a stream of events may not have for long.
     setImmediate(() => outgoing.headersSent && !outgoing.writableEnded && flushHead(outgoing));
     await sent;
