@@ -1,4 +1,5 @@
 import { messageOf } from "@quorate/runtime/options";
+import type { TcpTransport } from "@quorate/transport/tcp";
 import { chunksIn, FRAME_BYTES, intactPrefix, PACKET_CHUNKS } from "./chunks.ts";
 import type { Block, Replica } from "./core/placement.ts";
 import { DfsError } from "./dfs-error.ts";
@@ -20,6 +21,8 @@ const STATUS_TIMEOUT_MS = 2_000;
 const BYTES_PER_MS = 10_000;
 /** Maximum number of times that one read follows a block to new replicas. */
 const MAX_RELOCATIONS = 16;
+/** The name of a node that `startFileSystemNode` has started. */
+const ADDRESS_AS_NAME = /.:\d+$/;
 
 /** Sends requests to storage nodes. Used by clients and by the nodes themselves. */
 export class NodeCalls {
@@ -35,12 +38,12 @@ export class NodeCalls {
 
   /** @param workBytes Bytes that the node must read or write, which extend the timeout. */
   async call(node: string, request: Request | Buffer, workBytes: number = 0): Promise<Buffer> {
-    const { transport, clock } = this.#store.dependencies;
+    const { clock } = this.#store.dependencies;
     const message = Buffer.isBuffer(request) ? request : encodeRequest(request);
     const timeoutMs = this.#store.options.timeoutMs + workBytes / BYTES_PER_MS;
     this.counts.nodeRequests++;
     try {
-      const response = await transport.request(node, this.#protocol, message, { timeoutMs });
+      const response = await this.#request(node, message, timeoutMs);
       this.#avoidUntilMs.delete(node);
       return asBuffer(response);
     } catch (cause) {
@@ -53,8 +56,7 @@ export class NodeCalls {
   /** Probes a node. Resolves to `undefined` if no valid response arrives in time. */
   statusOf(node: string): Promise<NodeStatus | undefined> {
     const message = encodeRequest({ kind: "status" });
-    return this.#store.dependencies.transport
-      .request(node, this.#protocol, message, { timeoutMs: STATUS_TIMEOUT_MS })
+    return this.#request(node, message, STATUS_TIMEOUT_MS)
       .then(decodeStatus)
       .catch(() => undefined);
   }
@@ -115,6 +117,20 @@ export class NodeCalls {
       "not-found",
       `block ${id} was freed, because its file was removed or replaced more than graceMs ago`,
     );
+  }
+
+  /** A client dials a new node by its name. A member's peers already follow the membership. */
+  async #request(node: string, message: Buffer, timeoutMs: number): Promise<Uint8Array> {
+    const { transport } = this.#store.dependencies;
+    try {
+      return await transport.request(node, this.#protocol, message, { timeoutMs });
+    } catch (error) {
+      const isNew = (error as { readonly code?: string }).code === "unknown-peer";
+      const canDial = ADDRESS_AS_NAME.test(node) && !ADDRESS_AS_NAME.test(transport.nodeId);
+      if (!isNew || !canDial || !("addPeer" in transport)) throw error;
+      (transport as TcpTransport).addPeer(node, node);
+      return transport.request(node, this.#protocol, message, { timeoutMs });
+    }
   }
 
   async #readFromAny(
