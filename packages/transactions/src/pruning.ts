@@ -2,7 +2,8 @@
  * Schedules the deletion of expired decisions and tombstones. A pass reads all retained keys, so it
  * runs only ten times per retention period: the cost per key is then constant.
  */
-import { type Clock, pause, systemClock } from "@quorate/runtime";
+import { type Clock, emitWarning, pause, systemClock } from "@quorate/runtime";
+import { messageOf } from "@quorate/runtime/options";
 import type { Decisions } from "./decisions.ts";
 import type { Recovery } from "./recovery.ts";
 import type { Sagas } from "./saga/sagas.ts";
@@ -38,7 +39,11 @@ export function pruneTombstonesIfDue(pool: object, pass: () => Promise<void>): v
   if (nowMs - (tombstonePassMs.get(pool) ?? -Infinity) < TOMBSTONE_MS / PASSES_PER_KEEP) return;
   tombstonePassMs.set(pool, nowMs);
   // Tombstones that remain after a failure are harmless, and the next pass deletes them.
-  void pass().catch(() => {});
+  void pass().catch((err: unknown) =>
+    emitWarning("QUORATE_PRUNING_FAILED", `cannot delete old tombstones: ${messageOf(err)}`, {
+      err,
+    }),
+  );
 }
 
 /**

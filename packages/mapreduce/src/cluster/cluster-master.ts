@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import { type Clock, emitFailure, systemClock } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { MapReduceError } from "../mapreduce-error.ts";
 import { type JobMetrics, jobMetrics } from "../metrics.ts";
@@ -54,7 +54,14 @@ export class ClusterMaster implements Master {
       this.#reject = reject;
     });
     const onSettled = (): void => void (this.#isSettled = true);
-    this.result.then(onSettled, onSettled); // Callers do not have to await the result.
+    this.result.then(onSettled, onSettled);
+    // Callers do not have to await the result.
+    this.result.catch((err: MapReduceError) => {
+      if (err.code === "aborted") return;
+      const { job } = settings;
+      const message = `the master of the job "${job}" has stopped: ${err.message}`;
+      emitFailure("QUORATE_MAPREDUCE_FAILED", message, { job, err });
+    });
   }
 
   get state(): TrackerState {

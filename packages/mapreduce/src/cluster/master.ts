@@ -43,7 +43,7 @@ export interface Master {
    * Resolves with the job's statistics when its output is committed.
    *
    * Rejects with a `MapReduceError`: the job's own failure, `journal-failed` if this master cannot
-   * continue but another one can, or `aborted` after `abort` or `stop`.
+   * continue but another one can, or `aborted` after `abort` or `stop`. A failure is also logged.
    */
   readonly result: Promise<JobReport>;
   /** Returns the statistics so far. */

@@ -1,5 +1,5 @@
 import { LocalLog } from "@quorate/replication";
-import { systemClock } from "@quorate/runtime";
+import { setLogger, systemClock } from "@quorate/runtime";
 import { VirtualClock } from "@quorate/runtime/testing";
 import { createMemoryNetwork, type Transport, TransportError } from "@quorate/transport";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -151,6 +151,22 @@ describe("a job on a cluster", () => {
       });
       expect(tries.filter((name) => name.startsWith("map-2"))).toHaveLength(3);
       expect(machines.output.log).toEqual(["abort"]);
+    }));
+
+  test("a job's failure is logged although nobody awaits its result, but a stop is not", () =>
+    withMachines(async (machines) => {
+      const logger = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+      setLogger(logger);
+      onTestFinished(() => setLogger(undefined));
+      await (await machines.master("m1", toyPlan(NUMBERS, 2))).stop();
+      await machines.master("m2", toyPlan(NUMBERS, 2), { tracker: { maxAttempts: 1 } });
+      const logged = new Promise((resolve) => logger.error.mockImplementation(resolve));
+      await machines.worker("w1", () => Promise.reject(new Error("a broken split")));
+      expect(await logged).toMatchObject({
+        code: "QUORATE_MAPREDUCE_FAILED",
+        err: { code: "task-failed" },
+      });
+      expect(logger.error).toHaveBeenCalledOnce();
     }));
 
   test("section 3.3: a restarted master resumes the job, and no task runs twice", () =>

@@ -1,5 +1,6 @@
-import { emitWarning, pause } from "@quorate/runtime";
+import { emitFailure, emitWarning, pause } from "@quorate/runtime";
 import { describeMetrics, type MetricTable } from "@quorate/runtime/metrics";
+import { messageOf } from "@quorate/runtime/options";
 import { outsideTraces } from "@quorate/runtime/tracing";
 import { DropReporter } from "../../../run/drop-reporter.ts";
 import {
@@ -20,7 +21,7 @@ export interface KafkaProgram {
   readonly dropped: DropReport;
   /**
    * Resolves after `stop` has committed all work. Rejects if a task fails, including in its last
-   * commit, once all tasks have stopped.
+   * commit, once all tasks have stopped. The failure is also logged.
    */
   readonly done: Promise<void>;
   /**
@@ -97,7 +98,10 @@ export class RunningProgram implements KafkaProgram {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    this.done.catch(() => {}); // The caller may await `done` only later.
+    // The caller may await `done` only later, or never.
+    this.done.catch((err: unknown) =>
+      emitFailure("QUORATE_KAFKA_FAILED", `runOnKafka has stopped: ${messageOf(err)}`, { err }),
+    );
   }
 
   get partitions(): readonly number[] {
