@@ -39,7 +39,12 @@ export default defineConfig(({ mode }) => {
         "**/dist/**",
         ...(isQuick ? SLOW_KINDS.map((kind) => `**/*.${kind}.test.ts`) : []),
       ],
-      setupFiles: [fileURLToPath(new URL("vitest.setup.ts", import.meta.url))],
+      setupFiles: [
+        "vitest.setup.ts",
+        ...(process.env["QUORATE_INSTRUMENT"]
+          ? ["packages/opentelemetry/test/instrument-all.ts"]
+          : []),
+      ].map((file) => fileURLToPath(new URL(file, import.meta.url))),
       reporters: [
         isQuick ? "minimal" : "default",
         ...(process.env["QUORATE_NO_SKIPS"] ? [new NoSkipsReporter()] : []),

@@ -2,12 +2,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { json } from "node:stream/consumers";
 import { ROOT } from "@quorate/packaging/workspace";
 import { expect, it, onTestFinished } from "vitest";
+import { startCollector } from "./collector.ts";
 import { drawTrace } from "./draw-trace.ts";
 
 const PAGE = readFileSync(join(ROOT, "docs/observability.md"), "utf8");
@@ -54,43 +53,7 @@ function createProject() {
   return project;
 }
 
-const byKey = (attributes = []) =>
-  Object.fromEntries(attributes.map(({ key, value }) => [key, Object.values(value)[0]]));
-
-/** Receives spans over OTLP. */
-async function startCollector() {
-  const spans = [];
-  const receive = async (request, response) => {
-    const { resourceSpans } = await json(request);
-    for (const { resource, scopeSpans } of resourceSpans) {
-      for (const span of scopeSpans.flatMap((scope) => scope.spans)) {
-        spans.push({
-          ...span,
-          pid: Number(byKey(resource.attributes)["process.pid"]),
-          attributes: byKey(span.attributes),
-          links: span.links ?? [],
-          startMs: Number(BigInt(span.startTimeUnixNano) / 1_000n) / 1_000,
-          endMs: Number(BigInt(span.endTimeUnixNano) / 1_000n) / 1_000,
-        });
-      }
-    }
-    response.end("{}");
-  };
-  const server = createServer((...exchange) => void receive(...exchange)).listen(0, "127.0.0.1");
-  onTestFinished(() => server.close().closeAllConnections());
-  await once(server, "listening");
-  return { spans, url: `http://127.0.0.1:${server.address().port}` };
-}
-
-async function startRecipe(collector) {
-  const env = {
-    ...process.env,
-    OTEL_EXPORTER_OTLP_ENDPOINT: collector,
-    OTEL_EXPORTER_OTLP_PROTOCOL: "http/json",
-    OTEL_METRICS_EXPORTER: "none",
-    OTEL_LOGS_EXPORTER: "none",
-    OTEL_BSP_SCHEDULE_DELAY: "500",
-  };
+async function startRecipe(env) {
   const options = { cwd: createProject(), env, stdio: ["ignore", "pipe", "inherit"] };
   const child = spawn(process.execPath, ["app.ts", "up", "--port", "0"], options);
   const exited = once(child, "exit");
@@ -107,8 +70,8 @@ it(
   "a request is one trace from the gateway through a lock and a write, linked to its job",
   { timeout: 600_000 },
   async () => {
-    const { spans, url: collector } = await startCollector();
-    const { gateway, stop } = await startRecipe(collector);
+    const { spans, env } = await startCollector();
+    const { gateway, stop } = await startRecipe(env);
     const traceIdOf = (guest) => String(guest).padStart(32, "0");
     const put = async (guest) => {
       const headers = { traceparent: `00-${traceIdOf(guest)}-${"1".repeat(16)}-01` };

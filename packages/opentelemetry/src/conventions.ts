@@ -29,6 +29,9 @@ const MAX_KEY_LENGTH = 256;
 const HTTP_METHODS = new Set(
   "CONNECT DELETE GET HEAD OPTIONS PATCH POST PUT QUERY TRACE".split(" "),
 );
+/** The `@GROUP` of a log or a store, or the `/NAME` of a Synod or a register. There may be thousands. */
+const GROUP_IN_PROTOCOL =
+  /(?<=^quorate[/.][^@]*)@[^/]+|(?<=^quorate\/paxos(?:\/register)?)\/[^/]+(?=\/(?:admission|members)$)/;
 const decoder = new TextDecoder();
 
 export const CONVENTIONS: {
@@ -36,18 +39,18 @@ export const CONVENTIONS: {
 } = {
   "transport:request": {
     kind: SpanKind.CLIENT,
-    name: ({ protocol }) => protocol,
+    name: ({ protocol }) => methodOf(protocol),
     metric: ["rpc.client.call.duration", "Duration of a transport request."],
     attributes: rpc,
-    spanAttributes: ({ peer }) => ({ "quorate.peer": peer }),
+    spanAttributes: peerAndGroup,
     propagates: true,
   },
   "transport:handle": {
     kind: SpanKind.SERVER,
-    name: ({ protocol }) => protocol,
+    name: ({ protocol }) => methodOf(protocol),
     metric: ["rpc.server.call.duration", "Time spent handling a transport request."],
     attributes: rpc,
-    spanAttributes: ({ peer }) => ({ "quorate.peer": peer }),
+    spanAttributes: peerAndGroup,
   },
   "log:write": {
     kind: SpanKind.INTERNAL,
@@ -66,6 +69,23 @@ export const CONVENTIONS: {
     metric: ["quorate.replicate.call.duration", "Duration of a call of a replicated action."],
     attributes: ({ action }) => ({ "quorate.action": action }),
     spanAttributes: phases,
+    propagates: true,
+  },
+  "replicate:serve": {
+    kind: SpanKind.SERVER,
+    name: ({ action }) => `serve ${action}`,
+    metric: ["quorate.replicate.serve.duration", "Time that a node spent on a client's action."],
+    attributes: ({ action }) => ({ "quorate.action": action }),
+    spanAttributes: phases,
+  },
+  "replicate:query": {
+    kind: SpanKind.INTERNAL,
+    name: ({ query }) => `query ${query}`,
+    metric: ["quorate.replicate.query.duration", "Duration of a client's query."],
+    attributes: ({ query, isCancelled }) => ({
+      "quorate.query": query,
+      "quorate.is_cancelled": isCancelled,
+    }),
   },
   "kv:call": {
     kind: SpanKind.CLIENT,
@@ -120,11 +140,13 @@ export const CONVENTIONS: {
       return route === undefined ? known : `${known} ${route}`;
     },
     metric: ["http.server.request.duration", "Duration of HTTP server requests."],
-    attributes: ({ method, scheme, route, status }) => ({
+    attributes: ({ method, scheme, route, status, role, service }) => ({
       "http.request.method": HTTP_METHODS.has(method) ? method : "_OTHER",
       "url.scheme": scheme,
       "http.route": route,
       "http.response.status_code": status,
+      "quorate.role": role,
+      "quorate.service": service,
     }),
     keys: ({ path }) => ({ "url.path": keyText(path) }),
     startsTraces: true,
@@ -136,7 +158,7 @@ export const CONVENTIONS: {
     metric: ["messaging.client.operation.duration", "Duration of a publish."],
     attributes: ({ topic }) => messaging("publish", "send", topic),
     spanAttributes: ({ count }) => (count === 1 ? {} : { "messaging.batch.message_count": count }),
-    keys: ({ key }) => ({ "quorate.key": keyText(key) }),
+    keys: messageKeys,
     startsTraces: true,
     propagates: true,
   },
@@ -153,7 +175,7 @@ export const CONVENTIONS: {
       "messaging.message.id": `${partition}:${offset}`,
       "quorate.attempt": attempt,
     }),
-    keys: ({ key }) => ({ "quorate.key": keyText(key) }),
+    keys: messageKeys,
     startsTraces: true,
     linksToCause: true,
   },
@@ -188,18 +210,18 @@ export const CONVENTIONS: {
     kind: SpanKind.INTERNAL,
     name: ({ job }) => `mapreduce ${job}`,
     metric: ["quorate.mapreduce.job.duration", "Duration of a MapReduce job."],
-    attributes: ({ job }) => ({ "quorate.mapreduce.job": job }),
+    attributes: () => ({}),
+    // A master's job may have a new name in each run.
+    spanAttributes: ({ job }) => ({ "quorate.mapreduce.job": job }),
     startsTraces: true,
   },
   "mapreduce:task": {
     kind: SpanKind.INTERNAL,
     name: ({ phase }) => `${phase} task`,
     metric: ["quorate.mapreduce.task.duration", "Duration of one attempt of a MapReduce task."],
-    attributes: ({ job, phase }) => ({
+    attributes: ({ phase }) => ({ "quorate.mapreduce.phase": phase }),
+    spanAttributes: ({ job, task, attempt, worker }) => ({
       "quorate.mapreduce.job": job,
-      "quorate.mapreduce.phase": phase,
-    }),
-    spanAttributes: ({ task, attempt, worker }) => ({
       "quorate.mapreduce.task": task,
       "quorate.mapreduce.worker": worker,
       "quorate.attempt": attempt,
@@ -216,7 +238,22 @@ export const CONVENTIONS: {
 };
 
 function rpc({ protocol }: { readonly protocol: string }): Attributes {
-  return { "rpc.system.name": "quorate", "rpc.method": protocol };
+  return { "rpc.system.name": "quorate", "rpc.method": methodOf(protocol) };
+}
+
+function methodOf(protocol: string): string {
+  return protocol.replace(GROUP_IN_PROTOCOL, "");
+}
+
+function peerAndGroup({ peer, protocol }: OperationDetails["transport:request"]): Attributes {
+  return {
+    "quorate.peer": peer,
+    "quorate.log.group": GROUP_IN_PROTOCOL.exec(protocol)?.[0].slice(1),
+  };
+}
+
+function messageKeys({ key, jobId }: OperationDetails["queue:publish" | "queue:job"]): Attributes {
+  return { "quorate.key": keyText(key), "quorate.job.id": keyText(jobId) };
 }
 
 function messaging(name: string, type: string, topic: string): Attributes {
@@ -237,7 +274,8 @@ function phases({ queueMs, replicationMs, applyMs }: WritePhases): Attributes {
   };
 }
 
-function keyText(key: string | Uint8Array | undefined): string | undefined {
-  if (key === undefined || typeof key === "string") return key?.slice(0, MAX_KEY_LENGTH);
-  return decoder.decode(key.subarray(0, MAX_KEY_LENGTH));
+/** An operation starts before its arguments are validated, so a key may be anything. */
+function keyText(key: unknown): string | undefined {
+  if (typeof key === "string") return key.slice(0, MAX_KEY_LENGTH);
+  return key instanceof Uint8Array ? decoder.decode(key.subarray(0, MAX_KEY_LENGTH)) : undefined;
 }

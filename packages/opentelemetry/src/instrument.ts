@@ -1,9 +1,10 @@
 import { channel, tracingChannel } from "node:diagnostics_channel";
-import { context, propagation, ROOT_CONTEXT } from "@opentelemetry/api";
+import { propagation, ROOT_CONTEXT } from "@opentelemetry/api";
 import { RuntimeError } from "@quorate/runtime";
 import { is, type OptionRules, Validator } from "@quorate/runtime/options";
 import type { ContextChange, Operation } from "@quorate/runtime/tracing";
 import { type Convention, CONVENTIONS } from "./conventions.ts";
+import { FaultBarrier } from "./fault-barrier.ts";
 import { Recorder } from "./recorder.ts";
 
 /** Options for `instrument`. */
@@ -17,8 +18,8 @@ export interface InstrumentOptions {
    */
   readonly requireParentSpan?: boolean;
   /**
-   * Whether spans record keys, lock names, saga IDs and URL paths, which may identify a person.
-   * Values and payloads are never recorded.
+   * Whether spans record keys, lock names, job and saga IDs and URL paths, which may identify a
+   * person. Values and payloads are never recorded.
    *
    * @default false
    */
@@ -55,13 +56,20 @@ export function instrument(options?: InstrumentOptions): () => void {
   const defaults = { requireParentSpan: true, recordKeys: false, recordErrorMessages: false };
   const settings = { ...defaults, ...validate.options("instrument", options, RULES) };
   host[UNDO]?.();
-  const subscriptions = [subscribe(channel("quorate:context"), changeContext)];
+  const subscriptions = [followContextChanges()];
   for (const [name, convention] of Object.entries(CONVENTIONS)) {
-    const recorder = new Recorder(convention as Convention<unknown>, settings);
+    const barrier = new FaultBarrier(name);
+    const recorder = new Recorder(convention as Convention<unknown>, settings, barrier);
     const { start, asyncEnd } = tracingChannel(`quorate:${name}`);
     subscriptions.push(
-      subscribe(start, (operation: Operation<unknown>) => recorder.start(operation)),
-      subscribe(asyncEnd, (operation: Operation<unknown>) => recorder.end(operation)),
+      subscribe(
+        start,
+        barrier.guard((operation: Operation<unknown>) => recorder.start(operation)),
+      ),
+      subscribe(
+        asyncEnd,
+        barrier.guard((operation: Operation<unknown>) => recorder.end(operation)),
+      ),
     );
   }
   return (host[UNDO] = () => {
@@ -69,13 +77,19 @@ export function instrument(options?: InstrumentOptions): () => void {
   });
 }
 
-function subscribe(to: ReturnType<typeof channel>, listener: (message: never) => void): () => void {
-  const onMessage = listener as (message: unknown) => void;
-  to.subscribe(onMessage);
-  return () => to.unsubscribe(onMessage);
+function subscribe(
+  to: ReturnType<typeof channel>,
+  listener: (message: unknown) => void,
+): () => void {
+  to.subscribe(listener);
+  return () => to.unsubscribe(listener);
 }
 
-function changeContext(change: ContextChange): void {
-  const received = propagation.extract(ROOT_CONTEXT, change.receivedHeaders);
-  change.scope = (work) => context.with(received, work);
+function followContextChanges(): () => void {
+  const barrier = new FaultBarrier("context");
+  const enter = (change: ContextChange): void => {
+    const received = propagation.extract(ROOT_CONTEXT, change.receivedHeaders);
+    change.scope = (work) => barrier.runIn(received, work);
+  };
+  return subscribe(channel("quorate:context"), barrier.guard(enter));
 }

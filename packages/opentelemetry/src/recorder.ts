@@ -2,6 +2,7 @@ import {
   type Attributes,
   type Context,
   context,
+  createContextKey,
   type Histogram,
   isSpanContextValid,
   type MeterProvider,
@@ -17,9 +18,12 @@ import {
 import { messageOf } from "@quorate/runtime/options";
 import type { Operation } from "@quorate/runtime/tracing";
 import type { Convention } from "./conventions.ts";
+import type { FaultBarrier } from "./fault-barrier.ts";
 import type { InstrumentOptions } from "./instrument.ts";
 
 const SCOPE = "@quorate/opentelemetry";
+/** The context entry from which `instrumentation-http` reads the route of its span and metric. */
+const RPC_METADATA = createContextKey("OpenTelemetry SDK Context Key RPC_METADATA");
 
 /** In seconds. The SDK's default buckets are meant for milliseconds. */
 const BUCKETS = [
@@ -36,12 +40,18 @@ interface Recording {
 export class Recorder<Details> {
   readonly #convention: Convention<Details>;
   readonly #settings: Required<InstrumentOptions>;
+  readonly #barrier: FaultBarrier;
   /** The operations in progress are stored on themselves, which is faster than a `WeakMap`. */
   readonly #key = Symbol("recording");
   #meterProvider: MeterProvider | undefined;
   #histogram!: Histogram;
 
-  constructor(convention: Convention<Details>, settings: Required<InstrumentOptions>) {
+  constructor(
+    convention: Convention<Details>,
+    settings: Required<InstrumentOptions>,
+    barrier: FaultBarrier,
+  ) {
+    this.#barrier = barrier;
     this.#convention = convention;
     this.#settings = settings;
   }
@@ -54,15 +64,16 @@ export class Recorder<Details> {
     const cause =
       receivedHeaders && !isNested ? propagation.extract(ROOT_CONTEXT, receivedHeaders) : active;
     const span = this.#startSpan(operation.details, cause, isNested);
+    const recording: Recording = { span, startedMs: isNested ? undefined : performance.now() };
+    Object.assign(operation, { [this.#key]: recording });
     const own = span ? trace.setSpan(cause, span) : cause;
-    if (own !== active) operation.scope = (work) => context.with(own, work);
+    if (own !== active) operation.scope = (work) => this.#barrier.runIn(own, work);
     if (span && propagates) {
       const headers: Record<string, string> = {};
       propagation.inject(own, headers);
       if (Object.keys(headers).length > 0) operation.headers = headers;
     }
-    const recording: Recording = { span, startedMs: isNested ? undefined : performance.now() };
-    Object.assign(operation, { [this.#key]: recording });
+    if (isNested && receivedHeaders) this.#shareRoute(active, operation.details);
   }
 
   end(operation: Operation<Details>): void {
@@ -72,14 +83,32 @@ export class Recorder<Details> {
     const attributes = this.#convention.attributes(operation.details);
     const errorType = errorTypeOf(operation);
     if (errorType !== undefined) attributes["error.type"] = errorType;
-    if (startedMs !== undefined) {
-      this.#durations().record(
-        (performance.now() - startedMs) / 1_000,
-        withoutUndefined(attributes),
-      );
+    try {
+      if (startedMs !== undefined) {
+        this.#durations().record(
+          (performance.now() - startedMs) / 1_000,
+          withoutUndefined(attributes),
+        );
+      }
+    } finally {
+      if (span?.isRecording()) this.#complete(span, operation, attributes, errorType);
+      span?.end();
     }
-    if (span?.isRecording()) this.#complete(span, operation, attributes, errorType);
-    span?.end();
+  }
+
+  /** Uses a getter, because a service reports its route later, and the outer span ends first. */
+  #shareRoute(active: Context, details: Details): void {
+    const metadata = active.getValue(RPC_METADATA) as { route?: unknown } | undefined;
+    if (!metadata) return;
+    let { route } = metadata;
+    Object.defineProperty(metadata, "route", {
+      configurable: true,
+      enumerable: true,
+      get: () => route ?? this.#convention.attributes(details)["http.route"],
+      set(ofFramework: unknown) {
+        route = ofFramework;
+      },
+    });
   }
 
   #startSpan(details: Details, cause: Context, isNested: boolean): Span | undefined {

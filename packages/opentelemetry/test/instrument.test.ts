@@ -1,6 +1,8 @@
-import { SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
+import { context, metrics, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
+import { setLogger } from "@quorate/runtime";
 import { OperationChannel, outsideTraces } from "@quorate/runtime/tracing";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { CONVENTIONS } from "../src/conventions.ts";
 import { instrument } from "../src/index.ts";
 import { ownSpan, startSdk } from "./sdk.ts";
 
@@ -96,3 +98,68 @@ it("records nothing after it was undone", async () => {
   await sdk.request(() => run("kv:call", GET));
   expect(sdk.named("get")).toEqual([]);
 });
+
+const broken = () => {
+  throw new Error("broken");
+};
+const spanPrototype = () => Object.getPrototypeOf(trace.getTracer("test").startSpan("any"));
+
+it.each([
+  ["getTracer", () => trace],
+  ["getMeterProvider", () => metrics],
+  ["inject", () => propagation],
+  ["extract", () => propagation],
+  ["active", () => context],
+  ["with", () => context],
+  ["end", spanPrototype],
+])(
+  "if the SDK's %s and the logger throw, every operation runs once and keeps its outcome",
+  async (method, owner) => {
+    startSdk({ requireParentSpan: false });
+    onTestFinished(() => (setLogger(undefined), void vi.restoreAllMocks()));
+    const warned = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    setLogger({ warn: broken, error: broken });
+    vi.spyOn(owner(), method).mockImplementation(broken);
+    for (const name of Object.keys(CONVENTIONS)) {
+      let runs = 0;
+      const work = () => outsideTraces(async () => ++runs);
+      expect(await run(name, { protocol: "greet" }, work, {})).toBe(1);
+      await expect(run(name, { protocol: "greet" }, failing, {})).rejects.toThrow("user/ada");
+      expect(runs).toBe(1);
+    }
+    const messages = warned.mock.calls.map(([message]) => message);
+    expect(messages[0]).toContain("broken");
+    expect(messages).toEqual([...new Set(messages)]);
+  },
+);
+
+it.each([42, null, {}, 1n, Symbol("key")])("a span leaves out the invalid key %s", async (key) => {
+  const sdk = startSdk({ recordKeys: true });
+  await run("queue:publish", { topic: "mail", key, jobId: "welcome", count: 1 });
+  const [{ attributes }] = sdk.named("publish mail");
+  expect([attributes["quorate.key"], attributes["quorate.job.id"]]).toEqual([undefined, "welcome"]);
+});
+
+it.each([
+  ["quorate/raft@ID/read-index", "quorate/raft/read-index"],
+  ["quorate/paxos@ID/forward", "quorate/paxos/forward"],
+  ["quorate/paxos/ID/admission", "quorate/paxos/admission"],
+  ["quorate/paxos/register/ID/members", "quorate/paxos/register/members"],
+])(
+  "keys, groups, jobs and clients add no series, with the protocol %s",
+  async (protocol, method) => {
+    const sdk = startSdk({ requireParentSpan: false, recordKeys: true });
+    const unbounded = "key name id jobId job peer node group path endpoint host worker offset task";
+    for (const [name, { metric }] of Object.entries(CONVENTIONS)) {
+      for (const id of ["a", "b.1", "c-2"]) {
+        await run(name, {
+          ...Object.fromEntries(unbounded.split(" ").map((field) => [field, id])),
+          ...(name === "queue:job" && { group: "mailers" }),
+          protocol: protocol.replace("ID", id),
+        });
+      }
+      expect([name, (await sdk.points(metric[0])).length]).toEqual([name, 1]);
+    }
+    expect(sdk.named(method)[1].attributes["quorate.log.group"]).toBe("b.1");
+  },
+);

@@ -3,7 +3,7 @@ import { createLocks } from "@quorate/distributed-lock";
 import { createMemoryStore } from "@quorate/distributed-lock/memory";
 import { connectKv, startKvNode } from "@quorate/kv";
 import { startLocalKv } from "@quorate/kv/local";
-import { replicate } from "@quorate/raft";
+import { connect as connectClient, replicate } from "@quorate/raft";
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import { createTcpTransport } from "@quorate/transport/tcp";
 import { expect, it, onTestFinished } from "vitest";
@@ -129,4 +129,26 @@ it("replicated calls that share a batch each have their phases, and the action n
   expect(sdk.named("inside").map((span) => span.parentSpanContext)).toEqual(
     Array(10).fill(undefined),
   );
+});
+
+it("a client's calls that share a batch each continue on the node, and a query has a span", async () => {
+  const sdk = startSdk();
+  const counter = {
+    state: { count: 0 },
+    actions: { add: (state) => ++state.count },
+    queries: { count: (state) => state.count },
+  };
+  await using node = await replicate(
+    { ...counter, directory: "/data", listen: "127.0.0.1:0", serveClients: true },
+    { fileSystem: new MemoryFileSystem() },
+  );
+  await using client = await connectClient({ nodes: node.address });
+  const untraced = client.actions.add();
+  const roots = await tenTimes(() => sdk.request(() => client.actions.add()));
+  expect(await untraced).toBe(1);
+  for (const root of roots) expect(sdk.tree(root)).toEqual([["action add", ["serve add"]]]);
+  sdk.named("serve add").forEach(expectPhases);
+  const protocol = "quorate.replicate/client";
+  const query = await sdk.request(() => client.queries.count());
+  expect(sdk.tree(query)).toEqual([["query count", [protocol, [protocol]]]]);
 });

@@ -28,6 +28,9 @@ interface Host {
 
 type Details = Readonly<Record<string, unknown>>;
 
+/** A logger may forward to a function that logs, such as a cluster's `context.warn`. */
+let isLogging = false;
+
 /**
  * Logs a warning or, without a logger, emits a process warning of the type `QuorateWarning`.
  *
@@ -47,8 +50,8 @@ export function emitFailure(code: string, message: string, details?: Details): v
 }
 
 /**
- * Passes an event to the logger. Returns false if there is none or it threw, in which case the
- * caller must report the event itself.
+ * Passes an event to the logger. Returns false if there is none, it threw or it caused the event.
+ * The caller must then report the event itself.
  *
  * @internal
  */
@@ -59,13 +62,17 @@ export function tryToLog(
   details?: Details,
 ): boolean {
   const logger = (globalThis as unknown as Host)[LOGGER];
-  if (!logger) return false;
+  if (!logger || isLogging) return false;
+  isLogging = true;
   try {
     const logged: unknown = logger[level]({ ...details, code }, message);
-    if (logged instanceof Promise) logged.catch(() => warnProcess(code, message));
+    // The promise may be of another realm or library.
+    if (logged) Promise.resolve(logged).catch(() => warnProcess(code, message));
     return true;
   } catch {
     return false;
+  } finally {
+    isLogging = false;
   }
 }
 

@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import { afterEach, expect, it, vi } from "vitest";
 import { emitFailure, emitWarning, type Logger, setLogger } from "../src/index.ts";
 
@@ -41,13 +42,27 @@ it("a logger that throws loses no warning, and does not disturb the caller", () 
   expect(warned).toHaveBeenCalledOnce();
 });
 
-it("a logger that rejects loses no warning, and does not end the process", async () => {
-  const warned = new Promise((resolve) => processWarnings().mockImplementation(resolve));
-  const broken = () => Promise.reject(new Error("the log service is down"));
-  // oxlint-disable-next-line typescript/no-misused-promises -- a logger may be asynchronous
-  setLogger({ warn: broken, error: broken });
+it.each([
+  ["this", Promise],
+  ["another", runInNewContext("Promise")],
+])(
+  "a logger that rejects in %s realm loses no warning, and does not end the process",
+  async (_, OwnPromise) => {
+    const warned = new Promise((resolve) => processWarnings().mockImplementation(resolve));
+    const broken = () => OwnPromise.reject(new Error("the log service is down"));
+    setLogger({ warn: broken, error: broken });
+    emitWarning("QUORATE_A", "first");
+    expect(await warned).toBe("first");
+  },
+);
+
+it("a warning that the logger causes does not return to it", () => {
+  const warned = processWarnings();
+  const forward = vi.fn<Logger["warn"]>((_, message) => emitWarning("QUORATE_B", message));
+  setLogger({ warn: forward, error: forward });
   emitWarning("QUORATE_A", "first");
-  expect(await warned).toBe("first");
+  expect(forward).toHaveBeenCalledOnce();
+  expect(warned).toHaveBeenCalledOnce();
 });
 
 it("a second copy of the package uses the same logger", async () => {

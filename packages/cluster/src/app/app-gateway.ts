@@ -9,6 +9,7 @@ import {
   fileRoutes,
 } from "../gateway/administration/index.ts";
 import { createProblemServer } from "../gateway/http/index.ts";
+import { RECEIVERS, traceAsService } from "../gateway/http/request-tracing.ts";
 import type { ServiceBalancer } from "../gateway/service-balancer.ts";
 import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway/services.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
@@ -66,9 +67,9 @@ export async function createAppGateway(
   };
   const forward: Forward = (server, name, service, createBalancer) => {
     const { fetch, registeredAs = name, path = "/", isPublic = false, proxy } = service;
-    if (!fetch) return forwardDeclaredRoutes(server, service, balance(name, createBalancer));
+    if (!fetch) return forwardDeclaredRoutes(server, name, service, balance(name, createBalancer));
     const endpoints = createRegistry(nodes.coordination).endpoints(registeredAs);
-    const options = { path, isPublic, proxy, tls, requestTimeoutMs, createBalancer };
+    const options = { name, path, isPublic, proxy, tls, requestTimeoutMs, createBalancer };
     return protect(name, proxied!.proxyService(server, endpoints, instances[name] ?? [], options));
   };
   const context: GatewayContext = {
@@ -79,6 +80,7 @@ export async function createAppGateway(
   };
   const { gateway } = plan.declaration;
   const created = await (gateway ? gateway(context) : context.createGateway());
+  RECEIVERS.set(created.server, { role: "gateway" });
   try {
     await created.server.ready();
   } catch (error) {
@@ -158,6 +160,7 @@ function backgroundTarget(name: string, all: GatewayContext["processes"][string]
 
 function forwardDeclaredRoutes(
   server: FastifyInstance,
+  service: string,
   { routes = {}, isPublic = false }: ServiceDeclaration,
   balancer: BalancedServices,
 ): ServiceBalancer {
@@ -167,7 +170,11 @@ function forwardDeclaredRoutes(
   const idempotencyKeyRoutes = those(declaresIdempotencyKey);
   const repeatableRoutes = those(({ isRepeatable = false }) => isRepeatable);
   const options = { isPublic, idempotencyKeyRoutes, repeatableRoutes };
-  void server.register(forwardRoutes(balancer, names, options));
+  const forwarded = forwardRoutes(balancer, names, options);
+  void server.register(async (scope) => {
+    traceAsService(scope, service);
+    await scope.register(forwarded);
+  });
   return balancer;
 }
 

@@ -31,6 +31,7 @@ export {
   /** @deprecated Use `respond`. */
   respond as answered,
 } from "../gateway/http/answers.ts";
+export { reportRoute } from "../gateway/http/request-tracing.ts";
 export type {
   AppGateway,
   CreateBalancer,

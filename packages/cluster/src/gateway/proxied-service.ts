@@ -21,6 +21,8 @@ import {
 const MAX_IN_FLIGHT = 8_192;
 
 interface ProxiedServiceOptions extends Pick<BalancerOptions, "createBalancer"> {
+  /** The declared name of the service. */
+  readonly name?: string;
   readonly path: string;
   readonly isPublic: boolean;
   readonly requestTimeoutMs: number;
@@ -33,7 +35,7 @@ export function proxyService(
   gateway: FastifyInstance,
   endpoints: AsyncIterable<readonly Endpoint[]> | readonly Endpoint[],
   processes: readonly ServiceProcess[],
-  { path, isPublic, requestTimeoutMs, tls, proxy, createBalancer }: ProxiedServiceOptions,
+  { name, path, isPublic, requestTimeoutMs, tls, proxy, createBalancer }: ProxiedServiceOptions,
 ): ServiceBalancer {
   const checks = tls && new Agent({ ...tls, keepAlive: true });
   const instances = new ServiceBalancer(endpoints, processes, {
@@ -65,7 +67,7 @@ export function proxyService(
   const config: ForwardedRoute = { forwarded: { isPublic, isRaw: true } };
   for (const url of path === "/" ? ["/*"] : [path, `${path}/*`]) {
     gateway.all(url, {
-      config,
+      config: { ...config, tracedService: name },
       // This hook follows the gateway's own, and precedes Fastify's parsing of the body.
       onRequest: (request, reply, done) => {
         reply.hijack();

@@ -145,7 +145,8 @@ export class ClusterNodes<S extends object = object>
       return { clusterId, settings, nodes: this.processes.addresses, isEncrypted, ...own };
     };
     const args = (): string[] => [kind, JSON.stringify(startArguments())];
-    const process = new SupervisedProcess({ id: own.id, program: this.#program, args });
+    const env = { QUORATE_PROCESS_NAME: kind };
+    const process = new SupervisedProcess({ id: own.id, program: this.#program, args, env });
     this.processes.onChange((addresses) => process.send(addresses));
     return process;
   }

@@ -211,6 +211,7 @@ export class NodeProcesses<S extends object = object> {
       id: nodeId,
       program: this.#program.program,
       args: ({ wasHalted }) => this.#program.args(this.#startArguments(nodeId, wasHalted)),
+      env: { QUORATE_PROCESS_NAME: "node" },
       turns: this.#turns,
     });
     this.#processes = [...this.#processes.filter(({ id }) => id !== nodeId), node];

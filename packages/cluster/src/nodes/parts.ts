@@ -5,7 +5,7 @@
  * @packageDocumentation
  * @internal
  */
-import { systemFileSystem } from "@quorate/runtime";
+import { systemFileSystem, tryToLog } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
 import { join } from "node:path";
 import { connectCoordination } from "./coordination.ts";
@@ -53,6 +53,14 @@ function filesOf(
   };
 }
 
+/** Returns a function that reports to the logger of `setLogger`, or else to `fallback`. */
+function warnerOf(instance: string, fallback: JoinedCluster["warn"]): JoinedCluster["warn"] {
+  return (error) => {
+    const fields = { instance, ...(error instanceof Error && { err: error }) };
+    if (!tryToLog("warn", "QUORATE_INSTANCE_WARNING", messageOf(error), fields)) fallback(error);
+  };
+}
+
 /** Runs a part in a `SupervisedProcess`, whose supervisor sends it the nodes' addresses. */
 export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
   const { id, clusterId, nodes: peers, settings, priority, folder = "" } = start;
@@ -63,7 +71,7 @@ export function runPart<S>(part: Part<S>, start: PartStart<S>): Promise<void> {
     const { transport } = nodes;
     const coordination = connectCoordination(nodes.ids, transport);
     await transport.start();
-    const warn = (error: unknown): void => void process.stderr.write(`${messageOf(error)}\n`);
+    const warn = warnerOf(id, (error) => void process.stderr.write(`${messageOf(error)}\n`));
     const files = filesOf(isEncrypted, { id, folder, coordination });
     const program = await part({
       id,
@@ -125,7 +133,7 @@ export async function startPart<S>(
     folder,
     files: filesOf(file.keys !== undefined, { id, folder, coordination }),
     report: () => {},
-    warn: (error) => log.warn("continuing after an error", { error }),
+    warn: warnerOf(own.id, (error) => log.warn("continuing after an error", { error })),
   });
   const instance = { service: HELPERS, id, host, port: NO_PORT };
   const registration = isHelper

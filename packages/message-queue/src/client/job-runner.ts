@@ -1,5 +1,6 @@
 import { backoffBoundMs, pause } from "@quorate/runtime";
 import { DurationHistogram } from "@quorate/runtime/metrics";
+import { type ContextChange, inScopeOf } from "@quorate/runtime/tracing";
 import type { JobLocation, JobResult } from "../core/job-leases.ts";
 import {
   attemptsOf,
@@ -20,8 +21,9 @@ import {
 } from "./job-failure.ts";
 import { JobRun } from "./job-run.ts";
 import type { LeaderLink } from "./leader-link.ts";
+import { headersOf, JOB_ID_HEADER } from "./messages.ts";
 import type { WorkerMetrics } from "./metrics.ts";
-import { JOB, traceJob } from "./tracing.ts";
+import { JOB, type TracedJob, traceJob } from "./tracing.ts";
 import type { Warn } from "./warnings.ts";
 import type { WorkSettings } from "./worker.ts";
 
@@ -174,9 +176,8 @@ export class JobRunner {
     const run = new JobRun();
     this.#runs.add(run);
     const startedAtMs = clock.now();
-    const returned = JOB.hasSubscribers
-      ? this.#startTraced(job, attempt, run)
-      : this.#start(job, attempt, run);
+    const traced = JOB.hasSubscribers ? this.#startTraced(job, attempt, run) : undefined;
+    const returned = traced?.returned ?? this.#start(job, attempt, run);
     const outcome = await run.outcome;
     this.#durations.record(clock.now() - startedAtMs);
     this.#runs.delete(run);
@@ -186,24 +187,26 @@ export class JobRunner {
       return null;
     }
     this.#counts[outcome.kind === "failed" ? "failed" : "interrupted"]++;
-    const fields = { partition: splitKey(key)[1], offset, attempt };
+    const fields = logFieldsOf(job, attempt);
+    const operation = traced?.operation;
     const name = `job ${context.topic}/${fields.partition}/${offset}`;
     if (outcome.kind === "abandoned") {
       const problem =
         "was still running when the worker stopped; it was abandoned and will run again";
-      context.warn("QUORATE_JOB_ABANDONED", new Error(`${name} ${problem}`), fields);
+      const warning = new Error(`${name} ${problem}`);
+      inScopeOf(operation, () => context.warn("QUORATE_JOB_ABANDONED", warning, fields));
     }
     if (outcome.kind !== "failed") return "returned";
     const { error } = outcome;
     if (attempt >= settings.attempts || isPermanent(error))
-      return this.#deadLetter({ job, member, attempts: attempt, error });
+      return this.#deadLetter({ job, member, attempts: attempt, error }, operation);
     const boundMs = backoffBoundMs(settings.backoffMs, attempt - 1, settings.maxBackoffMs);
     const delayMs = Math.ceil(boundMs * (1 - random.next() / 4));
     const problem = `failed in attempt ${attempt} of ${settings.attempts}, and is retried in ${delayMs} ms`;
     const reason = JSON.stringify(describeFailure(error));
     const warning = new Error(`${name} ${problem}: ${reason}`, { cause: error });
     this.#counts.retried++;
-    context.warn("QUORATE_JOB_RETRY", warning, fields);
+    inScopeOf(operation, () => context.warn("QUORATE_JOB_RETRY", warning, fields));
     return [attempt, delayMs];
   }
 
@@ -213,7 +216,7 @@ export class JobRunner {
     return run.start(() => context.handle(job, attempt, run), clock, context.settings.timeoutMs);
   }
 
-  #startTraced(job: ReceivedJob, attempt: number, run: JobRun): Promise<void> {
+  #startTraced(job: ReceivedJob, attempt: number, run: JobRun): TracedJob {
     const { topic, settings } = this.#context;
     const source = { topic, group: settings.group, attempt };
     return traceJob(source, job, run, () => this.#start(job, attempt, run));
@@ -237,14 +240,21 @@ export class JobRunner {
     });
   }
 
-  async #deadLetter(failed: FailedJob): Promise<undefined> {
+  async #deadLetter(failed: FailedJob, operation?: ContextChange): Promise<undefined> {
     const { link, topic, settings, disconnected: signal, warn } = this.#context;
     const { group, deadLetters } = settings;
     const warning = await deadLetter({ link, topic, group, deadLetters, signal }, failed);
-    const { job, attempts: attempt } = failed;
-    const fields = { partition: splitKey(job.key)[1], offset: job.record.offset, attempt };
+    const fields = logFieldsOf(failed.job, failed.attempts);
     this.#counts.deadLettered++;
-    warn("QUORATE_JOB_DEAD_LETTERED", warning, fields);
+    inScopeOf(operation, () => warn("QUORATE_JOB_DEAD_LETTERED", warning, fields));
     return undefined;
   }
+}
+
+function logFieldsOf(
+  { key, record }: ReceivedJob,
+  attempt: number,
+): NonNullable<Parameters<Warn>[2]> {
+  const jobId = headersOf(record)[JOB_ID_HEADER];
+  return { partition: splitKey(key)[1], offset: record.offset, attempt, ...(jobId && { jobId }) };
 }

@@ -73,7 +73,7 @@ export interface Message<T> {
 
 export const DUE_AT_HEADER = "quorate-due-at";
 export const DELAY_HEADER = "quorate-delay-ms";
-const JOB_ID_HEADER = "quorate-job-id";
+export const JOB_ID_HEADER = "quorate-job-id";
 const MAX_JOB_ID_LENGTH = 1_024;
 /** The start of the year 10000. */
 const MAX_TIMESTAMP_MS = 253_402_300_800_000;

@@ -1,11 +1,11 @@
 // The operations that a client publishes, and the headers that carry a trace from one to the other.
-import { OperationChannel, type TraceHeaders } from "@quorate/runtime/tracing";
+import { type ContextChange, OperationChannel, type TraceHeaders } from "@quorate/runtime/tracing";
 import type { NewRecord } from "../core/record-batch.ts";
 import { splitKey } from "../core/state.ts";
 import { asBuffer } from "../packing.ts";
 import type { ReceivedJob } from "./job-failure.ts";
 import type { JobRun } from "./job-run.ts";
-import { encodeHeaders, headersOf, type NewMessage } from "./messages.ts";
+import { encodeHeaders, headersOf, JOB_ID_HEADER, type NewMessage } from "./messages.ts";
 import type { PublishOutcome } from "./publisher.ts";
 
 export const PUBLISH: OperationChannel<"queue:publish"> = new OperationChannel("queue:publish");
@@ -23,7 +23,8 @@ export function tracePublish(
   message: NewMessage<unknown> | undefined,
   publish: (headers: TraceHeaders | undefined) => Promise<PublishOutcome>,
 ): Promise<PublishOutcome> {
-  return PUBLISH.trace({ topic, key: message?.key ?? undefined, count: 1 }, async (operation) => {
+  const details = { topic, key: message?.key ?? undefined, jobId: message?.jobId, count: 1 };
+  return PUBLISH.trace(details, async (operation) => {
     const outcome = await publish(operation.headers);
     if (outcome.kind !== "committed") operation.failure = outcome.reason;
     return outcome;
@@ -47,16 +48,21 @@ export function withTraceHeaders(given: NewRecord, trace: TraceHeaders): NewReco
   return { ...record, headers: [...encodeHeaders(Object.fromEntries(added)), ...record.headers] };
 }
 
+export interface TracedJob {
+  readonly returned: Promise<void>;
+  readonly operation: ContextChange;
+}
+
 /**
- * Calls `start` in the scope of a new operation, and returns its result. The operation ends with
- * the outcome of `run`, which may be decided before the handler returns.
+ * Calls `start` in the scope of a new operation, and returns its result with the operation. That
+ * ends with the outcome of `run`, which may be decided before the handler returns.
  */
 export function traceJob(
   source: { readonly topic: string; readonly group: string; readonly attempt: number },
   { key, record }: ReceivedJob,
   run: JobRun,
   start: () => Promise<void>,
-): Promise<void> {
+): TracedJob {
   const details = {
     ...source,
     key: record.key ? asBuffer(record.key).toString() : undefined,
@@ -67,12 +73,12 @@ export function traceJob(
     ...record,
     headers: record.headers.filter(([, value]) => value !== null),
   });
-  let returned!: Promise<void>;
+  let traced!: TracedJob;
   JOB.trace(
-    details,
+    { ...details, jobId: headers[JOB_ID_HEADER] },
     async (operation) => {
       countReceived(headers["traceparent"], 1);
-      returned = start();
+      traced = { returned: start(), operation };
       const outcome = await run.outcome;
       countReceived(headers["traceparent"], -1);
       if (outcome.kind === "failed") throw outcome.error;
@@ -80,7 +86,7 @@ export function traceJob(
     },
     headers,
   ).catch(() => {}); // The runner handles the outcome.
-  return returned;
+  return traced;
 }
 
 function countReceived(traceparent: string | undefined, change: 1 | -1): void {

@@ -16,7 +16,12 @@ const LEVELS = {
 export type Warn = (
   code: keyof typeof LEVELS,
   warning: Error,
-  job?: { readonly partition: number; readonly offset: number; readonly attempt: number },
+  job?: {
+    readonly partition: number;
+    readonly offset: number;
+    readonly attempt: number;
+    readonly jobId?: string;
+  },
 ) => void;
 
 interface WarnerOptions {

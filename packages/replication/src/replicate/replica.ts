@@ -104,6 +104,8 @@ export interface ReplicaObserver {
   readonly caller: string;
   /** Called before the calls of an own batch run. */
   applying(sequence: number): void;
+  /** Called before the calls of any other batch run. */
+  applyingOther?(caller: string, sequence: number): void;
   /** Whether `applied` is called for the batches of this caller. */
   wantsResultsOf(caller: string): boolean;
   /** Called when a batch was applied while the replica was in sync. */
@@ -404,6 +406,7 @@ export class Replica implements StateMachine {
     const { caller, sequence } = batch;
     const observer = this.#observer;
     if (caller === observer.caller) observer.applying(sequence);
+    else observer.applyingOther?.(caller, sequence);
     this.#hasForeignCalls ||= isForeign;
     const scope: BatchScope = {
       program: this.#program,

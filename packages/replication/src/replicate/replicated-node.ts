@@ -121,6 +121,9 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
     this.#replica = new Replica(program, {
       caller: this.#caller,
       applying: (sequence) => this.#running.calls.applying(sequence),
+      // The log is replayed before `#running` is set.
+      applyingOther: (caller, sequence) =>
+        this.#running?.server?.traced.endPhase(caller, sequence, "replicationMs"),
       wantsResultsOf: (caller) =>
         caller === this.#caller || (clientLimits !== undefined && caller.startsWith(CLIENT_PREFIX)),
       applied: ({ caller, sequence }, results) => {
@@ -517,6 +520,7 @@ export class ReplicatedNode<State, A, Q> implements Replicated<State, A, Q> {
 
   /** A client that retries may get these from any node, even from one that has only replayed them. */
   #storeResults(caller: string, sequence: number, results: readonly CallResult[]): void {
+    this.#running?.server?.traced.endPhase(caller, sequence, "applyMs");
     const store = (isTrue: boolean): void => {
       const isLatest = this.#replica.lastSequenceOf(caller) === sequence;
       if (isTrue && isLatest) this.#clientResults.set(caller, sequence, results);

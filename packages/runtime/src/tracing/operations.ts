@@ -24,6 +24,14 @@ export interface OperationDetails {
   };
   /** A call of an action of `replicate()`. */
   "replicate:call": WritePhases & { readonly action: string };
+  /** A node's attempt to commit and run an action that a client of `connect()` has called. */
+  "replicate:serve": WritePhases & { readonly action: string };
+  /** A query of a client of `connect()`. */
+  "replicate:query": {
+    readonly query: string;
+    /** Set if the caller aborted the query. */
+    isCancelled?: boolean;
+  };
   "kv:call": {
     /** Such as `put`, `range` or `transaction`. */
     readonly operation: string;
@@ -57,6 +65,10 @@ export interface OperationDetails {
     readonly scheme: string;
     /** Without the query. */
     readonly path: string;
+    /** The kind of process that received the request. */
+    readonly role?: "gateway" | "service";
+    /** The service that handles the request, or to which the gateway forwards it. */
+    readonly service?: string | undefined;
     /** A template such as `/orders/:id`, if it is known. */
     route?: string;
     status?: number;
@@ -64,6 +76,7 @@ export interface OperationDetails {
   "queue:publish": {
     readonly topic: string;
     readonly key: string | Uint8Array | undefined;
+    readonly jobId?: string | undefined;
     /** Number of messages. */
     readonly count: number;
   };
@@ -72,6 +85,7 @@ export interface OperationDetails {
     readonly topic: string;
     readonly group: string;
     readonly key: string | Uint8Array | undefined;
+    readonly jobId?: string | undefined;
     readonly partition: number;
     readonly offset: number;
     /** Counts from 1. */

@@ -1,4 +1,5 @@
 import { KvError } from "@quorate/kv";
+import { tryToLog } from "@quorate/runtime";
 import { QuorateError } from "@quorate/runtime/errors";
 import { messageOf } from "@quorate/runtime/options";
 import type { FastifyReply } from "fastify";
@@ -166,7 +167,10 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
     return problem(statusCode, messageOf(error));
   }
   const logged = error instanceof Error ? error : messageOf(error);
-  (log ?? standardErrorLog()).error(`${method} ${url} failed`, { error: logged });
+  const message = `${method} ${url} failed`;
+  if (log || !tryToLog("error", "QUORATE_REQUEST_FAILED", message, { err: logged })) {
+    (log ?? standardErrorLog()).error(message, { error: logged });
+  }
   const detail = "internal error; the server's log has the details";
   return problem(500, detail, isRead ? {} : { outcome: "unknown" });
 }

@@ -16,7 +16,7 @@ import {
   timedOut,
 } from "./answers.ts";
 import { SERVER_RULES, type ServerOptions } from "./problem-server.ts";
-import { HTTP_REQUEST, traceForwarded } from "./request-tracing.ts";
+import { HTTP_REQUEST, RECEIVERS, traceForwarded } from "./request-tracing.ts";
 import { isReadMethod, parseRouteName } from "./route-name.ts";
 import { compileSchema, type RequestPart, type SchemaCheck } from "./schema-check.ts";
 
@@ -169,7 +169,12 @@ export class Api {
   #handleForwarded(name: string, request: ApiRequest): Promise<ApiResponse> {
     const route = HTTP_REQUEST.hasSubscribers && this.#routes.get(name);
     if (!route) return this.#handleInTime(name, request);
-    return traceForwarded(route, request.params, () => this.#handleInTime(name, request));
+    return traceForwarded(
+      route,
+      request.params,
+      () => this.#handleInTime(name, request),
+      RECEIVERS.get(this),
+    );
   }
 
   #handleInTime(name: string, request: ApiRequest): Promise<ApiResponse> {

@@ -5,6 +5,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { type Clock, systemClock, type Timer } from "@quorate/runtime";
 import { describeKind, messageOf } from "@quorate/runtime/options";
+import { inScopeOf } from "@quorate/runtime/tracing";
 import { createRequest, sendResponse } from "@remix-run/node-fetch-server";
 import type { TlsFiles } from "../../nodes/machines/certificates.ts";
 import { asRequest } from "../../supervisor/spared-work.ts";
@@ -12,7 +13,12 @@ import { READY_PATH, SERVED_BY, WORKED_MS } from "./service-protocol.ts";
 import { trackConnections } from "./connections.ts";
 import { type ApiResponse, errorResponse, pathForLog, problem, timedOut } from "./answers.ts";
 import type { ListeningInstance } from "./registration.ts";
-import { HTTP_REQUEST, traceRequest } from "./request-tracing.ts";
+import {
+  HTTP_REQUEST,
+  OPERATIONS,
+  type RequestOperation,
+  traceRequest,
+} from "./request-tracing.ts";
 
 /** Where an instance listens. With `tls`, it accepts only the cluster's own certificates. */
 export interface ServiceAddress {
@@ -23,6 +29,8 @@ export interface ServiceAddress {
 
 interface FetchService {
   readonly id: string;
+  /** The declared name of the service. */
+  readonly name?: string;
   readonly handle: (request: Request) => Promise<Response> | Response;
   readonly timeoutMs: number;
   readonly warn: (message: string) => void;
@@ -33,6 +41,7 @@ export async function serveFetch(
   { host, port, tls }: ServiceAddress,
   clock: Clock = systemClock,
 ): Promise<ListeningInstance> {
+  const labels = service.name ? ({ role: "service", service: service.name } as const) : undefined;
   let isReady = true;
   const server = tls ? createTlsServer({ ...tls, requestCert: true }) : createServer();
   // Only gateways close idle connections, so that a request never meets one that is closing.
@@ -41,8 +50,9 @@ export async function serveFetch(
     if (incoming.url === READY_PATH) outgoing.writeHead(isReady ? 204 : 503).end();
     else if (!HTTP_REQUEST.hasSubscribers) void respond(service, incoming, outgoing, clock);
     else {
-      const handle = (): void => void respond(service, incoming, outgoing, clock);
-      traceRequest(incoming, outgoing, undefined, handle);
+      const handle = (operation: RequestOperation): void =>
+        void respond(service, incoming, outgoing, clock, operation);
+      traceRequest(incoming, outgoing, undefined, handle, labels);
     }
   });
   const endConnections = trackConnections(server);
@@ -63,6 +73,7 @@ async function respond(
   incoming: IncomingMessage,
   outgoing: ServerResponse,
   clock: Clock,
+  operation?: RequestOperation,
 ): Promise<void> {
   const startMs = clock.now();
   outgoing.setHeader(SERVED_BY, id);
@@ -73,11 +84,13 @@ async function respond(
   } catch (error) {
     return abandon(outgoing, problem(400, messageOf(error)));
   }
+  if (operation) OPERATIONS.set(request, operation);
   outgoing.once("finish", () => incoming.complete || discardUpload(incoming));
   let timer: Timer | undefined;
   const startTimer = (): void => {
     timer = clock.setTimer(timeoutMs, () => {
-      warn(`${request.method} ${pathForLog(request)} exceeded requestTimeoutMs, ${timeoutMs} ms`);
+      const message = `${request.method} ${pathForLog(request)} exceeded requestTimeoutMs, ${timeoutMs} ms`;
+      inScopeOf(operation, () => warn(message));
       outgoing.setHeader(WORKED_MS, clock.now() - startMs);
       abandon(outgoing, timedOut(request.method, timeoutMs));
     });

@@ -18,7 +18,11 @@ import { ajv, describeSchemaErrors } from "./schemas.ts";
 
 /** Options for `createProblemServer` and `Api`. */
 export interface ServerOptions {
-  /** Receives unexpected exceptions of routes, with their stacks. @default standard error */
+  /**
+   * Receives unexpected exceptions of routes, with their stacks.
+   *
+   * @default the logger of `setLogger`, or else standard error
+   */
   readonly log?: Pick<Log, "error"> | undefined;
   /**
    * The time that a request may take. An `Api` responds to a slower call over the transport with

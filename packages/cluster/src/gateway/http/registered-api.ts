@@ -7,6 +7,7 @@ import { problem, respond } from "./answers.ts";
 import { Api, type ApiRoute, type ApiRoutes, TRANSPORT_PORT } from "./api.ts";
 import { createProblemServer } from "./problem-server.ts";
 import { registerInstance } from "./registration.ts";
+import { RECEIVERS } from "./request-tracing.ts";
 import { REQUEST_TIMEOUT_MS } from "./service-protocol.ts";
 
 const HOST = "127.0.0.1";
@@ -41,6 +42,7 @@ export async function startRegisteredApi(
   const api = new Api({ ...served, [READY]: ready }, { requestTimeoutMs });
   const stopServing = api.serve(transport);
   const server = createProblemServer(undefined, { requestTimeoutMs });
+  for (const receiver of [api, server]) RECEIVERS.set(receiver, { role: "service", service });
   api.serveHttp(server);
   await server.listen({ host: HOST, port: 0 });
   const instance = {

@@ -18,19 +18,47 @@ const PROBES = new Set(["/health", "/health/ready", "/health/live"]);
 const SECRET_HEADERS = new Set(["authorization", "cookie", "proxy-authorization"]);
 const PARAMETER = /:(\w+)(?:\(.*?\))?|\*/g;
 
+type Details = OperationDetails["http:request"];
+type Labels = Pick<Details, "role" | "service">;
+export type RequestOperation = Operation<Details>;
+
+/** The role and the service of each Fastify server and `Api` of a cluster. */
+export const RECEIVERS: WeakMap<object, Labels> = new WeakMap();
+/** The operation of each traced request of a `fetch` service. */
+export const OPERATIONS: WeakMap<Request, RequestOperation> = new WeakMap();
+
+/**
+ * Names the route of a `fetch` service's request in its span and its duration metric. It does
+ * nothing if the request is not traced.
+ *
+ * @param request The object that `fetch` received.
+ * @param route A template such as `/rooms/:id`. Each value adds metric series, so never pass a path.
+ */
+export function reportRoute(request: Request, route: string): void {
+  const operation = HTTP_REQUEST.hasSubscribers && OPERATIONS.get(request);
+  if (operation && route) operation.details.route = route;
+}
+
 /** Runs `handle` in an operation that lasts until the response has ended. */
 export function traceRequest(
   incoming: IncomingMessage,
   outgoing: ServerResponse,
   route: string | undefined,
-  handle: () => void,
+  handle: (operation: RequestOperation) => void,
+  labels?: Labels,
 ): void {
   const { method = "GET", url = "/", socket } = incoming;
   const scheme = "encrypted" in socket ? "https" : "http";
-  const details = { method, scheme, path: url.split("?", 1)[0]!, ...(route && { route }) };
-  const work = (operation: Operation<OperationDetails["http:request"]>): Promise<void> => {
+  const details = {
+    method,
+    scheme,
+    path: url.split("?", 1)[0]!,
+    ...(route && { route }),
+    ...labels,
+  };
+  const work = (operation: RequestOperation): Promise<void> => {
     const closed = new Promise((resolve) => outgoing.once("close", resolve));
-    handle();
+    handle(operation);
     return closed.then(() => {
       if (outgoing.headersSent) recordStatus(operation, outgoing.statusCode);
       else operation.failure = "aborted";
@@ -45,8 +73,10 @@ export function traceRequests(server: FastifyInstance): void {
     if (!HTTP_REQUEST.hasSubscribers) return done();
     const { url: route, config } = request.routeOptions;
     const isOwn = request.url.startsWith(`${ADMIN_PATH}/`) || "isUntraced" in Object(config);
-    if (isOwn || PROBES.has(route ?? "")) done();
-    else traceRequest(request.raw, reply.raw, route, done);
+    if (isOwn || PROBES.has(route ?? "")) return done();
+    const { tracedService: service } = Object(config) as { tracedService?: string };
+    const labels = { ...RECEIVERS.get(server), ...(service && { service }) };
+    traceRequest(request.raw, reply.raw, route, () => done(), labels);
   });
 }
 
@@ -54,6 +84,13 @@ export function traceRequests(server: FastifyInstance): void {
 export function excludeFromTraces(scope: FastifyInstance): void {
   scope.addHook("onRoute", (route) => {
     route.config = Object.assign({ isUntraced: true }, route.config);
+  });
+}
+
+/** Attributes the routes that are added to `scope` from now on to a service. */
+export function traceAsService(scope: FastifyInstance, tracedService: string): void {
+  scope.addHook("onRoute", (route) => {
+    route.config = Object.assign({ tracedService }, route.config);
   });
 }
 
@@ -65,20 +102,21 @@ export function traceForwarded(
   { method, url: route }: { readonly method: string; readonly url: string },
   params: Readonly<Record<string, string | undefined>> | undefined,
   handle: () => Promise<ApiResponse>,
+  labels?: Labels,
 ): Promise<ApiResponse> {
   if (PROBES.has(route)) return handle();
   const path = route.replaceAll(PARAMETER, (_, name: string = "*") => params?.[name] ?? "");
-  return HTTP_REQUEST.trace({ method, scheme: "http", path, route }, async (operation) => {
-    const response = await handle();
-    recordStatus(operation, response.status);
-    return response;
-  });
+  return HTTP_REQUEST.trace(
+    { method, scheme: "http", path, route, ...labels },
+    async (operation) => {
+      const response = await handle();
+      recordStatus(operation, response.status);
+      return response;
+    },
+  );
 }
 
-function recordStatus(
-  operation: Operation<OperationDetails["http:request"]>,
-  status: number,
-): void {
+function recordStatus(operation: RequestOperation, status: number): void {
   operation.details.status = status;
   if (status >= 500) operation.failure = String(status);
 }

@@ -1,8 +1,9 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { DurationHistogram } from "@quorate/runtime/metrics";
-import { outsideTraces } from "@quorate/runtime/tracing";
+import { OperationChannel, outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
+import { WriteTiming } from "../../driver/write/write-timing.ts";
 import { ReplicationError } from "../../replication-error.ts";
-import { type CallMetrics, copyCall, requireRoom, takeBatch } from "../pending-calls.ts";
+import { type CallMetrics, CALLS, copyCall, requireRoom, takeBatch } from "../pending-calls.ts";
 import type { Call } from "../entry.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import { AbortWatch } from "./abort-watch.ts";
@@ -11,6 +12,13 @@ import { encode, type Problem, type SentResult, unwrap } from "./protocol.ts";
 
 /** The results of a batch share one reply, so this leaves at least 64 KiB for each. */
 const MAX_BATCH_CALLS = 125;
+
+const QUERIES = new OperationChannel("replicate:query");
+
+interface CallTrace {
+  readonly headers: TraceHeaders | undefined;
+  readonly timing: WriteTiming;
+}
 
 interface Pending {
   readonly call: Call;
@@ -23,6 +31,7 @@ interface Pending {
   mayBeApplied: boolean;
   /** Cancels the requests of a query. */
   requests?: AbortController;
+  trace?: CallTrace;
 }
 
 interface Parts {
@@ -60,14 +69,35 @@ export class ClientCalls {
   }
 
   call(action: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
+    if (!CALLS.hasSubscribers) return this.#enqueue(action, args, signal);
+    return CALLS.trace({ action }, ({ details, headers }) => {
+      const timing = new WriteTiming(details, this.#parts.clock);
+      return this.#enqueue(action, args, signal, { headers, timing });
+    });
+  }
+
+  #enqueue(
+    action: string,
+    args: readonly unknown[],
+    signal: AbortSignal | undefined,
+    trace?: CallTrace,
+  ): Promise<unknown> {
     return this.#start(action, args, signal, (pending) => {
+      if (trace) pending.trace = trace;
       this.#waiting.push(pending);
-      if (!this.#isSending) void this.#sendAll();
+      if (!this.#isSending) void outsideTraces(() => this.#sendAll());
     });
   }
 
   query(query: string, args: readonly unknown[], signal?: AbortSignal): Promise<unknown> {
-    return this.#start(query, args, signal, (pending) => void this.#sendQuery(pending));
+    const send = (pending: Pending): void => void this.#sendQuery(pending);
+    if (!QUERIES.hasSubscribers) return this.#start(query, args, signal, send);
+    return QUERIES.trace({ query }, ({ details }) =>
+      this.#start(query, args, signal, send).catch((error: unknown) => {
+        if (signal?.aborted && error === signal.reason) details.isCancelled = true;
+        throw error;
+      }),
+    );
   }
 
   /** Resolves when no call is pending. */
@@ -113,7 +143,7 @@ export class ClientCalls {
       this.#pending.add(pending);
       if (signal) this.#signals.add(signal, pending);
       this.#pendingBytes += bytes;
-      outsideTraces(() => send(pending));
+      send(pending);
     });
   }
 
@@ -148,10 +178,11 @@ export class ClientCalls {
     const { caller, link, timeoutMs } = this.#parts;
     const calls = batch.map(({ call }) => call);
     const request = encode({ kind: "calls", caller, sequence: ++this.#sequence, calls });
+    const traces = CALLS.hasSubscribers ? endQueueing(batch) : undefined;
     let mayBeApplied = false;
     for (const pending of batch) pending.mayBeApplied = true;
     do {
-      const reply = await link.send(request, timeoutMs);
+      const reply = await link.send(request, timeoutMs, undefined, traces);
       if (reply.kind === "results") {
         for (const [at, pending] of batch.entries()) this.#deliver(pending, reply.results[at]!);
         return true;
@@ -214,4 +245,11 @@ export class ClientCalls {
     if (this.#pending.size === 0) this.#onDrained?.();
     return true;
   }
+}
+
+/** Records how long each call has waited, and returns their contexts if any has one. */
+function endQueueing(batch: readonly Pending[]): (TraceHeaders | undefined)[] | undefined {
+  for (const { trace } of batch) trace?.timing.end("queueMs");
+  const traces = batch.map(({ trace }) => trace?.headers);
+  return traces.some(Boolean) ? traces : undefined;
 }

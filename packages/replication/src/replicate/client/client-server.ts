@@ -1,5 +1,6 @@
 import type { Clock } from "@quorate/runtime";
 import { describeValue, is, type Rule } from "@quorate/runtime/options";
+import { outsideTraces } from "@quorate/runtime/tracing";
 import type { Transport, Unsubscribe } from "@quorate/transport";
 import type { ReplicatedLog } from "../../replicated-log.ts";
 import { ReplicationError, type ReplicationErrorCode } from "../../replication-error.ts";
@@ -28,6 +29,7 @@ import {
   type Request,
 } from "./protocol.ts";
 import { QueryTurns } from "./query-turns.ts";
+import { SERVED, ServedCalls } from "./served-calls.ts";
 
 /** Limits on the clients of one node. */
 export interface ClientLimits {
@@ -73,6 +75,7 @@ const MAX_CHANGES_BYTES = 1024 * 1024;
 
 /** Serves the clients of `connect()`. It makes one attempt per request, and the client retries. */
 export class ClientServer {
+  readonly traced: ServedCalls;
   readonly #parts: Parts;
   readonly #clients = new Set<string>();
   readonly #subscriptions: Unsubscribe[];
@@ -82,6 +85,7 @@ export class ClientServer {
   constructor(parts: Parts) {
     const { transport } = parts;
     this.#parts = parts;
+    this.traced = new ServedCalls(parts.clock);
     this.#turns = new QueryTurns(parts.clock);
     this.#subscriptions = [
       transport.onRequest(CLIENT_PROTOCOL, async (from, bytes, signal) =>
@@ -115,7 +119,9 @@ export class ClientServer {
     }
     const request = decodeValue(bytes) as Request;
     if (request.kind === "calls" && isWellFormed(request)) return this.#serveCalls(request);
-    if (request.kind === "query") return this.#obstacle() ?? this.#query(from, request, signal);
+    // Queries share their read barriers and their turns.
+    if (request.kind === "query")
+      return this.#obstacle() ?? outsideTraces(() => this.#query(from, request, signal));
     if (request.kind === "changes") return this.#obstacle() ?? this.#chosenChanges(request, signal);
     return retry("unavailable", "it does not understand the request");
   }
@@ -135,6 +141,8 @@ export class ClientServer {
     if (reply) return reply;
     this.#batchesInFlight++;
     try {
+      if (SERVED.hasSubscribers)
+        return await this.traced.trace(request, () => this.#propose(request));
       return await this.#propose(request);
     } finally {
       this.#batchesInFlight--;
@@ -160,6 +168,7 @@ export class ClientServer {
       via,
       ...(memberWithoutTimers && { memberWithoutTimers }),
     });
+    this.traced.endPhase(caller, sequence, "queueMs");
     const timeoutMs = Math.max(1, deadlineMs - clock.now());
     const outcome = await log.propose(entry, { forward: true, timeoutMs });
     if (outcome.kind === "rejected" && outcome.reason === "too-large") {

@@ -29,7 +29,6 @@ import type { MemberTransport } from "../../member/member-transport.ts";
 import { CALL_METRICS } from "../metric-tables.ts";
 import { ReplicationError, validate } from "../../replication-error.ts";
 import type { ActionEvent } from "../action-history.ts";
-import { CALLS } from "../pending-calls.ts";
 import { requireOutsideAction } from "../run-action.ts";
 import { ChangeFeed } from "./change-feed.ts";
 import { ClientCalls } from "./client-calls.ts";
@@ -187,7 +186,7 @@ function createClient({
     actions: functionsBy((action, args) => {
       requireOutsideAction(action);
       if (stopped) return Promise.reject(stoppedError());
-      return CALLS.trace({ action }, () => calls.call(action, args, signal));
+      return calls.call(action, args, signal);
     }),
     queries: functionsBy((query, args) =>
       stopped ? Promise.reject(stoppedError()) : calls.query(query, args, signal),

@@ -1,6 +1,7 @@
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
 import { messageOf } from "@quorate/runtime/options";
-import { type RequestOptions, TransportError } from "@quorate/transport";
+import type { TraceHeaders } from "@quorate/runtime/tracing";
+import { type RequestOptions, TransportError, withTraces } from "@quorate/transport";
 import type { MemberList } from "../../member/member-list.ts";
 import { decodeValue } from "../state/state-codec.ts";
 import { CLIENT_PROTOCOL, type Problem, type Reply } from "./protocol.ts";
@@ -76,9 +77,18 @@ export class NodeLink {
   }
 
   /** Makes one attempt, which waits up to `maxTimeoutMs` for a live node. Never rejects. */
-  send(request: Uint8Array, maxTimeoutMs: number, signal?: AbortSignal): Promise<Reply> {
+  send(
+    request: Uint8Array,
+    maxTimeoutMs: number,
+    signal?: AbortSignal,
+    batch?: readonly (TraceHeaders | undefined)[],
+  ): Promise<Reply> {
     const options = { maxTimeoutMs: Math.max(SILENCE_MS, maxTimeoutMs), ...(signal && { signal }) };
-    return this.#sendTo(this.#currentNode(), request, options);
+    return this.#sendTo(
+      this.#currentNode(),
+      request,
+      batch ? withTraces(options, { batch }) : options,
+    );
   }
 
   /**
