@@ -3,6 +3,7 @@ import { leaseId } from "../src/core/job-leases.ts";
 import { isUnread } from "../src/core/job-reading.ts";
 import { grantOf } from "../src/core/job-state.ts";
 import { DEAD_LETTER_GROUP } from "../src/core/dead-letters.ts";
+import { isReplaced } from "../src/core/replaced-ranges.ts";
 import { type Group, keysOf, type QueueState, stableOf } from "../src/core/state.ts";
 import type { QueueMachine } from "../src/storage/queue-machine.ts";
 
@@ -51,6 +52,7 @@ function checkPositions({ partitions }: QueueState, { positions }: Group): void 
     for (const [at, job] of jobs) {
       assert(at < end && !isUnread(position, at, job), "a job's message will be read again");
       assert(!cancelled?.has(at), "a cancelled job is unfinished");
+      assert(!isReplaced(partitions.get(key), at), "a replaced job is unfinished");
     }
   }
 }

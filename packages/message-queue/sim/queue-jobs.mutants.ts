@@ -154,6 +154,24 @@ const mutants: MutantsOfTarget = {
       original: 'protocolType !== "worker" && !dispatches?.has(topic)',
       planted: 'protocolType !== "worker"',
     },
+    {
+      bug: "a job is replaced between two of its runs",
+      file: "packages/message-queue/src/core/job-owners.ts",
+      original: "if (job) return !hasStarted(job);",
+      planted: "if (job) return true;",
+    },
+    {
+      bug: "a job that is replaced while the leader reads it still runs",
+      file: "packages/message-queue/src/core/job-leases.ts",
+      original: "if (isReplaced(partition, offset)) continue;",
+      planted: "",
+    },
+    {
+      bug: "a job outlives its ID, and cannot be found or replaced",
+      file: "packages/message-queue/src/core/job-ids.ts",
+      original: "if (owner && retains(owner)) continue;",
+      planted: "",
+    },
   ],
 };
 

@@ -2,7 +2,8 @@
 // off or hang. An application publishes and cancels the jobs, adds partitions and redeploys the
 // workers, and Kafka clients use the workers' group in between. Every acknowledged job must succeed,
 // or be dead-lettered for a failure of its own. No job is repeated without a cause, and retention
-// removes none too early. `JobRuns` checks overlap, order and delays.
+// removes none too early. `JobRuns` checks overlap, order and delays. Some runs have the
+// workload of `Rescheduling` instead.
 import { type Clock, integerBetween, pause, pick, type Random } from "@quorate/runtime";
 import {
   FAULT_KINDS,
@@ -26,10 +27,12 @@ import {
   type QueueClient,
 } from "../src/index.ts";
 import { MessageQueue } from "../src/message-queue.ts";
-import { hasCode, isTransient, QueueError } from "../src/queue-error.ts";
+import { hasCode, QueueError } from "../src/queue-error.ts";
 import { RETRY_GROUP_HEADER } from "../src/records.ts";
 import { checkAfterEachCommand } from "./invariants.ts";
 import { JobRuns } from "./job-runs.ts";
+import { collect, persistently } from "./persistent-calls.ts";
+import { Rescheduling } from "./rescheduling.ts";
 
 const GROUP = "workers";
 const ATTEMPTS = 3;
@@ -92,6 +95,8 @@ const target: SimulationTarget = swarmTarget<MessageQueue>({
     "ordered workers",
     "cancellations",
     "deferred jobs",
+    "replaced jobs",
+    "replacements after the start",
   ],
   clusterSizes: [1, 3],
   durationMs: 15_000,
@@ -101,29 +106,10 @@ const target: SimulationTarget = swarmTarget<MessageQueue>({
 });
 export default target;
 
-/** Repeats a call until the queue responds. */
-async function persistently<T>(call: () => Promise<T>): Promise<T> {
-  for (;;) {
-    try {
-      return await call();
-    } catch (error) {
-      if (!isTransient(error)) throw error;
-    }
-  }
-}
-
 /** Resolves when the workers have no lag. */
 async function drained(queue: QueueClient, clock: Clock): Promise<void> {
   while ((await persistently(() => queue.lag(GROUP))).some(({ lag }) => lag > 0))
     await pause(clock, 500, []);
-}
-
-function collect<T>(read: () => AsyncIterable<T>): Promise<T[]> {
-  return persistently(async () => {
-    const items = [];
-    for await (const item of read()) items.push(item);
-    return items;
-  });
 }
 
 async function sortedValuesIn(queue: QueueClient, topic: string): Promise<number[]> {
@@ -140,6 +126,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
   readonly #hasRetention: boolean;
   readonly #isOrdered: boolean;
   readonly #hasReminders: boolean;
+  readonly #reschedules: boolean;
   readonly #runs: JobRuns;
   /** The time until which each worker cannot reach the queue. */
   readonly #cutOffUntilMs = new Map<string, number>();
@@ -152,6 +139,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
     const random = context.random.fork("workload");
     this.#isOrdered = random.next() < 0.5;
     this.#hasReminders = random.next() < 0.25;
+    this.#reschedules = random.next() < 0.25;
     this.#runs = new JobRuns(context, this.#isOrdered);
   }
 
@@ -177,6 +165,7 @@ class JobsRun implements SwarmRun<MessageQueue> {
   }
 
   startUsers(): void {
+    if (this.#reschedules) return this.#startRescheduling();
     const { world, random } = this.#context;
     for (const name of ["w1", "w2", "w3"].slice(0, integerBetween(random, 1, 3))) {
       const node: SimulatedNode<QueueClient> = world.node(name, (environment) =>
@@ -186,6 +175,22 @@ class JobsRun implements SwarmRun<MessageQueue> {
     }
     const app = world.node("app", (environment) => {
       this.#runApp(environment).catch((error: unknown) => world.fail(error));
+    });
+    app.start().catch(() => {});
+  }
+
+  #startRescheduling(): void {
+    const { world } = this.#context;
+    const workload = new Rescheduling(
+      this.#context,
+      (each) => this.#connect(each),
+      this.#isOrdered,
+    );
+    const app: SimulatedNode = world.node("app", (environment) => {
+      workload.run(app, environment).then(
+        () => (this.#isVerified = true),
+        (error: unknown) => world.fail(error),
+      );
     });
     app.start().catch(() => {});
   }

@@ -104,6 +104,7 @@ export class Broker {
     this.versions = versions;
     raft.machine.onChange = (subject) => this.#onChange(subject);
     raft.machine.onJobEnd = (job) => this.dispatchers.onJobEnd(job);
+    raft.machine.onReplaced = (key, offset) => this.dispatchers.onReplaced(key, offset);
     raft.machine.onUnreadable = (error) => void this.#unreadable(error);
     raft.onLeader((leader) => this.follow(leader));
     raft.onFailure(() => this.follow(undefined));

@@ -57,6 +57,7 @@ const APPEND_JOBS: Fields = {
   batch: is.bytes,
   windowsMs: listOf(COUNT),
   digests: is.bytes,
+  flags: is.optional(listOf(is.integer({ min: 0, max: 255 }))),
 };
 const DIGEST = is.optional({
   expected: `${DIGEST_BYTES} bytes`,
@@ -75,6 +76,7 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
   append: { key: TEXT, batch: is.bytes, transaction: ABSENT },
   appendJobs: APPEND_JOBS,
   appendLimitedJobs: { ...APPEND_JOBS, maxLags: listOf(COUNT) },
+  replaceJobs: { ...APPEND_JOBS, maxLags: listOf(COUNT) },
   resolveDeadLetters: {
     request: TEXT,
     key: TEXT,
@@ -135,6 +137,7 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     cancelled: is.optional(listOf(tupleOf(COUNT, is.boolean))),
     jobsOf: is.optional(TEXT),
   },
+  restoreReplaced: { key: TEXT, ranges: listOf(tupleOf(COUNT, COUNT, COUNT)) },
   finishRestore: {
     topics: listOf(
       objectWith({

@@ -1,4 +1,5 @@
-// A queue node or client, either of which can run a worker. It uses only the API of commit 2b3ba1d.
+// A queue node or client, either of which can run a worker. It uses only the API of commit 2b3ba1d,
+// except for the commands that need `broker`.
 import { connectMessageQueue, createMessageQueue } from "@quorate/message-queue";
 import { createTcpTransport } from "@quorate/transport/tcp";
 import { appendFileSync } from "node:fs";
@@ -15,6 +16,7 @@ const queue = listen
 const jobs = queue.topic("jobs");
 const record = (event) =>
   appendFileSync(events, `${JSON.stringify({ ...event, worker: nodeId })}\n`);
+const broker = () => queue.constructor.partsOf(queue).broker;
 let worker;
 
 async function runJob({ value: { id, ms = 10, fails, crashes }, attempt, signal }) {
@@ -42,6 +44,10 @@ const commands = {
     return ids;
   },
   retry: () => jobs.deadLetters().retry("all"),
+  state: () => broker().state,
+  leads: () => broker().leads,
+  prune: () => broker().command("forgetIdle", {}),
+  transferTo: (node) => broker().leads && queue.raft.transferLeadership(node).catch(() => {}),
   async stop() {
     await worker?.stop();
     await queue.close();

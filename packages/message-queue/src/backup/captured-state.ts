@@ -11,6 +11,7 @@ import {
   type Position,
   type QueueState,
   type ReadAhead,
+  type ReplacedRange,
   type Retention,
   type TopicState,
 } from "../core/state.ts";
@@ -43,6 +44,7 @@ export interface CapturedPartition {
   readonly end: number;
   /** The open transactions, oldest first. */
   readonly open: readonly OpenTransaction[];
+  readonly replaced?: readonly ReplacedRange[];
 }
 
 interface OpenTransaction {
@@ -104,9 +106,9 @@ export async function parseCapture(json: Buffer, clock: Clock): Promise<unknown>
 function captureTopic(state: QueueState, topic: TopicState): CapturedTopic {
   const { id, name, retention, maxMessageBytes } = topic;
   const partitions = keysOf(topic).map((key) => {
-    const { start, end, open } = partitionOf(state, key);
+    const { start, end, open, replaced = [] } = partitionOf(state, key);
     const transactions = [...open].map(([producer, firstOffset]) => ({ producer, firstOffset }));
-    return { start, end, open: transactions };
+    return { start, end, open: transactions, ...(replaced.length > 0 && { replaced }) };
   });
   const kafkaConfigs = topic.kafkaConfigs?.size ? [...topic.kafkaConfigs] : undefined;
   return { id, name, retention, maxMessageBytes, kafkaConfigs, partitions };
@@ -179,6 +181,10 @@ const PARTITION = is.options<CapturedPartition>({
   start: COUNT,
   end: COUNT,
   open: required(is.arrayOf(is.options<OpenTransaction>({ producer: COUNT, firstOffset: COUNT }))),
+  replaced: is.arrayOf({
+    expected: "two offsets and a count",
+    accepts: (range) => Array.isArray(range) && range.length === 3 && range.every(COUNT.accepts),
+  }),
 });
 const TOPIC = is.options<CapturedTopic>({
   id: STRING,

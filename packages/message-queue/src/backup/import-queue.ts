@@ -222,6 +222,10 @@ async function importPositions(
 ): Promise<void> {
   const calls: (() => Promise<void>)[] = [];
   const send = (): Promise<unknown> => Promise.all(calls.splice(0).map((call) => call()));
+  for (const { id, partitions } of topics) {
+    for (const [index, { replaced: ranges }] of partitions.entries())
+      if (ranges) await link.call("restoreReplaced", { key: targetOf(keyOf(id, index)), ranges });
+  }
   const names = new Map(topics.map(({ id, name }) => [id, name]));
   for (const { name: group, protocolType, jobTopics, positions } of groups) {
     for (const { key, jobs, ...progress } of positions) {

@@ -1,8 +1,9 @@
 import { is, type OptionRules, required, type Rule } from "@quorate/runtime/options";
+import type { Result } from "../broker.ts";
 import { attemptsOf, dueAtMsOf, interruptionsOf, NEW_JOB } from "../core/job-state.ts";
 import { splitKey } from "../core/state.ts";
 import type { FoundJob, JobCounts } from "../jobs/job-lookup.ts";
-import { validate } from "../queue-error.ts";
+import { QueueError, validate } from "../queue-error.ts";
 import type { LeaderLink } from "./leader-link.ts";
 import { requireGroupName } from "./membership.ts";
 import { bytes, type Codec, type Message, messageOf, newJobOf } from "./messages.ts";
@@ -15,8 +16,8 @@ export interface JobsOptions {
 }
 
 /**
- * A job ID whose `deduplicateForMs` has not passed, or the place of a message, such as the outcome
- * of `publish`.
+ * The ID of a job that is unfinished or within its `deduplicateForMs`, or the place of a message,
+ * such as the outcome of `publish`.
  */
 export type JobReference = string | { readonly partition: number; readonly offset: number };
 
@@ -27,6 +28,11 @@ export interface JobInfo<T> extends Message<T> {
    * after 2,000 further cancellations in its partition.
    */
   readonly state: "waiting" | "running" | "delayed" | "retrying" | "cancelled" | "finished";
+  /**
+   * Whether the job became a dead letter. Undefined for a finished job whose result the group no
+   * longer knows, for example after a restore or 10,000 further dead letters in its partition.
+   */
+  readonly deadLettered?: boolean | undefined;
   /** The number of failed attempts. 0 once the job has ended. */
   readonly attempts: number;
   /** How many runs since the last failed attempt ended with the death of their worker. */
@@ -70,7 +76,7 @@ export class Jobs<T> {
   }
 
   /**
-   * Resolves with `undefined` if the job ID is not in use, or the topic does not have the message.
+   * Resolves with `undefined` if the job ID is not in use, or the message is missing or replaced.
    *
    * @throws {QueueError} `undecodable`.
    */
@@ -81,6 +87,7 @@ export class Jobs<T> {
     return {
       ...messageOf(record, splitKey(key)[1], this.#codec),
       state,
+      deadLettered: state === "finished" && found.deadLettered,
       attempts: attemptsOf(job),
       interruptions: interruptionsOf(job),
       dueAtMs: state === "delayed" || state === "retrying" ? dueAtMsOf(job) : undefined,
@@ -97,9 +104,28 @@ export class Jobs<T> {
   async cancel(
     reference: JobReference,
   ): Promise<"cancelled" | "running" | "finished" | "not-found"> {
-    const found = await this.#find(reference);
-    if (!found) return "not-found";
-    const { key, record } = found;
+    const { clock, timeoutMs } = this.#link.options;
+    let found = await this.#find(reference);
+    const deadlineMs = clock.now() + timeoutMs;
+    while (found) {
+      const result = await this.#cancel(found);
+      if (typeof reference !== "string" || result === "cancelled" || result === "running")
+        return result;
+      // The job may have been replaced since the lookup.
+      const latest = await this.#find(reference);
+      if (!latest || (latest.key === found.key && latest.record.offset === found.record.offset))
+        return result;
+      if (clock.now() >= deadlineMs)
+        throw new QueueError(
+          "unavailable",
+          "the job was replaced before each attempt to cancel it",
+        );
+      found = latest;
+    }
+    return "not-found";
+  }
+
+  #cancel({ key, record }: FoundJob): Promise<Result<"cancelJob">> {
     const { offset, jobId } = messageOf(record, 0, bytes());
     const digest = jobId === undefined ? undefined : digestsOf([jobId]);
     const { group } = this.#scope;

@@ -68,6 +68,8 @@ const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
   "addWorkerGroup",
   "appendLimitedJobs",
   "cancelJob",
+  "replaceJobs",
+  "restoreReplaced",
 ] as const);
 
 export function protocolOf(name: string, isNewer: boolean): string {

@@ -43,8 +43,17 @@ export interface NewMessage<T> {
    * `deduplicateForMs`, nothing is stored. From 1 to 1,024 characters.
    */
   readonly jobId?: string;
-  /** How long `jobId` stays in use, counted from when the message is stored. @default a day */
+  /**
+   * How long `jobId` prevents duplicates, counted from when the message is stored.
+   *
+   * @default a day, and for a delayed job at least until it starts; with `replace`, `delayMs` plus a day
+   */
   readonly deduplicateForMs?: number;
+  /**
+   * Atomically replaces the job with the same `jobId`, if it exists. If a worker of any group has
+   * received that job, nothing is stored, and the outcome has `duplicate`. @default false
+   */
+  readonly replace?: boolean;
   /**
    * Rejects the message if a group of workers has this many unfinished jobs in its partition. With
    * 250,000 or less, a delayed job that is accepted is never held back by others.
@@ -104,6 +113,7 @@ const MESSAGE_RULES: OptionRules<Partial<NewMessage<unknown> & Message<unknown>>
       !LONE_SURROGATE.test(value),
   }),
   deduplicateForMs: critical(is.integer({ min: 1 })),
+  replace: critical(is.boolean),
   maxLag: critical(is.integer({ min: 1 })),
   // A received message or job may be published as it is.
   keyBytes: is.anything,
@@ -180,6 +190,8 @@ export function recordOf<T>(message: NewMessage<T>, codec: Codec<T>, nowMs: numb
   }
   if (message.deduplicateForMs !== undefined && message.jobId === undefined)
     throw new QueueError("invalid-option", "deduplicateForMs has no effect without a jobId");
+  if (message.replace && message.jobId === undefined)
+    throw new QueueError("invalid-option", "replace needs the jobId of the job to replace");
   const { key = null, timestampMs = Math.max(0, nowMs) } = message;
   const value = encode(codec, message.value) ?? null;
   if (value !== null && !is.bytes.accepts(value)) {

@@ -1,6 +1,8 @@
 import { hash } from "node:crypto";
 import { outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
-import { DIGEST_BYTES, MAX_JOB_IDS } from "../core/job-ids.ts";
+import { DIGEST_BYTES, JOB_FLAGS, MAX_JOB_IDS } from "../core/job-ids.ts";
+import { MAX_REPLACED_RANGES } from "../core/job-owners.ts";
+import { isDeferrable } from "../core/job-reading.ts";
 import { type AppendedJobs, SEQUENCES, tooLarge } from "../core/producers.ts";
 import { boundOf, encodeBatch, HEADER_BYTES, type NewRecord } from "../core/record-batch.ts";
 import { keyOf, type PartitionKey, type TopicState } from "../core/state.ts";
@@ -8,7 +10,7 @@ import { NEEDS_KEY } from "../core/topics.ts";
 import { LAST_EPOCH } from "../core/transactions.ts";
 import { hasCode, QueueError, type QueueErrorCode } from "../queue-error.ts";
 import type { LeaderLink } from "./leader-link.ts";
-import { type NewMessage, partitionFor } from "./messages.ts";
+import { type NewMessage, newJobOf, partitionFor } from "./messages.ts";
 import type { QueueClientMetrics } from "./metrics.ts";
 import { withTraceHeaders } from "./tracing.ts";
 
@@ -26,6 +28,8 @@ export type PublishOutcome =
       readonly offset: number;
       /** Set if the job ID was in use. `partition` and `offset` are those of the earlier message. */
       readonly duplicate?: true;
+      /** Set if the message has taken the place of a job, which will never run. */
+      readonly replaced?: true;
     }
   | {
       readonly kind: "rejected" | "unknown";
@@ -42,6 +46,8 @@ interface Pending {
   readonly jobId: string | undefined;
   /** The deduplication window, or 0 without a job ID. */
   readonly windowMs: number;
+  /** A combination of `JOB_FLAGS`. */
+  readonly flags: number;
   /** 0 for no limit. */
   readonly maxLag: number;
   /** The size without `traceHeaders`, which must not count toward a limit. */
@@ -102,7 +108,7 @@ export class Publisher {
     traceHeaders?: TraceHeaders,
   ): Promise<PublishOutcome> {
     const { clock, timeoutMs } = this.#link.options;
-    const { partition, jobId, maxLag = 0, deduplicateForMs = DEFAULT_DEDUPLICATION_MS } = message;
+    const { partition, jobId, maxLag = 0 } = message;
     const bytes = boundOf(record);
     if (this.#pendingBytes > MAX_PENDING_BYTES) {
       this.#counts.publishRejections++;
@@ -119,7 +125,8 @@ export class Publisher {
         traceHeaders,
         partition,
         jobId,
-        windowMs: jobId === undefined ? 0 : deduplicateForMs,
+        windowMs: jobId === undefined ? 0 : windowMsOf(message),
+        flags: jobId === undefined ? 0 : flagsOf(message, record),
         maxLag,
         bytes,
         deadlineMs: clock.now() + timeoutMs,
@@ -183,23 +190,34 @@ export class Publisher {
     const grouped = new Map<number, Pending[]>();
     // Partitions are written concurrently, so a later call with the same ID could otherwise win.
     const firstWithId = new Map<string, Pending>();
-    for (const pending of messages) {
+    const partitionsById = new Map<string, number>();
+    for (const [index, pending] of messages.entries()) {
       const { record, jobId } = pending;
       if (!record.key && retention.byKey) {
         this.#fail([pending], new QueueError("invalid-option", NEEDS_KEY));
         continue;
       }
       const first = jobId === undefined ? undefined : firstWithId.get(jobId);
-      if (first) {
+      if (first && !replaces(pending)) {
         (first.duplicates ??= []).push(pending);
         continue;
       }
+      // In one partition, a replacement that has timed out cannot overtake the next one.
+      const route = record.key ?? (jobId && replaces(pending) ? Buffer.from(jobId) : undefined);
       const partition =
         pending.partition ??
-        (record.key ? partitionFor(record.key, partitions) : this.#roundRobin++ % partitions);
+        (route ? partitionFor(route, partitions) : this.#roundRobin++ % partitions);
+      if (jobId && first && partitionsById.get(jobId) !== partition) {
+        // The job to replace must be stored first, so the remaining messages wait for the next round.
+        this.#waiting = [...messages.slice(index), ...this.#waiting];
+        break;
+      }
       // A message that may be rejected as invalid must not take later ones with it.
       const isValid = partition < partitions && HEADER_BYTES + pending.bytes <= maxMessageBytes;
-      if (jobId !== undefined && isValid) firstWithId.set(jobId, pending);
+      if (jobId !== undefined && isValid) {
+        firstWithId.set(jobId, pending);
+        partitionsById.set(jobId, partition);
+      }
       if (pending.traceHeaders) {
         const traced = withTraceHeaders(record, pending.traceHeaders);
         if (HEADER_BYTES + boundOf(traced) <= maxMessageBytes) pending.record = traced;
@@ -235,7 +253,7 @@ export class Publisher {
     }
   }
 
-  /** Uses `appendJobs` and `appendLimitedJobs` only where needed, because older nodes lack them. */
+  /** Uses the commands for jobs only where needed, because older nodes lack them. */
   async #append(
     key: PartitionKey,
     batch: Buffer,
@@ -253,20 +271,31 @@ export class Publisher {
       batch,
       windowsMs,
       digests: digestsOf(messages.flatMap(({ jobId }) => jobId ?? [])),
+      ...(messages.some(({ flags }) => flags !== 0) && {
+        flags: messages.map(({ flags }) => flags),
+      }),
     };
-    if (!isLimited) return this.#link.call("appendJobs", request, options);
+    const isReplacing = messages.some(replaces);
+    if (!isLimited && !isReplacing) return this.#link.call("appendJobs", request, options);
     const maxLags = messages.map(({ maxLag }) => maxLag);
-    return this.#link.call("appendLimitedJobs", { ...request, maxLags }, options);
+    const command = isReplacing ? "replaceJobs" : "appendLimitedJobs";
+    return this.#link.call(command, { ...request, maxLags }, options);
   }
 
   #acknowledge(messages: readonly Pending[], partition: number, appended: AppendedJobs): void {
     let { offset } = appended;
+    const replacements = new Set(appended.replacements);
     for (const [index, pending] of messages.entries()) {
       const skipped = appended.skipped.get(index);
-      if (!skipped) {
+      if (replacements.has(index)) {
+        this.#resolve(pending, { kind: "committed", partition, offset: offset++, replaced: true });
+      } else if (!skipped) {
         this.#resolve(pending, { kind: "committed", partition, offset: offset++ });
       } else if (skipped === "full") {
         const message = `topic "${this.#name}" has ${MAX_JOB_IDS} unexpired job IDs; wait until some expire, and use a shorter deduplicateForMs`;
+        this.#resolve(pending, { kind: "rejected", reason: "too-many", message });
+      } else if (skipped === "fragmented") {
+        const message = `a partition of "${this.#name}" has ${MAX_REPLACED_RANGES} separate ranges of replaced jobs that a group has not read; start its workers, or delete the group`;
         this.#resolve(pending, { kind: "rejected", reason: "too-many", message });
       } else if (skipped === "lagging") {
         const message = `a group of workers has at least ${pending.maxLag} unfinished jobs (maxLag) in partition ${partition} of "${this.#name}"`;
@@ -287,8 +316,10 @@ export class Publisher {
     resolve(outcome);
     if (!duplicates) return;
     for (const duplicate of duplicates) {
-      const isCommitted = outcome.kind === "committed";
-      this.#resolve(duplicate, isCommitted ? { ...outcome, duplicate: true } : outcome);
+      if (outcome.kind === "committed") {
+        const { kind, partition, offset } = outcome;
+        this.#resolve(duplicate, { kind, partition, offset, duplicate: true });
+      } else this.#resolve(duplicate, outcome);
     }
   }
 
@@ -308,6 +339,24 @@ export class Publisher {
       }
     }
   }
+}
+
+function windowMsOf({ deduplicateForMs, delayMs, replace }: NewMessage<unknown>): number {
+  const extraMs = replace ? Math.ceil(delayMs ?? 0) : 0;
+  return deduplicateForMs ?? Math.min(DEFAULT_DEDUPLICATION_MS + extraMs, Number.MAX_SAFE_INTEGER);
+}
+
+function flagsOf(message: NewMessage<unknown>, record: NewRecord): number {
+  const { deduplicateForMs, delayMs, headers, replace } = message;
+  let flags = replace ? JOB_FLAGS.replaces : 0;
+  if ((delayMs || replace) && deduplicateForMs === undefined) flags |= JOB_FLAGS.holdsId;
+  // Forwarded headers can carry a delay too.
+  if ((delayMs || headers) && isDeferrable(newJobOf(record))) flags |= JOB_FLAGS.longDelay;
+  return flags;
+}
+
+function replaces({ flags }: Pending): boolean {
+  return (flags & JOB_FLAGS.replaces) !== 0;
 }
 
 function unknownPartition({ name, partitions }: TopicState, partition: number): QueueError {

@@ -5,6 +5,7 @@ import { releaseJobId } from "./job-ids.ts";
 import { type GroupJob, leaseId } from "./job-leases.ts";
 import { isDeferrable, isUnfinished } from "./job-reading.ts";
 import { hasJobsIn, workersOf } from "./positions.ts";
+import { isReplaced } from "./replaced-ranges.ts";
 import { type JobState, partitionOf, type Position, type Step } from "./state.ts";
 
 /** Per group and partition. It is reached only while the group has not read the oldest of them. */
@@ -22,10 +23,11 @@ interface Cancellation extends GroupJob {
 export function cancelJob(
   { state }: Step,
   { group: name, key, offset, job, digest }: Cancellation,
-): "cancelled" | "running" | "finished" {
+): "cancelled" | "running" | "finished" | "not-found" {
   const partition = partitionOf(state, key);
   const { positions, consumers } = workersOf(state, name, partition.topic);
   const position = positions.get(key) ?? { offset: partition.start, metadata: "" };
+  if (isReplaced(partition, offset)) return "not-found";
   if (position.cancelled?.has(offset)) return "cancelled";
   if (offset >= partition.end || !isUnfinished(position, offset, job)) return "finished";
   const id = leaseId(key, offset);

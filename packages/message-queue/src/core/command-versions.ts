@@ -18,6 +18,8 @@ export const COMMAND_VERSIONS: CommandVersions = {
     ["addWorkerGroup", 4],
     ["cancelJob", 4],
     ["appendLimitedJobs", 4],
+    ["replaceJobs", 5],
+    ["restoreReplaced", 5],
   ]),
 };
 

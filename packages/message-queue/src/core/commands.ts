@@ -12,8 +12,15 @@ export {
 export { resolveDeadLetters } from "./dead-letters.ts";
 export { buryJob, dispatchJobs } from "./job-leases.ts";
 export { advance, bury, commitOffsets, deleteGroup, deleteOffsets, take } from "./positions.ts";
-export { append, appendJobs, appendLimitedJobs, forgetIdle, newProducer } from "./producers.ts";
-export { finishRestore, restoreBatches, restorePosition } from "./restore.ts";
+export {
+  append,
+  appendJobs,
+  appendLimitedJobs,
+  forgetIdle,
+  newProducer,
+  replaceJobs,
+} from "./producers.ts";
+export { finishRestore, restoreBatches, restorePosition, restoreReplaced } from "./restore.ts";
 export { advertise, changeTopic, createTopic, deleteTopic, dropBefore } from "./topics.ts";
 export {
   addToTransaction,

@@ -206,7 +206,12 @@ function addWorker(step: Step, join: Join, leases: Leases): void {
   const topic = state.topics.get(join.topic);
   if (!topic) return;
   const keys = keysOf(topic);
+  const unpositioned = step.version >= 5 ? keys.filter((key) => !group.positions.has(key)) : [];
   if (topic.id === join.skips) startAtEnd(state, group.positions, keys);
+  for (const key of unpositioned) {
+    const position = group.positions.get(key);
+    if (position?.offset) position.firstOffset = position.offset;
+  }
   if (step.version >= 4) markAsJobs(group, topic.name);
   if (leases.isOrdered) (group.orderedTopics ??= new Map()).set(topic.name, true);
   else group.orderedTopics?.delete(topic.name);

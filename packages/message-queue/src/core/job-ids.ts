@@ -1,4 +1,4 @@
-// Deduplication by job ID. Each topic has one table, so an ID is found whichever partition its job
+// Deduplication and lookup by job ID. Each topic has one table, so an ID is found whichever partition its job
 // went to. The table holds fixed-size binary entries instead of a map of strings, because every
 // checkpoint serializes the whole state: copying bytes keeps that fast with a million IDs.
 import {
@@ -16,13 +16,32 @@ export const MAX_JOB_IDS = 1_000_000;
 export const DIGEST_BYTES = 16;
 
 /** Field positions in an entry, after the digest. Offsets and times have 48 bits. */
-const AT = { partition: 16, offset: 20, expiresAtMs: 26 } as const;
+const AT = { flags: 16, partition: 18, offset: 20, expiresAtMs: 26 } as const;
 const ENTRY_BYTES = 32;
 const LAST_TIME_MS = 2 ** 48 - 1;
 const BUCKETS = 4_096;
 /** Minimum time between two scans for expired entries, normally and when the table is full. */
 const PRUNE_INTERVAL_MS = 60_000;
 const FULL_PRUNE_INTERVAL_MS = 1_000;
+
+/** Properties of a job that its publisher reports, because a command does not decode messages. */
+export const JOB_FLAGS = {
+  /** A group at its limit defers the job. */
+  longDelay: 1,
+  /** The ID prevents duplicates until the job starts, even after its window. */
+  holdsId: 2,
+  /** The job takes the place of an unstarted one with the same ID. */
+  replaces: 4,
+} as const;
+
+/** The latest job that was stored with an ID. */
+export interface IdOwner {
+  readonly location: StoredAt;
+  readonly flags: number;
+}
+
+/** Decides whether an expired entry stays in the table. */
+type Retains = (owner: IdOwner) => boolean;
 
 export interface JobIdTable {
   /** Number of entries, including expired ones that have not been pruned yet. */
@@ -45,12 +64,17 @@ export function jobIdsOf(
   topicId: string,
   nowMs: number,
   added: number,
+  retains?: Retains,
 ): JobIdTable {
   const first = partitionOf(state, keyOf(topicId, 0));
   const table = (first.jobIdTable ??= { count: 0, prunedAtMs: nowMs, buckets: new Map() });
   const intervalMs = table.count + added > MAX_JOB_IDS ? FULL_PRUNE_INTERVAL_MS : PRUNE_INTERVAL_MS;
   // A new leader's clock may be behind the previous leader's.
-  if (Math.abs(nowMs - table.prunedAtMs) >= intervalMs) prune(table, nowMs);
+  if (Math.abs(nowMs - table.prunedAtMs) < intervalMs) return table;
+  prune(table, nowMs, retains);
+  // Short windows must allow a backlog of any length, so expired IDs yield to new ones.
+  if (retains && table.count + added > MAX_JOB_IDS)
+    prune(table, nowMs, (owner) => (owner.flags & JOB_FLAGS.replaces) !== 0);
   return table;
 }
 
@@ -65,6 +89,7 @@ export function registerJobId(
   [partition, offset]: StoredAt,
   nowMs: number,
   windowMs: number,
+  flags: number = 0,
 ): StoredAt | "registered" | "full" {
   const index = digest.readUInt16BE() % BUCKETS;
   const bucket = table.buckets.get(index) ?? { entries: Buffer.alloc(0), usedBytes: 0 };
@@ -80,7 +105,8 @@ export function registerJobId(
   }
   const expiresAtMs = Math.max(0, Math.min(nowMs + windowMs, LAST_TIME_MS));
   bucket.entries.set(digest, at);
-  bucket.entries.writeUInt32BE(partition, at + AT.partition);
+  bucket.entries.writeUInt16BE(flags, at + AT.flags);
+  bucket.entries.writeUInt16BE(partition, at + AT.partition);
   bucket.entries.writeUIntBE(offset, at + AT.offset, 6);
   bucket.entries.writeUIntBE(expiresAtMs, at + AT.expiresAtMs, 6);
   return "registered";
@@ -95,6 +121,22 @@ export function locateJobId(
 ): StoredAt | undefined {
   const entry = entryOf(state, topicId, digest);
   return entry && entry.readUIntBE(AT.expiresAtMs, 6) > nowMs ? locationIn(entry) : undefined;
+}
+
+/** Returns the job with this digest, even if its ID has expired. */
+export function ownerOfJobId(
+  state: QueueState,
+  topicId: string,
+  digest: Buffer,
+): IdOwner | undefined {
+  const entry = entryOf(state, topicId, digest);
+  return entry && ownerAt(entry, 0);
+}
+
+/** Returns undefined if the ID was released. */
+function ownerAt(entries: Buffer, at: number): IdOwner | undefined {
+  if (entries.readUIntBE(at + AT.expiresAtMs, 6) === 0) return undefined;
+  return { location: locationIn(entries, at), flags: entries.readUInt16BE(at + AT.flags) };
 }
 
 /** Lets an ID expire now, unless it belongs to a later job. */
@@ -118,14 +160,14 @@ function entryOf(state: QueueState, topicId: string, digest: Buffer): Buffer | u
   return at < bucket.usedBytes ? bucket.entries.subarray(at) : undefined;
 }
 
-function locationIn(entry: Buffer): StoredAt {
-  return [entry.readUInt32BE(AT.partition), entry.readUIntBE(AT.offset, 6)];
+function locationIn(entries: Buffer, at: number = 0): StoredAt {
+  return [entries.readUInt16BE(at + AT.partition), entries.readUIntBE(at + AT.offset, 6)];
 }
 
 /** Frees the expired IDs of a topic to which no more jobs are published. */
-export function pruneJobIds(partition: Partition, nowMs: number): void {
+export function pruneJobIds(partition: Partition, nowMs: number, retains?: Retains): void {
   if (!partition.jobIdTable) return;
-  prune(partition.jobIdTable, nowMs);
+  prune(partition.jobIdTable, nowMs, retains);
   if (partition.jobIdTable.count === 0) delete partition.jobIdTable;
 }
 
@@ -153,13 +195,15 @@ function allocate(bucket: Bucket): number {
   return at;
 }
 
-function prune(table: JobIdTable, nowMs: number): void {
+function prune(table: JobIdTable, nowMs: number, retains: Retains | undefined): void {
   table.prunedAtMs = nowMs;
   for (const [index, bucket] of table.buckets) {
     const { entries, usedBytes } = bucket;
     for (let at = usedBytes - ENTRY_BYTES; at >= 0; at -= ENTRY_BYTES) {
       if (entries.readUIntBE(at + AT.expiresAtMs, 6) > nowMs) continue;
-      // The last entry, which is known to be unexpired, takes the place of the expired one.
+      const owner = retains && ownerAt(entries, at);
+      if (owner && retains(owner)) continue;
+      // The last entry, which is known to stay, takes the place of the expired one.
       bucket.usedBytes -= ENTRY_BYTES;
       entries.copyWithin(at, bucket.usedBytes, bucket.usedBytes + ENTRY_BYTES);
       table.count--;

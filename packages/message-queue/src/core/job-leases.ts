@@ -2,15 +2,18 @@
 // The leader decides who gets which job (`src/jobs`), because that depends on the messages, which a
 // command cannot read. These commands record its decisions.
 import { QueueError } from "../queue-error.ts";
+import { trackBuried } from "./buried-jobs.ts";
 import {
   attemptsOf,
   grantOf,
   interruptedJob,
   interruptionsOf,
+  returnedJob,
   SUSPECT_INTERRUPTIONS,
   timedJob,
 } from "./job-state.ts";
 import { type DeadLetterBatch, storeDeadLetter } from "./positions.ts";
+import { isReplaced } from "./replaced-ranges.ts";
 import {
   type Consumer,
   type Group,
@@ -30,7 +33,7 @@ export interface GroupJob {
   readonly offset: number;
 }
 
-/** `null` finishes a job, and `returned` gives it back unchanged. A pair records a failed attempt. */
+/** `null` finishes a job, and `returned` gives it back. A pair records a failed attempt. */
 export type JobResult = null | "returned" | readonly [attempts: number, delayMs: number];
 
 /** The results that a worker sends. Repeating a report has no effect. */
@@ -98,14 +101,18 @@ export function dispatchJobs(step: Step, dispatch: Dispatch): JobLocation[] | un
   const waiting = dispatch.reports.flatMap((report) => applyReport(step, group, report));
   if (!isCurrent) return undefined;
   for (const { key, next, ahead, jobs } of dispatch.intakes) {
-    const position = group.positions.get(key) ?? { offset: next, metadata: "" };
+    const position = group.positions.get(key) ?? { offset: 0, metadata: "" };
     group.positions.set(key, position);
+    if (step.version >= 5) trackBuried(position);
     position.offset = next;
     delete position.resetOffset;
     if (ahead) position.ahead = ahead;
     else delete position.ahead;
-    for (const [offset, job] of jobs)
+    const partition = step.state.partitions.get(key);
+    for (const [offset, job] of jobs) {
+      if (isReplaced(partition, offset)) continue;
       if (!position.cancelled?.has(offset)) (position.jobs ??= new Map()).set(offset, job);
+    }
   }
   for (const { member, jobs } of dispatch.grants) {
     const leases = group.consumers.get(member)?.leases;
@@ -144,6 +151,8 @@ function applyReport({ atMs, version }: Step, group: Group, report: Report): Job
     if (result !== "returned") {
       const [attempts, delayMs] = result;
       jobs.set(offset, timedJob(attempts, atMs + delayMs, delayMs));
+    } else if (version >= 5) {
+      jobs.set(offset, returnedJob(jobs.get(offset)!));
     }
     waiting.push([key, offset]);
   }
@@ -161,7 +170,7 @@ export function buryJob(
   const id = leaseId(letter.key, letter.offset);
   if (jobs?.has(letter.offset) && !held?.has(id))
     throw new QueueError("revoked", "the worker no longer has the job");
-  storeDeadLetter(step, jobs, letter);
+  storeDeadLetter(step, group?.positions.get(letter.key), letter);
   held?.delete(id);
 }
 

@@ -16,6 +16,16 @@ export function interruptedJob(attempts: number, interruptions: number): JobStat
   return [attempts, 0, 0, interruptions];
 }
 
+/** A job that a worker gave back. The presence of its fourth field shows that it may have run. */
+export function returnedJob(job: JobState): JobState {
+  return hasStarted(job) ? job : [0, dueAtMsOf(job), delayMsOf(job), 0];
+}
+
+/** Whether a worker has held the job before. */
+export function hasStarted(job: JobState): boolean {
+  return attemptsOf(job) > 0 || job.length === 4;
+}
+
 /** The number of failed attempts. */
 export function attemptsOf(job: JobState): number {
   return job[0];

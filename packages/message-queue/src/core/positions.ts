@@ -2,8 +2,10 @@
 // Kafka clients set positions with `commitOffsets`. Quorate's subscribers lease a partition with
 // `take` and then report their progress with `advance`. So do the workers of earlier versions.
 import { QueueError } from "../queue-error.ts";
+import { recordBuried } from "./buried-jobs.ts";
 import { type Identity, requireGeneration } from "./classic-group.ts";
 import { DEAD_LETTER_GROUP } from "./dead-letters.ts";
+import { countReplaced } from "./replaced-ranges.ts";
 import {
   type Group,
   groupOf,
@@ -81,6 +83,11 @@ function afterCommit(
   if (previous?.cancelled) position.cancelled = previous.cancelled;
   if (previous?.ahead && previous.offset === offset) position.ahead = previous.ahead;
   const read = position.ahead?.offset ?? next;
+  if (previous?.firstOffset) position.firstOffset = Math.min(previous.firstOffset, next);
+  if (previous?.buried) {
+    const offsets = previous.buried.offsets.filter((each) => each < read);
+    position.buried = { ...previous.buried, offsets };
+  }
   for (const [jobOffset, job] of previous?.jobs ?? [])
     if (jobOffset < read) (position.jobs ??= new Map()).set(jobOffset, job);
   return position;
@@ -203,25 +210,39 @@ export interface DeadLetterBatch {
 
 /** Same as `buryJob`, for a worker that owns the partition. */
 export function bury(step: Step, letter: Lease & DeadLetterBatch): void {
-  storeDeadLetter(step, requireLease(step.state, letter).jobs, letter);
+  storeDeadLetter(step, requireLease(step.state, letter), letter);
 }
 
 /** Finishes a job and appends its dead letter, unless it has finished already. */
-export function storeDeadLetter(step: Step, jobs: Position["jobs"], letter: DeadLetterBatch): void {
+export function storeDeadLetter(
+  step: Step,
+  position: Position | undefined,
+  letter: DeadLetterBatch,
+): void {
   const { state } = step;
   const { id, partitions } = topicOf(state, letter.topic);
   const key = keyOf(id, partitionOf(state, letter.key).index % partitions);
-  if (jobs?.delete(letter.offset)) step.store(key, partitionOf(state, key).end++, letter.batch);
+  if (!position?.jobs?.delete(letter.offset)) return;
+  if (step.version >= 5) recordBuried(position, letter.offset);
+  step.store(key, partitionOf(state, key).end++, letter.batch);
 }
 
-/** Returns the number of offsets that a group has yet to read, without the cancelled jobs. */
+/** Returns the number of offsets that a group has yet to read, without cancelled and replaced jobs. */
 export function unreadOf(partition: Partition, position: Position | undefined): number {
   const next = Math.max(partition.start, nextOffsetOf(partition, position));
   const ahead = Math.max(next, position?.ahead?.offset ?? 0);
-  let unread = Math.max(0, stableOf(partition) - ahead) + (position?.ahead?.deferred ?? 0);
+  let unread = Math.max(0, stableOf(partition) - ahead) + deferredOf(partition, position);
+  unread -= countReplaced(partition, ahead, stableOf(partition)).all;
   for (const [offset, hasLongDelay] of position?.cancelled ?? [])
     if (offset >= (hasLongDelay ? next : ahead)) unread--;
   return unread;
+}
+
+/** Returns the number of jobs that a group has read past, without the replaced ones. */
+export function deferredOf(partition: Partition, position: Position | undefined): number {
+  if (!position?.ahead) return 0;
+  const { offset, deferred } = position.ahead;
+  return Math.max(0, deferred - countReplaced(partition, position.offset, offset).longDelays);
 }
 
 /** Records that a topic's messages are jobs of the group, even if a Kafka client joins it later. */

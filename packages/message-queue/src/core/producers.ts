@@ -3,12 +3,17 @@
 import { QueueError } from "../queue-error.ts";
 import {
   DIGEST_BYTES,
+  type IdOwner,
+  JOB_FLAGS,
   jobIdsOf,
   type StoredAt,
   locateJobId,
+  ownerOfJobId,
   pruneJobIds,
   registerJobId,
+  releaseJobId,
 } from "./job-ids.ts";
+import { JobOwners } from "./job-owners.ts";
 import { largestJobLag } from "./positions.ts";
 import {
   type BatchHeader,
@@ -19,9 +24,11 @@ import {
   requireBatch,
 } from "./record-batch.ts";
 import {
+  keyOf,
   type Partition,
   type PartitionKey,
   partitionOf,
+  type Producer,
   type QueueState,
   sizeOf,
   splitKey,
@@ -53,6 +60,12 @@ interface AppendJobs {
   readonly windowsMs: readonly number[];
   /** The concatenated digests of the job IDs, in the order of their records. */
   readonly digests: Buffer;
+  /** The `JOB_FLAGS` of each record. Versions before 5 ignore them. */
+  readonly flags?: readonly number[] | undefined;
+}
+
+interface AppendLimitedJobs extends AppendJobs {
+  readonly maxLags: readonly number[];
 }
 
 export interface AppendedJobs {
@@ -60,10 +73,12 @@ export interface AppendedJobs {
   readonly offset: number;
   /** The records that were not stored, by index. */
   readonly skipped: ReadonlyMap<number, Skipped>;
+  /** The indexes of the records that have replaced a job, if any. */
+  readonly replacements?: readonly number[];
 }
 
-/** The earlier job with the same ID, a full table of IDs, or a group that has reached `maxLag`. */
-type Skipped = StoredAt | "full" | "lagging";
+/** The earlier job with the same ID, or the limit on IDs, on lag or on replaced ranges. */
+type Skipped = StoredAt | "full" | "lagging" | "fragmented";
 
 /** Returns an unused producer ID. */
 export function newProducer({ state }: Step, _none: object): number {
@@ -101,11 +116,13 @@ export function appendJobs(step: Step, request: AppendJobs): AppendedJobs {
   return appendLimitedJobs(step, { ...request, maxLags: [] });
 }
 
+/** Has its own name, so that a node that would ignore `JOB_FLAGS.replaces` rejects it. */
+export function replaceJobs(step: Step, request: AppendLimitedJobs): AppendedJobs {
+  return appendLimitedJobs(step, request);
+}
+
 /** Also leaves out each record whose `maxLag` a group has reached. 0 stands for no limit. */
-export function appendLimitedJobs(
-  step: Step,
-  request: AppendJobs & { readonly maxLags: readonly number[] },
-): AppendedJobs {
+export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): AppendedJobs {
   const { state, atMs } = step;
   const { key, batch, windowsMs, digests, maxLags } = request;
   const partition = partitionOf(state, key);
@@ -113,34 +130,68 @@ export function appendLimitedJobs(
   const originalOffset = originalOffsetOf(partition, header);
   if (originalOffset !== undefined) {
     // A publisher has one batch in flight per partition, so it only awaits the last result.
-    const known = partition.producers.get(header.producer);
-    return { offset: originalOffset, skipped: known?.skipped ?? new Map() };
+    const { skipped = new Map(), replacements } = partition.producers.get(header.producer) ?? {};
+    return { offset: originalOffset, skipped, ...(replacements && { replacements }) };
   }
   requireSize(state, partition, batch);
   requireNextSequence(state, partition, header);
 
   const [topicId] = splitKey(key);
-  const table = jobIdsOf(state, topicId, atMs, digests.length / DIGEST_BYTES);
+  const table = jobIdsOf(state, topicId, atMs, digests.length / DIGEST_BYTES, retainsOf(step, key));
+  const owners = new JobOwners(state, topicId);
   const offset = partition.end;
   const skipped = new Map<number, Skipped>();
-  const lag = maxLags.length > 0 ? largestJobLag(state, key) : 0;
+  const replacements: number[] = [];
+  let lag = maxLags.some(Boolean) ? largestJobLag(state, key) : 0;
+
+  /** Returns the reason for which a record must not be stored, if any. */
+  const admit = (index: number, digest: Buffer | undefined): Skipped | undefined => {
+    const isLagging = lag + index - skipped.size >= (maxLags[index] || Infinity);
+    if (!digest) return isLagging ? "lagging" : undefined;
+    const flags = step.version >= 5 ? (request.flags?.[index] ?? 0) : 0;
+    const owner = ownerOfJobId(state, topicId, digest);
+    const replaces = (flags & JOB_FLAGS.replaces) !== 0;
+    if (owner && replaces && owners.isUnstarted(owner)) {
+      const [oldIndex, oldOffset] = owner.location;
+      if (!owners.withdraw(step, owner)) return "fragmented";
+      releaseJobId(state, keyOf(topicId, oldIndex), oldOffset, digest);
+      replacements.push(index);
+      if (oldIndex === partition.index) lag--;
+    } else if (owner && (replaces ? owners.mayBeUnfinished(owner) : owners.holdsId(owner))) {
+      return owner.location;
+    } else if (isLagging) {
+      return locateJobId(state, topicId, digest, atMs) ?? "lagging";
+    }
+    const location = [partition.index, offset + index - skipped.size] as const;
+    const result = registerJobId(table, digest, location, atMs, windowsMs[index]!, flags);
+    return result === "registered" ? undefined : result;
+  };
+
   let digestAt = 0;
   for (const [index, windowMs] of windowsMs.entries()) {
     const digest =
       windowMs > 0 ? digests.subarray(digestAt, (digestAt += DIGEST_BYTES)) : undefined;
-    if (lag + index - skipped.size >= (maxLags[index] || Infinity)) {
-      skipped.set(index, (digest && locateJobId(state, topicId, digest, atMs)) ?? "lagging");
-      continue;
-    }
-    if (!digest) continue;
-    const location = [partition.index, offset + index - skipped.size] as const;
-    const result = registerJobId(table, digest, location, atMs, windowMs);
-    if (result !== "registered") skipped.set(index, result);
+    const reason = admit(index, digest);
+    if (reason) skipped.set(index, reason);
   }
   partition.end += header.span - skipped.size;
   if (partition.end > offset) step.store(key, offset, withoutRecords(batch, skipped));
-  rememberBatch(step, partition, header, offset, skipped);
-  return { offset, skipped };
+  const details = {
+    ...(skipped.size > 0 && { skipped }),
+    ...(replacements.length > 0 && { replacements }),
+  };
+  rememberBatch(step, partition, header, offset, details);
+  return { offset, skipped, ...details };
+}
+
+/** From version 5 on, an expired ID stays until its job has finished. */
+function retainsOf(
+  { state, version }: Step,
+  key: PartitionKey,
+): ((owner: IdOwner) => boolean) | undefined {
+  if (version < 5) return undefined;
+  const owners = new JobOwners(state, splitKey(key)[0]);
+  return (owner) => owners.mayBeUnfinished(owner);
 }
 
 function requireJobBatch({ batch, windowsMs, digests }: AppendJobs): BatchHeader {
@@ -212,13 +263,13 @@ function rememberBatch(
   partition: Partition,
   { producer, epoch, sequence, span }: BatchHeader,
   offset: number,
-  skipped?: AppendedJobs["skipped"],
+  details?: Pick<Producer, "skipped" | "replacements">,
 ): void {
   const { producers } = partition;
   const known = producers.get(producer);
   const batches = known?.epoch === epoch ? known.batches : [];
   if (batches.push([sequence, span, offset]) > REMEMBERED_BATCHES) batches.shift();
-  const updated = skipped?.size ? { epoch, batches, atMs, skipped } : { epoch, batches, atMs };
+  const updated = { epoch, batches, atMs, ...details };
   // Reinserting keeps the map ordered by the time of the last write.
   producers.delete(producer);
   producers.set(producer, updated);
@@ -235,9 +286,10 @@ function evictProducer(state: QueueState, partition: Partition, producer: number
 }
 
 /** Removes idle producers and transactional IDs, expired job IDs, and empty groups. */
-export function forgetIdle({ state, atMs }: Step, _none: object): void {
-  for (const partition of state.partitions.values()) {
-    pruneJobIds(partition, atMs);
+export function forgetIdle(step: Step, _none: object): void {
+  const { state, atMs } = step;
+  for (const [key, partition] of state.partitions) {
+    pruneJobIds(partition, atMs, retainsOf(step, key));
     for (const [id, producer] of partition.producers) {
       if (atMs - producer.atMs > PRODUCER_EXPIRY_MS) evictProducer(state, partition, id);
     }

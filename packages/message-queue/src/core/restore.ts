@@ -12,6 +12,7 @@ import {
   partitionOf,
   type QueueState,
   type ReadAhead,
+  type ReplacedRange,
   type Retention,
   sizeOf,
   splitKey,
@@ -87,6 +88,15 @@ export function restorePosition({ state, version }: Step, restored: RestoredPosi
   if (ahead) position.ahead = { offset: ahead.offset, deferred: ahead.deferred };
   if (cancelled) position.cancelled = new Map(cancelled);
   if (jobsOf !== undefined) markAsJobs(group, jobsOf);
+}
+
+/** Sets a partition's replaced messages. It has no effect after `finishRestore`. */
+export function restoreReplaced(
+  { state }: Step,
+  { key, ranges }: { readonly key: PartitionKey; readonly ranges: readonly ReplacedRange[] },
+): void {
+  const partition = partitionOf(state, key);
+  if (isBeingRestored(state, splitKey(key)[0])) partition.replaced = [...ranges];
 }
 
 interface RestoredTopic {

@@ -37,6 +37,8 @@ export interface Step {
   readonly version: number;
   /** Stores a batch whose first record has this offset. */
   store(key: PartitionKey, offset: number, batch: Buffer): void;
+  /** Called when a later version has replaced the job at this offset. */
+  onReplaced?(key: PartitionKey, offset: number): void;
 }
 
 /** `TOPIC_ID/INDEX`. With the ID, a recreated topic shares nothing with the deleted one. */
@@ -97,7 +99,12 @@ export interface Partition {
   jobIdTable?: JobIdTable | undefined;
   /** The dead letters that each recent request resolved, by request ID, oldest first. */
   resolveRequests?: Map<string, readonly number[]>;
+  /** In ascending order. Use it through `replaced-ranges.ts`. */
+  replaced?: ReplacedRange[];
 }
+
+/** Replaced messages up to but not including `end`, and how many of them had a long delay. */
+export type ReplacedRange = readonly [first: number, end: number, longDelays: number];
 
 export interface Producer {
   readonly epoch: number;
@@ -106,6 +113,7 @@ export interface Producer {
   readonly batches: (readonly [sequence: number, count: number, offset: number])[];
   /** From the result of the last batch, so that a retry of it gets the same result. */
   readonly skipped?: AppendedJobs["skipped"];
+  readonly replacements?: readonly number[];
 }
 
 /** A transaction whose messages readers skip. */
@@ -218,6 +226,16 @@ export interface Position {
   ahead?: ReadAhead;
   /** Whether each cancelled job had a long delay, by offset, in the order of cancellation. */
   cancelled?: Map<number, boolean>;
+  /** The offset at which the group's workers started, if they skipped earlier messages. */
+  firstOffset?: number;
+  buried?: BuriedJobs;
+}
+
+/** The jobs that most recently became dead letters. */
+export interface BuriedJobs {
+  /** No dead letter from this offset on is missing. */
+  completeFrom: number;
+  readonly offsets: number[];
 }
 
 /** How far a group that is at its limit has read beyond its position, without the long delays. */
@@ -245,7 +263,7 @@ export interface BrokerAddress {
 }
 
 /** The highest version that this node can apply. Log entries without a version have version 1. */
-export const COMMAND_VERSION = 4;
+export const COMMAND_VERSION = 5;
 
 const MAX_GROUPS = 100_000;
 const MAX_MEMBERS = 1_000;

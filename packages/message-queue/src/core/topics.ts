@@ -218,6 +218,8 @@ export function dropBefore(
     );
   partition.start = Math.max(partition.start, offset === -1 ? partition.end : offset);
   partition.aborted = partition.aborted.filter(({ marker }) => marker >= partition.start);
+  if (partition.replaced)
+    partition.replaced = partition.replaced.filter(([, end]) => end > partition.start);
   return partition.start;
 }
 

@@ -116,6 +116,10 @@ export class Dispatcher {
     this.#planner?.endTurn(key, offset);
   }
 
+  onReplaced(key: PartitionKey, offset: number): void {
+    this.#planner?.onReplaced(key, offset);
+  }
+
   stop(): void {
     this.#dueTimer?.cancel();
     this.#planner = undefined;
@@ -211,7 +215,7 @@ export class Dispatcher {
     const group = this.#broker.state.groups.get(this.#group);
     const isCurrent =
       planner?.group === group && planner && isRevision(group, this.#topic, planner.revision);
-    return isCurrent ? planner : undefined;
+    return isCurrent && !planner.isMostlyReplaced ? planner : undefined;
   }
 
   async #newPlanner(): Promise<JobPlanner | undefined> {
@@ -279,6 +283,11 @@ export class Dispatchers {
   onJobEnd(job: GroupJob): void {
     const topic = this.#broker.state.partitions.get(job.key)?.topic ?? "";
     this.#all.get(topic)?.get(job.group)?.onJobEnd(job);
+  }
+
+  onReplaced(key: PartitionKey, offset: number): void {
+    const topic = this.#broker.state.partitions.get(key)?.topic ?? "";
+    for (const each of this.#all.get(topic)?.values() ?? []) each.onReplaced(key, offset);
   }
 
   /** Stops the dispatchers that have no workers, or all of them. */

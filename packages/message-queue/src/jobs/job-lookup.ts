@@ -2,16 +2,20 @@
 // these calls read from the leader's files.
 import type { Broker } from "../broker.ts";
 import { headersOf, newJobOf } from "../client/messages.ts";
-import { locateJobId } from "../core/job-ids.ts";
+import { wasBuried } from "../core/buried-jobs.ts";
+import { locateJobId, ownerOfJobId, type StoredAt } from "../core/job-ids.ts";
 import { leasesOn } from "../core/job-leases.ts";
+import { JobOwners } from "../core/job-owners.ts";
 import { isUnfinished } from "../core/job-reading.ts";
 import { attemptsOf, dueAtMsOf, remainingWaitMs } from "../core/job-state.ts";
-import { nextOffsetOf, workersOf } from "../core/positions.ts";
+import { deferredOf, nextOffsetOf, workersOf } from "../core/positions.ts";
 import type { StoredRecord } from "../core/record-batch.ts";
+import { countReplaced, isReplaced, nextUnreplaced } from "../core/replaced-ranges.ts";
 import {
   type JobState,
   keyOf,
   keysOf,
+  type Partition,
   type PartitionKey,
   partitionOf,
   type Position,
@@ -42,6 +46,8 @@ export interface FoundJob {
   readonly state: UnfinishedState | "cancelled" | "finished";
   /** Absent if the job has ended. */
   readonly job?: JobState;
+  /** Present if the job has finished, and it is known how. */
+  readonly deadLettered?: boolean | undefined;
 }
 
 interface Scope {
@@ -80,20 +86,36 @@ export async function findJob(
   const { id } = topicOf(await broker.current(), topic);
   const { positions } = workersOf(broker.state, group, topic);
   const nowMs = broker.env.clock.wallTime();
-  const found = digest ? locateJobId(broker.state, id, digest, nowMs) : location;
+  const found = digest ? locate(broker, id, digest, nowMs) : location;
   if (!found) return undefined;
   const [index, offset] = found;
   const key = keyOf(id, index);
   const partition = broker.state.partitions.get(key);
-  if (!partition || offset >= stableOf(partition)) return undefined;
+  if (!partition || offset >= stableOf(partition) || isReplaced(partition, offset))
+    return undefined;
   const record = await readerOf(broker, group).recordAt(key, offset);
   if (!record) return undefined;
   const position = positions.get(key);
   if (position?.cancelled?.has(offset)) return { key, record, state: "cancelled" };
   const job = position?.jobs?.get(offset) ?? newJobOf(record);
-  if (!isUnfinished(position, offset, job)) return { key, record, state: "finished" };
+  // The job was replaced during the read, so it had not started when the call arrived.
+  if (isReplaced(partition, offset)) return { key, record, job, state: stateOf(job, nowMs) };
+  if (!isUnfinished(position, offset, job))
+    return { key, record, state: "finished", deadLettered: wasBuried(position, offset) };
   const isRunning = runningIn(broker, { group, topic }).get(key)?.has(offset);
   return { key, record, job, state: isRunning ? "running" : stateOf(job, nowMs) };
+}
+
+/** An ID names its job within its window, and afterwards until all groups have finished the job. */
+function locate(
+  { state }: Broker,
+  topicId: string,
+  digest: Buffer,
+  nowMs: number,
+): StoredAt | undefined {
+  const owner = ownerOfJobId(state, topicId, digest);
+  if (owner && new JobOwners(state, topicId).mayBeUnfinished(owner)) return owner.location;
+  return locateJobId(state, topicId, digest, nowMs);
 }
 
 export async function countJobs(broker: Broker, scope: Scope): Promise<JobCounts> {
@@ -108,8 +130,10 @@ export async function countJobs(broker: Broker, scope: Scope): Promise<JobCounts
     const next = nextOffsetOf(partition, position);
     const from = Math.max(partition.start, next, position?.ahead?.offset ?? 0);
     const cancelled = new Map([...(position?.cancelled ?? [])].filter(([at]) => at >= next));
+    const replaced = partition.replaced?.filter(([, end]) => end > from) ?? [];
+    tally.counts.delayed += deferredOf(partition, position);
     const first = tally.addRead(position, running.get(key));
-    return { key, first, unread: { from, end: stableOf(partition), cancelled } };
+    return { key, first, unread: { from, end: stableOf(partition), cancelled, replaced } };
   });
   for (const { key, first, unread } of partitions) {
     if (first < Infinity) await tally.addAgeOf(key, first);
@@ -119,7 +143,7 @@ export async function countJobs(broker: Broker, scope: Scope): Promise<JobCounts
 }
 
 /** The offsets from `from` up to but not including `end`. */
-interface Unread {
+interface Unread extends Pick<Partition, "replaced"> {
   readonly from: number;
   readonly end: number;
   /** The cancellations from the group's position on, which is before `from` if it has read ahead. */
@@ -140,7 +164,6 @@ class Tally {
   /** Returns the lowest offset of a waiting job that has no due time, or Infinity. */
   addRead(position: Position | undefined, running: ReadonlySet<number> | undefined): number {
     let first = Infinity;
-    this.counts.delayed += position?.ahead?.deferred ?? 0;
     for (const [offset, job] of position?.jobs ?? []) {
       if (running?.has(offset)) this.counts.running++;
       else if (dueAtMsOf(job) !== 0) this.#add(job, dueAtMsOf(job));
@@ -158,20 +181,23 @@ class Tally {
   }
 
   /** Reads at least one page, so that the age of each partition's first message counts. */
-  async addUnread(key: PartitionKey, { from, end, cancelled }: Unread): Promise<void> {
-    let next = from;
-    while (next < end && (next === from || this.#pages < MAX_COUNTED_PAGES)) {
+  async addUnread(key: PartitionKey, unread: Unread): Promise<void> {
+    const { from, end, cancelled } = unread;
+    const first = nextUnreplaced(unread, from);
+    let next = first;
+    while (next < end && (next === first || this.#pages < MAX_COUNTED_PAGES)) {
       const [page, index] = await this.#reader.pageAt(key, next);
       this.#pages++;
       for (const record of page.records.slice(index)) {
         if (record.offset >= end || cancelled.has(record.offset)) continue;
+        if (isReplaced(unread, record.offset)) continue;
         const job = newJobOf(record);
         this.#add(job, Math.max(dueAtMsOf(job), publishedAtMsOf(record)));
       }
       if (page.next <= next) break;
-      next = page.next;
+      next = nextUnreplaced(unread, page.next);
     }
-    this.counts.waiting += Math.max(0, end - next);
+    this.counts.waiting += Math.max(0, end - next) - countReplaced(unread, next, end).all;
     for (const [offset, hasLongDelay] of cancelled) {
       if (offset < from && hasLongDelay) this.counts.delayed--;
       else if (offset >= next) this.counts.waiting--;

@@ -22,6 +22,7 @@ import {
 } from "../core/job-state.ts";
 import { nextOffsetOf } from "../core/positions.ts";
 import type { NewRecord, StoredRecord } from "../core/record-batch.ts";
+import { isReplaced } from "../core/replaced-ranges.ts";
 import {
   type Group,
   keysOf,
@@ -79,6 +80,8 @@ export class JobPlanner {
   readonly #isOwned: boolean;
   #intakes = new Map<PartitionKey, Intake>();
   #steps = 0;
+  /** The jobs that were replaced after they were read. The indexes may still list them. */
+  #replaced = 0;
   #isDueFirst = false;
 
   constructor(broker: Broker, group: string, topic: string, trials: Trials) {
@@ -149,6 +152,19 @@ export class JobPlanner {
       const state = this.group.positions.get(key)?.jobs?.get(offset);
       if (state) this.waiting.add({ key, offset, state });
     }
+  }
+
+  onReplaced(key: PartitionKey, offset: number): void {
+    const { next, ahead } = this.#intakeOf(key);
+    if (offset < (ahead?.offset ?? next)) this.#replaced++;
+    this.endTurn(key, offset);
+  }
+
+  /** Whether to build a new planner, which frees the replaced jobs at a constant cost for each. */
+  get isMostlyReplaced(): boolean {
+    let excess = this.#replaced - MAX_ROUND_STEPS;
+    if (excess > 0) for (const { jobs } of this.group.positions.values()) excess -= jobs?.size ?? 0;
+    return excess > 0;
   }
 
   /** Gives the turn of an ordered job to the next job of its key, if the job has ended. */
@@ -309,6 +325,7 @@ export class JobPlanner {
         deferred--;
       }
       if (this.group.positions.get(key)?.cancelled?.has(job.offset)) continue;
+      if (isReplaced(this.#broker.state.partitions.get(key), job.offset)) continue;
       intake.jobs.push([job.offset, job.state]);
       if (record.isPinned) await this.#lanes.load(key);
       this.#admitOverdue(key, record.timestampMs);
@@ -359,8 +376,9 @@ export class JobPlanner {
     return { key, next, ahead: position?.ahead, jobs: [] };
   }
 
-  /** False if the job has been cancelled, or if a worker that had lost it has finished it since. */
+  /** False if the job was cancelled or replaced, or if a worker that had lost it has finished it. */
   #exists({ key, offset, state }: WaitingJob): boolean {
+    if (isReplaced(this.#broker.state.partitions.get(key), offset)) return false;
     return isUnfinished(this.group.positions.get(key), offset, state);
   }
 

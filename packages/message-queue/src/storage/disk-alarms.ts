@@ -12,6 +12,7 @@ export const PUBLISHING: ReadonlySet<string> = new Set([
   "append",
   "appendJobs",
   "appendLimitedJobs",
+  "replaceJobs",
   "restoreBatches",
 ]);
 /** Commands that free space, that unblock retention, or that a starting node needs. */

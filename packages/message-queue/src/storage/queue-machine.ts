@@ -83,6 +83,8 @@ export class QueueMachine implements StateMachine {
   onChange: (subject: string) => void = () => {};
   /** Called when `buryJob` or `cancelJob` may have ended a job, before `onChange`. */
   onJobEnd: (job: GroupJob) => void = () => {};
+  /** See `Step.onReplaced`. */
+  onReplaced: (key: PartitionKey, offset: number) => void = () => {};
   /** Called when the segments cannot be read for a snapshot. */
   onUnreadable: (error: unknown) => void = () => {};
   readonly options: MachineOptions;
@@ -164,7 +166,7 @@ export class QueueMachine implements StateMachine {
       try {
         // oxlint-disable-next-line import/namespace -- the type of `name` limits it to the exports
         const value = commands[name](
-          { state: this.state, atMs, version, store },
+          { state: this.state, atMs, version, store, onReplaced: this.onReplaced },
           argument as never,
         );
         if (name === "deleteTopic" || name === "dropBefore") this.#hasDeleted = true;

@@ -1,0 +1,119 @@
+import { type IdOwner, JOB_FLAGS } from "./job-ids.ts";
+import { leaseId } from "./job-leases.ts";
+import { hasStarted } from "./job-state.ts";
+import { hasJobsIn, nextOffsetOf } from "./positions.ts";
+import { addReplaced } from "./replaced-ranges.ts";
+import {
+  type Group,
+  keyOf,
+  type Partition,
+  type PartitionKey,
+  partitionOf,
+  type QueueState,
+  type Step,
+} from "./state.ts";
+
+/** Separate ranges of replaced messages per partition. */
+export const MAX_REPLACED_RANGES = 50_000;
+
+interface Place {
+  readonly key: PartitionKey;
+  readonly partition: Partition;
+  /** The groups of workers. */
+  readonly groups: readonly Group[];
+}
+
+/** The progress, in all groups, of the jobs that own a topic's IDs. Valid for one command or query. */
+export class JobOwners {
+  readonly #state: QueueState;
+  readonly #topicId: string;
+  readonly #places: Place[] = [];
+
+  constructor(state: QueueState, topicId: string) {
+    this.#state = state;
+    this.#topicId = topicId;
+  }
+
+  /** Also true for a finished job without flags behind a deferred one, as its delay is unknown. */
+  mayBeUnfinished(owner: IdOwner): boolean {
+    const [index, offset] = owner.location;
+    const hasFlags = owner.flags !== 0;
+    const { key, partition, groups } = this.#placeOf(index);
+    if (offset < partition.start) return false;
+    // A flag shows that the message is meant for workers, which have yet to join.
+    if (groups.length === 0) return hasFlags;
+    return groups.some(({ positions }) => {
+      const position = positions.get(key);
+      if (position?.jobs?.has(offset)) return true;
+      if (hasFlags && !hasLongDelay(owner) && offset < (position?.ahead?.offset ?? 0)) return false;
+      return offset >= nextOffsetOf(partition, position) && !position?.cancelled?.has(offset);
+    });
+  }
+
+  /** Whether the job prevents a duplicate even if its window has passed. */
+  holdsId(owner: IdOwner): boolean {
+    if (!(owner.flags & JOB_FLAGS.holdsId)) return false;
+    return this.#placeOf(owner.location[0]).groups.length > 0 && this.isUnstarted(owner);
+  }
+
+  /** Whether no worker of any group can have received the job, and one still would. */
+  isUnstarted(owner: IdOwner): boolean {
+    const [index, offset] = owner.location;
+    const { key, partition, groups } = this.#placeOf(index);
+    if (groups.length === 0) return offset >= partition.start;
+    const id = leaseId(key, offset);
+    const isUnstartedIn = ({ positions, consumers }: Group): boolean => {
+      // A worker of an earlier version owns the partition, and does not report which jobs it runs.
+      for (const { leases, held } of consumers.values())
+        if (leases?.held.has(id) || held.has(key)) return false;
+      const position = positions.get(key);
+      const job = position?.jobs?.get(offset);
+      if (job) return !hasStarted(job);
+      if (position?.cancelled?.has(offset) || offset < (position?.firstOffset ?? 0)) return true;
+      if (offset < nextOffsetOf(partition, position)) return false;
+      return offset >= (position?.ahead?.offset ?? 0) || hasLongDelay(owner);
+    };
+    return this.mayBeUnfinished(owner) && groups.every(isUnstartedIn);
+  }
+
+  /** Removes an unstarted job from all groups. Returns false, without a change, at the limit. */
+  withdraw(step: Step, owner: IdOwner): boolean {
+    const [index, offset] = owner.location;
+    const place = this.#placeOf(index);
+    if (!freeRange(place)) return false;
+    const { key, partition, groups } = place;
+    addReplaced(partition, offset, hasLongDelay(owner));
+    for (const { positions } of groups) {
+      positions.get(key)?.jobs?.delete(offset);
+      // The group's lag must not discount the message twice.
+      positions.get(key)?.cancelled?.delete(offset);
+    }
+    step.onReplaced?.(key, offset);
+    return true;
+  }
+
+  #placeOf(index: number): Place {
+    const known = this.#places[index];
+    if (known) return known;
+    const state = this.#state;
+    const key = keyOf(this.#topicId, index);
+    const groups = [...state.groups.values()].filter((group) => hasJobsIn(state, group, key));
+    return (this.#places[index] = { key, partition: partitionOf(state, key), groups });
+  }
+}
+
+function hasLongDelay({ flags }: IdOwner): boolean {
+  return (flags & JOB_FLAGS.longDelay) !== 0;
+}
+
+/** Returns whether another range fits. At the limit, evicts the oldest if all groups have read it. */
+function freeRange({ key, partition, groups }: Place): boolean {
+  const { replaced = [] } = partition;
+  if (replaced.length < MAX_REPLACED_RANGES) return true;
+  const [, end] = replaced[0]!;
+  const hasRead = ({ positions }: Group): boolean =>
+    end <= nextOffsetOf(partition, positions.get(key));
+  if (groups.length === 0 || !groups.every(hasRead)) return false;
+  replaced.shift();
+  return true;
+}
