@@ -94,3 +94,33 @@ describe.each(releases("controlled-jobs"))(
     });
   },
 );
+
+describe.each(releases("replaced-jobs"))(
+  "a queue with replaced jobs, written by $release",
+  (recording) => {
+    it.each(["logged", "checkpointed", "backup"])(
+      "runs only the last version: %s",
+      async (name) => {
+        const path = join(await storedData(recording), name);
+        await using queue = await createMessageQueue(name === "backup" ? {} : { directory: path });
+        if (name === "backup") await queue.restore(path);
+        expect(await runJobs(queue, 0)).toEqual(["abandoned", "third"]);
+      },
+    );
+
+    it.each(["logged", "checkpointed"])("has its %s IDs and results", async (name) => {
+      await using queue = await createMessageQueue({
+        directory: join(await storedData(recording), name),
+      });
+      const mail = queue.topic("mail");
+      const get = (offset) => mail.jobs({ group: "senders" }).get({ partition: 0, offset });
+      expect([await get(0), await get(1)]).toMatchObject([
+        { deadLettered: false },
+        { deadLettered: true },
+      ]);
+      const replace = (jobId) => mail.publish({ value: "new", jobId, replace: true });
+      expect(await replace("reminder")).toMatchObject({ replaced: true });
+      expect(await replace("abandoned")).toMatchObject({ duplicate: true });
+    });
+  },
+);
