@@ -2,6 +2,7 @@ import { cp, mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { healthLine } from "../src/gateway/commands/health-line.ts";
 import { openClusterDirectory } from "../src/nodes/cluster-directory.ts";
 import { ClusterNodes } from "../src/nodes/cluster-nodes.ts";
 import type { Replication } from "../src/nodes/create-shard.ts";
@@ -49,6 +50,33 @@ describe("a local cluster in which node directories are deleted", { timeout: 300
       expect(await soups.put("pho", "8")).toMatchObject({ kind: "committed" });
       expect(await soups.getString("ramen")).toBe("9");
       expect(await nodes.config.set("open", "yes")).toEqual({ open: "yes" });
+    },
+  );
+
+  it.each([
+    ["paxos", ["soups", "coordination", "config"]],
+    ["raft", ["soups"]],
+  ] as const)(
+    "names the repair for each lost part with %s, and is healthy after it",
+    async (replication, parts) => {
+      await using nodes = await open(replication);
+      await nodes.start();
+      const soups = nodes.stores.get("soups")!;
+      await soups.put("ramen", "9");
+      const health = async () => healthLine(await nodes.status(), []);
+      const n1 = nodes.process("n1");
+      await expect.poll(health, SOON).toContain("Healthy");
+      for (const part of parts) {
+        await n1.takeDown();
+        await rm(join(directory, "n1", part), { recursive: true });
+        await n1.startAgain().catch(() => {}); // It may halt before it is up.
+        if (replication === "raft") await expect.poll(() => n1.halted, SOON).toBeDefined();
+        await expect.poll(health, SOON).toContain('"nodes repair n1"');
+        await nodes.members.repair("n1");
+        await expect.poll(health, SOON).toContain("Healthy");
+      }
+      await nodes.process("n3").stop();
+      expect(await soups.put("pho", "8")).toMatchObject({ kind: "committed" });
     },
   );
 

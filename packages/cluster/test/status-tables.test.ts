@@ -2,6 +2,7 @@ import { stripVTControlCharacters } from "node:util";
 import { describe, expect, it } from "vitest";
 import { healthLine } from "../src/gateway/commands/health-line.ts";
 import { type ShownStatus, statusTables } from "../src/gateway/commands/status-tables.ts";
+import { healthRules } from "../src/gateway/health-rules.ts";
 import type { ServiceStatus } from "../src/gateway/services.ts";
 
 type Node = ShownStatus["nodes"][number];
@@ -48,6 +49,9 @@ describe("the first line of the status", () => {
   const healthy = { nodes: [n1, n2, n3], shards: [shard], services: [service("s1", "healthy")] };
   const line = (changes, alerts = []) =>
     stripVTControlCharacters(healthLine({ ...healthy, ...changes }, alerts));
+  const reporting = (fields) => ({
+    nodes: [n1, n2, { ...n3, report: { ...n3.report, ...fields } }],
+  });
   // From the worst problem to the mildest.
   const problems: [RegExp, object][] = [
     [/^Unhealthy: n2 and n3 are down.* start/, { nodes: [n1, DOWN, { ...DOWN, id: "n3" }] }],
@@ -59,9 +63,33 @@ describe("the first line of the status", () => {
     [/^Degraded: .*n4 joins.* Repeat/, { change: { what: "n4 joins", failure: "timeout" } }],
     [/^Degraded: n2 is down.*"nodes replace n2"/, { nodes: [n1, DOWN, n3] }],
     [/^Degraded: n3 is slow/, { nodes: [n1, n2, { ...n3, isSlow: true }] }],
+    [/^Degraded: .* config.*"nodes repair n3"/, reporting({ partsWithoutVote: ["config"] })],
+    [
+      /^Degraded: n3 has no vote in b/,
+      reporting({ shards: [{ name: "b", log: { isVoter: false } }] }),
+    ],
     [/^Degraded: .*s2 /, { services: [service("s1", "healthy"), service("s2", "unhealthy")] }],
     [/^Degraded: mailer is out/, { backgroundProcesses: [{ id: "mailer", state: "down" }] }],
+    [
+      /^Degraded: n3 reports "a: no snap/,
+      reporting({ explain: ["a: no snapshot can be written"] }),
+    ],
+    [/^Degraded: n3 reports "n1 is/, reporting({ explain: ["n1 is being dialed: timed out"] })],
   ];
+
+  it("ignores the clients that have left or were rejected", () => {
+    const explain = [
+      "api-1 is not being dialed: closed",
+      "n3 rejected a connection: wrong cluster",
+    ];
+    expect(line(reporting({ explain }))).toMatch(/^Healthy: /);
+  });
+
+  it.each(healthRules())("gives a remedy for the alert $name", ({ name }) => {
+    expect(line({}, [{ rule: name, text: "x" }])).toMatch(
+      /^Degraded: x. (Check|Fix|Read|Free|Delete) /,
+    );
+  });
 
   it("says healthy only without a problem and without an alert", () => {
     expect(line({})).toMatch(/^Healthy: /);

@@ -23,6 +23,8 @@ export interface NodeReport<N extends Numbers = Numbers> {
   readonly configRevision?: number;
   /** Human-readable reasons why the node is not making progress. */
   readonly explain: readonly string[];
+  /** The parts in which the node has no vote. Absent if there is none. */
+  readonly partsWithoutVote?: readonly string[];
   readonly metrics: {
     readonly transport: Omit<TcpTransportMetrics, "peers">;
     readonly process: { readonly residentBytes: number; readonly cpuSeconds: number };
@@ -65,6 +67,7 @@ export interface ReportSources {
   readonly shards: ReadonlyMap<string, ConsensusNode<KvStateMachine>>;
   readonly coordination: ConsensusNode<KvStateMachine>;
   readonly config: { readonly seen: unknown };
+  readonly partsWithoutVote?: () => readonly string[];
   readonly transport: TcpTransport;
   /** Called synchronously with a consistent view of a shard's state. */
   readonly count: (store: KvStateMachine) => Numbers;
@@ -108,11 +111,13 @@ async function reportOf(sources: ReportSources): Promise<NodeReport> {
     [...log.explain(), ...log.machine.explain()].map((reason) => `${name}: ${reason}`),
   );
   const { revision } = (config.seen ?? {}) as { readonly revision?: number };
+  const partsWithoutVote = sources.partsWithoutVote?.() ?? [];
   return {
     pid: process.pid,
     shards: await Promise.all([...shards].map(([name, log]) => shardReportOf(name, log, count))),
     ...(revision !== undefined && { configRevision: revision }),
     explain: [...reasons, ...transport.explain()],
+    ...(partsWithoutVote.length > 0 && { partsWithoutVote }),
     metrics: {
       transport: counters,
       process: {

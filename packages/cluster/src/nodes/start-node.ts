@@ -373,7 +373,11 @@ function createParts<C>(
   const stores = new Map([...shards, [COORDINATION, coordination] as const]);
   for (const [name, log] of stores) logs.set(name, log);
   serveVotes(logs, config, transport);
-  serveNodeReports({ shards, coordination, config, transport, count });
+  const partsWithoutVote = (): string[] => [
+    ...[...logs].filter(([, log]) => !log.status().isVoter).map(([name]) => name),
+    ...(config.votes ? [] : [CONFIG]),
+  ];
+  serveNodeReports({ shards, coordination, config, transport, count, partsWithoutVote });
   const own = new Map<string, NodePart>([...stores, [CONFIG, config], ...optional]);
   const addShard = (name: string, added: AddedStore): ShardNode => {
     const log = createShard(name, { ...all, added }, transport, host);

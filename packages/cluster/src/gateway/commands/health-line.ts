@@ -4,11 +4,31 @@ import { unavailableServices } from "../core/availability.ts";
 import { listed } from "../core/outages.ts";
 import type { ShownStatus } from "./status-tables.ts";
 
+/** By the name of a standard alert rule. */
+const REMEDIES = new Map([
+  ["no-leader", "Check that a majority of the nodes are up and can reach each other."],
+  ["no-instance", "Fix the error in the service's output, and restart it."],
+  ["down", "Read its output, and start it if it does not restart."],
+  ["keeps-dying", "Fix the error in its output, or check whether it runs out of memory."],
+  ["lag", "Check that node's disk, CPU and network."],
+  ["disk", "Free some space, or enlarge the disk."],
+  ["quota", "Delete keys, and compact the store."],
+  [
+    "errors",
+    "Read the output of the services. The alert ends about two minutes after the failures.",
+  ],
+]);
+
 /** Says in one line whether a cluster is healthy. If not, names its worst problem and the remedy. */
 export function healthLine(status: ShownStatus, alerts: readonly Alert[]): string {
   const outage = findOutage(status);
   if (outage) return pc.red(`Unhealthy: ${outage}`);
-  const problem = findNodeProblem(status) ?? findProcessProblem(status) ?? describeAlerts(alerts);
+  const problem =
+    findNodeProblem(status) ??
+    findMissingVote(status) ??
+    findProcessProblem(status) ??
+    describeAlerts(alerts) ??
+    findReportedProblem(status);
   if (problem) return pc.yellow(`Degraded: ${problem}`);
   return pc.green("Healthy: every process is up, and every store has a leader.");
 }
@@ -47,6 +67,32 @@ function findNodeProblem({ nodes, change }: ShownStatus): string | undefined {
   return slow[0] && `${subject(slow)} slow to respond. If this lasts, check the CPU and the disk.`;
 }
 
+function findMissingVote({ nodes, change }: ShownStatus): string | undefined {
+  for (const { id, report } of nodes) {
+    // Older nodes report only the votes of their shards.
+    const shards = report?.shards.filter(({ log }) => "isVoter" in log && !log.isVoter) ?? [];
+    const parts = report?.partsWithoutVote ?? shards.map(({ name }) => name);
+    if (parts.length === 0) continue;
+    const remedy = change
+      ? `Wait for the membership change (${change.what}).`
+      : `If this lasts, run "nodes repair ${id}".`;
+    return `${id} has no vote in ${listed(parts)}. ${remedy}`;
+  }
+  return undefined;
+}
+
+/** Finds a line about a store or a node. Clients come and go, and a rejection is in the past. */
+function findReportedProblem({ nodes }: ShownStatus): string | undefined {
+  const isProblem = (line: string): boolean =>
+    /^\S+: /.test(line) ||
+    nodes.some(({ id }) => line.startsWith(`${id} `) && !line.startsWith(`${id} rejected `));
+  const node = nodes.find(({ report }) => report?.explain.some(isProblem));
+  return (
+    node &&
+    `${node.id} reports "${node.report?.explain.find(isProblem)}". If this lasts, read its output, and check the disks and the network.`
+  );
+}
+
 function findProcessProblem(status: ShownStatus): string | undefined {
   const { services = [], backgroundProcesses = [] } = status;
   const failed = [
@@ -58,7 +104,9 @@ function findProcessProblem(status: ShownStatus): string | undefined {
 }
 
 function describeAlerts([first]: readonly Alert[]): string | undefined {
-  return first && `${first.text}. Look up the alert "${first.rule}" in the operator's guide.`;
+  return (
+    first && `${first.text}. ${REMEDIES.get(first.rule) ?? `This is the alert "${first.rule}".`}`
+  );
 }
 
 function subject(processes: readonly { readonly id: string }[]): string {

@@ -43,7 +43,10 @@ export function statusTables(
   more: readonly string[] = [],
 ): string {
   const reasons = nodes.flatMap(({ report }) => report?.explain ?? []);
-  const waiting = reasons.map((reason) => `currently: ${reason}`);
+  // An operator cannot call a log's methods. The health line names the command instead.
+  const waiting = reasons.map(
+    (reason) => `currently: ${reason.replace(/; to add it, call .*/, "")}`,
+  );
   const changing = change
     ? [`${change.what}: ${change.failure ?? change.steps.at(-1) ?? "starting"}`]
     : [];
