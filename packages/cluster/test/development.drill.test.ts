@@ -41,6 +41,7 @@ const app = await defineCluster({
   program: import.meta.url,
   stores: ${JSON.stringify(stores)},
   locks: false,
+  requestTimeoutMs: process.env.TIMEOUT_MS * 1,
   maxNodeBlockedMs: 3000,
   node: () => import("./node.mjs"),
   gateway: async (context) => (await import("./gateway.mjs"), context.createGateway()),
@@ -76,7 +77,10 @@ async function develop(envFlags: readonly string[], flags: readonly string[] = [
   mkdirSync(join(cwd, "node_modules/@quorate"));
   symlinkSync(dirname(import.meta.dirname), join(cwd, "node_modules/@quorate/cluster"), "junction");
   const args = [...envFlags, "app.mjs", "up", "--watch", "--nodes=1", "--port=0", ...flags];
-  const child = spawn(process.execPath, args, { cwd, env: { ...process.env, REAL: "real" } });
+  const child = spawn(process.execPath, args, {
+    cwd,
+    env: { ...process.env, REAL: "real", TIMEOUT_MS: flags.length > 0 ? "1000" : "40000" },
+  });
   const closed = once(child, "close");
   let log = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (log += text));
@@ -96,7 +100,7 @@ async function develop(envFlags: readonly string[], flags: readonly string[] = [
 }
 
 it("up --watch applies each save or names it, and stops when it is deleted", DRILL, async () => {
-  const { data, save, count, logs, serves, closed } = await develop(["--env-file", ".env"]);
+  const { data, save, count, logs, get, serves, closed } = await develop(["--env-file", ".env"]);
   await serves("v1");
   save("node_modules/library.mjs", "// edited");
   save("node.mjs", `${NODE} // edited`);
@@ -104,6 +108,11 @@ it("up --watch applies each save or names it, and stops when it is deleted", DRI
   save("gateway.mjs", "// edited");
   await logs("gateway.mjs changed, which affects the nodes");
   expect(count("reloading")).toBe(0);
+
+  save("text.mjs", 'export default "held"');
+  await logs("reloading");
+  expect(await get()).toBe("held");
+  await logs("reloaded");
 
   for (const times of [1, 2]) {
     save("text.mjs", `export default ${times} )`);
@@ -153,15 +162,15 @@ it(
       const post = (method: string) => socket.send(JSON.stringify({ id: 1, method }));
       post("Debugger.enable");
       await expect.poll(() => received, SOON).toContain('"id":1');
-      get("break").catch(() => {});
+      const response = get("break").catch(() => {});
       await expect.poll(() => received, SOON).toContain("Debugger.paused");
-      return () => post("Debugger.disable");
+      return () => (post("Debugger.disable"), response);
     };
     await serves("v1");
     const resume = await pause();
-    // The registration outlasts `maxBlockedMs`.
-    await serves('"unregistered"', "_cluster/status");
-    resume();
+    // The registration outlasts `maxBlockedMs` and `requestTimeoutMs`.
+    await serves('"draining"', "_cluster/status");
+    expect(await resume()).toBe("v1");
     await serves("v1");
 
     save(".env", "CHANGED=new");

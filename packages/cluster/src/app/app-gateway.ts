@@ -13,7 +13,7 @@ import { RECEIVERS, traceAsService } from "../gateway/http/request-tracing.ts";
 import type { ServiceBalancer } from "../gateway/service-balancer.ts";
 import { BalancedServices, forwardRoutes, type ServiceProcess } from "../gateway/services.ts";
 import type { SupervisedProcess } from "../supervisor/supervised-process.ts";
-import { type ClusterPlan, invalid } from "./cluster-plan.ts";
+import { type ClusterPlan, invalid, MAX_REQUEST_TIMEOUT_MS } from "./cluster-plan.ts";
 import type { Route, RouteHandler, ServiceDeclaration } from "./declaration.ts";
 import type {
   AppGateway,
@@ -21,6 +21,7 @@ import type {
   GatewayContext,
   GatewayExtensions,
 } from "./gateway-context.ts";
+import { holdRequests } from "./hold-requests.ts";
 import { restartRoute } from "./restart-route.ts";
 import type { InstanceState, RestartTarget } from "./rolling-restart.ts";
 import { storeRoutes } from "./store-routes.ts";
@@ -31,6 +32,10 @@ interface Environment extends Omit<GatewayContext, "balance" | "createGateway"> 
   readonly instances: Readonly<Record<string, readonly ServiceProcess[]>>;
   /** Creates a temporary instance of a service, on one machine. */
   readonly createSpare?: ((service: string) => SupervisedProcess) | undefined;
+  /** The service instances that `up --watch` reloads. */
+  readonly watched?: readonly SupervisedProcess[] | undefined;
+  /** The name of the service or background process that a debugger may pause. */
+  readonly inspected?: string | undefined;
 }
 
 /** Adds a service's routes to a server, and returns the balancer over its instances. */
@@ -44,7 +49,7 @@ type Forward = (
 /** Creates the declared gateway, or the standard one. */
 export async function createAppGateway(
   plan: ClusterPlan,
-  { instances, createSpare, ...environment }: Environment,
+  { instances, createSpare, watched, inspected, ...environment }: Environment,
 ): Promise<AppGateway> {
   const { nodes, tls } = environment;
   const { requestTimeoutMs } = plan;
@@ -69,14 +74,23 @@ export async function createAppGateway(
     const { fetch, registeredAs = name, path = "/", isPublic = false, proxy } = service;
     if (!fetch) return forwardDeclaredRoutes(server, name, service, balance(name, createBalancer));
     const endpoints = createRegistry(nodes.coordination).endpoints(registeredAs);
-    const options = { name, path, isPublic, proxy, tls, requestTimeoutMs, createBalancer };
+    const timeoutMs = name === inspected ? MAX_REQUEST_TIMEOUT_MS : requestTimeoutMs;
+    const options = {
+      name,
+      path,
+      isPublic,
+      proxy,
+      tls,
+      requestTimeoutMs: timeoutMs,
+      createBalancer,
+    };
     return protect(name, proxied!.proxyService(server, endpoints, instances[name] ?? [], options));
   };
   const context: GatewayContext = {
     ...environment,
     balance,
     createGateway: (extensions = {}) =>
-      standardGateway(plan, context, { forward, createSpare }, extensions),
+      standardGateway(plan, context, { forward, createSpare, watched }, extensions),
   };
   const { gateway } = plan.declaration;
   const created = await (gateway ? gateway(context) : context.createGateway());
@@ -95,7 +109,11 @@ export async function createAppGateway(
 function standardGateway(
   plan: ClusterPlan,
   context: GatewayContext,
-  { forward, createSpare }: Pick<Environment, "createSpare"> & { readonly forward: Forward },
+  {
+    forward,
+    createSpare,
+    watched,
+  }: Pick<Environment, "createSpare" | "watched"> & { readonly forward: Forward },
   { createBalancer, page, ...extensions }: GatewayExtensions,
 ): AppGateway {
   const { nodes, tls } = context;
@@ -114,6 +132,7 @@ function standardGateway(
     page: { title: plan.declaration.name, ...page },
     isPrefixed: format.adminPath !== undefined,
   });
+  if (watched) holdRequests(server, watched, combined(balancers), requestTimeoutMs);
   let hasStarted = false;
   const stopRestarts = restartRoute(server, nodes.coordination, (name) => {
     // An instance that stops during its first start would make the cluster's start fail.

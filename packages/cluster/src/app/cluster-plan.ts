@@ -26,6 +26,7 @@ import type {
   SettingsDeclaration,
 } from "./declaration.ts";
 
+export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
 type Instances = Required<Omit<InstanceOptions, "maxBlockedMs">> & { readonly name: string };
 
 /** A declared service or background process, with its defaults applied. */
@@ -93,7 +94,7 @@ const DECLARATION: OptionRules<AnyDeclaration> = {
   quotaBytes: is.integer({ min: MIN_QUOTA_BYTES }),
   services: critical(is.object()),
   processes: critical(is.object()),
-  requestTimeoutMs: is.integer({ min: 1, max: 3_600_000 }),
+  requestTimeoutMs: is.integer({ min: 1, max: MAX_REQUEST_TIMEOUT_MS }),
   maxNodeBlockedMs: BLOCKED_MS,
   locks: is.either(is.object(), is.oneOf(false)),
   settings: is.options<SettingsDeclaration<object>>({
@@ -161,6 +162,8 @@ export class ClusterPlan {
   /** The tables and settings of the cluster's `cluster.toml`. */
   readonly format: FileFormat<string>;
   readonly requestTimeoutMs: number;
+  /** The time that this process gives a `fetch` handler. It is raised for a debugger. */
+  fetchTimeoutMs: number;
 
   /** @throws {ClusterError} `invalid-option`. */
   constructor(given: AnyDeclaration) {
@@ -172,6 +175,7 @@ export class ClusterPlan {
     this.program = isPath ? program : fileURLToPath(program);
     this.kinds = kindsOf(declaration);
     this.requestTimeoutMs = declaration.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
+    this.fetchTimeoutMs = this.requestTimeoutMs;
     const tables = this.kinds.map(({ table, service, process }): [string, ReachedBy] => [
       table,
       service || process.listens ? "peers" : "nobody",

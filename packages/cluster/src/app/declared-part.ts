@@ -147,7 +147,10 @@ async function startService(
     process.on("unhandledRejection", log);
     cleanup.add(() => process.off("unhandledRejection", log));
     const handle = (request: Request): ReturnType<typeof fetch> => fetch(request, context);
-    const instance = await serveFetch({ id, name, handle, timeoutMs, warn }, address);
+    const instance = await serveFetch(
+      { id, name, handle, timeoutMs: plan.fetchTimeoutMs, warn },
+      address,
+    );
     return registerInstance(registeredAs, instance, context);
   }
   const { startRegisteredApi } = await import("../gateway/http/registered-api.ts");

@@ -1,6 +1,6 @@
 /** An instance's side of `up --watch` and `up --inspect`. */
 import { disableWatchdog } from "../supervisor/watchdog.ts";
-import type { ClusterPlan } from "./cluster-plan.ts";
+import { type ClusterPlan, MAX_REQUEST_TIMEOUT_MS } from "./cluster-plan.ts";
 import { outlineOf } from "./outline.ts";
 
 /** Additional startup arguments of an instance. */
@@ -16,6 +16,7 @@ export async function prepareForDevelopment(
   if (isWatched) process.send?.({ outline: outlineOf(plan) });
   if (inspectPort === undefined) return;
   disableWatchdog();
+  plan.fetchTimeoutMs = MAX_REQUEST_TIMEOUT_MS;
   const inspector = await import("node:inspector");
   inspector.open(inspectPort, "127.0.0.1");
   // Otherwise the exit waits until the debugger disconnects.

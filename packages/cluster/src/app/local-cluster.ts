@@ -100,6 +100,11 @@ export async function startLocalCluster(
   }
   const ids = instanceIds(plan, options);
   const inspected = await findInspected(ids, options);
+  for (const [name, own] of ids) {
+    // Each instance would load the whole application again after every save.
+    const isSingle = options.watch && options.instances?.[name] === undefined;
+    if (isSingle && plan.kind(name).service) ids.set(name, own.slice(0, 1));
+  }
   if (inspected) ids.set(inspected.name, [inspected.id]);
   checkPackageFile(plan.program, (message) => new ClusterError("node-failed", message));
   const cleanup = new CleanupStack();
@@ -256,6 +261,8 @@ async function startProcesses(
     processes: Object.fromEntries(background),
     administration: { others, isDemo, rateLimit },
     local: { dataDirectory, nodes },
+    watched: watch ? services : undefined,
+    inspected: inspected?.name,
     createSpare: (name) => createInstance(plan, nodes, name, `${name}-spare`, 0),
   });
   // These run in reverse order: the gateway drains, then the instances stop, then the nodes.

@@ -3,7 +3,7 @@ import { realpathSync } from "node:fs";
 import { Session } from "node:inspector";
 import { relative, sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import { systemClock } from "@quorate/runtime";
+import { systemClock, type Timer } from "@quorate/runtime";
 import { envFilesOf } from "../supervisor/env-files.ts";
 import { stderrPrinter } from "../supervisor/process-output.ts";
 import { HEALTHY_AFTER_MS } from "../supervisor/restarts.ts";
@@ -40,6 +40,8 @@ export class Reloader {
   readonly #shown = new Map<string, number | undefined>();
   /** The instances that have not been up since the last save, or since they failed. */
   readonly #pending = new Set<SupervisedProcess>();
+  /** Set while the background processes leave the CPU to the services that are reloading. */
+  #othersTimer: Timer | undefined;
   #isRunning = false;
 
   constructor(plan: ClusterPlan, dataDirectory: string, processes: Processes) {
@@ -62,6 +64,7 @@ export class Reloader {
     return () => {
       this.#isRunning = false;
       clearInterval(timer);
+      this.#othersTimer?.cancel();
     };
   }
 
@@ -82,6 +85,12 @@ export class Reloader {
     instance.onEvent((event) => {
       if (event.kind === "up") loadedAtMs = systemClock.now() + loadingMs;
       if (!this.#isRunning || instance.isReloading || event.kind === "reported") return;
+      const { services } = this.#processes;
+      const isOthersTurn =
+        event.kind === "up"
+          ? services.every(({ isUp, isReloading }) => isUp && !isReloading)
+          : services.includes(instance);
+      if (this.#othersTimer && isOthersTurn) this.#reloadOthers();
       if (event.kind !== "up") {
         this.#pending.add(instance);
         if (this.#isNew(`down: ${event.reason}`)) print(`${instance.id} is down: ${event.reason}`);
@@ -111,10 +120,23 @@ export class Reloader {
     const reminder = node || gateway ? " (the nodes and the gateway keep their code)" : "";
     print(`${listPaths(saved)} changed: reloading${reminder}`);
     this.#shown.clear();
-    const { services, others } = this.#processes;
-    for (const each of [...services, ...others]) {
+    const { services } = this.#processes;
+    this.#reload(services, SERVICE_STOP_MS);
+    // The wait is limited, because a service's start may need a new background process.
+    const waitMs = services.length > 0 ? this.#plan.requestTimeoutMs : 0;
+    this.#othersTimer ??= systemClock.setTimer(waitMs, () => this.#reloadOthers());
+  }
+
+  #reloadOthers(): void {
+    this.#othersTimer?.cancel();
+    this.#othersTimer = undefined;
+    this.#reload(this.#processes.others, STOP_TIMEOUT_MS);
+  }
+
+  #reload(instances: readonly SupervisedProcess[], stopTimeoutMs: number): void {
+    for (const each of instances) {
       this.#pending.add(each);
-      each.reload(services.includes(each) ? SERVICE_STOP_MS : STOP_TIMEOUT_MS);
+      each.reload(stopTimeoutMs);
     }
   }
 

@@ -11,6 +11,13 @@ import {
 } from "./supervised-program.ts";
 
 const REQUEST_TIMEOUT_MS = 600_000;
+/**
+ * Node.js reports modules without a callback, so a report to a closed channel is an "error" event
+ * of the process. The listener must precede the program's first import.
+ */
+const IGNORE_LOST_REPORTS = `--import=data:text/javascript,${encodeURIComponent(
+  'process.on("error",e=>{if(e.syscall!=="write"&&e.code!=="ERR_IPC_CHANNEL_CLOSED")throw e})',
+)}`;
 
 /** The program to supervise, and how to start it. */
 export interface ProcessOptions {
@@ -324,7 +331,7 @@ export class SupervisedProcess implements AsyncDisposable {
     const child = forkChild({
       program,
       args: typeof args === "function" ? args({ wasHalted: this.#wasHalted }) : args,
-      nodeFlags,
+      nodeFlags: this.#observer ? [IGNORE_LOST_REPORTS, ...nodeFlags] : nodeFlags,
       env: this.#observer ? { ...env, WATCH_REPORT_DEPENDENCIES: "1" } : env,
       onOutput: (line, stream) => {
         if (stream === "stdout" || this.#observer?.showsError?.(line) !== false)

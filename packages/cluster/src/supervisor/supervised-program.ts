@@ -93,11 +93,6 @@ export async function runSupervised(
   }
   if (isSupervised()) {
     for (const out of [process.stdout, process.stderr]) prepareOutput(out);
-    // Under `up --watch`, an import would otherwise be reported to the closed channel, and fail.
-    process.prependOnceListener(
-      "disconnect",
-      () => delete process.env["WATCH_REPORT_DEPENDENCIES"],
-    );
     // A supervisor that has died cannot kill a program whose `stop` hangs.
     process.once("disconnect", () => setTimeout(() => process.exit(EXIT_FAILED), STOP_TIMEOUT_MS));
   }
