@@ -1,5 +1,8 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { setLogger } from "@quorate/runtime";
+import { inspect } from "node:util";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { responseToError } from "../src/gateway/http/answers.ts";
 import { createLog } from "../src/supervisor/log.ts";
 
 function logged(write: (log: ReturnType<typeof createLog>) => void, level?: "warn"): string[] {
@@ -57,4 +60,21 @@ describe("a log", () => {
       error: { message: "no leader", cause: { message: "the disk is full" } },
     });
   });
+});
+
+it("both the logger of setLogger and a log get a handler's error and its causes without their secrets", () => {
+  const lines: string[] = [];
+  const write = (fields: object): void => void lines.push(inspect(fields, { depth: null }));
+  setLogger({ warn: write, error: write });
+  onTestFinished(() => setLogger(undefined));
+  const fields = { token: "hunter2", config: { headers: { "X-Api-Key": "hunter2" } } };
+  const inner = Object.assign(new TypeError("declined"), fields, { code: "E_CARD" });
+  const error = Object.assign(new Error("unpaid", { cause: new AggregateError([inner]) }), fields);
+  inner.cause = error;
+  responseToError(error, { method: "GET", url: "/" });
+  lines.push(...logged((log) => responseToError(error, { method: "GET", url: "/", log })));
+  expect(lines[0]).toMatch(/unpaid.*TypeError.*declined.*E_CARD/s);
+  expect(lines[1]).toMatch(/unpaid.*"type":"TypeError".*declined.*E_CARD/);
+  expect(lines.join("")).not.toContain("hunter2");
+  expect(error.token).toBe("hunter2");
 });

@@ -12,6 +12,7 @@ import { connectCoordination } from "./coordination.ts";
 import type { JoinedCluster, Part } from "./joined-cluster.ts";
 import { KnownNodes, type NodeAddresses } from "./known-nodes.ts";
 import type { OwnProcess } from "./machines/own-process.ts";
+import { redactError } from "../supervisor/redaction.ts";
 import {
   hooksOf,
   runSupervised,
@@ -56,7 +57,7 @@ function filesOf(
 /** Returns a function that reports to the logger of `setLogger`, or else to `fallback`. */
 function warnerOf(instance: string, fallback: JoinedCluster["warn"]): JoinedCluster["warn"] {
   return (error) => {
-    const fields = { instance, ...(error instanceof Error && { err: error }) };
+    const fields = { instance, ...(error instanceof Error && { err: redactError(error) }) };
     if (!tryToLog("warn", "QUORATE_INSTANCE_WARNING", messageOf(error), fields)) fallback(error);
   };
 }

@@ -1,4 +1,5 @@
 import { pino } from "pino";
+import { CENSOR, redactError, SECRETS } from "./redaction.ts";
 
 /** @internal */
 export type LogLevel = "debug" | "info" | "warn" | "error";
@@ -22,8 +23,6 @@ export interface LogOptions {
   readonly write?: (line: string) => void;
 }
 
-/** Fields with these names are redacted, at the top level and one level down. */
-const SECRETS = ["authorization", "cookie", "key", "password", "secret", "token"];
 /** Characters that JSON allows unescaped but terminals may treat as commands or line breaks. */
 const CONTROLS = /[\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g;
 
@@ -40,8 +39,11 @@ export function createLog({ level = "info", fields, write }: LogOptions = {}): L
       base: fields ?? null,
       timestamp: () => `,"time":"${new Date().toISOString()}"`,
       formatters: { level: (label) => ({ level: label }) },
-      redact: { paths: SECRETS.flatMap((name) => [name, `*.${name}`]), censor: "[secret]" },
-      serializers: { error: pino.stdSerializers.errWithCause },
+      redact: { paths: SECRETS.flatMap((name) => [name, `*.${name}`]), censor: CENSOR },
+      serializers: {
+        error: (error: Error) =>
+          pino.stdSerializers.errWithCause(error instanceof Error ? redactError(error) : error),
+      },
     },
     { write: (line) => print(line.replaceAll(CONTROLS, escaped)) },
   );

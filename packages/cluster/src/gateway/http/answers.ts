@@ -6,6 +6,7 @@ import type { FastifyReply } from "fastify";
 import { STATUS_CODES } from "node:http";
 import { ClusterError } from "../../cluster-error.ts";
 import { createLog, type Log } from "../../supervisor/log.ts";
+import { redactError } from "../../supervisor/redaction.ts";
 import { isReadMethod } from "./route-name.ts";
 
 /** The response of a route. Create one with `respond` or `problem`. */
@@ -168,7 +169,8 @@ export function responseToError(error: unknown, route: FailedRoute): ApiResponse
   }
   const logged = error instanceof Error ? error : messageOf(error);
   const message = `${method} ${url} failed`;
-  if (log || !tryToLog("error", "QUORATE_REQUEST_FAILED", message, { err: logged })) {
+  const err = error instanceof Error ? redactError(error) : logged;
+  if (log || !tryToLog("error", "QUORATE_REQUEST_FAILED", message, { err })) {
     (log ?? standardErrorLog()).error(message, { error: logged });
   }
   const detail = "internal error; the server's log has the details";
