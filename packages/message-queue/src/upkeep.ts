@@ -1,6 +1,7 @@
 import { startTicking } from "@quorate/replication/driver";
 import { emitWarning, pause, type Timer } from "@quorate/runtime";
 import type { Broker } from "./broker.ts";
+import { MAX_REPLACED_RANGES } from "./core/job-owners.ts";
 import { oldestJob, unreadOf } from "./core/positions.ts";
 import {
   keysOf,
@@ -207,9 +208,14 @@ export class Upkeep {
     return this.#warn("QUORATE_QUEUE_RETENTION", problem, { topic: name, group });
   }
 
-  /** Reports the groups that have too many unfinished jobs to read all messages of a partition. */
+  /** Reports the partitions with too many replaced jobs, or too many unfinished ones of a group. */
   *#reportJobLimits(): Generator<string> {
     const { state, maxUnfinishedJobs } = this.#broker;
+    for (const { replaced = [], topic, index } of state.partitions.values()) {
+      if (replaced.length < MAX_REPLACED_RANGES) continue;
+      const problem = `partition ${index} of "${topic}" has ${MAX_REPLACED_RANGES} ranges of replaced jobs and evicts the oldest, which a new or rewound group would run; shorten the topic's retention, or start new groups with from: "latest"`;
+      yield this.#warn("QUORATE_QUEUE_REPLACED_LIMIT", problem, { topic });
+    }
     for (const [group, { positions }] of state.groups) {
       for (const [key, position] of positions) {
         if ((position.jobs?.size ?? 0) < maxUnfinishedJobs) continue;
@@ -224,7 +230,7 @@ export class Upkeep {
   #warn(
     code: Parameters<typeof emitWarning>[0],
     problem: string,
-    fields: { readonly topic: string; readonly group: string },
+    fields: { readonly topic: string; readonly group?: string },
   ): string {
     const nowMs = this.#broker.env.clock.wallTime();
     for (const [each, atMs] of this.#warnedAtMs)

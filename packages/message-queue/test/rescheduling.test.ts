@@ -1,6 +1,7 @@
 import { MemoryFileSystem } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { captureState } from "../src/backup/captured-state.ts";
 import { recordBuried, REMEMBERED_DEAD_LETTERS, wasBuried } from "../src/core/buried-jobs.ts";
 import { MAX_JOB_IDS } from "../src/core/job-ids.ts";
 import { MAX_REPLACED_RANGES } from "../src/core/job-owners.ts";
@@ -61,19 +62,13 @@ describe.each([undefined, 1])("with deduplicateForMs %s, an ID", (deduplicateFor
   });
 });
 
-it("a delayed job prevents duplicates until it starts, unless its window is explicit", async () => {
-  const { publish, skipDays, work } = await withJobs();
-  const isDuplicate = async (fields) =>
-    "duplicate" in (await publish([1], { delayMs: 7 * DAY_MS, ...fields }))[0];
-  const both = async () => [
-    await isDuplicate({ jobId: "a" }),
-    await isDuplicate({ jobId: "b", deduplicateForMs: 1 }),
-  ];
-  await both();
-  await skipDays(7);
-  expect(await both()).toEqual([true, false]);
-  await work({}, never);
-  expect(await isDuplicate({ jobId: "a" })).toBe(false);
+it("the default window is a day even for a longer delay, and the ID names the latest job", async () => {
+  const { publish, skipDays, run, jobs, lag } = await withJobs();
+  for (const days of [0, 0.5, 2]) {
+    await skipDays(days);
+    await publish([days], { jobId: "id", delayMs: 7 * DAY_MS });
+  }
+  expect([await lag(), await run(jobs.get("id"))]).toMatchObject([2, { value: 2 }]);
 });
 
 it("expired IDs yield to new ones in a full table, except those of replacements", async () => {
@@ -170,6 +165,22 @@ describe("publish with replace", () => {
     expect(await run(replace(2))).toMatchObject({ kind: "rejected", reason: "too-many" });
     await work();
     expect(await run(replace(3))).toMatchObject({ replaced: true });
+  });
+
+  it("is reported at the limit of ranges", async () => {
+    const { partition, clock, queue } = await withJobs();
+    partition.replaced = upTo(MAX_REPLACED_RANGES).map((at) => [10 * at, 10 * at + 1, 0]);
+    await clock.advance(60_000);
+    expect(queue.explain()).toEqual([expect.stringContaining("new or rewound group")]);
+  });
+
+  it("does not remove a job from a backup that has already begun", async () => {
+    const { replace, run, broker, clock } = await withJobs();
+    for (const value of upTo(2)) await run(replace(value));
+    const write = captureState(broker.state);
+    await run(replace(2));
+    const { topics } = JSON.parse(Buffer.concat(await run(write(clock))).toString());
+    expect(topics[0].partitions).toMatchObject([{ end: 2, replaced: [[0, 1, 0]] }]);
   });
 
   it("leaves one version in a backup", async () => {

@@ -46,7 +46,7 @@ export interface NewMessage<T> {
   /**
    * How long `jobId` prevents duplicates, counted from when the message is stored.
    *
-   * @default a day, and for a delayed job at least until it starts; with `replace`, `delayMs` plus a day
+   * @default a day; with `replace`, `delayMs` plus a day
    */
   readonly deduplicateForMs?: number;
   /**

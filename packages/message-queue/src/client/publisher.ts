@@ -347,9 +347,8 @@ function windowMsOf({ deduplicateForMs, delayMs, replace }: NewMessage<unknown>)
 }
 
 function flagsOf(message: NewMessage<unknown>, record: NewRecord): number {
-  const { deduplicateForMs, delayMs, headers, replace } = message;
+  const { delayMs, headers, replace } = message;
   let flags = replace ? JOB_FLAGS.replaces : 0;
-  if ((delayMs || replace) && deduplicateForMs === undefined) flags |= JOB_FLAGS.holdsId;
   // Forwarded headers can carry a delay too.
   if ((delayMs || headers) && isDeferrable(newJobOf(record))) flags |= JOB_FLAGS.longDelay;
   return flags;

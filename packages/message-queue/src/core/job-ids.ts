@@ -28,8 +28,6 @@ const FULL_PRUNE_INTERVAL_MS = 1_000;
 export const JOB_FLAGS = {
   /** A group at its limit defers the job. */
   longDelay: 1,
-  /** The ID prevents duplicates until the job starts, even after its window. */
-  holdsId: 2,
   /** The job takes the place of an unstarted one with the same ID. */
   replaces: 4,
 } as const;

@@ -50,12 +50,6 @@ export class JobOwners {
     });
   }
 
-  /** Whether the job prevents a duplicate even if its window has passed. */
-  holdsId(owner: IdOwner): boolean {
-    if (!(owner.flags & JOB_FLAGS.holdsId)) return false;
-    return this.#placeOf(owner.location[0]).groups.length > 0 && this.isUnstarted(owner);
-  }
-
   /** Whether no worker of any group can have received the job, and one still would. */
   isUnstarted(owner: IdOwner): boolean {
     const [index, offset] = owner.location;

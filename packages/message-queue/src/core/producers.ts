@@ -157,7 +157,7 @@ export function appendLimitedJobs(step: Step, request: AppendLimitedJobs): Appen
       releaseJobId(state, keyOf(topicId, oldIndex), oldOffset, digest);
       replacements.push(index);
       if (oldIndex === partition.index) lag--;
-    } else if (owner && (replaces ? owners.mayBeUnfinished(owner) : owners.holdsId(owner))) {
+    } else if (owner && replaces && owners.mayBeUnfinished(owner)) {
       return owner.location;
     } else if (isLagging) {
       return locateJobId(state, topicId, digest, atMs) ?? "lagging";
