@@ -32,8 +32,8 @@ async function main() {
   };
   const server = createServer((...exchange) => void handle(...exchange));
   server.listen(0, "127.0.0.1", () => console.log(`http://127.0.0.1:${server.address().port}`));
-  const { sdk } = await import("./telemetry.mjs");
-  process.once("SIGTERM", () => void sdk.shutdown().then(() => process.exit()));
+  const { stopTelemetry } = await import("./telemetry.mjs");
+  process.once("SIGTERM", () => void stopTelemetry().then(() => process.exit()));
 }
 
 void main();
