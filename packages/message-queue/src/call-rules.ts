@@ -59,10 +59,10 @@ const APPEND_JOBS: Fields = {
   digests: is.bytes,
   flags: is.optional(listOf(is.integer({ min: 0, max: 255 }))),
 };
-const DIGEST = is.optional({
+const DIGEST: Rule = {
   expected: `${DIGEST_BYTES} bytes`,
   accepts: (value) => value instanceof Uint8Array && value.length === DIGEST_BYTES,
-});
+};
 const JOB_RESULT = is.either(is.oneOf(null, "returned"), tupleOf(COUNT, COUNT));
 
 /** A command without an entry is used only within a node, and is rejected from the network. */
@@ -114,8 +114,8 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
   joinOrderedWorker: JOIN,
   addWorkerGroup: JOBS,
   countJobs: JOBS,
-  findJob: { ...JOBS, location: is.optional(tupleOf(COUNT, COUNT)), digest: DIGEST },
-  cancelJob: { group: TEXT, key: TEXT, offset: COUNT, job: JOB_STATE, digest: DIGEST },
+  findJob: { ...JOBS, location: is.optional(tupleOf(COUNT, COUNT)), digest: is.optional(DIGEST) },
+  cancelJob: { group: TEXT, key: TEXT, offset: COUNT, job: JOB_STATE, digest: is.optional(DIGEST) },
   exchangeJobs: {
     ...WORKER,
     received: COUNT,
@@ -138,6 +138,10 @@ const RULES: { readonly [Name in keyof Calls]?: Fields } = {
     jobsOf: is.optional(TEXT),
   },
   restoreReplaced: { key: TEXT, ranges: listOf(tupleOf(COUNT, COUNT, COUNT)) },
+  restoreJobIds: {
+    key: TEXT,
+    ids: listOf(tupleOf(DIGEST, is.integer({ min: 0, max: 2 ** 48 - 1 }), is.number(), is.boolean)),
+  },
   finishRestore: {
     topics: listOf(
       objectWith({

@@ -2,11 +2,13 @@ import { MemoryFileSystem } from "@quorate/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { captureState } from "../src/backup/captured-state.ts";
+import { queueBackup } from "../src/backup/queue-backup.ts";
+import { QueueClient } from "../src/client/queue-client.ts";
 import { recordBuried, REMEMBERED_DEAD_LETTERS, wasBuried } from "../src/core/buried-jobs.ts";
 import { MAX_JOB_IDS } from "../src/core/job-ids.ts";
 import { MAX_REPLACED_RANGES } from "../src/core/job-owners.ts";
 import { addReplaced, countReplaced, isReplaced } from "../src/core/replaced-ranges.ts";
-import { PermanentJobError } from "../src/index.ts";
+import { PermanentJobError, QueueError } from "../src/index.ts";
 import { JobPlanner } from "../src/jobs/job-planner.ts";
 import { pack } from "../src/packing.ts";
 import { started, upTo } from "./fixtures.ts";
@@ -194,6 +196,103 @@ describe("publish with replace", () => {
     await target.restore("/backup");
     expect(await target.topic("t").jobs({ group: "g" }).counts()).toMatchObject({ waiting: 1 });
   });
+});
+
+it.each([
+  [1, 3, ["g"]],
+  [3, 20, ["g"]],
+  [3, 20, []],
+  [1, 10_001, ["g"]],
+])(
+  "a restore has the job IDs of the captured instant: %i partitions, %i jobs, groups %j",
+  async (partitions, count, groups) => {
+    const start = () => started({ directory: "/queue" }, { fileSystem: new MemoryFileSystem() });
+    const [source, target] = [await start(), await start()];
+    await source.createTopic("t", { partitions, groups });
+    const replace = (queue, at, value) =>
+      queue
+        .topic("t")
+        .publish({ value, key: value, jobId: `${at}`, delayMs: (at % 2) * DAY_MS, replace: true });
+    for (let at = 0; at < count; at += 1_000)
+      await Promise.all(
+        upTo(Math.min(1_000, count - at)).map((each) => replace(source, at + each, "first")),
+      );
+    const backup = queueBackup(source);
+    const full = await backup.capture();
+    await replace(source, 0, "second");
+    const incremental = await backup.capture();
+    await replace(source, 0, "too late");
+    const parts = [[full], [incremental, full]].map(
+      ([state, since]) =>
+        async function* () {
+          yield* (await backup.export(state, since)).chunks;
+        },
+    );
+    await queueBackup(target).import(parts);
+
+    expect(await replace(target, count - 1, "new")).toMatchObject({ replaced: true });
+    await target.createTopic("t", { partitions, groups: ["g"] });
+    const jobs = target.topic("t").jobs({ group: "g" });
+    expect(await jobs.get("0")).toMatchObject({ value: "second" });
+    expect(await jobs.cancel("1")).toBe("cancelled");
+    const { waiting, delayed } = await jobs.counts();
+    expect(waiting + delayed).toBe(count - 1);
+  },
+);
+
+it("nodes that cannot restore job IDs still restore the jobs", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const source = await started({ directory: "/source" }, { fileSystem });
+  await source.createTopic("t", { groups: ["g"] });
+  await source.topic("t").publish({ value: 0, jobId: "id" });
+  await source.backup("/backup");
+  const target = await started({ directory: "/target" }, { fileSystem });
+  const link = QueueClient.linkOf(target);
+  const call = link.call.bind(link);
+  const unknown = new QueueError("invalid-option", "unknown call");
+  vi.spyOn(link, "call").mockImplementation((name, ...rest) =>
+    name === "restoreJobIds" ? Promise.reject(unknown) : call(name, ...rest),
+  );
+  await target.restore("/backup");
+  const jobs = target.topic("t").jobs({ group: "g" });
+  expect([await jobs.counts(), await jobs.get("id")]).toMatchObject([{ waiting: 1 }, undefined]);
+});
+
+it("a restored ID names the latest unfinished job", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const source = await started({ directory: "/source" }, { fileSystem });
+  await source.createTopic("t", { partitions: 3, groups: ["g"] });
+  const topic = source.topic("t");
+  await topic.publish({ value: 0, jobId: "id", partition: 2, timestampMs: 1_000 });
+  await source.backup("/first");
+  const copy = await started({ directory: "/copy" }, { fileSystem });
+  await copy.restore("/first");
+  await copy.topic("t").publish({ value: 1, jobId: "id", partition: 0 });
+  await copy.topic("t").publish({ value: 2, jobId: "cancelled" });
+  await copy.topic("t").jobs({ group: "g" }).cancel("cancelled");
+  await copy.backup("/second");
+  const target = await started({ directory: "/target" }, { fileSystem });
+  await target.restore("/second");
+  const jobs = target.topic("t").jobs({ group: "g" });
+  expect([await jobs.get("id"), await jobs.get("cancelled")]).toMatchObject([
+    { value: 1 },
+    undefined,
+  ]);
+});
+
+it("a job with the shortest window can be published again as soon as it has finished", async () => {
+  const { replace, run, work, clock, runs } = await withJobs();
+  let finish;
+  const promise = new Promise((resolve) => (finish = resolve));
+  const debounce = (value) => run(replace(value, { deduplicateForMs: 1 }));
+  await debounce(1);
+  await work({}, ({ value }) => promise.then(() => runs.push(value)));
+  expect(await debounce(2)).toMatchObject({ duplicate: true });
+  finish();
+  await clock.advance(250);
+  await debounce(2);
+  await clock.advance(250);
+  expect(runs).toEqual([1, 2]);
 });
 
 it("replaced ranges match a set, and are merged", () => {

@@ -11,6 +11,7 @@ import { keyOf, type PartitionKey, splitKey } from "../core/state.ts";
 import { QueueError } from "../queue-error.ts";
 import { recordsOf } from "../records.ts";
 import { type CapturedState, partitionsOf } from "./captured-state.ts";
+import { JobIdWriter, JOBS_PER_COMMAND } from "./job-id-writer.ts";
 import { corruptPart, digestOf, readPart } from "./part-records.ts";
 
 /** Opens a part. It may be called more than once. */
@@ -33,7 +34,6 @@ interface Plan {
 
 /** Size of one command, unless a single batch is larger. */
 const COMMAND_BYTES = 1_024 * 1_024;
-const JOBS_PER_COMMAND = 10_000;
 const MAX_POSITIONS_IN_FLIGHT = 32;
 /** No real producer has this ID. */
 const MARKER_PRODUCER = 0;
@@ -126,11 +126,17 @@ export async function findUsedTopic(link: LeaderLink): Promise<string | undefine
 async function importMessages(
   link: LeaderLink,
   parts: readonly OpenPart[],
-  { runs, ranges }: Plan,
+  { state, runs, ranges }: Plan,
   targetOf: (key: PartitionKey) => PartitionKey,
 ): Promise<number> {
+  const jobIds = new Map(
+    state.topics.map((topic) => [topic.id, new JobIdWriter(link, state, topic)]),
+  );
   const writers = new Map(
-    [...ranges].map(([key, range]) => [key, new PartitionWriter(link, targetOf(key), range)]),
+    [...ranges].map(([key, range]) => [
+      key,
+      new PartitionWriter(link, targetOf(key), range, jobIds.get(splitKey(key)[0])!),
+    ]),
   );
   let runIndex = -1;
   // Undefined in the run of a topic that was deleted before the last part.
@@ -156,6 +162,7 @@ class PartitionWriter {
   readonly #link: LeaderLink;
   readonly #key: PartitionKey;
   readonly #range: { readonly start: number; readonly end: number };
+  readonly #jobIds: JobIdWriter;
   readonly #pending: Buffer[] = [];
   #pendingBytes = 0;
   /** The partition's end in the target, and its end once the pending batches are sent. */
@@ -167,10 +174,12 @@ class PartitionWriter {
     link: LeaderLink,
     key: PartitionKey,
     range: { readonly start: number; readonly end: number },
+    jobIds: JobIdWriter,
   ) {
     this.#link = link;
     this.#key = key;
     this.#range = range;
+    this.#jobIds = jobIds;
   }
 
   async add(batches: readonly Buffer[], replacedFrom: number): Promise<void> {
@@ -191,9 +200,10 @@ class PartitionWriter {
 
   async flush(): Promise<void> {
     if (this.#end === this.#sentEnd) return;
-    const batches = Buffer.concat(this.#pending.splice(0));
+    const batches = Buffer.concat(this.#pending);
     const command = { key: this.#key, from: this.#sentEnd, end: this.#end, batches };
     await this.#link.call("restoreBatches", command);
+    await this.#jobIds.write(this.#key, this.#pending.splice(0), this.#range.start);
     this.#pendingBytes = 0;
     this.#sentEnd = this.#end;
   }

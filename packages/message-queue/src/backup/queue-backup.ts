@@ -50,7 +50,7 @@ export interface QueueBackup {
 const NOT_INCLUDED = [
   "the queue's group members (they join again)",
   "the queue's producer sessions and transactional IDs",
-  "the queue's job IDs (a job that is published again after a restore is stored again)",
+  "the queue's deduplication windows (a job that is published again after a restore is stored again)",
   "Kafka transactions that were open at the time of the backup",
 ];
 

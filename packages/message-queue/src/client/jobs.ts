@@ -29,11 +29,15 @@ export interface JobInfo<T> extends Message<T> {
    */
   readonly state: "waiting" | "running" | "delayed" | "retrying" | "cancelled" | "finished";
   /**
-   * Whether the job became a dead letter. Undefined for a finished job whose result the group no
-   * longer knows, for example after a restore or 10,000 further dead letters in its partition.
+   * Whether the job became a dead letter. It stays true after that letter is retried, because the
+   * retry is a new job. Undefined for a finished job whose result the group no longer knows, for
+   * example after a restore or 10,000 further dead letters in its partition.
    */
   readonly deadLettered?: boolean | undefined;
-  /** The number of failed attempts. 0 once the job has ended. */
+  /**
+   * The failed attempts of an unfinished job. Always 0 for a `finished` or `cancelled` job, even if
+   * it has failed. A dead letter has the final count in its own `attempts`.
+   */
   readonly attempts: number;
   /** How many runs since the last failed attempt ended with the death of their worker. */
   readonly interruptions: number;

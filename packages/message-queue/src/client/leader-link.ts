@@ -70,6 +70,7 @@ const NEWER_CALLS: ReadonlySet<keyof Calls> = new Set([
   "cancelJob",
   "replaceJobs",
   "restoreReplaced",
+  "restoreJobIds",
 ] as const);
 
 export function protocolOf(name: string, isNewer: boolean): string {

@@ -20,6 +20,7 @@ export const COMMAND_VERSIONS: CommandVersions = {
     ["appendLimitedJobs", 4],
     ["replaceJobs", 5],
     ["restoreReplaced", 5],
+    ["restoreJobIds", 5],
   ]),
 };
 

@@ -20,7 +20,13 @@ export {
   newProducer,
   replaceJobs,
 } from "./producers.ts";
-export { finishRestore, restoreBatches, restorePosition, restoreReplaced } from "./restore.ts";
+export {
+  finishRestore,
+  restoreBatches,
+  restoreJobIds,
+  restorePosition,
+  restoreReplaced,
+} from "./restore.ts";
 export { advertise, changeTopic, createTopic, deleteTopic, dropBefore } from "./topics.ts";
 export {
   addToTransaction,

@@ -30,6 +30,8 @@ export const JOB_FLAGS = {
   longDelay: 1,
   /** The job takes the place of an unstarted one with the same ID. */
   replaces: 4,
+  /** Set by a restore, which does not know whether the job had `replaces`. */
+  restored: 8,
 } as const;
 
 /** The latest job that was stored with an ID. */
@@ -108,6 +110,40 @@ export function registerJobId(
   bucket.entries.writeUIntBE(offset, at + AT.offset, 6);
   bucket.entries.writeUIntBE(expiresAtMs, at + AT.expiresAtMs, 6);
   return "registered";
+}
+
+export type RestoredJobId = readonly [
+  digest: Buffer,
+  offset: number,
+  timestampMs: number,
+  hasLongDelay: boolean,
+];
+
+/**
+ * Records an ID as expired, unless a later job has it. The job's timestamp serves as the expiry,
+ * and orders the jobs of different partitions. Returns false at the limit.
+ */
+export function restoreJobId(
+  state: QueueState,
+  key: PartitionKey,
+  [digest, offset, timestampMs, hasLongDelay]: RestoredJobId,
+  nowMs: number,
+): boolean {
+  const [topicId, index] = splitKey(key);
+  const table = jobIdsOf(state, topicId, nowMs, 0, () => true);
+  const expiredAtMs = Math.max(1, Math.floor(Math.min(timestampMs, nowMs)));
+  const entry = entryOf(state, topicId, digest);
+  if (entry) {
+    const [otherIndex, otherOffset] = locationIn(entry);
+    const isLater =
+      index === otherIndex
+        ? offset > otherOffset
+        : expiredAtMs > entry.readUIntBE(AT.expiresAtMs, 6);
+    if (!isLater) return true;
+    releaseJobId(state, keyOf(topicId, otherIndex), otherOffset, digest);
+  }
+  const flags = JOB_FLAGS.restored | (hasLongDelay ? JOB_FLAGS.longDelay : 0);
+  return registerJobId(table, digest, [index, offset], expiredAtMs, 0, flags) !== "full";
 }
 
 /** Returns the location of the job with this digest, unless its ID has expired. */

@@ -23,6 +23,7 @@ import {
   headerOf,
   requireBatch,
 } from "./record-batch.ts";
+import { isBeingRestored } from "./restore.ts";
 import {
   keyOf,
   type Partition,
@@ -190,6 +191,8 @@ function retainsOf(
   key: PartitionKey,
 ): ((owner: IdOwner) => boolean) | undefined {
   if (version < 5) return undefined;
+  // The group that still needs a job may not have been restored yet.
+  if (isBeingRestored(state, splitKey(key)[0])) return () => true;
   const owners = new JobOwners(state, splitKey(key)[0]);
   return (owner) => owners.mayBeUnfinished(owner);
 }

@@ -2,6 +2,7 @@
 // batch at a time, and a backup has gaps where messages were compacted or aborted.
 // Topics are restored under temporary names, so no group reads one that is incomplete.
 import { QueueError } from "../queue-error.ts";
+import { type RestoredJobId, restoreJobId } from "./job-ids.ts";
 import { markAsJobs } from "./positions.ts";
 import { headerOf, splitBatches } from "./record-batch.ts";
 import {
@@ -26,7 +27,7 @@ export function temporaryNameOf(topicId: string): string {
   return `quorate-restore-${topicId}`;
 }
 
-function isBeingRestored({ names }: QueueState, topicId: string): boolean {
+export function isBeingRestored({ names }: QueueState, topicId: string): boolean {
   return names.get(topicId) === temporaryNameOf(topicId);
 }
 
@@ -97,6 +98,16 @@ export function restoreReplaced(
 ): void {
   const partition = partitionOf(state, key);
   if (isBeingRestored(state, splitKey(key)[0])) partition.replaced = [...ranges];
+}
+
+/** Adds job IDs, and returns whether all fit. It has no effect after `finishRestore`. */
+export function restoreJobIds(
+  { state, atMs }: Step,
+  { key, ids }: { readonly key: PartitionKey; readonly ids: readonly RestoredJobId[] },
+): boolean {
+  partitionOf(state, key);
+  if (!isBeingRestored(state, splitKey(key)[0])) return true;
+  return ids.map((id) => restoreJobId(state, key, id, atMs)).every(Boolean);
 }
 
 interface RestoredTopic {
