@@ -104,6 +104,9 @@ describe.each(releases("replaced-jobs"))(
         const path = join(await storedData(recording), name);
         await using queue = await createMessageQueue(name === "backup" ? {} : { directory: path });
         if (name === "backup") await queue.restore(path);
+        expect(await queue.topic("mail").jobs({ group: "senders" }).get("reminder")).toMatchObject({
+          value: "third",
+        });
         expect(await runJobs(queue, 0)).toEqual(["abandoned", "third"]);
       },
     );
@@ -121,6 +124,20 @@ describe.each(releases("replaced-jobs"))(
       const replace = (jobId) => mail.publish({ value: "new", jobId, replace: true });
       expect(await replace("reminder")).toMatchObject({ replaced: true });
       expect(await replace("abandoned")).toMatchObject({ duplicate: true });
+    });
+  },
+);
+
+describe.each(releases("restored-job-ids"))(
+  "a restored queue, written by $release",
+  (recording) => {
+    it.each(["logged", "checkpointed"])("has its %s job IDs", async (name) => {
+      await using queue = await createMessageQueue({
+        directory: join(await storedData(recording), name),
+      });
+      expect(await queue.topic("mail").jobs({ group: "senders" }).cancel("reminder")).toBe(
+        "cancelled",
+      );
     });
   },
 );
