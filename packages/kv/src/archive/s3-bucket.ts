@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
-import http, { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
-import https from "node:https";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { Backoff, type Clock, pause, type Random } from "@quorate/runtime";
 import { isProgrammingError } from "@quorate/runtime/options";
@@ -171,7 +170,9 @@ function exchange(
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const length = body.length > 0 && { "content-length": `${body.length}` };
-    const outgoing = (url.protocol === "https:" ? https : http).request(url, {
+    // Every node loads this file, and an import of `node:http` would also load Node's fetch client.
+    const http = process.getBuiltinModule(url.protocol === "https:" ? "node:https" : "node:http");
+    const outgoing = http.request(url, {
       method,
       headers: { ...headers, ...length },
       timeout: timeoutMs,

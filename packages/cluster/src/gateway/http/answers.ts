@@ -3,7 +3,6 @@ import { tryToLog } from "@quorate/runtime";
 import { QuorateError } from "@quorate/runtime/errors";
 import { messageOf } from "@quorate/runtime/options";
 import type { FastifyReply } from "fastify";
-import { STATUS_CODES } from "node:http";
 import { ClusterError } from "../../cluster-error.ts";
 import { createLog, type Log } from "../../supervisor/log.ts";
 import { redactError } from "../../supervisor/redaction.ts";
@@ -87,7 +86,8 @@ export function problem(
   detail: string,
   extensions: Readonly<Record<string, unknown>> = {},
 ): ApiResponse & { readonly body: string } {
-  const title = STATUS_CODES[status] ?? "Error";
+  // Every node loads this file, and an import of `node:http` would also load Node's fetch client.
+  const title = process.getBuiltinModule("node:http").STATUS_CODES[status] ?? "Error";
   const document: Problem = { status, title, detail, ...extensions };
   const headers = status === 503 ? { ...PROBLEM_TYPE, ...RETRY_AFTER } : PROBLEM_TYPE;
   return { status, headers, body: JSON.stringify(document) };

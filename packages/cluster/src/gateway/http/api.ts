@@ -141,9 +141,9 @@ export class Api {
   ): Unsubscribe {
     const { maxMessageBytes = Number.POSITIVE_INFINITY } = transport;
     return transport.onRequest(PROTOCOL, (_from, message) => {
-      const response = this.#respond(message, maxMessageBytes).finally(() =>
-        this.#inFlight.delete(response),
-      );
+      const response = this.#respond(message, maxMessageBytes);
+      const untrack = (): void => void this.#inFlight.delete(response);
+      response.then(untrack, untrack);
       this.#inFlight.add(response);
       return response;
     });

@@ -127,6 +127,7 @@ function stringsCheck(route: string, part: RequestPart, compile: Compile): Schem
 
 /** Ajv converts blank text to 0, and rounds an integer above 2^53, which may be another ID. */
 function isMisread(sent: unknown, converted: unknown): boolean {
+  if (typeof converted === "string") return false;
   const texts = [sent].flat();
   return [converted].flat().some((number, at) => {
     if (typeof number !== "number" || typeof texts[at] !== "string") return false;
