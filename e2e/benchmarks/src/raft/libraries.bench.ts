@@ -5,6 +5,8 @@ import { GO_LIBRARIES, GO_RAFT_PROGRAMS, GoRaftCluster } from "../cluster/go-raf
 import { RaftCluster } from "../cluster/raft-cluster.ts";
 
 const PAXOS_NODE = new URL("../paxos/log-node-process.ts", import.meta.url);
+const ZAB_NODE = new URL("../zab/node-process.ts", import.meta.url);
+const BOUND_NODE = new URL("bound/node-process.ts", import.meta.url);
 const SECONDS = 2;
 /** Each goal is a multiple of the faster Go library's rate. */
 const CASES = [
@@ -21,7 +23,8 @@ type Cluster = RaftCluster | GoRaftCluster;
 
 /**
  * Compares consensus libraries: three processes each, with synced logs, 256-byte commands and a
- * counter as the state machine. The leader's process generates the load.
+ * counter as the state machine. The leader's process generates the load. The limit is the rate of
+ * a minimal log in Node.js.
  */
 export default defineBench(async (options) => {
   if (!isSelected(options, ...CASES.map(({ name }) => name))) return [];
@@ -31,13 +34,15 @@ export default defineBench(async (options) => {
   };
   const raft = await RaftCluster.start(options);
   const paxos = await RaftCluster.start(options, PAXOS_NODE);
+  const zab = await RaftCluster.start(options, ZAB_NODE);
+  const bound = await RaftCluster.start(options, BOUND_NODE);
   const libraries = new Map<string, Cluster>();
   try {
     for (const library of hasGo ? GO_LIBRARIES : []) {
       libraries.set(library, await GoRaftCluster.start(options, library));
     }
     // The JIT needs several seconds for the code that runs once per batch.
-    for (const cluster of [raft, paxos]) {
+    for (const cluster of [raft, paxos, zab, bound]) {
       for (const callers of [1_000, 16, 1]) await run(cluster, callers)();
     }
     const rows: (Row | undefined)[] = [];
@@ -51,7 +56,9 @@ export default defineBench(async (options) => {
             [...libraries].map(([library, cluster]) => [library, run(cluster, callers)]),
           ),
           "Quorate's Paxos": run(paxos, callers),
+          "Quorate's Zab": run(zab, callers),
         },
+        limit: async () => (await run(bound, callers)()).value,
         ...(hasGo && {
           goal: ({ ours, peers }) => {
             const goal = goalRatio * Math.max(...GO_LIBRARIES.map((library) => peers[library]!));
@@ -63,6 +70,8 @@ export default defineBench(async (options) => {
     }
     return rows;
   } finally {
-    await Promise.all([raft, paxos, ...libraries.values()].map((cluster) => cluster.stop()));
+    await Promise.all(
+      [raft, paxos, zab, bound, ...libraries.values()].map((cluster) => cluster.stop()),
+    );
   }
 });
