@@ -33,6 +33,8 @@ class SystemFile implements File {
   readonly #descriptor: number;
   /** Opened by the first durable write. Resolves to `undefined` if O_DSYNC is not available. */
   #dsyncDescriptor: Promise<number | undefined> | undefined;
+  /** The same descriptor once it is open, so that later writes need not await it. */
+  #openedDsync: number | undefined;
   #callsInFlight = 0;
   #onIdle: (() => void) | undefined;
   #closing: Promise<void> | undefined;
@@ -60,12 +62,10 @@ class SystemFile implements File {
     return this.#writeAll(this.#descriptor, bytes, position);
   }
 
-  async writeDurably(bytes: Uint8Array, position: number): Promise<void> {
-    this.#checkOpen("write");
-    const descriptor = await (this.#dsyncDescriptor ??= this.#openDsync());
-    if (descriptor !== undefined) return this.#writeAll(descriptor, bytes, position);
-    await this.write(bytes, position);
-    await this.sync();
+  writeDurably(bytes: Uint8Array, position: number): Promise<void> {
+    return this.#openedDsync === undefined
+      ? this.#openAndWriteDurably(bytes, position)
+      : this.#writeAll(this.#openedDsync, bytes, position);
   }
 
   sync(): Promise<void> {
@@ -100,6 +100,14 @@ class SystemFile implements File {
     }
   }
 
+  async #openAndWriteDurably(bytes: Uint8Array, position: number): Promise<void> {
+    this.#checkOpen("write");
+    this.#openedDsync = await (this.#dsyncDescriptor ??= this.#openDsync());
+    if (this.#openedDsync !== undefined) return this.#writeAll(this.#openedDsync, bytes, position);
+    await this.write(bytes, position);
+    await this.sync();
+  }
+
   async #writeAll(descriptor: number, bytes: Uint8Array, position: number): Promise<void> {
     checkTransfer(this.#path, bytes, position);
     this.#checkOpen("write");
@@ -124,14 +132,21 @@ class SystemFile implements File {
     return undefined;
   }
 
-  async #call<T = void>(name: string, run: (done: Done<T>) => void): Promise<T> {
-    this.#checkOpen(name);
-    this.#callsInFlight++;
-    try {
-      return await callback(name, this.#path, run);
-    } finally {
-      if (--this.#callsInFlight === 0) this.#onIdle?.();
-    }
+  #call<T = void>(name: string, run: (done: Done<T>) => void): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#checkOpen(name);
+      this.#callsInFlight++;
+      const done = (error: unknown, result?: T): void => {
+        if (--this.#callsInFlight === 0) this.#onIdle?.();
+        if (error) reject(fileSystemError(name, this.#path, error));
+        else resolve(result as T);
+      };
+      try {
+        run(done);
+      } catch (error) {
+        done(error);
+      }
+    });
   }
 
   #checkOpen(name: string): void {

@@ -61,6 +61,8 @@ export class WalStorage implements RaftStorage {
   #hardState!: HardStateRecord;
   /** Set while a hard state is being written. Entries must not become durable before it. */
   #hardStateWritten: Promise<unknown> | undefined;
+  /** Calls of `#persistInSteps` that are in flight or have failed. */
+  #writesInSteps = 0;
   /** The most recent write. */
   #persisted: Promise<unknown> = Promise.resolve();
 
@@ -97,8 +99,9 @@ export class WalStorage implements RaftStorage {
   }
 
   persist(write: Write): Promise<Persisted> {
-    // A proof also covers all earlier writes, including entries that this write does not wait for.
-    const done = Promise.all([this.#persisted, this.#write(write)]).then(() => write.persisted());
+    const done = this.#onlyAppends(write)
+      ? this.#append(write.entries).then(() => write.persisted())
+      : this.#persistInSteps(write);
     this.#persisted = done;
     return done;
   }
@@ -183,6 +186,25 @@ export class WalStorage implements RaftStorage {
     return entries;
   }
 
+  /** Whether the write is one append, which the log itself completes after all earlier writes. */
+  #onlyAppends({ hardState, resetTo, firstIndex, entries }: Write): boolean {
+    if (hardState || resetTo || this.#writesInSteps > 0) return false;
+    return entries.length > 0 && firstIndex === this.#log.lastIndex + 1;
+  }
+
+  #append(entries: readonly Entry[]): Promise<number> {
+    return this.#log.append(entries.map(({ record }) => record));
+  }
+
+  #persistInSteps(write: Write): Promise<Persisted> {
+    this.#writesInSteps++;
+    // A proof also covers all earlier writes, including entries that this write does not wait for.
+    return Promise.all([this.#persisted, this.#write(write)]).then(() => {
+      this.#writesInSteps--;
+      return write.persisted();
+    });
+  }
+
   async #write(write: Write): Promise<void> {
     const previous = this.#hardStateWritten;
     if (previous || write.hardState) {
@@ -217,7 +239,7 @@ export class WalStorage implements RaftStorage {
     else if (entries.length > 0 && firstIndex <= log.lastIndex) {
       steps.push(log.truncateAfter(firstIndex - 1));
     }
-    if (entries.length > 0) steps.push(log.append(entries.map(({ record }) => record)));
+    if (entries.length > 0) steps.push(this.#append(entries));
     await Promise.all(steps);
   }
 }
