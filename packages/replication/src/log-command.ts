@@ -78,9 +78,14 @@ export function writeLogCommand(writer: ByteWriter, command: LogCommand): void {
  * @internal
  */
 export function decodeLogCommand(bytes: Uint8Array): LogCommand {
+  return decodeLogCommandAt(bytes, 0);
+}
+
+/** Same as `decodeLogCommand`, for a payload that follows `start` other bytes. */
+export function decodeLogCommandAt(bytes: Uint8Array, start: number): LogCommand {
   // Plain commands are the most common, and a reader would cost more than the rest of the work.
-  if (bytes[0] === KIND.plain) return { kind: "plain", command: bytes.subarray(1) };
-  const reader = new ByteReader(bytes);
+  if (bytes[start] === KIND.plain) return { kind: "plain", command: bytes.subarray(start + 1) };
+  const reader = new ByteReader(bytes.subarray(start));
   const kind = reader.byte();
   switch (kind) {
     case KIND.session: {

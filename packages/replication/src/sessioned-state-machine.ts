@@ -5,7 +5,7 @@ import { ByteReader } from "./core/byte-reader.ts";
 import { ByteWriter } from "./core/byte-writer.ts";
 import type { LogPosition } from "./core/entry.ts";
 import type { DurableState } from "./durable-state.ts";
-import { decodeLogCommand } from "./log-command.ts";
+import { decodeLogCommandAt, type LogCommand } from "./log-command.ts";
 import { restoreInto, snapshotOf } from "./machine-snapshots.ts";
 import { describeThrown, ReplicationError } from "./replication-error.ts";
 import type { SessionCommand } from "./session.ts";
@@ -111,12 +111,13 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
    *
    * @param upTo The position of the last entry, or of a later one that changes nothing. A durable
    * state stores it atomically with the changes.
+   * @param headerBytes Bytes to skip at the start of each command, which saves a view of the rest.
    */
-  apply(entries: readonly Committed[], upTo?: LogPosition): Applied[] {
+  apply(entries: readonly Committed[], upTo?: LogPosition, headerBytes: number = 0): Applied[] {
     const { durable } = this.machine;
-    if (!durable || !upTo) return this.#apply(entries);
+    if (!durable || !upTo) return this.#apply(entries, headerBytes);
     return durable.batch(() => {
-      const applied = this.#apply(entries);
+      const applied = this.#apply(entries, headerBytes);
       this.#save(durable, upTo);
       return applied;
     });
@@ -152,9 +153,9 @@ export class SessionedStateMachine<S extends StateMachine = StateMachine> {
     if (durable && upTo) durable.batch(() => this.#save(durable, upTo));
   }
 
-  #apply(entries: readonly Committed[]): Applied[] {
+  #apply(entries: readonly Committed[], headerBytes: number): Applied[] {
     const batch = new Batch(this.machine, this.#sessions, entries);
-    const applied = batch.run();
+    const applied = batch.run(headerBytes);
     this.#clusterId ??= batch.clusterId;
     return applied;
   }
@@ -233,7 +234,7 @@ class Batch {
   #commands: Committed[] = [];
   #fresh: Fresh[] = [];
   /** Queued sequence numbers of all sessions. A false match only causes an early flush. */
-  readonly #freshSequences = new Set<number>();
+  #freshSequences: Set<number> | undefined;
 
   constructor(machine: StateMachine, sessions: SessionTable, entries: readonly Committed[]) {
     this.#machine = machine;
@@ -241,19 +242,19 @@ class Batch {
     this.#entries = entries;
   }
 
-  run(): Applied[] {
-    for (const [at, { index, command }] of this.#entries.entries()) {
+  run(headerBytes: number): Applied[] {
+    for (let at = 0; at < this.#entries.length; at++) {
+      const { index, command } = this.#entries[at]!;
       // Earlier releases wrote an empty entry for a command that was not bytes. No node could apply
       // it, so it was never acknowledged and is safe to skip.
-      if (command.length === 0) this.#applied[at] = SKIPPED;
-      else this.#add(at, index, command);
+      if (command.length === headerBytes) this.#applied[at] = SKIPPED;
+      else this.#add(at, index, decodeLogCommandAt(command, headerBytes));
     }
     this.#flush();
     return this.#applied;
   }
 
-  #add(at: number, index: number, bytes: Uint8Array): void {
-    const entry = decodeLogCommand(bytes);
+  #add(at: number, index: number, entry: LogCommand): void {
     switch (entry.kind) {
       case "plain":
         return this.#queue({ at, session: undefined }, { index, command: entry.command });
@@ -278,7 +279,7 @@ class Batch {
 
   #inSession(at: number, session: SessionCommand, committed: Committed): void {
     // The first attempt may be in this batch, and the retry needs its result.
-    if (this.#freshSequences.has(session.sequence)) this.#flush();
+    if (this.#freshSequences?.has(session.sequence)) this.#flush();
     const found = this.#sessions.lookUp(session);
     if (found.kind === "new") this.#queue({ at, session }, committed);
     else if (found.kind === "applied") this.#applied[at] = { kind: "result", result: found.result };
@@ -288,21 +289,22 @@ class Batch {
   #queue(fresh: Fresh, committed: Committed): void {
     this.#fresh.push(fresh);
     this.#commands.push(committed);
-    if (fresh.session) this.#freshSequences.add(fresh.session.sequence);
+    if (fresh.session) (this.#freshSequences ??= new Set()).add(fresh.session.sequence);
   }
 
   #flush(): void {
     if (this.#commands.length === 0) return;
     const isInSession = (at: number): boolean => this.#fresh[at]?.session !== undefined;
     const results = applyCommands(this.#machine, this.#commands, isInSession);
-    for (const [at, fresh] of this.#fresh.entries()) {
+    for (let at = 0; at < results.length; at++) {
+      const fresh = this.#fresh[at]!;
       const result = results[at]!;
       this.#applied[fresh.at] = { kind: "result", result };
       if (fresh.session) this.#sessions.remember(fresh.session, result);
     }
     this.#commands = [];
     this.#fresh = [];
-    this.#freshSequences.clear();
+    this.#freshSequences = undefined;
   }
 }
 

@@ -1,4 +1,5 @@
 import { type Entry, LOG_START, type LogPosition } from "./entry.ts";
+import { EntryList } from "./entry-list.ts";
 
 /**
  * The log since the last snapshot, or slightly earlier. The term and size of every entry are in
@@ -14,7 +15,7 @@ export class BoundedLog {
   #terms: number[] = [];
   #sizes: number[] = [];
   /** The most recent entries, which are still in memory. */
-  #entries: (Entry | undefined)[] = [];
+  readonly #entries = new EntryList();
   #bytesInMemory = 0;
 
   constructor(base: LogPosition = LOG_START) {
@@ -55,11 +56,12 @@ export class BoundedLog {
 
   /** Returns undefined if the entry is not in memory. */
   entryAt(index: number): Entry | undefined {
-    return this.#entries[index - this.firstInMemory];
+    return this.#entries.get(index - this.firstInMemory);
   }
 
   /** Evicts the oldest entries until `maxBytes` remain, but none after the durable index `upTo`. */
   keepInMemory(maxBytes: number, upTo: number): void {
+    this.#entries.packBefore(upTo - this.firstInMemory + 1);
     // Evict a quarter at a time, because removing from the front costs time for each remaining
     // entry.
     if (this.#bytesInMemory <= 1.25 * maxBytes) return;
@@ -68,7 +70,7 @@ export class BoundedLog {
     while (firstInMemory + count <= upTo && this.#bytesInMemory > maxBytes) {
       this.#bytesInMemory -= this.sizeAt(firstInMemory + count++)!;
     }
-    this.#entries.splice(0, count);
+    this.#entries.dropFirst(count);
   }
 
   /** The in-memory part of the range `from` to `to`, inclusive. */
@@ -111,7 +113,7 @@ export class BoundedLog {
     if (index > this.lastIndex) return this.push(entry);
     const at = index - this.firstIndex;
     this.#bytesInMemory += entry.record.length - this.#sizes[at]!;
-    this.#entries[index - this.firstInMemory] = entry;
+    this.#entries.set(index - this.firstInMemory, entry);
     this.#terms[at] = entry.term;
     this.#sizes[at] = entry.record.length;
   }
@@ -119,7 +121,7 @@ export class BoundedLog {
   /** Removes the entries after `index`. */
   protected cutAfter(index: number): void {
     const left = Math.min(this.#terms.length, index - this.#base.index);
-    this.#entries.length = Math.max(0, this.#entries.length - (this.#terms.length - left));
+    this.#entries.truncate(Math.max(0, this.#entries.length - (this.#terms.length - left)));
     this.#terms.length = left;
     this.#sizes.length = left;
     this.#recountBytes();
@@ -128,7 +130,7 @@ export class BoundedLog {
   /** Removes the entries up to and including `base`. */
   protected cutUpTo(base: LogPosition): void {
     const left = Math.max(0, this.lastIndex - base.index);
-    if (this.#entries.length > left) this.#entries = left === 0 ? [] : this.#entries.slice(-left);
+    if (this.#entries.length > left) this.#entries.dropFirst(this.#entries.length - left);
     this.#terms = this.#terms.slice(base.index - this.#base.index);
     this.#sizes = this.#sizes.slice(base.index - this.#base.index);
     this.#base = base;
@@ -136,10 +138,8 @@ export class BoundedLog {
   }
 
   #recountBytes(): void {
-    this.#bytesInMemory = this.#entries.reduce(
-      (sum, entry) => sum + (entry?.record.length ?? 0),
-      0,
-    );
+    const sizes = this.#sizes.slice(this.#sizes.length - this.#entries.length);
+    this.#bytesInMemory = sizes.reduce((sum, size) => sum + size, 0);
   }
 }
 

@@ -121,7 +121,7 @@ export abstract class Durability<P> {
 
   persisted(next: Persisted): void {
     const isNext = next.sequence > this.#proof.sequence && next.sequence <= this.#issued;
-    invariant(isNext, `write ${next.sequence} completed out of order`);
+    if (!isNext) invariant(false, `write ${next.sequence} completed out of order`);
     this.#inFlight.splice(0, next.sequence - this.#proof.sequence);
     this.#proof = next;
     this.#pendingMs = 0;
@@ -136,6 +136,7 @@ export abstract class Durability<P> {
     isSupersededBy: (message: P, next: P) => boolean = () => false,
   ): void {
     const end = this.#withheld.findIndex(({ sequence }) => sequence > this.#proof.sequence);
+    if (end === 0 || this.#withheld.length === 0) return;
     const released = this.#withheld.splice(0, end === -1 ? this.#withheld.length : end);
     for (const [at, { to, message }] of released.entries()) {
       const next = released[at + 1];

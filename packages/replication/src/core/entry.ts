@@ -29,7 +29,7 @@ export interface LogPosition {
 export const LOG_START: LogPosition = { index: 0, term: 0 };
 
 /** One byte for the kind, then the term as a little-endian 48-bit unsigned integer. */
-const HEADER_BYTES = 7;
+export const HEADER_BYTES = 7;
 const KINDS = Object.keys(ENTRY_KIND) as EntryKind[];
 /** Maximum number of bytes that the write-ahead log adds to a record. */
 const LOG_OVERHEAD_BYTES = 16;

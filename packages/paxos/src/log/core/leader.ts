@@ -379,7 +379,7 @@ export class Leader implements Role {
     const { acceptor } = this.#member;
     const { configurations } = acceptor;
     for (let slot = Math.max(first, this.#recoveredUpTo + 1); slot <= last; slot++) {
-      this.#undecidedBytes -= acceptor.log.entryAt(slot)!.record.length;
+      this.#undecidedBytes -= acceptor.log.sizeAt(slot)!;
     }
     const before = configurations.latest;
     acceptor.decide(last);

@@ -16,10 +16,12 @@ export interface RunHead {
 
 /** First byte of a run header. No entry starts with it. */
 export const RUN_BYTE = 17;
+/** The buffer grows for a node with a long name. */
+const USUAL_HEAD_BYTES = 128;
 
 /** The entries follow as separate records, so they are written without being copied. */
 export function encodeRunHead({ ballot, first, decided }: RunHead): Uint8Array {
-  const writer = new ByteWriter().byte(RUN_BYTE).number(first).number(decided);
+  const writer = ByteWriter.pooled(USUAL_HEAD_BYTES).byte(RUN_BYTE).number(first).number(decided);
   writeBallot(writer, ballot);
   return writer.finish();
 }

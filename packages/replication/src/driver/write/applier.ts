@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "@quorate/runtime";
 import { ByteWriter } from "../../core/byte-writer.ts";
-import { type Entry, type LogPosition, payloadOf } from "../../core/entry.ts";
+import { type Entry, HEADER_BYTES, type LogPosition } from "../../core/entry.ts";
 import { ReplicationError } from "../../replication-error.ts";
 import type { Applied, SessionedStateMachine } from "../../sessioned-state-machine.ts";
 import type { Committed } from "../../state-machine.ts";
@@ -222,7 +222,6 @@ export class Applier {
 
   #apply(firstIndex: number, entries: readonly Entry[], saves: boolean): void {
     const commands: Committed[] = [];
-    const terms: number[] = [];
     const { index } = this.#last;
     // Skipping an entry would make this replica diverge.
     if (firstIndex > index + 1) {
@@ -235,15 +234,17 @@ export class Applier {
       const entry = entries[at]!;
       this.#bytesSinceSnapshot += entry.record.length;
       if (entry.kind !== "command") continue;
-      commands.push({ index: firstIndex + at, command: payloadOf(entry) });
-      terms.push(entry.term);
+      commands.push({ index: firstIndex + at, command: entry.record });
     }
     const last = { index: firstIndex + entries.length - 1, term: entries.at(-1)!.term };
     const results =
-      commands.length > 0 ? this.#machine.apply(commands, saves ? last : undefined) : [];
+      commands.length > 0
+        ? this.#machine.apply(commands, saves ? last : undefined, HEADER_BYTES)
+        : [];
     this.#last = last;
     for (let at = 0; at < results.length; at++) {
-      this.#events.applied(commands[at]!.index, terms[at]!, results[at]!);
+      const applied = commands[at]!.index;
+      this.#events.applied(applied, entries[applied - firstIndex]!.term, results[at]!);
     }
   }
 }

@@ -1,6 +1,7 @@
 import type { Outcome, RejectedOutcome, RejectionReason, UnknownReason } from "../../outcome.ts";
 import type { SessionCommand } from "../../session.ts";
 import type { Applied } from "../../sessioned-state-machine.ts";
+import { IndexQueue } from "./index-queue.ts";
 import type { WriteTiming } from "./write-timing.ts";
 
 /**
@@ -20,7 +21,7 @@ export type ProposalOutcome = Outcome<Applied>;
 
 /** Tracks the callers that wait for entries this node proposed, by log index. */
 export class Proposals {
-  readonly #waiting = new Map<number, Proposal>();
+  readonly #waiting = new IndexQueue<Proposal>();
   /** Entries that are not applied yet and whose callers stopped waiting, by key and by index. */
   readonly #abandoned = new Map<string, number>();
   readonly #abandonedAt = new Map<number, string>();
@@ -54,7 +55,7 @@ export class Proposals {
   /** Registers a caller for the entry at `index`. `signal` ends the wait. */
   add(index: number, proposal: Proposal, signal?: AbortSignal): void {
     this.#lastIndex = Math.max(this.#lastIndex, index);
-    if (!signal) return void this.#waiting.set(index, proposal);
+    if (!signal) return this.#waiting.set(index, proposal);
     const { term, settle } = proposal;
     const abort = (): void => this.#abort(index, term);
     signal.addEventListener("abort", abort, { once: true });
@@ -75,7 +76,7 @@ export class Proposals {
     this.#commitIndex = Math.max(this.#commitIndex, commitIndex);
     if (this.#traced.size === 0) return;
     for (const [index, traced] of this.#traced) {
-      const isWaiting = this.#waiting.has(index);
+      const isWaiting = this.#waiting.get(index) !== undefined;
       if (isWaiting && !traced.isSent) traced.timing.end("queueMs");
       traced.isSent = true;
       if (isWaiting && index <= commitIndex) traced.timing.end("replicationMs");
@@ -109,13 +110,13 @@ export class Proposals {
 
   /** Settles the proposals that have timed out, or whose entry was replaced with a no-op. */
   expire(nowMs: number): void {
-    for (const [index, proposal] of this.#waiting) {
+    this.#waiting.each((index, proposal) => {
       const isReplaced = index <= this.#appliedIndex;
-      if (!isReplaced && proposal.deadlineMs > nowMs) continue;
+      if (!isReplaced && proposal.deadlineMs > nowMs) return;
       this.#waiting.delete(index);
       if (isReplaced) proposal.settle(rejected("superseded"));
       else this.#abandon(index, proposal, "timeout");
-    }
+    });
   }
 
   settleAll(reason: "leadership-lost" | "stopped"): void {
@@ -149,11 +150,11 @@ export class Proposals {
   }
 
   #settleWhere(matches: (index: number) => boolean, reason: UnknownReason): void {
-    for (const [index, { settle }] of this.#waiting) {
-      if (!matches(index)) continue;
+    this.#waiting.each((index, { settle }) => {
+      if (!matches(index)) return;
       this.#waiting.delete(index);
       settle({ kind: "unknown", reason });
-    }
+    });
   }
 }
 

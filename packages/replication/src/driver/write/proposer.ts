@@ -153,42 +153,51 @@ export class Proposer {
   #append<R>(
     entry: LogCommand,
     key: RetryKey | undefined,
-    { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: WaitOptions,
+    options: WaitOptions,
     convert: (outcome: ProposalOutcome) => Outcome<R>,
     timing?: WriteTiming,
   ): Promise<Outcome<R>> {
     return new Promise((resolve) => {
-      signal?.throwIfAborted();
-      const settle = (outcome: ProposalOutcome): void => resolve(convert(outcome));
-      const { running, options, counters, clock, proposals } = this.#parts;
-      const engine = running()?.engine;
-      if (!engine) return settle(rejected("stopped"));
-      const { leader, term } = engine.core.server;
-      const proposal = { term, deadlineMs: clock.now() + timeoutMs, key, settle };
-      const earlierIndex = key === undefined ? undefined : proposals.reclaim(key);
-      if (earlierIndex !== undefined) return proposals.add(earlierIndex, proposal, signal);
-      const payload = this.#encode(entry);
-      // Entries that the followers have committed may still be waiting for this node's own disk.
-      const { pendingBytes } = engine;
-      const isBehind =
-        pendingBytes > 0 && pendingBytes + payload.length > options.maxUncommittedBytes;
-      // A retry may reclaim an entry that has a key, so the core must not drop it after the timeout.
-      const mayDrop = key === undefined;
-      const index = engine.input(
-        (core) =>
-          isBehind && core.server.leader === core.server.id
-            ? "overloaded"
-            : core.propose(payload, timeoutMs, mayDrop),
-        // The followers' replies then end the wait, however slow this node's own disk is.
-        proposals.awaitsQuorum,
-      );
-      if (index === undefined) return settle(rejected("not-leader", leader));
-      if (index === "overloaded") return settle(rejected("overloaded"));
-      engine.toBeWritten(payload.length);
-      counters.proposals++;
-      if (timing) proposals.time(index, timing);
-      proposals.add(index, proposal, signal);
+      this.#submit(entry, key, options, settling(resolve, convert), timing);
     });
+  }
+
+  #submit(
+    entry: LogCommand,
+    key: RetryKey | undefined,
+    { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: WaitOptions,
+    settle: (outcome: ProposalOutcome) => void,
+    timing: WriteTiming | undefined,
+  ): void {
+    signal?.throwIfAborted();
+    const { running, options, counters, clock, proposals } = this.#parts;
+    const engine = running()?.engine;
+    if (!engine) return settle(rejected("stopped"));
+    const { leader, term } = engine.core.server;
+    const proposal = { term, deadlineMs: clock.now() + timeoutMs, key, settle };
+    const earlierIndex = key === undefined ? undefined : proposals.reclaim(key);
+    if (earlierIndex !== undefined) return proposals.add(earlierIndex, proposal, signal);
+    const payload = this.#encode(entry);
+    // Entries that the followers have committed may still be waiting for this node's own disk.
+    const { pendingBytes } = engine;
+    const isBehind =
+      pendingBytes > 0 && pendingBytes + payload.length > options.maxUncommittedBytes;
+    // A retry may reclaim an entry that has a key, so the core must not drop it after the timeout.
+    const mayDrop = key === undefined;
+    const index = engine.input(
+      (core) =>
+        isBehind && core.server.leader === core.server.id
+          ? "overloaded"
+          : core.propose(payload, timeoutMs, mayDrop),
+      // The followers' replies then end the wait, however slow this node's own disk is.
+      proposals.awaitsQuorum,
+    );
+    if (index === undefined) return settle(rejected("not-leader", leader));
+    if (index === "overloaded") return settle(rejected("overloaded"));
+    engine.toBeWritten(payload.length);
+    counters.proposals++;
+    if (timing) proposals.time(index, timing);
+    proposals.add(index, proposal, signal);
   }
 
   /** The result is valid until the next call. The core copies it into the log entry. */
@@ -200,6 +209,14 @@ export class Proposer {
     writeLogCommand(this.#scratch, entry);
     return this.#scratch.since(0);
   }
+}
+
+/** A closure inside `#append` would retain the command and its options until the entry is applied. */
+function settling<R>(
+  resolve: (outcome: Outcome<R>) => void,
+  convert: (outcome: ProposalOutcome) => Outcome<R>,
+): (outcome: ProposalOutcome) => void {
+  return (outcome) => resolve(convert(outcome));
 }
 
 /** The caller may advance its sequence number in place while the proposal is pending. */
