@@ -36,8 +36,7 @@ interface SenderParts {
  * steps down and is elected again. Failed transfers back off exponentially.
  */
 export class SnapshotSender {
-  /** The size of the snapshot whose transfer began last. */
-  lastBytes = 0;
+  #lastFile: OpenSnapshot["file"] | undefined;
   readonly #parts: SenderParts;
   /** Followers with a transfer or a backoff in progress. */
   readonly #busy = new Set<string>();
@@ -56,6 +55,11 @@ export class SnapshotSender {
 
   constructor(parts: SenderParts) {
     this.#parts = parts;
+  }
+
+  /** The size of the snapshot whose transfer began last. */
+  get lastBytes(): number {
+    return this.#lastFile?.summary.bodyBytes ?? 0;
   }
 
   /** Sends a snapshot and reports the result to the core, even if the leader has changed. */
@@ -104,7 +108,7 @@ export class SnapshotSender {
     this.#machineFailure = undefined;
     this.#unfinished.set(to, snapshot);
     const { position } = snapshot;
-    this.lastBytes = snapshot.file.summary.bodyBytes;
+    this.#lastFile = snapshot.file;
     engine.input((core) => core.snapshotBegun?.(to, position.index));
     // Opening takes time. An offer in a later term would claim to be from that term's leader.
     if (engine.core.server.term !== term)
