@@ -45,6 +45,8 @@ export async function inspectTail(
 }
 
 function lengthWithoutTrailingZeros(bytes: Uint8Array): number {
+  // Bytes that equal themselves shifted by one are all the same. This comparison runs natively.
+  if (bytes[0] === 0 && Buffer.compare(bytes.subarray(1), bytes.subarray(0, -1)) === 0) return 0;
   const words = new Float64Array(bytes.buffer, bytes.byteOffset, bytes.length >>> 3);
   let length = bytes.length;
   while (length % 8 !== 0 && bytes[length - 1] === 0) length--;

@@ -29,6 +29,8 @@ export class MemoryEngine implements StoreEngine {
    */
   #last: Lookup = { key: undefined, found: undefined };
   #secondLast: Lookup = { key: undefined, found: undefined };
+  /** Whether a version 1 has replaced a live version, as backup parts of two stores can cause. */
+  #hasCreatedLiveKey = false;
 
   get size(): number {
     return this.#live.size;
@@ -119,7 +121,8 @@ export class MemoryEngine implements StoreEngine {
       if (taken >= max && first.modRevision !== revision) break;
       revision = first.modRevision;
       this.#log.dropFirst();
-      lastChanges.set(first.key, first);
+      // A creation replaces nothing: an earlier tombstone removes itself and all before it.
+      if (first.version !== 1 || this.#hasCreatedLiveKey) lastChanges.set(first.key, first);
     }
     const removed: Entry[] = [];
     for (const change of lastChanges.values()) this.#dropVersionsBefore(change, removed);
@@ -181,6 +184,13 @@ export class MemoryEngine implements StoreEngine {
   }
 
   #add(entry: Entry): KeyHistory {
+    if (entry.version === 1 && !this.#dead.get(entry.key)) {
+      // Inserting without a lookup saves a restore one of its two tree searches per new key.
+      const created = new KeyHistory(entry);
+      (entry.key === this.#last.key ? this.#last : this.#secondLast).key = undefined;
+      if (this.#live.add(created)) return created;
+      this.#hasCreatedLiveKey = true;
+    }
     const history = this.#historyOf(entry.key);
     this.#last.key = undefined;
     if (history) {

@@ -28,6 +28,11 @@ export class KeyTree {
     this.#tree.set(history.key, history);
   }
 
+  /** Returns false, and keeps the existing history, if the tree already has the key. */
+  add(history: KeyHistory): boolean {
+    return this.#tree.setIfNotPresent(history.key, history);
+  }
+
   delete(key: ByteString): void {
     this.#tree.delete(key);
   }

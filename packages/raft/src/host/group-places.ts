@@ -7,9 +7,10 @@ export class GroupPlaces {
   deletionPlace: number | undefined;
   #firstIndex: number;
   /** Places of the entries from `#firstIndex` on. */
-  #entries: number[] = [];
+  #entries: number[];
 
-  constructor(firstIndex: number = 1) {
+  constructor(firstIndex: number = 1, entries: number[] = []) {
+    this.#entries = entries;
     this.#firstIndex = firstIndex;
   }
 

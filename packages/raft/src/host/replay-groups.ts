@@ -24,15 +24,16 @@ export async function replayGroups(log: Wal): Promise<Map<string, ReplayedGroup>
     const record = decodeRecord(bytes, true);
     if (record.kind === "deleting" || record.kind === "deleted") replays.delete(record.group);
     if (record.kind === "deleted") continue;
-    const replay = replays.get(record.group) ?? new GroupReplay();
-    replays.set(record.group, replay);
+    let replay = replays.get(record.group);
+    if (!replay) replays.set(record.group, (replay = new GroupReplay()));
     replay.take(record, place);
   }
   return new Map([...replays].map(([group, replay]) => [group, replay.finish()]));
 }
 
-interface PlacedRecord {
-  readonly record: SharedRecord;
+/** Does not refer to the decoded record, so that each read buffer is released during the replay. */
+interface PlacedEntry {
+  readonly entry: Entry;
   readonly place: number;
 }
 
@@ -42,18 +43,20 @@ interface PlacedRecord {
  * appear too, if they have not been dropped yet.
  */
 class GroupReplay {
-  readonly #entries = new Map<number, PlacedRecord & { readonly entry: Entry }>();
-  #hardState: (PlacedRecord & { readonly hardState: HardStateRecord }) | undefined;
+  readonly #entries = new Map<number, PlacedEntry>();
+  #hardState: HardStateRecord | undefined;
+  #hardStatePlace: number | undefined;
   #deletionPlace: number | undefined;
   #lastIndex = 0;
 
   take(record: SharedRecord, place: number): void {
     switch (record.kind) {
       case "hard-state":
-        this.#hardState = { record, place, hardState: record.hardState };
+        this.#hardState = record.hardState;
+        this.#hardStatePlace = place;
         return;
       case "entry": {
-        this.#entries.set(record.index, { record, place, entry: copiedEntry(record.entry) });
+        this.#entries.set(record.index, { place, entry: copiedEntry(record.entry) });
         this.#lastIndex = Math.max(this.#lastIndex, record.index);
         return;
       }
@@ -76,15 +79,16 @@ class GroupReplay {
   finish(): ReplayedGroup {
     let firstIndex = this.#lastIndex + 1;
     while (this.#entries.has(firstIndex - 1)) firstIndex--;
-    const places = new GroupPlaces(firstIndex);
-    places.deletionPlace = this.#deletionPlace;
-    if (this.#hardState) places.set(this.#hardState.record, this.#hardState.place);
+    const entryPlaces: number[] = [];
     const entries: Entry[] = [];
     for (let index = firstIndex; index <= this.#lastIndex; index++) {
-      const { record, place, entry } = this.#entries.get(index)!;
-      places.set(record, place);
+      const { place, entry } = this.#entries.get(index)!;
+      entryPlaces.push(place);
       entries.push(entry);
     }
-    return { hardState: this.#hardState?.hardState, firstIndex, entries, places };
+    const places = new GroupPlaces(firstIndex, entryPlaces);
+    places.deletionPlace = this.#deletionPlace;
+    places.hardStatePlace = this.#hardStatePlace;
+    return { hardState: this.#hardState, firstIndex, entries, places };
   }
 }

@@ -50,8 +50,8 @@ export function encodeRecord(record: SharedRecord): Uint8Array {
  */
 export function decodeRecord(bytes: Uint8Array, isChecked = false): SharedRecord {
   const reader = new ByteReader(bytes, damaged);
-  const [one = 0, two = 0, three = 0, four = 0] = reader.raw(CRC_BYTES);
-  const crc = (one | (two << 8) | (three << 16) | (four << 24)) >>> 0;
+  const crc =
+    (reader.byte() | (reader.byte() << 8) | (reader.byte() << 16) | (reader.byte() << 24)) >>> 0;
   if (!isChecked && crc !== crc32(bytes.subarray(CRC_BYTES))) {
     throw damaged("its checksum does not match");
   }
