@@ -6,7 +6,6 @@ import { protocolOf } from "../protocol/store-protocol.ts";
 import { Call, type Caller } from "./call.ts";
 import type { ValidatedClientOptions } from "./client-options.ts";
 import { LeaderTracker } from "./leader-tracker.ts";
-import { OutageQueue } from "./outage-queue.ts";
 import { type ReplyHandler, RequestSender } from "./request-sender.ts";
 import type { StoreTracker } from "./store-tracker.ts";
 
@@ -14,8 +13,6 @@ import type { StoreTracker } from "./store-tracker.ts";
 export interface Task<R> {
   /** The longest time for one attempt, in ms, even on a node that is alive. */
   readonly maxAttemptMs?: number;
-  /** Whether the task may wait in the `OutageQueue`. */
-  readonly isWrite?: boolean;
   /** The trace in which the node continues the task. */
   readonly traceHeaders?: TraceHeaders | undefined;
   /** Builds the request for the next attempt. The node should reply within `timeoutMs`. */
@@ -51,7 +48,6 @@ export class Abandoned {
 
 /** Runs tasks: sends each attempt to the presumed leader, and retries with backoff. */
 export class Attempts {
-  readonly outage: OutageQueue;
   readonly #options: ValidatedClientOptions;
   readonly #clock: Clock;
   readonly #random: Random;
@@ -71,7 +67,6 @@ export class Attempts {
     this.#leader = new LeaderTracker(options.nodes);
     this.#sender = new RequestSender(dependencies, protocolOf(options.store), store);
     this.#stopping = stopping;
-    this.outage = new OutageQueue(this, this.#clock, options.retryBackoff.maxBackoffMs);
   }
 
   /** The node for the next attempt. */

@@ -2,7 +2,6 @@ import type { Backoff } from "@quorate/runtime";
 import { type NodeId, TransportError } from "@quorate/transport";
 import type { Reply } from "../protocol/protocol.ts";
 import type { Attempts, Deadline, Abandoned, Task } from "./attempts.ts";
-import { isOutage } from "./outage-queue.ts";
 import type { ReplyHandler } from "./request-sender.ts";
 
 /** Receives the outcome of a call. */
@@ -45,7 +44,6 @@ export class Call<R extends object> implements ReplyHandler {
   }
 
   settle(last: Reply | Error): void {
-    if (!(last instanceof Error) && last.kind === "committed") this.#attempts.outage.release();
     this.#handle(last, true);
   }
 
@@ -82,9 +80,6 @@ export class Call<R extends object> implements ReplyHandler {
     if (isImmediate && this.#redirects++ < this.#attempts.maxRedirects) return this.next(last);
     this.#redirects = 0;
     this.#backoff ??= this.#attempts.backoff();
-    if (this.#task.isWrite && isOutage(last)) {
-      return this.#attempts.outage.add(this.#backoff, this.#deadline, () => this.next(last));
-    }
     void this.#attempts.wait(this.#backoff.next(), this.#deadline).then(() => this.next(last));
   }
 

@@ -87,7 +87,7 @@ export type ValidatedClientOptions = Required<
 > & {
   /** Never throws, and never returns an empty list. */
   readonly nodes: () => readonly NodeId[];
-  readonly retryBackoff: BackoffOptions & { readonly maxBackoffMs: number };
+  readonly retryBackoff: BackoffOptions;
   readonly store: string | undefined;
 };
 

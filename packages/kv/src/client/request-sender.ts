@@ -1,4 +1,4 @@
-import { type Clock, systemClock } from "@quorate/runtime";
+import type { Clock } from "@quorate/runtime";
 import { outsideTraces, type TraceHeaders } from "@quorate/runtime/tracing";
 import { type NodeId, type Transport, TransportError, withTraces } from "@quorate/transport";
 import { KvError } from "../kv-error.ts";
@@ -90,7 +90,6 @@ export class RequestSender {
   readonly #oldNodes = new Map<NodeId, number>();
   /** The batches of this turn. They hold at most one request per call in flight. */
   #batches: Batch[] = [];
-  #messagesInFlight = 0;
 
   constructor(
     { transport, clock }: { readonly transport: Transport; readonly clock: Clock },
@@ -113,20 +112,10 @@ export class RequestSender {
     let batch = this.#batches.findLast((each) => each.accepts(node, request, patience));
     if (!batch) {
       batch = new Batch(node, patience);
-      if (this.#batches.push(batch) === 1) this.#scheduleFlush();
+      if (this.#batches.push(batch) === 1) queueMicrotask(() => outsideTraces(() => this.#flush()));
     }
     batch.maxMs = Math.min(batch.maxMs, patience.maxMs);
     batch.add(request, handler, trace);
-  }
-
-  /**
-   * A server's calls come from one callback per socket, and microtasks run after each of them. A
-   * busy client therefore waits until all have run. An injected clock has no such phase.
-   */
-  #scheduleFlush(): void {
-    const flush = (): void => outsideTraces(() => this.#flush());
-    if (this.#messagesInFlight > 0 && this.#clock === systemClock) setImmediate(flush);
-    else queueMicrotask(flush);
   }
 
   #flush(): void {
@@ -151,17 +140,12 @@ export class RequestSender {
       const options = traces ? withTraces(limits, { batch: traces }) : limits;
       this.#transport.request(node, this.#protocol, message, options).then(
         (reply) => {
-          this.#messagesInFlight--;
           // A late reply may come from a store that has been replaced since.
           if (isLate && generation !== this.#store.generation) return;
           this.#receive(batch, version, reply, isLate);
         },
-        (error: unknown) => {
-          this.#messagesInFlight--;
-          if (!isLate) this.#fail(batch, asError(error));
-        },
+        (error: unknown) => isLate || this.#fail(batch, asError(error)),
       );
-      this.#messagesInFlight++;
     } catch (error) {
       this.#fail(batch, asError(error));
     }

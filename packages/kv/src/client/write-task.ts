@@ -25,7 +25,6 @@ export type Written = WriteOutcome<DoneResult> | typeof RESTART;
 
 /** One write in one session. All its attempts have the same sequence number. */
 export class WriteTask implements Task<Written> {
-  readonly isWrite = true;
   readonly traceHeaders: TraceHeaders | undefined;
   readonly #command: Uint8Array;
   readonly #session: ClientSession;
