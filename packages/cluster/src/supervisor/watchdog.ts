@@ -32,7 +32,8 @@ const { writeSync } = process.getBuiltinModule("node:fs");
 const { workerData } = process.getBuiltinModule("node:worker_threads");
 const { id, missed, spared, maxBlockedMs, mayKill, advice, isJson } = workerData;
 // The indexes in "missed": all ticks of this blockage, and those that count toward a kill.
-const [ALL, FATAL] = [0, 1];
+const ALL = 0;
+const FATAL = 1;
 
 function connect() {
   try {

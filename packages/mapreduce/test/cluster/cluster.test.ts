@@ -155,7 +155,11 @@ describe("a job on a cluster", () => {
 
   test("a job's failure is logged although nobody awaits its result, but a stop is not", () =>
     withMachines(async (machines) => {
-      const logger = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+      const logger = {
+        info: vi.fn<() => void>(),
+        warn: vi.fn<() => void>(),
+        error: vi.fn<() => void>(),
+      };
       setLogger(logger);
       onTestFinished(() => setLogger(undefined));
       await (await machines.master("m1", toyPlan(NUMBERS, 2))).stop();

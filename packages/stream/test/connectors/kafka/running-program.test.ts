@@ -4,7 +4,11 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { RunningProgram } from "../../../src/connectors/kafka/tasks/running-program.ts";
 
 it("logs the failure of a program whose `done` nobody awaits", async () => {
-  const logger = { info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const logger = {
+    info: vi.fn<() => void>(),
+    warn: vi.fn<() => void>(),
+    error: vi.fn<() => void>(),
+  };
   setLogger(logger);
   onTestFinished(() => setLogger(undefined));
   const err = new Error("not authorized");
