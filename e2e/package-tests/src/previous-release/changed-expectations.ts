@@ -13,6 +13,13 @@ export interface ChangedExpectation {
 
 export const CHANGED_EXPECTATIONS: readonly ChangedExpectation[] = [
   {
+    file: "packages/cluster/test/empty-replica.long.test.ts",
+    tests: [
+      "a repair finishes although an added store restarts empty after a first voter has left",
+    ],
+    reason: "Its run passes, but it also counts one seed's faults, which depend on private timing.",
+  },
+  {
     file: "packages/kv/test/request-sender.test.ts",
     tests: ["calls from one turn of the event loop > are aborted individually by their signals"],
     reason: "Its mock of the private protocol answers pings, but ignores the request's timeout.",
