@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { encodeCommand, KvStateMachine, put } from "@quorate/kv";
 import { createPaxosLog } from "@quorate/paxos/log";
-import { createRaftNode } from "@quorate/raft";
+import { createRaftNode, WalStorage } from "@quorate/raft";
 import { createMemoryNetwork } from "@quorate/transport";
 import { expect, it, onTestFinished } from "vitest";
 
@@ -23,6 +23,16 @@ async function run(algorithm, directory, use) {
     await transport.stop();
   }
 }
+
+it("Paxos refuses the directory of a Raft node that has no entry yet", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-algorithm-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const storage = new WalStorage({ directory, nodeId: "n1", voters: ["n1"] });
+  await storage.load();
+  await storage.close();
+  await expect(run("paxos", directory, () => {})).rejects.toThrow("created with raft");
+  expect(await run("raft", directory, (_, size) => size)).toBe(0);
+});
 
 it.each(NAMES.flatMap((name) => [0, 1, 300].map((keys) => [name, keys])))(
   "another algorithm refuses a directory of %s with %i keys by name, and leaves it intact",

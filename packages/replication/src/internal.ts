@@ -6,7 +6,7 @@
 export { Delivery } from "./core/delivery.ts";
 export { FollowerSet, type Tracked } from "./core/follower-set.ts";
 export { Transfer } from "./core/transfer.ts";
-export { diagnoseLog } from "./driver/log-algorithm.ts";
+export { algorithmMismatch, diagnoseLog } from "./driver/log-algorithm.ts";
 export { explainLosses } from "./driver/lost-entries.ts";
 export { followerStatuses } from "./driver/member-status.ts";
 export { transferLeadership } from "./driver/leadership-transfer.ts";

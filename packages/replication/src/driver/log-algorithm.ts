@@ -27,8 +27,18 @@ export async function diagnoseLog(
   fileSystem: FileSystem = systemFileSystem,
 ): Promise<unknown> {
   if (!log || !(error instanceof ReplicationError) || error.code !== "damaged") return error;
+  return (await algorithmMismatch(expected, log, directory, fileSystem)) ?? error;
+}
+
+/** Returns the error to report if another algorithm has created the directory. */
+export async function algorithmMismatch(
+  expected: AlgorithmName,
+  log: OpenLog,
+  directory: string,
+  fileSystem: FileSystem,
+): Promise<ReplicationError | undefined> {
   const found = await algorithmOf(log, directory, fileSystem).catch(() => undefined);
-  if (found === undefined || found === expected) return error;
+  if (found === undefined || found === expected) return undefined;
   const message = `${directory} was created with ${found} and cannot be used by ${expected}. Its data is unchanged. Start the node with ${found}`;
   return withoutDirectoryAdvice(new ReplicationError("wrong-directory", message));
 }

@@ -12,7 +12,7 @@ import {
   storedEntry,
   validate,
 } from "@quorate/replication/driver";
-import { diagnoseLog } from "@quorate/replication/internal";
+import { algorithmMismatch } from "@quorate/replication/internal";
 import { type FileSystem, type Random, systemFileSystem, systemRandom } from "@quorate/runtime";
 import { is } from "@quorate/runtime/options";
 import { type openWal, type Wal, WalError } from "@quorate/wal";
@@ -102,11 +102,14 @@ export class LogWalStorage implements PaxosLogStorage {
     );
     this.#wal = wal;
     const { state, log, decided, promised, restoredUpTo } = found;
+    if (!state && wal.recovery.segments > 0) {
+      // A Raft log is empty before its first entry, and after a received snapshot.
+      const mismatch = await algorithmMismatch("paxos", wal, directory, this.#fileSystem);
+      if (mismatch) throw mismatch;
+    }
     if (state) this.#checkOwner(state);
     else if (snapshot.index > 0) {
-      const message = `${directory} has a snapshot, but its log is missing`;
-      const error = new ReplicationError("damaged", message);
-      throw await diagnoseLog(error, "paxos", wal, directory, this.#fileSystem);
+      throw new ReplicationError("damaged", `${directory} has a snapshot, but its log is missing`);
     }
     if (promised.round > 0)
       await requireOwnSnapshot(this.snapshots, state?.births?.[CLUSTER_ID_KEY]);

@@ -1,5 +1,6 @@
 /** A write-ahead log in memory, whose changes become durable one record at a time, on request. */
 export class RecordLog {
+  readonly recovery = { segments: 1 };
   logId = 2;
   firstIndex: number;
   lastIndex: number;
