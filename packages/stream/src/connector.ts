@@ -76,6 +76,19 @@ export interface Batch<T> {
    */
   readonly hasMore?: boolean;
   /**
+   * The source has verified that, with this batch, it has delivered everything that the split held
+   * at this wall time. Read this process's clock before sending the request that proves it: silence
+   * proves nothing. Only watermarks with `followClock` use it. Announce all splits first.
+   */
+  readonly caughtUpAtMs?: number | undefined;
+  /**
+   * The position after this batch cannot be resumed, as in a table snapshot. No checkpoint is taken
+   * from the start of this batch to the end of the reader's next batch without the flag.
+   *
+   * @internal
+   */
+  readonly defersCheckpoints?: boolean;
+  /**
    * Input that the source left out between the split's previous position and `position`. The run
    * counts and reports it, so a source should not emit warnings of its own for single records.
    */
@@ -112,6 +125,14 @@ export interface SourceContext {
    * unknown. Use it to read the oldest split first. `undefined` if the source has no event time.
    */
   readonly watermarkBefore?: ((record: unknown) => number) | undefined;
+  /** Whether the pipeline needs `Batch.caughtUpAtMs` repeatedly while a split is quiet. */
+  readonly followsClock?: boolean;
+  /**
+   * Whether the run's checkpoints outlive its process.
+   *
+   * @internal
+   */
+  readonly hasDurableCheckpoints?: boolean;
   /**
    * The other sources that feed the same join or window. Set only if that would drop this source's
    * next records by passing them while the source is quiet.
@@ -192,13 +213,13 @@ export interface Sink<T> {
   recover(
     context: Pick<SinkContext, "id"> & {
       /**
-       * The run stores its checkpoints on disk, but found none, and has no savepoint.
+       * The run has a durable checkpoint store, but found no checkpoint, and has no savepoint.
        *
        * @internal
        */
       readonly isFirstStart?: boolean;
       /**
-       * The checkpoint that the run resumes from, if it is stored on disk.
+       * The checkpoint that the run resumes from, if its store is durable.
        *
        * @internal
        */
