@@ -4,6 +4,7 @@
  * @packageDocumentation
  */
 export { Delivery } from "./core/delivery.ts";
+export { EntryList } from "./core/entry-list.ts";
 export { FollowerSet, type Tracked } from "./core/follower-set.ts";
 export { Transfer } from "./core/transfer.ts";
 export { algorithmMismatch, diagnoseLog } from "./driver/log-algorithm.ts";

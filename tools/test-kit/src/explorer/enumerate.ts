@@ -53,14 +53,23 @@ interface ClusterState {
   readonly facts: readonly [number, number];
 }
 
-/** Runs every schedule within `bounds`, depth first, and checks the proof after each step. */
-export function enumerate(algorithm: ExploredAlgorithm, bounds: Bounds): Enumeration {
-  return new Enumerator(algorithm, bounds).run();
+/**
+ * Runs every schedule within `bounds`, depth first, and checks the proof after each step.
+ *
+ * @throws {Error} if there are more than `maxStates` states.
+ */
+export function enumerate(
+  algorithm: ExploredAlgorithm,
+  bounds: Bounds,
+  maxStates: number = Infinity,
+): Enumeration {
+  return new Enumerator(algorithm, bounds, maxStates).run();
 }
 
 class Enumerator {
   readonly #algorithm: ExploredAlgorithm;
   readonly #bounds: Bounds;
+  readonly #maxStates: number;
   readonly #setup: Setup;
   readonly #graph: NodeGraph;
   /** The local events of each node. */
@@ -73,10 +82,11 @@ class Enumerator {
   readonly #transitions: Transition[] = [];
   #proof: { readonly proof: Proof<unknown>; readonly facts: ClusterState["facts"] } | undefined;
 
-  constructor(algorithm: ExploredAlgorithm, bounds: Bounds) {
+  constructor(algorithm: ExploredAlgorithm, bounds: Bounds, maxStates: number) {
     const { nodes } = bounds;
     this.#algorithm = algorithm;
     this.#bounds = bounds;
+    this.#maxStates = maxStates;
     this.#setup = { nodes, voters: nodes, batchEntries: 2, durableMachines: true };
     this.#graph = new NodeGraph(algorithm, this.#setup);
     this.#local = this.#graph.names.map((_, node) => {
@@ -97,7 +107,8 @@ class Enumerator {
     try {
       const nodes = this.#graph.initialStates();
       this.#visit({ nodes, queue: [], delayed: [], left, facts: [0, 0] });
-    } catch {
+    } catch (error) {
+      if (this.#visited.size > this.#maxStates) throw error;
       failed = this.#schedule(); // Replaying it throws the error again.
     }
     return { states: this.#visited.size, nodeStates: this.#graph.size, failed };
@@ -106,6 +117,8 @@ class Enumerator {
   #visit(state: ClusterState): void {
     const { nodes, queue, delayed, left, facts } = state;
     if (!this.#visited.add(idsOf(nodes), idsOf(queue), idsOf(delayed), left, facts)) return;
+    if (this.#visited.size > this.#maxStates)
+      throw new Error(`over ${this.#maxStates} states: do equal states have equal fingerprints?`);
     const [next, ...rest] = queue;
     if (!next) return this.#branch(state);
     this.#step({ nodes, queue: rest, delayed, left, facts }, next);

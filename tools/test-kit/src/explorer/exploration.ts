@@ -18,6 +18,9 @@ const QUICK: readonly Bounds[] = [
   { ...THREE_TERMS, commands: 2, restarts: 1, deviations: 0 },
 ];
 
+/** A few minutes of CPU time. Past it, the gate fails instead of running for hours. */
+const MAX_QUICK_STATES = 10_000_000;
+
 /** The further bounds of `--full`. */
 const FULL: readonly Bounds[] = [
   { ...ONE_TERM, commands: 1, duplicates: 1 },
@@ -34,7 +37,8 @@ export function exploration(algorithm: ExploredAlgorithm): Exploration {
     if (!seesPrivateFields()) throw new Error("run explorations with `pnpm sim explore`");
     for (const each of isFull ? [...QUICK, ...FULL] : QUICK) {
       const startedAt = process.cpuUsage();
-      const { states, nodeStates, failed } = enumerate(algorithm, each);
+      const maxStates = QUICK.includes(each) ? MAX_QUICK_STATES : Infinity;
+      const { states, nodeStates, failed } = enumerate(algorithm, each, maxStates);
       const { user, system } = process.cpuUsage(startedAt);
       const seconds = ((user + system) / 1e6).toFixed(1);
       const visited = `${states} states, ${nodeStates} of single nodes, ${seconds} CPU s`;
