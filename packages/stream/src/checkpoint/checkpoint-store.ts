@@ -24,9 +24,12 @@ export interface CheckpointStore {
    * Locks the store. A run calls this first and disposes of the result when it ends. Without this
    * method, nothing prevents two runs from using the store concurrently.
    *
+   * A store may instead let the new run take over, unless `purpose` is `read`. It then rejects the
+   * old run's calls with `fenced`, and aborts that run's `fenced` signal with the same error.
+   *
    * @throws {StreamError} `in-use`
    */
-  acquire?(): Promise<AsyncDisposable>;
+  acquire?(purpose?: "read"): Promise<AsyncDisposable & { readonly fenced?: AbortSignal }>;
   /**
    * Returns the newest checkpoint, or `undefined` if there is none. An incomplete or corrupt
    * checkpoint is skipped, unless sinks may have committed its transactions.

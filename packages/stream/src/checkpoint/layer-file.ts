@@ -58,16 +58,27 @@ export async function* encodeLayer(
  * Opens a layer file, whose key groups are then read on demand. Returns `undefined` if the file is
  * missing, or is corrupt outside its key groups.
  */
-export async function openLayer(
-  fileSystem: FileSystem,
+export function openLayer(fileSystem: FileSystem, path: string): Promise<StoredLayer | undefined> {
+  return openLayerFrom((position, length) => readPart(fileSystem, path, position, length), path);
+}
+
+/** Reads up to `length` bytes of a file. Returns `undefined` if the file is missing. */
+export type ByteRanges = (
+  position: (size: number) => number,
+  length: number,
+) => Promise<{ readonly position: number; readonly bytes: Uint8Array } | undefined>;
+
+/** Same as `openLayer`, for a file in any storage. `path` names it in errors. */
+export async function openLayerFrom(
+  ranges: ByteRanges,
   path: string,
 ): Promise<StoredLayer | undefined> {
-  const index = await readIndex(fileSystem, path);
+  const index = await readIndex(ranges);
   if (!index) return undefined;
   const operators = new Map<string, StoredOperatorLayer>();
   let at = 0;
   const place = ([length, crc]: Blob): StoredBlob => {
-    const blob = new StoredBlob(fileSystem, path, at, length, crc);
+    const blob = new StoredBlob(ranges, path, at, length, crc);
     at += length;
     return blob;
   };
@@ -95,16 +106,15 @@ export async function isWhole({ operators }: StoredLayer): Promise<boolean> {
 }
 
 async function readIndex(
-  fileSystem: FileSystem,
-  path: string,
+  ranges: ByteRanges,
 ): Promise<(Index & { readonly end: number }) | undefined> {
-  const last = await readPart(fileSystem, path, (size) => size - TRAILER_BYTES, TRAILER_BYTES);
+  const last = await ranges((size) => size - TRAILER_BYTES, TRAILER_BYTES);
   if (!last) return undefined;
   const end = Buffer.from(last.bytes.buffer, last.bytes.byteOffset, last.bytes.length);
   if (end.length < TRAILER_BYTES || !end.subarray(8).equals(MAGIC)) return undefined;
   const length = end.readUInt32LE(0);
   const from = last.position - length;
-  const index = from < 0 ? undefined : await readPart(fileSystem, path, () => from, length);
+  const index = from < 0 ? undefined : await ranges(() => from, length);
   if (!index || index.bytes.length !== length) return undefined;
   if (crc32(index.bytes) !== end.readUInt32LE(4)) return undefined;
   return { ...(JSON.parse(Buffer.from(index.bytes).toString()) as Index), end: from };
@@ -112,14 +122,14 @@ async function readIndex(
 
 /** A byte range of a layer file, with its checksum. */
 class StoredBlob implements StoredBytes {
-  readonly #fileSystem: FileSystem;
+  readonly #ranges: ByteRanges;
   readonly #path: string;
   readonly #position: number;
   readonly #length: number;
   readonly #crc: number;
 
-  constructor(fileSystem: FileSystem, path: string, position: number, length: number, crc: number) {
-    this.#fileSystem = fileSystem;
+  constructor(ranges: ByteRanges, path: string, position: number, length: number, crc: number) {
+    this.#ranges = ranges;
     this.#path = path;
     this.#position = position;
     this.#length = length;
@@ -138,8 +148,7 @@ class StoredBlob implements StoredBytes {
   }
 
   async readIfWhole(): Promise<Uint8Array | undefined> {
-    const { bytes } =
-      (await readPart(this.#fileSystem, this.#path, () => this.#position, this.#length)) ?? {};
+    const { bytes } = (await this.#ranges(() => this.#position, this.#length)) ?? {};
     const isIntact = bytes?.length === this.#length && crc32(bytes) === this.#crc;
     return isIntact ? bytes : undefined;
   }

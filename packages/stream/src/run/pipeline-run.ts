@@ -107,7 +107,7 @@ export class PipelineRun implements AsyncDisposable {
     }
     const end = await this.done;
     if (!target || end === "cancelled") return end;
-    const lock = await this.#options.checkpoints.acquire?.();
+    const lock = await this.#options.checkpoints.acquire?.("read");
     try {
       await this.#writeSavepoint(target);
     } finally {
@@ -164,7 +164,8 @@ export class PipelineRun implements AsyncDisposable {
     let lock: AsyncDisposable | undefined;
     let end: RunOutcome;
     try {
-      lock = await checkpoints.acquire?.();
+      const { fenced } = (lock = await checkpoints.acquire?.()) ?? {};
+      fenced?.addEventListener("abort", () => this.#hasEnded || this.#fail(fenced.reason));
       end = await this.#runAttempts();
       const savepoints = end === "cancelled" ? [] : this.#finalSavepoints;
       for (const target of savepoints) await this.#writeSavepoint(target);

@@ -192,6 +192,16 @@ describe("a run with unlimited restarts", () => {
     expect(isPermanentFailure(receivedError(structuredClone(sentError(error))), false)).toBe(true);
   });
 
+  it("fails immediately if the checkpoint store is fenced", async () => {
+    const checkpoints = memoryCheckpoints();
+    checkpoints.save = throwing(new StreamError("fenced", "replaced"));
+    const run = runPipeline(copy(fromArray([1])), {
+      checkpoints,
+      onRestart: throwing("restarted"),
+    });
+    await expect(run.done).rejects.toMatchObject({ cause: { code: "fenced" } });
+  });
+
   it.each(["x".repeat(300), "missing/file"])(
     "fails immediately if a sink's FileSystem cannot open %.12s",
     async (path) => {

@@ -3,4 +3,5 @@
  *
  * @packageDocumentation
  */
+export { postgresCheckpoints, type PostgresCheckpointsOptions } from "./postgres-checkpoints.ts";
 export { postgresSink, type PostgresSinkOptions } from "./postgres-sink.ts";

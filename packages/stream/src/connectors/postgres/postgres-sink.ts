@@ -1,11 +1,19 @@
 import { type Random, systemRandom } from "@quorate/runtime";
-import { critical, is, type OptionRules, required, secret } from "@quorate/runtime/options";
+import { critical, is, type OptionRules, required } from "@quorate/runtime/options";
 import type { Pool, PoolClient } from "pg";
 import type { Sink, SinkContext, SinkWriter } from "../../connector.ts";
 import { StreamError, validate } from "../../stream-error.ts";
 import { atLeastOnce } from "../streams/sinks.ts";
+import { POOL, TABLE_NAME } from "./option-rules.ts";
 import { type PreparedRows, Progress } from "./progress.ts";
-import { begin, commit, inTransaction, type Write, writeNamed } from "./transactions.ts";
+import {
+  begin,
+  commit,
+  DURABLE_COMMIT,
+  inTransaction,
+  type Write,
+  writeNamed,
+} from "./transactions.ts";
 
 /** Options for `postgresSink`. */
 export interface PostgresSinkOptions<T> {
@@ -47,15 +55,9 @@ export interface PostgresSinkOptions<T> {
 const RULES: OptionRules<PostgresSinkOptions<unknown>> = {
   write: required(is.function),
   guarantee: critical(is.oneOf("exactly-once", "at-least-once")),
-  progressTable: critical({
-    expected: "a table name that needs no quotes",
-    accepts: (value) => typeof value === "string" && /^[a-z_][a-z0-9_.]*$/i.test(value),
-  }),
+  progressTable: critical(TABLE_NAME),
   maxRecords: is.number({ min: 0, max: Infinity }),
 };
-
-/** Marked as secret because a connection string is often passed by mistake. */
-const POOL = secret(is.object("a pg.Pool", ["connect"]));
 
 /**
  * Writes records to PostgreSQL. Records must be plain data, because checkpoints store them.
@@ -126,6 +128,7 @@ class RowsWriter<T> implements SinkWriter<T> {
   #client: PoolClient | undefined;
   #firstPart = 0;
   #nextPart = 0;
+  #isClosed = false;
 
   constructor(
     pool: Pool,
@@ -160,6 +163,7 @@ class RowsWriter<T> implements SinkWriter<T> {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#client?.release(true);
     this.#forgetClient();
     this.#options.onClosed();
@@ -183,13 +187,19 @@ class RowsWriter<T> implements SinkWriter<T> {
       throw new StreamError("invalid-option", text);
     }
     heldClients.set(this.#pool, held);
+    let client: PoolClient | undefined;
     try {
-      const client = await begin(this.#pool);
+      client = await begin(this.#pool);
       // The transaction may be idle until the next checkpoint.
-      await client.query("SET LOCAL idle_in_transaction_session_timeout = 0");
+      await client.query(
+        `SET LOCAL idle_in_transaction_session_timeout = 0; SELECT ${DURABLE_COMMIT}`,
+      );
+      // A transaction that is left open would block the creation of every replication slot.
+      if (this.#isClosed) throw new StreamError("closed", `${id} was closed`);
       return client;
     } catch (error) {
-      heldClients.set(this.#pool, held - 1);
+      client?.release(true);
+      heldClients.set(this.#pool, heldClients.get(this.#pool)! - 1);
       throw error;
     }
   }

@@ -1,7 +1,7 @@
 import type { ClientBase } from "pg";
 import { StreamError } from "../../stream-error.ts";
 import { v8Codec } from "../../v8-codec.ts";
-import { type Write, writeNamed } from "./transactions.ts";
+import { DURABLE_COMMIT, type Write, writeNamed } from "./transactions.ts";
 
 /** The records to write when a checkpoint is committed. Stored in that checkpoint. */
 export interface PreparedRows<T> {
@@ -103,7 +103,7 @@ export class Progress {
       `INSERT INTO ${this.#table} AS noted (sink, subtask, run, checkpoint) VALUES ($1, $2, $3, $4)
          ON CONFLICT (sink, subtask, run)
          DO UPDATE SET checkpoint = excluded.checkpoint${isDated ? ", noted_at = now()" : ""}
-         WHERE noted.checkpoint < excluded.checkpoint`,
+         WHERE noted.checkpoint < excluded.checkpoint RETURNING ${DURABLE_COMMIT}`,
       [sink, subtask, run, checkpointId],
     );
     if (rowCount !== 1) {

@@ -1,4 +1,4 @@
-import type { ClientBase, Pool, PoolClient } from "pg";
+import type { ClientBase, Pool, PoolClient, QueryResult } from "pg";
 import { StreamError } from "../../stream-error.ts";
 import { describeRecord, reasonOf } from "../failures.ts";
 
@@ -23,6 +23,10 @@ const STATEMENT_ADVICE: Readonly<Record<string, string>> = {
   "42703": "Add it, or correct its name in write",
   "42P01": "Create it, or correct its name in write",
 };
+
+/** An expression that makes its transaction's commit wait for the disk. Stricter settings remain. */
+export const DURABLE_COMMIT =
+  "CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END";
 
 /** Listener for a connection error between two queries. The next query reports the failure. */
 const ignoreError = (): void => {};
@@ -71,6 +75,13 @@ export async function inTransaction(
     client.release(true);
     throw withAdvice(error, STATEMENT_ADVICE);
   }
+}
+
+/** Runs a statement as its own transaction. If the connection breaks, the outcome is unknown. */
+export function query(pool: Pool, text: string, values?: unknown[]): Promise<QueryResult> {
+  return pool.query(text, values).catch((error: unknown) => {
+    throw withAdvice(error, { ...CONNECTION_ADVICE, "42501": STATEMENT_ADVICE["42501"]! });
+  });
 }
 
 /** Appends advice to the error's message, if there is any for its code. */

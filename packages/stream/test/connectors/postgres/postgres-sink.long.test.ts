@@ -114,6 +114,33 @@ describe.skipIf(missing !== "")(`postgresSink on a real server${missing}`, () =>
     expect(await words()).toEqual(["a"]);
   });
 
+  it("a replaced instance that commits late and restarts leaves its successor's output intact", async () => {
+    const [old, next] = [1, 2].map(() =>
+      postgresSink<string>(pool, { write: insert, maxRecords: 0 }),
+    );
+    await old.recover(context, []);
+    const oldWriter = await old.open(context);
+    await oldWriter.write(["a"]);
+    const stored = await oldWriter.prepare(1);
+    await next.recover(context, [stored]);
+    const writer = await next.open(context);
+    await Promise.all([writer.write(["b"]), oldWriter.write(["fenced"])]);
+    const [transaction] = await Promise.all([writer.prepare(2), oldWriter.prepare(2)]);
+    await oldWriter.commit(stored);
+    await oldWriter.close();
+    await old.recover(context, [stored]);
+    await writer.commit(transaction);
+    expect(await words()).toEqual(["a", "b"]);
+  });
+
+  it("a writer that is closed while it connects leaves no transaction open", async () => {
+    const sink = postgresSink<string>(pool, { write: insert, maxRecords: 0 });
+    await sink.recover(context, []);
+    const writer = await sink.open(context);
+    await Promise.allSettled([writer.write(["a"]), writer.close()]);
+    expect(pool.idleCount).toBe(pool.totalCount);
+  });
+
   it("concurrent commits of one transaction write it once", async () => {
     const sink = postgresSink<string>(pool, { write: insert });
     await sink.recover(context, []);
